@@ -1,7 +1,7 @@
 /** The client id of the calls for tests. */
 export const CONTROL_CLIENT_ID = 'ottla-test-suite';
 
-const OWN_CLIENT_ID = /^(?:broker-\d+-|ottla-(?:test-suite|page|ui|schema-registry|doctor|cluster|ready)$)/;
+const OWN_CLIENT_ID = /^(?:broker-\d+-|ottla-(?:test-suite|page|ui|schema-registry|doctor|cluster|ready|topics)$)/;
 
 /** True for the client id of a node, or of a part of ottla that watches or steers a broker. */
 export function isOwnClientId(clientId: string): boolean {

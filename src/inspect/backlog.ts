@@ -3,7 +3,9 @@
  * records keep theirs. An application never gets these, so many clients never commit past them, and a difference of offsets would
  * call a group behind that has read everything.
  */
+
 import { getOrInsert } from '../base/get-or-insert.ts';
+import { byTopic } from '../client/admin/by-topic.ts';
 import { type KafkaClient, partitionName, type TopicPartition } from '../client/index.ts';
 import { allowedTo } from '../client/refusals/allowed.ts';
 import { ifAnswered } from '../client/results.ts';
@@ -103,65 +105,85 @@ async function readCount(
     const timeoutMs = budget.endMs - client.environment.clock.monotonicMs();
     // A broker always sends the first batch, so a backlog of one offset takes no more than that.
     const fetchBytes = backlog.endOffset - offset === 1 ? 1 : Math.min(bytesLeft, MIB);
-    const fetched =
-      timeoutMs > 0 ? await fetchCommitted(client, { ...backlog, offset }, fetchBytes, timeoutMs) : undefined;
+    const limits = { maxBytes: fetchBytes, partitionMaxBytes: fetchBytes, timeoutMs };
+    const [fetched] = timeoutMs > 0 ? (await fetchCommitted(client, [{ ...backlog, offset }], limits)).values() : [];
     if (fetched === undefined) break;
-    const found = countIn(fetched, offset, backlog.endOffset);
-    if (found.nextOffset <= offset) break;
-    count += found.count;
-    offset = found.nextOffset;
+    const nextOffset = findGaps(fetched, offset, (start, end) => {
+      count -= Math.max(0, Math.min(end, backlog.endOffset) - start);
+    });
+    if (nextOffset <= offset) break;
+    count += Math.min(nextOffset, backlog.endOffset) - offset;
+    offset = nextOffset;
     bytesLeft -= fetched.records?.length ?? 0;
     budget.bytes -= fetched.records?.length ?? 0;
   }
   return { count: count + offsetCount({ ...backlog, offset }), isExact: offset >= backlog.endOffset };
 }
 
-async function fetchCommitted(
+/** Fetches once from each leader. The answers are by `topic-partition`; a partition with an error is left out. */
+export async function fetchCommitted(
   client: KafkaClient,
-  { topic, partition, offset }: Backlog,
-  partitionMaxBytes: number,
-  timeoutMs: number,
-): Promise<Fetched | undefined> {
-  const leader = client.metadata.leader(topic, partition);
-  if (leader === undefined) return undefined;
-  const response = await ifAnswered(
-    client.request({
-      name: 'fetch',
-      node: leader.id,
-      timeoutMs,
-      request: fetchRequest,
-      response: fetchResponse,
-      maxVersion: LAST_VERSION_WITH_TOPIC_NAMES,
-      body: () => ({
-        maxWaitMs: 0,
-        isolationLevel: READ_COMMITTED,
-        topics: [{ topic, partitions: [{ partition, fetchOffset: offset, partitionMaxBytes }] }],
-      }),
+  backlogs: readonly Omit<Backlog, 'endOffset'>[],
+  limits: { readonly maxBytes: number; readonly partitionMaxBytes: number; readonly timeoutMs?: number | undefined },
+): Promise<Map<string, Fetched>> {
+  const { maxBytes, partitionMaxBytes, timeoutMs } = limits;
+  const byLeader = new Map<number, Omit<Backlog, 'endOffset'>[]>();
+  for (const backlog of backlogs) {
+    const leader = client.metadata.leader(backlog.topic, backlog.partition);
+    if (leader !== undefined) getOrInsert(byLeader, leader.id, () => []).push(backlog);
+  }
+  const responses = await Promise.all(
+    Array.from(byLeader, ([node, led]) => {
+      const topics = Array.from(byTopic(led), ([topic, entries]) => ({
+        topic,
+        partitions: entries.map(({ partition, offset }) => ({ partition, fetchOffset: offset, partitionMaxBytes })),
+      }));
+      return ifAnswered(
+        client.request({
+          name: 'fetch',
+          node,
+          timeoutMs,
+          request: fetchRequest,
+          response: fetchResponse,
+          maxVersion: LAST_VERSION_WITH_TOPIC_NAMES,
+          body: () => ({ maxWaitMs: 0, maxBytes, isolationLevel: READ_COMMITTED, topics }),
+        }),
+      );
     }),
   );
-  return response?.responses[0]?.partitions.find(({ errorCode }) => errorCode === ErrorCode.NONE);
+  const answers = new Map<string, Fetched>();
+  for (const { topic, partitions } of responses.flatMap((response) => response?.responses ?? []))
+    for (const fetched of partitions)
+      if (fetched.errorCode === ErrorCode.NONE) answers.set(partitionName(topic, fetched.partitionIndex), fetched);
+  return answers;
 }
 
-/** Counts by the headers of the batches; no record is opened. */
-function countIn({ records, abortedTransactions }: Fetched, offset: number, endOffset: number) {
-  if (records === null) return { count: 0, nextOffset: offset };
+/**
+ * Reports the ranges of offsets without records, from `offset` on, and returns the offset after the last batch. It goes by the
+ * headers of the batches and opens no record, so the records that compaction has left in a batch count as its last ones.
+ */
+export function findGaps(
+  { records, abortedTransactions }: Fetched,
+  offset: number,
+  onGap: (startOffset: number, endOffset: number) => void,
+): number {
+  if (records === null) return offset;
   const abortedStarts = new Map<number, number[]>();
   for (const { producerId, firstOffset } of (abortedTransactions ?? []).toSorted(
     (a, b) => a.firstOffset - b.firstOffset,
   ))
     getOrInsert(abortedStarts, producerId, () => []).push(firstOffset);
-  let count = 0;
   let nextOffset = offset;
   for (const at of batch.batchesIn(records)) {
-    if (nextOffset >= endOffset || batch.magic(records, at) !== batch.CURRENT_MAGIC) break;
-    const from = Math.max(offset, batch.baseOffset(records, at));
+    if (batch.magic(records, at) !== batch.CURRENT_MAGIC) break;
+    const from = Math.max(offset, nextOffset);
     nextOffset = batch.lastOffset(records, at) + 1;
     const starts = batch.isTransactional(records, at) ? abortedStarts.get(batch.producerId(records, at)) : undefined;
     const isAborted = (starts?.[0] ?? nextOffset) < nextOffset;
     // The next marker of a producer ends its aborted transaction.
     if (isAborted && batch.isControl(records, at)) starts?.shift();
-    if (!isAborted && !batch.isControl(records, at))
-      count += Math.max(0, Math.min(batch.recordCount(records, at), Math.min(nextOffset, endOffset) - from));
+    const recordCount = isAborted || batch.isControl(records, at) ? 0 : batch.recordCount(records, at);
+    if (nextOffset - recordCount > from) onGap(from, nextOffset - recordCount);
   }
-  return { count, nextOffset };
+  return nextOffset;
 }

@@ -1,14 +1,15 @@
 import { getOrInsert } from '../base/get-or-insert.ts';
 import { KafkaError } from '../base/kafka-error.ts';
+import { similarName } from '../base/text/closest.ts';
 import { byTopic } from '../client/admin/by-topic.ts';
 import { ConfigResourceType, describeConfigs } from '../client/admin/configs.ts';
 import { listGroups } from '../client/admin/groups/list-groups.ts';
 import { type KafkaClient, partitionName } from '../client/index.ts';
 import { allowedTo } from '../client/refusals/allowed.ts';
 import { succeeded } from '../client/results.ts';
-import { countRecords } from './backlog.ts';
 import { readListedGroups } from './groups.ts';
-import { isLagPartial, type Logs, totalLag, withLags } from './lag.ts';
+import { isLagPartial, type Logs, totalLag } from './lag.ts';
+import { RecordCounter } from './record-counter.ts';
 import { readAllTopics, readLogOffsets, readReplicaSizes } from './topics.ts';
 import { openTransactions, transactionalProducers } from './transactions.ts';
 
@@ -19,6 +20,8 @@ export interface TopicReader {
   readonly lag: number | null;
   /** Set when `lag` leaves out a partition that has a member and records, but no commit. */
   readonly isLagPartial?: true;
+  /** Set when `lag` includes offsets that may have no record. */
+  readonly isLagEstimate?: true;
 }
 
 /** A topic in the output of `ottla topics`. */
@@ -29,7 +32,7 @@ export interface TopicOverview {
   readonly records: number | null;
   /** Set when producers use transactions. */
   readonly openTransactions?: number;
-  /** Set when `records` includes markers or aborted records, because the topic is too large to count or has an open transaction. */
+  /** Set when `records` may include offsets without a record: the topic is too large, may not be read, or has an open transaction. */
   readonly isEstimate?: true;
   /** The size of the partitions, with the largest replica of each; null when no broker reported it. */
   readonly sizeBytes: number | null;
@@ -42,9 +45,6 @@ export interface TopicOverview {
 
 /** For requests to every broker: one that has just died is still in the metadata, and must not hold up the others. */
 const EACH_BROKER = { timeoutMs: 2000 };
-
-/** The records of topics with transactions are counted by reading, as far as that takes only a moment. */
-const TOPIC_LIMITS = { maxOffsets: 2_000_000, maxBytes: 64_000_000, maxTotalBytes: 64_000_000, timeoutMs: 3000 };
 
 async function configsOf(admin: KafkaClient, topics: readonly string[]): Promise<Map<string, Map<string, string>>> {
   const described = await describeConfigs(
@@ -61,7 +61,7 @@ async function configsOf(admin: KafkaClient, topics: readonly string[]): Promise
 }
 
 /** Returns the groups of each topic that have members or committed offsets. */
-async function readersOf(admin: KafkaClient, logs: Logs): Promise<Map<string, TopicReader[]>> {
+async function readersOf(admin: KafkaClient, logs: Logs, counter: RecordCounter): Promise<Map<string, TopicReader[]>> {
   const listings = (await listGroups(admin, EACH_BROKER)).groups.toSorted((a, b) => (a.groupId < b.groupId ? -1 : 1));
   const ofType = (type: RegExp) => listings.filter(({ groupType }) => type.test(groupType));
   const groups = await Promise.all([
@@ -70,11 +70,12 @@ async function readersOf(admin: KafkaClient, logs: Logs): Promise<Map<string, To
     readListedGroups(admin, ofType(/^(?!share$)/i)),
   ]);
   const readers = new Map<string, TopicReader[]>();
-  for (const group of await withLags(admin, groups.flat(), logs)) {
+  for (const group of groups.flat().map((found) => counter.withLag(found, logs))) {
     for (const [topic, partitions] of byTopic(group.partitions)) {
       const lag = partitions.some(({ committed }) => committed !== null) ? totalLag({ partitions }) : null;
       const partial = lag !== null && isLagPartial(partitions) && { isLagPartial: true as const };
-      getOrInsert(readers, topic, () => []).push({ group: group.groupId, lag, ...partial });
+      const estimate = counter.isLagEstimate(partitions) && { isLagEstimate: true as const };
+      getOrInsert(readers, topic, () => []).push({ group: group.groupId, lag, ...partial, ...estimate });
     }
   }
   return readers;
@@ -90,23 +91,32 @@ function sumOf(partitions: readonly string[], sizeOf: (name: string) => number |
   return sum;
 }
 
-/** Describes all topics, or the named ones. Unnamed internal topics are included only with `listInternal`. */
+/** The error for topics that do not exist, with similar names. */
+export function missingTopics(missing: readonly string[], existing: readonly string[]): KafkaError {
+  const similar = [...new Set(missing.flatMap((name) => similarName(name, existing) ?? []))];
+  const hint = similar.length === 0 ? '' : `; did you mean ${similar.join(', ')}?`;
+  return new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${missing.join(', ')}${hint}`);
+}
+
+/**
+ * Describes all topics, or the named ones. Unnamed internal topics are included only with `listInternal`.
+ * @param counter one from an earlier call reads only what is new
+ */
 export async function topicOverviews(
   admin: KafkaClient,
   names: readonly string[],
   listInternal: boolean,
+  counter = new RecordCounter(),
 ): Promise<TopicOverview[]> {
   const all = await readAllTopics(admin);
   const missing = names.filter((name) => !all.has(name));
-  if (missing.length > 0) {
-    throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${missing.join(', ')}`);
-  }
+  if (missing.length > 0) throw missingTopics(missing, [...all.keys()]);
   const topics = [...new Set(names.length === 0 ? [...all.keys()].sort() : names)]
     .flatMap((name) => all.get(name) ?? [])
     .filter(({ isInternal }) => !isInternal || listInternal || names.length > 0);
   if (topics.length === 0) return [];
-  const partitions = topics.flatMap(({ name: topic, partitions: facts }) =>
-    facts.flatMap(({ leader }, partition) => (leader < 0 ? [] : { topic, partition })),
+  const partitions = topics.flatMap(({ name: topic, id: topicId, partitions: facts }) =>
+    facts.flatMap(({ leader }, partition) => (leader < 0 ? [] : { topic, topicId, partition })),
   );
   const allowed = await allowedTo(admin);
   const withConfigs = topics.flatMap(({ name }) => (allowed.onTopic('DESCRIBE_CONFIGS', name) ? name : []));
@@ -117,32 +127,31 @@ export async function topicOverviews(
     configsOf(admin, withConfigs),
     transactionalProducers(admin, readable).then(byTopic),
   ]);
-  const readers = await readersOf(admin, logs);
-  const wholeLogs = readable.flatMap(({ topic, partition }) => {
-    const log = producers.has(topic) ? logs.get(partitionName(topic, partition)) : undefined;
-    return log === undefined ? [] : { topic, partition, offset: log.startOffset, endOffset: log.endOffset };
+  const sizeOf = (name: string): number | undefined => {
+    const replicas = sizes.get(name);
+    return replicas && Math.max(...replicas.values());
+  };
+  const counted = partitions.flatMap((place) => {
+    const name = partitionName(place.topic, place.partition);
+    const log = logs.get(name);
+    return log === undefined ? [] : { ...place, ...log, sizeBytes: sizeOf(name) ?? null };
   });
-  const countOf = await countRecords(admin, wholeLogs, TOPIC_LIMITS);
-  const counts = new Map(wholeLogs.map((log) => [partitionName(log.topic, log.partition), countOf(log)]));
+  await counter.follow(admin, counted);
+  const readers = await readersOf(admin, logs, counter);
+  const logsByTopic = byTopic(counted);
   return topics.map(({ name, partitions: facts }) => {
     const partitionNames = facts.map((_, partition) => partitionName(name, partition));
     const config = configs.get(name);
     const open = producers.has(name) ? openTransactions(producers.get(name) ?? []) : undefined;
+    const own = logsByTopic.get(name) ?? [];
+    const { count, isExact } = counter.total(own);
     return {
       topic: name,
       partitions: facts.length,
-      records: sumOf(partitionNames, (partition) => {
-        const log = logs.get(partition);
-        return log && (counts.get(partition)?.count ?? log.endOffset - log.startOffset);
-      }),
+      records: own.length === facts.length ? count : null,
       ...(open === undefined ? {} : { openTransactions: new Set(open.map(({ producerId }) => producerId)).size }),
-      ...(partitionNames.some((partition) => counts.get(partition)?.isExact === false)
-        ? { isEstimate: true as const }
-        : {}),
-      sizeBytes: sumOf(partitionNames, (partition) => {
-        const replicas = sizes.get(partition);
-        return replicas && Math.max(...replicas.values());
-      }),
+      ...(isExact && !open?.length ? {} : { isEstimate: true as const }),
+      sizeBytes: sumOf(partitionNames, sizeOf),
       cleanupPolicy: config?.get('cleanup.policy') ?? '',
       retentionMs: Number(config?.get('retention.ms') ?? Number.NaN),
       retentionBytes: Number(config?.get('retention.bytes') ?? Number.NaN),

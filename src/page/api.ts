@@ -62,6 +62,8 @@ export interface GroupSummary {
   readonly lag: number | null;
   /** True when members have partitions without a committed offset: more records may wait than `lag` says. */
   readonly isLagPartial: boolean;
+  /** Set when `lag` may include offsets without a record, because they were not read. */
+  readonly isLagEstimate?: true | undefined;
   /** Records that the group commits per second. */
   readonly recordsPerSecond: number;
 }
@@ -103,7 +105,7 @@ export interface GroupDetail extends GroupSummary {
   readonly partitions: readonly GroupPartition[];
   /** The bars of its first `topics`. They are from the same moment as the rest, so that no two panels disagree. */
   readonly logs: readonly (TopicPositions & { readonly topic: string })[];
-  /** The present value of its curve, which counts the markers of transactions, too; null when `lag` is. */
+  /** The lag in offsets, which counts the markers of transactions, too; null when `lag` is. */
   readonly offsetLag: number | null;
   /** The doctor's problems and warnings about it. */
   readonly findings: readonly Finding[];
@@ -159,6 +161,10 @@ export interface OffsetChange {
   readonly to: number;
   /** The record that the group will read next; null at the end of the partition. Only in the preview. */
   readonly nextRecord: RecordSummary | null;
+  /** The records between `from` and `to`. Only in the preview. */
+  readonly recordCount?: number;
+  /** Set when `recordCount` may include offsets without a record, because they were not read. */
+  readonly isEstimate?: true | undefined;
 }
 
 // DELETE /_/groups/GROUP deletes a group without members.
@@ -243,8 +249,10 @@ export interface TopicSummary {
   readonly partitionCount: number;
   readonly replicationFactor: number;
   readonly isInternal: boolean;
-  /** The records between the first and the last offset. */
+  /** The records, without the markers of transactions and aborted records. */
   readonly recordCount: number;
+  /** Set when `recordCount` may include offsets without a record, because they were not read. */
+  readonly isEstimate?: true | undefined;
   readonly sizeBytes: number | null;
   readonly recordsPerSecond: number;
   /** Partitions with a replica that is not in sync, and those without a leader. */
@@ -281,6 +289,7 @@ export interface TopicPartitionDetail {
   readonly isr: readonly number[];
   readonly startOffset: number;
   readonly endOffset: number;
+  readonly recordCount: number;
   readonly sizeBytes: number | null;
 }
 

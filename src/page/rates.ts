@@ -1,7 +1,12 @@
-/** Measures how fast sums of offsets grow, such as the ends of a topic or the commits of a group. */
+import { partitionName } from '../client/index.ts';
+import type { Backlog } from '../inspect/backlog.ts';
+import type { RecordCounter } from '../inspect/record-counter.ts';
+
+/** Measures how fast sums grow, such as the records of a topic or those that a group has committed. */
 export class Rates {
   readonly #averageMs: number | undefined;
   readonly #samples = new Map<string, { readonly atMs: number; readonly sum: number }[]>();
+  readonly #passed = new Map<string, { readonly offsets: ReadonlyMap<string, number>; readonly sum: number }>();
 
   /** @param averageMs a rate is the average of this time; by default of the time since the last sample */
   constructor(averageMs?: number) {
@@ -13,7 +18,7 @@ export class Rates {
     const averageMs = this.#averageMs;
     const known = this.#samples.get(name) ?? [];
     const samples = averageMs === undefined ? known.slice(-1) : known.filter((old) => atMs - old.atMs <= averageMs);
-    // The offsets were reset.
+    // The sum has begun again.
     if (sum < (samples.at(-1)?.sum ?? 0)) samples.length = 0;
     const [first] = samples;
     this.#samples.set(name, [...samples, { atMs, sum }]);
@@ -22,8 +27,23 @@ export class Rates {
     return rate < 10 ? Math.round(rate * 10) / 10 : Math.round(rate);
   }
 
+  /** Like {@link of}, for the records that offsets have passed: the ends of a topic, or the commits of a group. */
+  ofOffsets(name: string, places: readonly Omit<Backlog, 'endOffset'>[], counter: RecordCounter, atMs: number): number {
+    const before = this.#passed.get(name);
+    const offsets = new Map<string, number>();
+    let sum = before?.sum ?? 0;
+    for (const { topic, partition, offset: endOffset } of places) {
+      const key = partitionName(topic, partition);
+      sum += counter.count({ topic, partition, offset: before?.offsets.get(key) ?? endOffset, endOffset }).count;
+      offsets.set(key, endOffset);
+    }
+    this.#passed.set(name, { offsets, sum });
+    return this.of(name, sum, atMs);
+  }
+
   /** Forgets all other names. */
   keepOnly(names: ReadonlySet<string>): void {
-    for (const name of this.#samples.keys()) if (!names.has(name)) this.#samples.delete(name);
+    for (const known of [this.#samples, this.#passed])
+      for (const name of known.keys()) if (!names.has(name)) known.delete(name);
   }
 }

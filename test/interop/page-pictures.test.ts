@@ -123,7 +123,7 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
   test('a point of a curve is read with the keyboard and with the pointer', async () => {
     await fill('returns', 'refunds');
     const page = await open(`${broker.url}/groups/refunds`);
-    const chart = page.getByRole('slider', { name: 'Lag in offsets' });
+    const chart = page.getByRole('slider', { name: 'Lag in records' });
     const words = chart.getByText(/^\d\d:\d\d:\d\d: lag/);
     await chart.hover({ position: { x: 1, y: 50 } });
     await words.waitFor();

@@ -1,9 +1,11 @@
 /** Goal: the page shows groups as they live: members, lag, events with reasons; it moves offsets, but not under active members. */
+
 import { type Consumer, Kafka, logLevel } from 'kafkajs';
 import { afterEach, expect, onTestFinished, test } from 'vitest';
 import { count } from '../../src/base/text/counts.ts';
 import type { Broker } from '../../src/index.ts';
 import { withLag } from '../../src/inspect/lag.ts';
+import { RecordCounter } from '../../src/inspect/record-counter.ts';
 import type { GroupDetail, GroupsEvent, OffsetChange, TimelineEvent } from '../../src/page/api.ts';
 import { partitionsOf, summaryOf } from '../../src/page/groups/group-summary.ts';
 import { Rates } from '../../src/page/rates.ts';
@@ -154,7 +156,7 @@ test('a partition in which nothing was committed counts as unread, also when no 
   const group = withLag({ ...listing, partitionAssignor: '', members: [], partitions }, logs);
   const names = partitionsOf(group, logs).map(({ topic, partition }) => `${topic}-${partition}`);
   expect(names).toEqual(['orders-0', 'orders-1']);
-  expect(summaryOf(group, logs, new Rates(), 0)).toMatchObject({ lag: 1, isLagPartial: true });
+  expect(summaryOf(group, logs, new Rates(), new RecordCounter(), 0)).toMatchObject({ lag: 1, isLagPartial: true });
 });
 
 test('the offsets of a group without commits can be set in a topic that is named', async () => {

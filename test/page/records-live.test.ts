@@ -87,7 +87,8 @@ async function startLive({ isRemote = false, readMs = 0, more = [] as MemoryLog[
   };
   const logs = { isRemote, refresh, unreadableTopics: [] };
   const decoding = new Decoding(async () => ({ decoder: { decode: async () => undefined } }));
-  const live = new LiveRecords({ clock, logs, decoding, keep: () => null });
+  const totals = async () => ({ recordCount: 0, recordsPerSecond: 0, topicCount: 0 });
+  const live = new LiveRecords({ clock, logs, decoding, totals, keep: () => null });
   const query = await parseQuery('', 0);
   const open = async (): Promise<Tab> => {
     const tab = new Tab();

@@ -17,3 +17,8 @@ export function plural(value: number, one: string, several = `${one}s`): string 
 export function counted(value: number, noun: string, format: (value: number) => string = count): string {
   return `${format(value)} ${plural(value, noun)}`;
 }
+
+/** The word before a number that is an estimate, with its space; else empty. */
+export function about(isEstimate: boolean | undefined): string {
+  return isEstimate ? 'about ' : '';
+}

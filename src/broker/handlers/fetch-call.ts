@@ -1,6 +1,6 @@
 import { EMPTY_BUFFER } from '../../base/bytes.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
-import { PAGE_CLIENT_ID } from '../../base/own-clients.ts';
+import { isOwnClientId } from '../../base/own-clients.ts';
 import type { ReadResult } from '../../log/partition-log-types.ts';
 import { ErrorCode, errorCodeOf } from '../../protocol/error-codes.ts';
 import type { FetchRequest, fetchResponse } from '../../protocol/messages/01-fetch.ts';
@@ -402,8 +402,8 @@ export class FetchCall {
       const partition = replicaManager.get(request.topicName ?? '', request.partition);
       if (partition === undefined) continue;
       partition.traffic.bytesOut += recordsSizeBytes;
-      // The page must not draw its own reads.
-      if (this.#context.clientId !== PAGE_CLIENT_ID)
+      // The reads of ottla's own page and tools are no traffic of an application.
+      if (!isOwnClientId(this.#context.clientId))
         partition.consumed(recordCountOf(chunks, request.fetchOffset), recordsSizeBytes);
     }
   }

@@ -39,8 +39,10 @@ export interface TopicUse {
 export interface TopicRead extends TopicUse {
   readonly partitions: readonly {
     readonly partition: number;
-    /** The offsets after the one that the client has last asked for. */
+    /** The records from the offset that the client has last asked for. */
     readonly lag: number;
+    /** Set when `lag` may include offsets without a record, because they were not read. */
+    readonly isLagEstimate?: true | undefined;
     /** The time for which it has asked for the same offset while records waited. */
     readonly stalledMs: number;
     readonly idleMs: number;

@@ -1,9 +1,12 @@
-import type { Clock } from '../../base/clock.ts';
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import { type FindOwners, findSocketOwners, machineKey } from '../../base/system/processes/socket-owners.ts';
 import type { BrokerView, ConnectionView } from '../../broker/broker-view.ts';
+import { partitionName } from '../../client/index.ts';
 import { isLoopback } from '../../http/addresses.ts';
+import type { CountedLog } from '../../inspect/record-counter.ts';
+import type { PageContext } from '../context.ts';
 import { Rates } from '../rates.ts';
+import { counterOf, followLogs } from '../record-counts.ts';
 import type { SeenConnection, TopicRead, TopicUse } from './api.ts';
 import { isKafkaClient, kindOf, summaryOf } from './client-summaries.ts';
 import { programOf } from './names.ts';
@@ -37,7 +40,7 @@ interface Memory {
 
 /** Describes the connections of this broker. It works only when it is asked, and compares with the look before. */
 export class SeenConnections {
-  readonly #clock: Clock;
+  readonly #context: PageContext;
   readonly #broker: BrokerView;
   readonly #findOwners: FindOwners;
   readonly #memories = new Map<ConnectionView, Memory>();
@@ -46,8 +49,8 @@ export class SeenConnections {
   #lookedMs = Number.NEGATIVE_INFINITY;
   #lookUp: Promise<void> = Promise.resolve();
 
-  constructor(clock: Clock, broker: BrokerView, findOwners = findSocketOwners) {
-    this.#clock = clock;
+  constructor(context: PageContext, broker: BrokerView, findOwners = findSocketOwners) {
+    this.#context = context;
     this.#broker = broker;
     this.#findOwners = findOwners;
   }
@@ -58,8 +61,10 @@ export class SeenConnections {
     // A look must not overtake the one that has begun to find the process of a connection.
     this.#lookUp = this.#lookUp.then(() => this.#findProcesses(present));
     await this.#lookUp;
+    const logs = this.#fetchedLogs(present);
+    await followLogs(this.#context, [...logs.values()]);
     const open = new Set(this.#broker.connections());
-    const nowMs = this.#clock.monotonicMs();
+    const nowMs = this.#context.clock.monotonicMs();
     const rateNames = new Set<string>();
     const rateOf = (name: string, sum: number): number => {
       // All of a new sum has come since the last look.
@@ -79,7 +84,7 @@ export class SeenConnections {
         this.#memories.delete(info);
         continue;
       }
-      const reads = isClosed ? [] : this.#readsOf(info, memory, nowMs, rateOf);
+      const reads = isClosed ? [] : this.#readsOf(info, memory, logs, nowMs, rateOf);
       const groups = [...memory.groups];
       seen.push({
         summary: summaryOf(this.#broker, info, tap, groups),
@@ -97,6 +102,24 @@ export class SeenConnections {
     this.#rateNames = rateNames;
     this.#lookedMs = nowMs;
     return seen;
+  }
+
+  /** The present offsets of the logs that applications read here, by `topic-partition`. */
+  #fetchedLogs(connections: readonly ConnectionView[]): Map<string, CountedLog> {
+    const logs = new Map<string, CountedLog>();
+    const add = (topic: string, partition: number): void => {
+      const log = this.#broker.replica(topic, partition)?.log;
+      const topicId = this.#broker.metadata.topic(topic)?.id;
+      if (log === undefined || topicId === undefined) return;
+      const { logStartOffset: startOffset, highWatermark: endOffset, sizeBytes } = log;
+      logs.set(partitionName(topic, partition), { topic, topicId, partition, startOffset, endOffset, sizeBytes });
+    };
+    for (const info of connections.filter((connection) => kindOf(connection) === 'client')) {
+      for (const { topicName, partition } of info.fetched) add(topicName ?? '', partition);
+      for (const [topic, { positions }] of this.#memories.get(info)?.reads ?? [])
+        for (const partition of positions.keys()) add(topic, partition);
+    }
+    return logs;
   }
 
   async #findProcesses(connections: readonly ConnectionView[]): Promise<void> {
@@ -127,30 +150,40 @@ export class SeenConnections {
   #readsOf(
     info: ConnectionView,
     { reads }: Memory,
+    logs: ReadonlyMap<string, CountedLog>,
     nowMs: number,
     rateOf: (name: string, sum: number) => number,
   ): TopicRead[] {
     if (kindOf(info) !== 'client') return [];
     const fetchedMs = info.lastFetchMs;
-    for (const { topicName, partition, fetchOffset: offset } of info.fetched) {
-      if (topicName === undefined) continue;
+    const counter = counterOf(this.#context);
+    for (const { topicName = '', partition, fetchOffset } of info.fetched) {
+      const log = logs.get(partitionName(topicName, partition));
+      if (log === undefined) continue;
+      // Later offsets are not counted yet. They belong to the next look.
+      const offset = Math.min(fetchOffset, log.endOffset);
       const read = getOrInsert(reads, topicName, () => ({ recordCount: 0, positions: new Map<number, Position>() }));
       const position = getOrInsert(read.positions, partition, () => ({ offset, fetchedMs, movedMs: nowMs }));
-      read.recordCount += Math.max(0, offset - position.offset);
+      read.recordCount += counter.count({
+        topic: topicName,
+        partition,
+        offset: position.offset,
+        endOffset: offset,
+      }).count;
       if (offset !== position.offset) position.movedMs = nowMs;
       Object.assign(position, { offset, fetchedMs });
     }
     return [...reads].flatMap(([topic, { recordCount, positions }]) => {
       const partitions = [...positions].flatMap(([partition, position]) => {
-        const log = this.#broker.replica(topic, partition)?.log;
+        const log = logs.get(partitionName(topic, partition));
         if (log === undefined || fetchedMs - position.fetchedMs > GIVEN_UP_MS) {
           positions.delete(partition);
           return [];
         }
-        const lag = Math.max(0, log.highWatermark - Math.max(position.offset, log.logStartOffset));
+        const { count: lag, isExact } = counter.count({ ...log, offset: Math.max(position.offset, log.startOffset) });
         if (lag === 0) position.movedMs = nowMs;
         const [stalledMs = 0, idleMs = 0] = [position.movedMs, position.fetchedMs].map((ms) => Math.round(nowMs - ms));
-        return { partition, lag, stalledMs, idleMs };
+        return { partition, lag, isLagEstimate: !isExact || undefined, stalledMs, idleMs };
       });
       if (partitions.length === 0) {
         reads.delete(topic);

@@ -46,7 +46,7 @@ export class Survey {
     const { broker, clock } = context;
     const groups = new GroupWatch(context);
     this.#context = context;
-    this.#own = broker && new SeenConnections(clock, broker);
+    this.#own = broker && new SeenConnections(context, broker);
     this.#backlogs = new Latest(clock, () => groups.read());
   }
 

@@ -5,10 +5,12 @@ import type { BrokerView, Changing, Steps } from '../../broker/broker-view.ts';
 import { HttpError } from '../../http/answer.ts';
 import type { PageContext, PagePart } from '../context.ts';
 import { readGroups } from '../groups/group-summary.ts';
+import { counterOf } from '../record-counts.ts';
 import { TopicReaders } from '../topics/readers.ts';
+import { readTopicStates } from '../topics/topic-state.ts';
 import type { Curves, Mark } from './api.ts';
 import { allParts, ownPart, type Part, type Question } from './parts.ts';
-import { WatchedCurves } from './watched.ts';
+import { ESTIMATE_NOTE, WatchedCurves } from './watched.ts';
 
 /** The limit of topics and of groups in one question. */
 const MAX_NAMES = 100;
@@ -138,7 +140,7 @@ async function topicCurves(
   };
 }
 
-/** The offsets that a topic has gained per second in each step. Followers know them also after the leader has died. */
+/** The records that a topic has gained per second in each step. Followers know its offsets also after the leader has died. */
 async function offsetRates(
   context: PageContext,
   broker: BrokerView,
@@ -146,18 +148,21 @@ async function offsetRates(
   steps: Steps,
 ): Promise<(number | null)[]> {
   const parts = await allParts(context, broker, { steps, topics: [topic], groupIds: [], isForLag: true });
-  const partitionCount = broker.metadata.topic(topic)?.partitions.length ?? 0;
+  const [state] = await readTopicStates(context, [topic]);
   const logs = parts.flatMap((part) => part.logs);
   return Array.from({ length: STEP_COUNT }, (_, index) => {
     const known = logs.filter(({ firstKnownStep }) => firstKnownStep < steps[0] + index);
-    const sumAt = (at: number): number => {
+    const endsAt = (at: number): Map<number, number> => {
       const ends = new Map<number, number>();
       for (const { replicas } of known)
         for (const { partition, end } of replicas)
           ends.set(partition, Math.max(ends.get(partition) ?? 0, valueAt(end, at)));
-      return ends.size < partitionCount ? Number.NaN : [...ends.values()].reduce((sum, end) => sum + end, 0);
+      return ends;
     };
-    const growth = sumAt(index + 1) - sumAt(index);
+    const [before, after] = [endsAt(index), endsAt(index + 1)];
+    let growth = after.size === state?.partitions.length ? 0 : Number.NaN;
+    for (const [partition, endOffset] of after)
+      growth += counterOf(context).count({ topic, partition, offset: before.get(partition) ?? 0, endOffset }).count;
     return growth >= 0 ? (growth * 1000) / STEP_MS : null;
   });
 }
@@ -171,6 +176,7 @@ async function lagCurve(context: PageContext, broker: BrokerView, groupId: strin
   const steps = presentSteps(context);
   const question = { steps, topics, groupIds: [groupId], isForLag: true };
   const parts = await allParts(context, broker, question);
+  await readTopicStates(context, topics);
   const replicas = new Map<string, { firstKnownStep: number; start: Changing; end: Changing }[]>();
   const pasts = new Map<string, (readonly number[])[]>();
   for (const { logs, positions } of parts) {
@@ -187,8 +193,10 @@ async function lagCurve(context: PageContext, broker: BrokerView, groupId: strin
     const logs = replicas.get(`${topic} ${partition}`) ?? [];
     const finished =
       unfinishedCount === undefined ? 0 : Math.max(...logs.map(({ end }) => end.present)) - unfinishedCount;
-    return { logs, pasts: pasts.get(`${topic} ${partition}`) ?? [], present: Math.max(committed ?? 0, finished) };
+    const present = Math.max(committed ?? 0, finished);
+    return { topic, partition, logs, pasts: pasts.get(`${topic} ${partition}`) ?? [], present };
   });
+  let isEstimate = false;
   // The last point is the present.
   const lag = Array.from({ length: STEP_COUNT + 2 }, (_, index): number | null => {
     const step = steps[0] + index;
@@ -200,10 +208,16 @@ async function lagCurve(context: PageContext, broker: BrokerView, groupId: strin
       const position = earlier.length === 0 ? source.present : Math.min(...earlier);
       if (position < 0) continue;
       const from = Math.max(position, ...logs.map(({ start }) => valueAt(start, index)));
-      sum = (sum ?? 0) + Math.max(0, ...logs.map(({ end }) => valueAt(end, index) - from));
+      const endOffset = Math.max(from, ...logs.map(({ end }) => valueAt(end, index)));
+      const { topic, partition } = source;
+      const { count, isExact } = counterOf(context).count({ topic, partition, offset: from, endOffset });
+      // The position of a share group is a sum, so the markers after it are not known.
+      isEstimate ||= !isExact || (group.groupType === 'share' && count < endOffset - from);
+      sum = (sum ?? 0) + count;
     }
     return sum;
   });
   const timesMs = lag.map((_, index) => Math.min((steps[0] + index) * STEP_MS, context.clock.nowMs()));
-  return { timesMs, values: { lag }, marks: marksOf(parts, question), notes: lostRebalances(broker, parts, steps) };
+  const notes = [...lostRebalances(broker, parts, steps), ...(isEstimate ? [ESTIMATE_NOTE] : [])];
+  return { timesMs, values: { lag }, marks: marksOf(parts, question), notes };
 }

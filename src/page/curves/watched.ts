@@ -3,25 +3,27 @@ import type { Timer } from '../../base/clock.ts';
 import { messageOf } from '../../base/errors.ts';
 import { STEP_COUNT, STEP_MS } from '../../base/recent-values.ts';
 import { counted } from '../../base/text/counts.ts';
-import { type KafkaClient, partitionName } from '../../client/index.ts';
-import { succeeded } from '../../client/results.ts';
-import { totalLag, withLag } from '../../inspect/lag.ts';
-import { readLogOffsets, readTopics } from '../../inspect/topics.ts';
+import { totalLag } from '../../inspect/lag.ts';
 import type { PageContext } from '../context.ts';
-import { readGroups } from '../groups/group-summary.ts';
+import { readGroups, topicsOf } from '../groups/group-summary.ts';
+import { counterOf } from '../record-counts.ts';
+import { logsOf, readTopicStates, type TopicState } from '../topics/topic-state.ts';
 import type { Curves, Mark } from './api.ts';
 
 /** The limit of topics and groups that are watched together. The one that was shown longest ago makes room. */
 const MAX_WATCHES = 20;
 const KEPT_MS = STEP_COUNT * STEP_MS;
-const OPTIONS = { timeoutMs: STEP_MS };
+
+export const ESTIMATE_NOTE =
+  'Parts of the curve are estimates: they also count offsets without a record, such as the markers of transactions.';
 
 type Kind = 'topic' | 'group';
 
 /** A topic or group at one moment. */
 interface Sight {
-  /** The sum of a topic's end offsets, or the lag of a group; null = unknown. */
+  /** The records that a topic has gained per second, or the lag of a group; null = unknown. */
   readonly value: number | null;
+  readonly isEstimate?: boolean;
   /** The leader of each partition, or the members of a group as one text. Empty = unknown. */
   readonly holders: readonly (number | string)[];
 }
@@ -29,6 +31,7 @@ interface Sight {
 interface Point {
   readonly timeMs: number;
   readonly value: number | null;
+  readonly isEstimate: boolean | undefined;
   readonly mark: Mark | undefined;
 }
 
@@ -39,23 +42,39 @@ const NOTES: Readonly<Record<Kind, string>> = {
     'Another Kafka tells only its offsets: the curve begins when this group is first opened, and failovers are missing.',
 };
 
-async function seeTopic(client: KafkaClient, topic: string): Promise<Sight> {
-  const leaders = (await readTopics(client, [topic], OPTIONS)).get(topic)?.partitions.map(({ leader }) => leader) ?? [];
-  if (leaders.length === 0 || leaders.includes(-1)) return { value: null, holders: leaders };
-  const places = leaders.map((_, partition) => ({ topic, partition }));
-  const logs = [...succeeded(await readLogOffsets(client, places, OPTIONS)).values()];
-  const sum = logs.reduce((total, { endOffset }) => total + endOffset, 0);
-  return { value: logs.length === places.length ? sum : null, holders: leaders };
+/** Returns the function that looks at a topic. It compares the ends with those of its call before. */
+function topicSights(context: PageContext, topic: string): () => Promise<Sight> {
+  let last: { readonly state: TopicState; readonly timeMs: number } | undefined;
+  return async () => {
+    const [state] = await readTopicStates(context, [topic]);
+    const holders = state?.partitions.map(({ leader }) => leader) ?? [];
+    const before = last;
+    const timeMs = context.clock.nowMs();
+    last = state?.partitions.every(({ hasOffsets }) => hasOffsets) ? { state, timeMs } : undefined;
+    if (last === undefined || before?.state.topicId !== last.state.topicId || timeMs <= before.timeMs)
+      return { value: null, holders };
+    const { count, isExact } = counterOf(context).total(
+      last.state.partitions.map(({ partition, endOffset }) => {
+        return { topic, partition, startOffset: before.state.partitions[partition]?.endOffset ?? 0, endOffset };
+      }),
+    );
+    return { value: (count * 1000) / (timeMs - before.timeMs), isEstimate: !isExact, holders };
+  };
 }
 
-async function seeGroup(client: KafkaClient, groupId: string): Promise<Sight> {
-  const [group] = await readGroups(client, groupId);
+async function seeGroup(context: PageContext, groupId: string): Promise<Sight> {
+  const [group] = await readGroups(await context.admin(), groupId);
   if (group?.coordinator === undefined) return { value: null, holders: [] };
-  const read = group.partitions.filter(({ committed }) => committed !== null);
-  const logs = succeeded(await readLogOffsets(client, read, OPTIONS));
-  const isKnown = read.length > 0 && read.every(({ topic, partition }) => logs.has(partitionName(topic, partition)));
+  const logs = logsOf(await readTopicStates(context, [...topicsOf(group)]));
+  const counter = counterOf(context);
+  const partitions = counter.withLag(group, logs).partitions.filter(({ committed }) => committed !== null);
+  const isKnown = partitions.length > 0 && partitions.every(({ log }) => log !== undefined);
   const members = group.members.map(({ memberId }) => memberId).sort();
-  return { value: isKnown ? totalLag(withLag(group, logs)) : null, holders: [members.join()] };
+  return {
+    value: isKnown ? totalLag({ partitions }) : null,
+    isEstimate: counter.isLagEstimate(partitions),
+    holders: [members.join()],
+  };
 }
 
 /** One topic or group. It is read every five seconds, until nobody has asked for 15 minutes. */
@@ -64,6 +83,7 @@ class Watch {
   readonly #context: PageContext;
   readonly #kind: Kind;
   readonly #name: string;
+  readonly #see: () => Promise<Sight>;
   readonly #points: Point[] = [];
   readonly #firstLook: Promise<void>;
   #holders: Sight['holders'] = [];
@@ -75,6 +95,7 @@ class Watch {
     this.#context = context;
     this.#kind = kind;
     this.#name = name;
+    this.#see = kind === 'topic' ? topicSights(context, name) : () => seeGroup(context, name);
     this.askedMs = context.clock.monotonicMs();
     this.#firstLook = this.#look();
   }
@@ -87,17 +108,16 @@ class Watch {
   async curves(): Promise<Curves> {
     await this.#firstLook;
     const points = this.#points;
-    const rates = points.map(({ timeMs, value }, at) => {
-      const before = points[at - 1];
-      // The offsets go back when a topic is made again.
-      if (value === null || before?.value == null || value < before.value || timeMs <= before.timeMs) return null;
-      return ((value - before.value) * 1000) / (timeMs - before.timeMs);
-    });
+    const values = points.map(({ value }) => value);
     return {
       timesMs: points.map(({ timeMs }) => timeMs),
-      values: this.#kind === 'topic' ? { recordsIn: rates } : { lag: points.map(({ value }) => value) },
+      values: this.#kind === 'topic' ? { recordsIn: values } : { lag: values },
       marks: points.flatMap(({ mark }) => mark ?? []),
-      notes: [NOTES[this.#kind], ...(this.#problem === undefined ? [] : [this.#problem])],
+      notes: [
+        NOTES[this.#kind],
+        ...(points.some(({ isEstimate }) => isEstimate) ? [ESTIMATE_NOTE] : []),
+        ...(this.#problem === undefined ? [] : [this.#problem]),
+      ],
     };
   }
 
@@ -105,14 +125,14 @@ class Watch {
     const { clock } = this.#context;
     let sight: Sight = { value: null, holders: [] };
     try {
-      sight = await (this.#kind === 'topic' ? seeTopic : seeGroup)(await this.#context.admin(), this.#name);
+      sight = await this.#see();
       this.#problem = undefined;
     } catch (error) {
       this.#problem = `The offsets could not be read: ${messageOf(error)}`;
     }
     const timeMs = clock.nowMs();
     const points = this.#points;
-    points.push({ timeMs, value: sight.value, mark: this.#markOf(sight, timeMs) });
+    points.push({ timeMs, value: sight.value, isEstimate: sight.isEstimate, mark: this.#markOf(sight, timeMs) });
     while (points.length > STEP_COUNT + 1 || (points[0]?.timeMs ?? timeMs) < timeMs - KEPT_MS) points.shift();
     if (sight.holders.length > 0) this.#holders = sight.holders;
     if (clock.monotonicMs() - this.askedMs > KEPT_MS) this.stop();

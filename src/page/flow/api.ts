@@ -4,7 +4,8 @@ export interface FlowTopic {
   readonly name: string;
   readonly partitionCount: number;
   readonly recordCount: number;
-  /** The growth of its offsets. */
+  /** Set when `recordCount` may include offsets without a record, because they were not read. */
+  readonly isEstimate?: true | undefined;
   readonly recordsPerSecond: number;
   /** The partitions without a leader. */
   readonly offline: number;
@@ -37,6 +38,8 @@ export interface FlowEdge {
   readonly recordsPerSecond: number;
   /** null for a write, and when the position of the reader is not known. */
   readonly lag: number | null;
+  /** Set when `lag` may include offsets without a record, because they were not read. */
+  readonly isLagEstimate?: true | undefined;
   /** The reason why waiting records are not read; null when nothing is stuck. */
   readonly stuck: string | null;
   /** The ids of the faults that can hit its requests. */

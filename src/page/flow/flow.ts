@@ -22,6 +22,7 @@ type Edge = Omit<FlowEdge, 'application' | 'faults'>;
 interface Fetches {
   readonly recordsPerSecond: number;
   readonly lag: number;
+  readonly isLagEstimate: boolean;
   readonly stalledMs: number;
 }
 
@@ -37,6 +38,7 @@ function fetchesOf({ clients }: Application): Map<string, Fetches> {
     return {
       recordsPerSecond: reads.reduce((sum, { recordsPerSecond }) => sum + recordsPerSecond, 0),
       lag: latest.reduce((sum, { lag }) => sum + lag, 0),
+      isLagEstimate: latest.some(({ isLagEstimate }) => isLagEstimate),
       stalledMs: latest.reduce((max, { stalledMs }) => Math.max(max, stalledMs), 0),
     };
   };
@@ -78,15 +80,17 @@ function edgesOf(application: Application, groups: readonly WatchedGroup[]): Edg
         group: group.groupId,
         recordsPerSecond: read.recordsPerSecond ?? fetches?.recordsPerSecond ?? 0,
         lag: read.lag ?? fetches?.lag ?? null,
+        isLagEstimate: (read.lag === null ? fetches : read)?.isLagEstimate || undefined,
         stuck: stuckReason(group, read, fetches),
       });
     }
   }
   for (const [topic, fetches] of alone) {
     const { recordsPerSecond, lag } = fetches;
+    const isLagEstimate = fetches.isLagEstimate || undefined;
     // Streams reads a partition of a changelog only until it has restored its state, so it is never behind there.
     if (!STATE_TOPIC.test(topic) || groups.length === 0)
-      edges.push({ ...plain, kind: 'read', topic, recordsPerSecond, lag, stuck: fetchReason(fetches) });
+      edges.push({ ...plain, kind: 'read', topic, recordsPerSecond, lag, isLagEstimate, stuck: fetchReason(fetches) });
     else if (recordsPerSecond > 0) edges.push({ ...plain, kind: 'read', topic, recordsPerSecond });
   }
   return edges;
@@ -149,8 +153,8 @@ function graphOf(
   const holdsState = (name: string): boolean =>
     STATE_TOPIC.test(name) && streams.some(({ groupId }) => name.startsWith(`${groupId}-`));
   const topics = backlogs.topics.map(
-    ({ name, partitionCount, recordCount, recordsPerSecond, offline, isInternal }) => ({
-      ...{ name, partitionCount, recordCount, recordsPerSecond, offline },
+    ({ name, partitionCount, recordCount, isEstimate, recordsPerSecond, offline, isInternal }) => ({
+      ...{ name, partitionCount, recordCount, isEstimate, recordsPerSecond, offline },
       isInternal: isInternal || holdsState(name),
       faults: faults.filter(({ topic }) => topic === name).map(({ id }) => id),
     }),

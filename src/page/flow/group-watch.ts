@@ -1,11 +1,12 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import type { GroupFacts, GroupPartitionFacts } from '../../inspect/groups.ts';
-import { withLags } from '../../inspect/lag.ts';
+import { RecordCounter } from '../../inspect/record-counter.ts';
 import type { TopicSummary } from '../api.ts';
 import type { KnownMember } from '../clients/applications.ts';
 import type { PageContext } from '../context.ts';
 import { readGroups, topicsOf } from '../groups/group-summary.ts';
 import { Rates } from '../rates.ts';
+import { counterOf } from '../record-counts.ts';
 import { logsOf, readTopicStates, summaryOf } from '../topics/topic-state.ts';
 
 const AVERAGE_MS = 5000;
@@ -17,6 +18,7 @@ export interface GroupRead {
   readonly topic: string;
   /** null when nothing is committed. */
   readonly lag: number | null;
+  readonly isLagEstimate: boolean;
   /** The committed records; null unless the group was seen to commit twice, and is not overdue. */
   readonly recordsPerSecond: number | null;
   /** The longest time for which one partition has had waiting records and the same offset. */
@@ -45,6 +47,11 @@ export class Progress {
   /** The looks at which the offsets had changed, with the records up to then. */
   #commits: { readonly atMs: number; readonly recordCount: number }[] = [];
   #lastLookMs = 0;
+  readonly #counter: RecordCounter;
+
+  constructor(counter = new RecordCounter()) {
+    this.#counter = counter;
+  }
 
   look(topic: string, partitions: readonly GroupPartitionFacts[], hasMembers: boolean, nowMs: number): GroupRead {
     let added = 0;
@@ -55,10 +62,17 @@ export class Progress {
       const isStalled = last?.committed === committed && (waiting ?? 0) > 0 && hasMembers;
       if (isStalled) stalledMs = Math.max(stalledMs, nowMs - last.sinceMs);
       else this.#positions.set(partition, { committed, sinceMs: nowMs });
-      if (committed !== null) added += Math.max(0, committed - (last?.committed ?? committed));
+      if (committed !== null)
+        added += this.#counter.count({
+          topic,
+          partition,
+          offset: last?.committed ?? committed,
+          endOffset: committed,
+        }).count;
       if (waiting !== undefined) lag = (lag ?? 0) + waiting;
     }
-    return { topic, lag, stalledMs, recordsPerSecond: this.#rate(added, nowMs) };
+    const isLagEstimate = this.#counter.isLagEstimate(partitions);
+    return { topic, lag, isLagEstimate, stalledMs, recordsPerSecond: this.#rate(added, nowMs) };
   }
 
   // Consumers commit in steps, so a rate is measured from one commit to another.
@@ -96,9 +110,10 @@ export class GroupWatch {
     const found = await readGroups(client);
     const states = await readTopicStates(this.#context);
     const nowMs = this.#context.clock.monotonicMs();
-    const topics = states.map((state) => summaryOf(state, [], this.#rates, nowMs));
+    const topics = states.map((state) => summaryOf(this.#context, state, [], this.#rates));
     this.#rates.keepOnly(new Set(states.map(({ topicId }) => topicId)));
-    const facts = await withLags(client, found, logsOf(states));
+    const logs = logsOf(states);
+    const facts = found.map((group) => counterOf(this.#context).withLag(group, logs));
     const progress = new Map<string, Progress>();
     const groups = facts.map((group) => this.#watch(group, progress, nowMs));
     this.#progress = progress;
@@ -112,7 +127,7 @@ export class GroupWatch {
     for (const entry of group.partitions) byTopic.get(entry.topic)?.push(entry);
     const reads = [...byTopic].map(([topic, partitions]) => {
       const key = `${topic} ${groupId}`;
-      const known = getOrInsert(progress, key, () => this.#progress.get(key) ?? new Progress());
+      const known = getOrInsert(progress, key, () => this.#progress.get(key) ?? new Progress(counterOf(this.#context)));
       return known.look(topic, partitions, members.length > 0, nowMs);
     });
     return {

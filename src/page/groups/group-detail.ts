@@ -4,7 +4,7 @@ import { partitionName } from '../../client/index.ts';
 import { comparePartitions } from '../../client/types.ts';
 import { askForDeliveries, explainDeliveries } from '../../doctor/share-deliveries.ts';
 import type { GroupFacts } from '../../inspect/groups.ts';
-import { type Logs, totalLag, withLag, withLags } from '../../inspect/lag.ts';
+import { type Logs, totalLag, withLag } from '../../inspect/lag.ts';
 import { commandLine } from '../../inspect/words.ts';
 import type { GroupDetail, GroupMember, GroupPartition } from '../api.ts';
 import { Latest } from '../clients/latest.ts';
@@ -12,6 +12,7 @@ import type { PageContext } from '../context.ts';
 import { Diagnoses } from '../doctor.ts';
 import { otherPages } from '../hello.ts';
 import type { Rates } from '../rates.ts';
+import { counterOf } from '../record-counts.ts';
 import { positionsOf } from '../topics/positions.ts';
 import { logsOf, readTopicStates } from '../topics/topic-state.ts';
 import { partitionsOf, readGroups, summaryOf, topicsOf } from './group-summary.ts';
@@ -55,10 +56,11 @@ export async function readGroup(
     found.flatMap((group) => [...topicsOf(group)]),
   );
   const logs = logsOf(states);
-  const [facts] = await withLags(client, found, logs);
+  const counter = counterOf(context);
+  const [facts] = found.map((group) => counter.withLag(group, logs));
   if (facts === undefined) return null;
   const coordinator = facts.coordinator?.id ?? -1;
-  const summary = summaryOf(facts, logs, rates, clock.monotonicMs());
+  const summary = summaryOf(facts, logs, rates, counter, clock.monotonicMs());
   const tool = facts.groupType === 'classic' ? 'consumer' : facts.groupType;
   return {
     ...summary,
@@ -76,7 +78,9 @@ export async function readGroup(
       }),
     ),
     partitions: partitionDetails(context, facts, logs),
-    logs: summary.topics.slice(0, MAX_DRAWN_TOPICS).map((topic) => ({ topic, ...positionsOf(topic, states, [facts]) })),
+    logs: summary.topics
+      .slice(0, MAX_DRAWN_TOPICS)
+      .map((topic) => ({ topic, ...positionsOf(topic, states, [facts], counter) })),
     offsetLag: summary.lag === null ? null : totalLag(withLag(facts, logs)),
     findings: await findingsOf(facts),
     hasTimeline: broker !== undefined && broker.node.nodeId === coordinator,

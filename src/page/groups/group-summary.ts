@@ -3,6 +3,7 @@ import { topicsReadBy } from '../../client/admin/groups/streams-groups.ts';
 import { type KafkaClient, partitionName } from '../../client/index.ts';
 import { type GroupFacts, type GroupPartitionFacts, readListedGroups } from '../../inspect/groups.ts';
 import { isLagPartial, type Logs, totalLag } from '../../inspect/lag.ts';
+import type { RecordCounter } from '../../inspect/record-counter.ts';
 import type { GroupSummary } from '../api.ts';
 import type { Rates } from '../rates.ts';
 
@@ -45,10 +46,18 @@ export function partitionsOf(group: GroupFacts, logs: Logs): GroupPartitionFacts
 }
 
 /** @param group has its lags */
-export function summaryOf(group: GroupFacts, logs: Logs, rates: Rates, nowMs: number): GroupSummary {
+export function summaryOf(
+  group: GroupFacts,
+  logs: Logs,
+  rates: Rates,
+  counter: RecordCounter,
+  nowMs: number,
+): GroupSummary {
   const { groupId, groupType, protocolType, state } = group;
   const partitions = partitionsOf(group, logs);
-  const committedSum = partitions.reduce((sum, { committed }) => sum + (committed ?? 0), 0);
+  const commits = partitions.flatMap(({ topic, partition, committed: offset }) =>
+    offset === null ? [] : { topic, partition, offset },
+  );
   const hasLag = partitions.some(({ lag }) => lag !== undefined);
   const memberCount = group.coordinator === undefined ? null : group.members.length;
   return {
@@ -60,7 +69,8 @@ export function summaryOf(group: GroupFacts, logs: Logs, rates: Rates, nowMs: nu
     topics: [...topicsOf(group)].sort(),
     lag: hasLag ? totalLag(group) : null,
     isLagPartial: isLagPartial(partitions) || (hasLag && partitions.some(({ log }) => log === undefined)),
+    isLagEstimate: counter.isLagEstimate(partitions) || undefined,
     // Offsets of a group without members change only when somebody sets them.
-    recordsPerSecond: memberCount === 0 ? 0 : rates.of(groupId, committedSum, nowMs),
+    recordsPerSecond: memberCount === 0 ? 0 : rates.ofOffsets(groupId, commits, counter, nowMs),
   };
 }

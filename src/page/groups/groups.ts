@@ -1,15 +1,15 @@
 import { partitionName } from '../../client/index.ts';
 import type { EventStream, RouteRequest } from '../../http/answer.ts';
-import { type Logs, withLags } from '../../inspect/lag.ts';
-import type { LogOffsets } from '../../inspect/topics.ts';
-import type { GroupsEvent, TimelineEvent } from '../api.ts';
+import type { GroupsEvent, OffsetChange, TimelineEvent } from '../api.ts';
 import type { PageContext, PagePart } from '../context.ts';
 import { type LiveLoop, liveEvent } from '../live-loop.ts';
 import { Rates } from '../rates.ts';
+import { counterOf } from '../record-counts.ts';
 import { ClusterLogs } from '../records/logs.ts';
 import { Decoding } from '../records/schema-decoding.ts';
+import { logsOf, readTopicStates } from '../topics/topic-state.ts';
 import { groupDoctor, readGroup } from './group-detail.ts';
-import { readGroups, summaryOf } from './group-summary.ts';
+import { readGroups, summaryOf, topicsOf } from './group-summary.ts';
 import { applyReset, deleteGroup, parseReset, planReset, withRecords } from './offset-reset.ts';
 
 /** Consumers commit every few seconds, so the speed of a group is an average of this time. */
@@ -19,7 +19,7 @@ const AVERAGE_MS = 10_000;
 export const groups: PagePart = (context) => {
   const logs = new ClusterLogs(context);
   const decoding = new Decoding(() => context.registry());
-  const list = groupList(context, logs);
+  const list = groupList(context);
   const idOf = ({ params }: RouteRequest): string => params['group'] ?? '';
   return [
     { method: 'GET', path: '/_/groups/live', handle: () => ({ events: (stream) => list.add(stream) }) },
@@ -39,7 +39,7 @@ export const groups: PagePart = (context) => {
       handle: async (request) => {
         const reset = parseReset(await request.json());
         const changes = await planReset(await context.admin(), logs, idOf(request), reset);
-        return { json: await withRecords(logs, decoding, changes) };
+        return { json: await withCounts(context, await withRecords(logs, decoding, changes)) };
       },
     },
     {
@@ -63,23 +63,25 @@ export const groups: PagePart = (context) => {
   ];
 };
 
-/** A copy of the present offsets, because those of a log in this process move on while the groups are read. */
-async function presentOffsets(logs: ClusterLogs): Promise<Logs> {
-  const offsets = new Map<string, LogOffsets>();
-  for (const { topic, partition, startOffset, endOffset } of await logs.refresh()) {
-    offsets.set(partitionName(topic, partition), { startOffset, endOffset });
-  }
-  return offsets;
+/** Adds the number of the records that each change passes over. */
+async function withCounts(context: PageContext, changes: readonly OffsetChange[]): Promise<OffsetChange[]> {
+  const logs = logsOf(await readTopicStates(context, [...new Set(changes.map(({ topic }) => topic))]));
+  return changes.map((change) => {
+    const { topic, partition, from, to } = change;
+    const startOffset = logs.get(partitionName(topic, partition))?.startOffset ?? 0;
+    const passed = { offset: Math.max(startOffset, Math.min(from ?? to, to)), endOffset: Math.max(from ?? to, to) };
+    const { count, isExact } = counterOf(context).count({ topic, partition, ...passed });
+    return { ...change, recordCount: count, isEstimate: !isExact || undefined };
+  });
 }
 
-function groupList(context: PageContext, logs: ClusterLogs): LiveLoop {
+function groupList(context: PageContext): LiveLoop {
   const rates = new Rates(AVERAGE_MS);
   return liveEvent<GroupsEvent>(context, 'groups', async () => {
     const found = await readGroups(await context.admin());
-    const offsets = await presentOffsets(logs);
-    const summaries = (await withLags(await context.admin(), found, offsets)).map((facts) =>
-      summaryOf(facts, offsets, rates, context.clock.monotonicMs()),
-    );
+    const logs = logsOf(await readTopicStates(context, [...new Set(found.flatMap((group) => [...topicsOf(group)]))]));
+    const [counter, nowMs] = [counterOf(context), context.clock.monotonicMs()];
+    const summaries = found.map((group) => summaryOf(counter.withLag(group, logs), logs, rates, counter, nowMs));
     rates.keepOnly(new Set(summaries.map(({ groupId }) => groupId)));
     summaries.sort((a, b) => (a.groupId < b.groupId ? -1 : 1));
     return { groups: summaries };

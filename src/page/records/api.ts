@@ -66,6 +66,8 @@ export interface LiveStatus {
   readonly recordsPerSecond: number;
   /** All records that the topics hold, without internal topics. */
   readonly recordCount: number;
+  /** Set when `recordCount` may include offsets without a record, because they were not read. */
+  readonly isEstimate?: true | undefined;
   readonly topicCount: number;
   /** The topics that the user may describe but not read. They are not counted. */
   readonly unreadableTopics: readonly string[];

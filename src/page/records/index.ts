@@ -5,10 +5,13 @@ import { connectOptions } from '../../inspect/words.ts';
 import * as batch from '../../records/record-batch.ts';
 import type { RecordDetail, RecordTransaction } from '../api.ts';
 import type { PageContext, PagePart } from '../context.ts';
+import { Rates } from '../rates.ts';
+import { readTopicStates, summaryOf } from '../topics/topic-state.ts';
 import { commandFor, describeRecord, type FoundRecord, findRecord, readersOf } from './detail.ts';
 import { exportRecords } from './export.ts';
+import type { LiveOptions } from './live.ts';
 import { LiveRecords } from './live.ts';
-import { ClusterLogs, type ReadableLog } from './logs.ts';
+import { ClusterLogs, isInternalTopic, type ReadableLog } from './logs.ts';
 import { NewestFirst } from './newest-first.ts';
 import { parseQuery, type Query, QueryError } from './query.ts';
 import { rangesOf } from './ranges.ts';
@@ -18,6 +21,7 @@ import { readNewRecord, sendRecord } from './sending.ts';
 import { presentStates, transactionStates } from './transaction-states.ts';
 import { writerOf } from './writer.ts';
 
+const RATE_AVERAGE_MS = 5000;
 const COORDINATORS_TIMEOUT_MS = 1000;
 
 /** The screen Records: new records as they arrive, search, single records, sending and export. */
@@ -58,6 +62,7 @@ class RecordRoutes {
       clock,
       logs: this.#logs,
       decoding: this.#decoding,
+      totals: recordTotals(context, this.#logs),
       keep: (scan) => this.#searches.keep(scan),
     });
   }
@@ -175,4 +180,23 @@ function placeIn({ topic = '', partition = '', offset = '' }: RouteRequest['para
 
 function numberOf(text: string): number {
   return /^\d{1,16}$/.test(text) ? Number(text) : Number.NaN;
+}
+
+/** Returns the function that adds up the topics whose records the screen lists. */
+function recordTotals(context: PageContext, logs: ClusterLogs): LiveOptions['totals'] {
+  const rates = new Rates(RATE_AVERAGE_MS);
+  return async () => {
+    const unreadable = new Set(logs.unreadableTopics);
+    const states = (await readTopicStates(context)).filter(
+      ({ name }) => !isInternalTopic(name) && !unreadable.has(name),
+    );
+    const topics = states.map((state) => summaryOf(context, state, [], rates));
+    rates.keepOnly(new Set(states.map(({ topicId }) => topicId)));
+    return {
+      recordsPerSecond: Math.round(topics.reduce((sum, { recordsPerSecond }) => sum + recordsPerSecond, 0)),
+      recordCount: topics.reduce((sum, { recordCount }) => sum + recordCount, 0),
+      isEstimate: topics.some(({ isEstimate }) => isEstimate) || undefined,
+      topicCount: topics.length,
+    };
+  };
 }

@@ -3,7 +3,7 @@ import { Slices } from '../../base/slices.ts';
 import { isRetriable } from '../../client/index.ts';
 import type { EventStream } from '../../http/answer.ts';
 import type { LiveStatus, RecordSummary, RecordsEvent, RecordsHistory } from '../api.ts';
-import { type ClusterLogs, isInternalTopic, type ReadableLog } from './logs.ts';
+import type { ClusterLogs, ReadableLog } from './logs.ts';
 import { type LogRange, NewestFirst } from './newest-first.ts';
 import type { Query } from './query.ts';
 import { isAskedFor, rangesOf } from './ranges.ts';
@@ -46,6 +46,8 @@ export interface LiveOptions {
   readonly clock: Clock;
   readonly logs: Pick<ClusterLogs, 'refresh' | 'isRemote' | 'unreadableTopics'>;
   readonly decoding: Decoding;
+  /** Counts the records of all topics. Its rate is that since the call before. */
+  totals(): Promise<Omit<LiveStatus, 'unreadableTopics'>>;
   /** Keeps the rest of a scan, so that a search can continue it. Returns its cursor; null when nothing is left. */
   keep(scan: NewestFirst): string | null;
 }
@@ -58,7 +60,7 @@ export class LiveRecords {
   #ends = new WeakMap<ReadableLog, number>();
   #timer: Timer | undefined;
   #started: Promise<void> | undefined;
-  #arrived = 0;
+  #isCounting = false;
   #statusMs = 0;
 
   constructor(options: LiveOptions) {
@@ -115,12 +117,11 @@ export class LiveRecords {
     const startMs = clock.monotonicMs();
     let minDelayMs = logs.isRemote ? REMOTE_DELAY_MS : MIN_DELAY_MS;
     try {
-      const all = await logs.refresh();
-      const grown = this.#grown(all);
+      const grown = this.#grown(await logs.refresh());
       for (const audience of this.#audiences.values()) {
         if (grown.length > 0 && (await this.#tell(audience, grown))) minDelayMs = Math.max(minDelayMs, BUSY_DELAY_MS);
       }
-      if (startMs - this.#statusMs >= STATUS_MS) this.#sendStatus(all, startMs);
+      if (startMs - this.#statusMs >= STATUS_MS) void this.#sendStatus(startMs);
     } catch (error) {
       // The cluster cannot be reached. The next look tries again, and the status then tells that it is back.
       if (isRetriable(error)) this.#tellAll('lost', {});
@@ -140,7 +141,6 @@ export class LiveRecords {
       this.#ends.set(log, end);
       if (end < from) continue;
       grown.push({ log, from: Math.max(from, log.startOffset), end, newestMs: Number.POSITIVE_INFINITY });
-      if (!isInternalTopic(log.topic)) this.#arrived += end - from;
     }
     return grown;
   }
@@ -164,18 +164,16 @@ export class LiveRecords {
     return skipped > 0;
   }
 
-  #sendStatus(logs: readonly ReadableLog[], nowMs: number): void {
-    const ordinary = logs.filter(({ topic }) => !isInternalTopic(topic));
-    const elapsedMs = this.#statusMs === 0 ? STATUS_MS : nowMs - this.#statusMs;
-    const status: LiveStatus = {
-      recordsPerSecond: Math.round((this.#arrived * 1000) / elapsedMs),
-      recordCount: ordinary.reduce((sum, { startOffset, endOffset }) => sum + endOffset - startOffset, 0),
-      topicCount: new Set(ordinary.map(({ topic }) => topic)).size,
-      unreadableTopics: this.#options.logs.unreadableTopics,
-    };
-    this.#arrived = 0;
+  /** New records do not wait for the counting. */
+  async #sendStatus(nowMs: number): Promise<void> {
+    if (this.#isCounting) return;
+    this.#isCounting = true;
     this.#statusMs = nowMs;
-    this.#tellAll('status', status);
+    const { totals, logs } = this.#options;
+    // The next look tells when the cluster is gone.
+    const counted = await totals().catch(() => undefined);
+    this.#isCounting = false;
+    if (counted) this.#tellAll('status', { ...counted, unreadableTopics: logs.unreadableTopics } satisfies LiveStatus);
   }
 
   #tellAll(event: string, data: unknown): void {

@@ -13,6 +13,8 @@ export interface TopicPositions {
     readonly positions: readonly {
       readonly offset: number | null;
       readonly lag: number | null;
+      /** Set when `lag` may include offsets without a record, because they were not read. */
+      readonly isLagEstimate?: true | undefined;
       readonly members: readonly string[];
     }[];
   }[];

@@ -1,8 +1,9 @@
 import { succeeded } from '../../client/results.ts';
 import { memberName } from '../../doctor/member-name.ts';
 import { describeGroups, type GroupFacts, withOffsets } from '../../inspect/groups.ts';
-import { withLags } from '../../inspect/lag.ts';
+import type { RecordCounter } from '../../inspect/record-counter.ts';
 import type { PageContext } from '../context.ts';
+import { counterOf } from '../record-counts.ts';
 import type { TopicPositions } from './api.ts';
 import { logsOf, readTopicStates, type TopicState } from './topic-state.ts';
 
@@ -20,8 +21,9 @@ export async function readPositions(
   const described = succeeded(await describeGroups(client, groupIds.slice(0, MAX_GROUPS), OPTIONS));
   const found = await withOffsets(client, [...described.values()], OPTIONS);
   const states = await readTopicStates(context, [topic]);
-  const groups = (await withLags(client, found, logsOf(states))).toSorted((a, b) => (a.groupId < b.groupId ? -1 : 1));
-  return positionsOf(topic, states, groups);
+  const [counter, logs] = [counterOf(context), logsOf(states)];
+  const groups = found.map((group) => counter.withLag(group, logs)).sort((a, b) => (a.groupId < b.groupId ? -1 : 1));
+  return positionsOf(topic, states, groups, counter);
 }
 
 /** @param groups have their lags */
@@ -29,6 +31,7 @@ export function positionsOf(
   topic: string,
   states: readonly TopicState[],
   groups: readonly GroupFacts[],
+  counter: RecordCounter,
 ): TopicPositions {
   const partitions = states.find(({ name }) => name === topic)?.partitions ?? [];
   return {
@@ -41,8 +44,9 @@ export function positionsOf(
     groups: groups.map(({ groupId, state: groupState, members, partitions: all }) => {
       const own = new Map(all.flatMap((entry) => (entry.topic === topic ? [[entry.partition, entry] as const] : [])));
       const positions = partitions.map(({ partition }) => {
-        const { committed = null, lag = null } = own.get(partition) ?? {};
-        return { offset: committed, lag, members: [] as string[] };
+        const entry = own.get(partition);
+        const isLagEstimate = (entry && counter.isLagEstimate([entry])) || undefined;
+        return { offset: entry?.committed ?? null, lag: entry?.lag ?? null, isLagEstimate, members: [] as string[] };
       });
       for (const member of members) {
         const name = memberName(member, members);

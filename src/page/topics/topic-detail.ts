@@ -37,8 +37,7 @@ async function describeTopic(
     hasConfigs ? topicConfigs(client, name) : [],
     oldestRecordMs(client, facts),
   ]);
-  const nowMs = context.clock.monotonicMs();
-  const summary = summaryOf(facts, (await readers.known()).get(name) ?? [], rates, nowMs);
+  const summary = summaryOf(context, facts, (await readers.known()).get(name) ?? [], rates);
   const sizes = facts.partitions.flatMap(({ sizeBytes }) => sizeBytes ?? []);
   const cleanup = cleanupSentences({
     config: (config) => configs.find((entry) => entry.name === config)?.value ?? '',

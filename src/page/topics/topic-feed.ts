@@ -47,10 +47,9 @@ export class TopicFeed {
   async #read(): Promise<Map<string, TopicSummary>> {
     const found = await readTopicStates(this.#context);
     const readers = this.#readers.present;
-    const nowMs = this.#context.clock.monotonicMs();
     const topics = new Map<string, TopicSummary>();
     for (const topic of found) {
-      const summary = summaryOf(topic, readers.get(topic.name) ?? [], this.#rates, nowMs);
+      const summary = summaryOf(this.#context, topic, readers.get(topic.name) ?? [], this.#rates);
       const known = this.#topics?.get(topic.name);
       // An unchanged summary stays the same object, so that it is not sent again.
       topics.set(topic.name, known !== undefined && isSame(known, summary) ? known : summary);

@@ -6,6 +6,7 @@ import { readAllTopics, readLogOffsets, readReplicaSizes, readTopics, type Topic
 import type { TopicPartitionDetail, TopicSummary } from '../api.ts';
 import type { PageContext } from '../context.ts';
 import type { Rates } from '../rates.ts';
+import { counterOf, followLogs } from '../record-counts.ts';
 import { isInternalTopic } from '../records/logs.ts';
 
 /** The state of a partition, which its leader completes. */
@@ -20,13 +21,35 @@ export interface TopicState {
   readonly topicId: string;
   readonly isInternal: boolean;
   readonly partitions: readonly PartitionState[];
+  /** True when the `recordCount` of a partition may include offsets without a record. */
+  isEstimate: boolean;
 }
 
-/**
- * Reads the state of all topics, or of some. The broker that serves the page knows the metadata and its own replicas; other
- * brokers are asked for the rest.
- */
+/** Reads the state of all topics, or of some. Afterwards the page's counter knows their records. */
 export async function readTopicStates(context: PageContext, names?: readonly string[]): Promise<TopicState[]> {
+  const topics = await readOffsets(context, names);
+  const logs = topics.flatMap(({ name: topic, topicId, partitions }) =>
+    partitions.flatMap(({ partition, leader, hasOffsets, startOffset, endOffset, sizeBytes }) =>
+      hasOffsets && leader >= 0 && endOffset > 0
+        ? { topic, topicId, partition, startOffset, endOffset, sizeBytes }
+        : [],
+    ),
+  );
+  await followLogs(context, logs);
+  const counter = counterOf(context);
+  for (const topic of topics) {
+    for (const state of topic.partitions) {
+      const { partition, startOffset: offset, endOffset } = state;
+      const { count, isExact } = counter.count({ topic: topic.name, partition, offset, endOffset });
+      state.recordCount = count;
+      topic.isEstimate ||= !isExact;
+    }
+  }
+  return topics;
+}
+
+/** The broker that serves the page knows the metadata and its own replicas; other brokers are asked for the rest. */
+async function readOffsets(context: PageContext, names?: readonly string[]): Promise<TopicState[]> {
   const { broker, clock } = context;
   const topics: TopicState[] = [];
   const remote: (TopicPartition & { readonly state: PartitionState })[] = [];
@@ -43,12 +66,13 @@ export async function readTopicStates(context: PageContext, names?: readonly str
         startOffset,
         endOffset,
         sizeBytes,
+        recordCount: 0,
         hasOffsets: log !== undefined,
       };
       if (log === undefined && leader >= 0) remote.push({ topic, partition, state });
       return state;
     });
-    topics.push({ name: topic, topicId: id, isInternal, partitions });
+    topics.push({ name: topic, topicId: id, isInternal, partitions, isEstimate: false });
     if (slices.isOver) await slices.rest();
   }
   if (remote.length === 0) return topics;
@@ -87,16 +111,27 @@ export function logsOf(topics: readonly TopicState[]): Logs {
   );
 }
 
-export function summaryOf(topic: TopicState, groups: readonly string[], rates: Rates, nowMs: number): TopicSummary {
+/** The records that a topic gains per second. */
+function rateOf({ name, topicId, partitions }: TopicState, rates: Rates, context: PageContext): number {
+  const ends = partitions.flatMap(({ partition, hasOffsets, endOffset }) =>
+    hasOffsets ? { topic: name, partition, offset: endOffset } : [],
+  );
+  return rates.ofOffsets(topicId, ends, counterOf(context), context.clock.monotonicMs());
+}
+
+export function summaryOf(
+  context: PageContext,
+  topic: TopicState,
+  groups: readonly string[],
+  rates: Rates,
+): TopicSummary {
   const { name, isInternal, partitions } = topic;
   let recordCount = 0;
-  let endOffsets = 0;
   let sizeBytes: number | null = null;
   let underReplicated = 0;
   let offline = 0;
-  for (const { startOffset, endOffset, sizeBytes: size, leader, isr, replicas } of partitions) {
-    recordCount += endOffset - startOffset;
-    endOffsets += endOffset;
+  for (const { recordCount: records, sizeBytes: size, leader, isr, replicas } of partitions) {
+    recordCount += records;
     if (size !== null) sizeBytes = (sizeBytes ?? 0) + size;
     if (leader < 0) offline++;
     else if (isr.length < replicas.length) underReplicated++;
@@ -107,8 +142,9 @@ export function summaryOf(topic: TopicState, groups: readonly string[], rates: R
     replicationFactor: partitions[0]?.replicas.length ?? 0,
     isInternal,
     recordCount,
+    isEstimate: topic.isEstimate || undefined,
     sizeBytes,
-    recordsPerSecond: rates.of(topic.topicId, endOffsets, nowMs),
+    recordsPerSecond: rateOf(topic, rates, context),
     underReplicated,
     offline,
     groups,

@@ -34,7 +34,7 @@ const KINDS: readonly ChartKind[] = [
     ],
     format: (value) => sizeText(Math.round(value)),
   },
-  { title: 'Lag in offsets', lines: [['lag', 'lag']], format: count },
+  { title: 'Lag in records', lines: [['lag', 'lag']], format: count },
 ];
 const UPDATE_MS = 2500;
 const HEIGHT_PX = 160;
@@ -60,12 +60,8 @@ export function CurvesPanel(props: {
   readonly path: string;
   /** The lag that the rest of the screen shows. The curve ends with it. */
   readonly presentLag?: number | null;
-  /** The records among those offsets. */
-  readonly recordLag?: number | null;
 }): JSX.Element {
-  const { path, presentLag = null, recordLag = null } = props;
-  const hasOtherOffsets = useRef(false);
-  hasOtherOffsets.current ||= presentLag !== recordLag;
+  const { path, presentLag = null } = props;
   // `useAnswer` keeps one `load` for each path, and so this variable.
   let seen: Curves | undefined;
   const load = async (): Promise<Curves> => {
@@ -93,11 +89,6 @@ export function CurvesPanel(props: {
           {note}
         </p>
       ))}
-      {hasOtherOffsets.current && (
-        <p class="faint">
-          The curve also counts offsets without a record to read, such as the markers of transactions.
-        </p>
-      )}
       {marks.length > 0 && (
         <details>
           <summary>Rebalances (R) and failovers (F): {count(marks.length)}</summary>

@@ -1,7 +1,7 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useRef } from 'preact/hooks';
-import { count } from '../../../base/text/counts.ts';
+import { about, count } from '../../../base/text/counts.ts';
 import type { TopicPositions } from '../../topics/api.ts';
 import { useFirst } from '../parts/table.tsx';
 import { to } from '../route.ts';
@@ -95,10 +95,11 @@ export function LogBars(props: {
   );
 }
 
-function positionText(offset: number | null, lag: number | null, { endOffset }: Log): string {
+function positionText(position: Group['positions'][number] | undefined, { endOffset }: Log): string {
+  const { offset = null, lag = null, isLagEstimate } = position ?? {};
   if (offset === null) return 'no position';
   if (lag === null) return `at ${count(offset)}`;
-  if (lag > 0) return `${count(lag)} behind`;
+  if (lag > 0) return `${about(isLagEstimate)}${count(lag)} behind`;
   return offset > endOffset ? `at ${count(offset)}, after the end` : 'at the end';
 }
 
@@ -140,7 +141,7 @@ function Bar({
         return [
           <span key={`text ${groupId}`} class="reader">
             <a href={to('groups', groupId)}>{groupId}</a>{' '}
-            <Holder names={members.join(', ')} isBehind={(lag ?? 0) > 0} /> {positionText(offset, lag, log)}
+            <Holder names={members.join(', ')} isBehind={(lag ?? 0) > 0} /> {positionText(positions[partition], log)}
           </span>,
           <span key={`track ${groupId}`} class="track" aria-hidden="true">
             {offset !== null && (

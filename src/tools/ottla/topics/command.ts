@@ -1,4 +1,6 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
+import { about, counted } from '../../../base/text/counts.ts';
+import type { RecordCounter } from '../../../inspect/record-counter.ts';
 import { tool as kafkaTopics } from '../../kafka/topics/command.ts';
 import { printJson } from '../../shared/json-output.ts';
 import { type Example, notEmpty, ottlaProgram, outputFormat, runProgram } from '../../shared/options/ottla-command.ts';
@@ -23,14 +25,19 @@ interface Options {
   readonly internal?: boolean;
 }
 
+/** `--watch` runs the command again in this process, and then only the new records are read. */
+let counter: RecordCounter | undefined;
+
 async function show(names: readonly string[], options: Options, io: ToolIo): Promise<void> {
-  const [{ withOttlaAdmin }, { topicOverviews }, { overviewTable, transactionsNote }] = await Promise.all([
+  const [{ withOttlaAdmin }, { topicOverviews }, { overviewTable, transactionsNote }, counting] = await Promise.all([
     import('../../shared/connection/ottla-session.ts'),
     import('../../../inspect/topic-overview.ts'),
     import('./print.ts'),
+    import('../../../inspect/record-counter.ts'),
   ]);
+  counter ??= new counting.RecordCounter();
   const { topics, none } = await withOttlaAdmin('ottla topics', options, io, async (admin) => {
-    const found = await topicOverviews(admin, names, options.internal === true);
+    const found = await topicOverviews(admin, names, options.internal === true, counter);
     if (found.length > 0) return { topics: found, none: '' };
     const { noTopicsSentence } = await import('../../shared/refusals/hidden-topics.ts');
     return { topics: found, none: await noTopicsSentence(admin, 'ottla topics') };
@@ -48,7 +55,9 @@ async function empty(names: readonly string[], options: Options, io: ToolIo): Pr
   ]);
   const emptied = await withOttlaAdmin('ottla topics', options, io, (admin) => emptyTopics(admin, names));
   if (options.output === 'json') printJson(io, emptied);
-  else for (const { topic, deleted } of emptied) io.stdout.write(`${topic}: ${deleted} records deleted\n`);
+  else
+    for (const { topic, deleted, isEstimate } of emptied)
+      io.stdout.write(`${topic}: ${about(isEstimate)}${counted(deleted, 'record', String)} deleted\n`);
 }
 
 /** `ottla topics`: shows an overview, or runs kafka-topics. */

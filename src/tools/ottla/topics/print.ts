@@ -1,3 +1,4 @@
+import { about } from '../../../base/text/counts.ts';
 import { durationText } from '../../../base/text/durations.ts';
 import { sizeText } from '../../../base/text/sizes.ts';
 import type { TopicOverview, TopicReader } from '../../../inspect/topic-overview.ts';
@@ -19,9 +20,9 @@ export function retentionText({ cleanupPolicy, retentionMs, retentionBytes }: To
   return parts.join(', ');
 }
 
-function readerText({ group, lag, isLagPartial }: TopicReader): string {
+function readerText({ group, lag, isLagPartial, isLagEstimate }: TopicReader): string {
   if (isLagPartial) return `${group} (${lag} or more behind)`;
-  return lag === null || lag === 0 ? group : `${group} (${lag} behind)`;
+  return lag === null || lag === 0 ? group : `${group} (${about(isLagEstimate)}${lag} behind)`;
 }
 
 function readersText(readers: readonly TopicReader[]): string {
@@ -60,7 +61,7 @@ export function transactionsNote(topics: readonly TopicOverview[]): string {
   return (
     line(
       ({ isEstimate }) => isEstimate === true,
-      'the numbers may include aborted records, and one for the end of each transaction',
+      'the numbers may include aborted or compacted records, and one for the end of each transaction',
     ) +
     line(
       ({ openTransactions = 0 }) => openTransactions > 0,

@@ -47,6 +47,7 @@ export async function withOttlaAdmin<T>(
     const addresses = options.bootstrapServer ?? fromFile.get('bootstrap.servers') ?? (await chooseAddress(io));
     await checkReachable(command, addresses, io);
     const properties = new Map([
+      ['client.id', command.replace(' ', '-')],
       ['default.api.timeout.ms', TIMEOUT_MS],
       ['request.timeout.ms', TIMEOUT_MS],
       ...fromFile,

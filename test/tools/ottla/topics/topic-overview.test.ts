@@ -41,7 +41,11 @@ describe('the overview', () => {
     const { stdout } = await bench.run(topics, ['orders', '--output', 'json']);
     expect(JSON.parse(stdout)).toMatchObject([{ topic: 'orders', records: 5, readBy: [{ group: 'workers', lag: 1 }] }]);
     const missing = await bench.run(topics, ['ordres']);
-    expect(missing).toEqual({ stdout: '', stderr: 'ottla topics: there is no topic ordres\n', code: 1 });
+    expect(missing).toEqual({
+      stdout: '',
+      stderr: 'ottla topics: there is no topic ordres; did you mean orders?\n',
+      code: 1,
+    });
   });
 
   test('passes all other arguments to kafka-topics and prints its output', async () => {

@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { count } from '../../../../base/text/counts.ts';
+import { about, count } from '../../../../base/text/counts.ts';
 import type { FlowEdge, FlowEvent } from '../../../flow/api.ts';
 import { TablePanel } from '../../parts/table.tsx';
 import { to } from '../../route.ts';
@@ -35,7 +35,7 @@ export function EdgeTable({
         </td>
         <td class="wide">{group !== null && <a href={to('groups', group)}>{group}</a>}</td>
         <td class="number">{count(recordsPerSecond)}/s</td>
-        <td class="number">{lag !== null && count(lag)}</td>
+        <td class="number">{lag !== null && about(edge.isLagEstimate) + count(lag)}</td>
       </tr>
     );
   };

@@ -111,7 +111,9 @@ function Label(props: { readonly arrow: Arrow; readonly part: Part; readonly lay
   const lines = labelOf(arrow.edges);
   const reason = arrow.edges.find(({ stuck }) => stuck !== null)?.stuck;
   const action = arrow.edges[0]?.kind === 'write' ? `${from} writes ${target}` : `${target} reads ${from}`;
-  const sentence = `${action}: ${lines.join(', ')}${reason ? `; ${reason}` : ''}`;
+  const lagCount = arrow.edges.filter(({ lag }) => lag !== null).length;
+  const sum = lagCount > 1 ? ` (the sum of ${count(lagCount)} lags)` : '';
+  const sentence = `${action}: ${lines.join(', ')}${sum}${reason ? `; ${reason}` : ''}`;
   return (
     <a
       class={`flow-label ${lookOf(arrow)}`}

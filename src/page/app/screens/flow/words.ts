@@ -20,10 +20,10 @@ export function titleOf(box: Box): string {
   return topics.length > 0 ? counted(topics.length, 'topic') : counted(applications.length, 'application');
 }
 
-function topicNote({ offline, recordCount, recordsPerSecond }: FlowTopic, hasWriters: boolean): string {
+function topicNote({ offline, recordCount, isEstimate, recordsPerSecond }: FlowTopic, hasWriters: boolean): string {
   if (offline > 0) return 'no leader';
   if (!hasWriters && recordsPerSecond > 0) return `${short(recordsPerSecond)}/s arrive`;
-  return counted(recordCount, 'record', short);
+  return `${isEstimate ? '~' : ''}${counted(recordCount, 'record', short)}`;
 }
 
 function applicationNote({ name, groups, programs, instanceCount, isConnected }: FlowApplication): string {
@@ -73,7 +73,9 @@ function rateLines(edges: readonly FlowEdge[]): string[] {
 
 /** The one or two lines on an arrow. */
 export function labelOf(edges: readonly FlowEdge[]): string[] {
-  const lag = edges.some((edge) => edge.lag !== null) ? [`lag ${short(sum(edges, (edge) => edge.lag ?? 0))}`] : [];
+  const lags = edges.flatMap((edge) => edge.lag ?? []);
+  const total = `${edges.some(({ isLagEstimate }) => isLagEstimate) ? '~' : ''}${short(sum(lags, Number))}`;
+  const lag = lags.length === 0 ? [] : [`${lags.length > 1 ? 'Σ ' : ''}lag ${total}`];
   const isStuck = edges.some(({ stuck }) => stuck !== null);
   if (!edges.some(({ faults }) => faults.length > 0)) return [...(isStuck ? ['stuck'] : rateLines(edges)), ...lag];
   return isStuck ? ['stuck, fault', ...lag] : ['fault', lag[0] ?? `${short(rateOf(edges))}/s`];

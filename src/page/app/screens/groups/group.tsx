@@ -1,6 +1,6 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { count, counted } from '../../../../base/text/counts.ts';
+import { about, count, counted } from '../../../../base/text/counts.ts';
 import { memberName } from '../../../../doctor/member-name.ts';
 import type {
   GroupDetail,
@@ -90,9 +90,7 @@ export function Group({ groupId, hello }: { readonly groupId: string; readonly h
           {isOther(detail) && detail.memberCount === null && <OtherTool group={detail} />}
         </section>
       )}
-      {detail != null && (
-        <CurvesPanel path={`/_/curves${to('groups', groupId)}`} presentLag={detail.offsetLag} recordLag={detail.lag} />
-      )}
+      {detail != null && <CurvesPanel path={`/_/curves${to('groups', groupId)}`} presentLag={detail.lag} />}
       {detail?.logs.map(({ topic, ...positions }) => (
         <LogBars key={topic} topic={topic} groupIds={[groupId]} positions={positions} title={`The log of ${topic}`} />
       ))}
@@ -128,10 +126,10 @@ function OtherTool({ group }: { readonly group: GroupDetail }): JSX.Element {
   );
 }
 
-function lagText({ lag, isLagPartial, type }: GroupDetail): string {
+function lagText({ lag, isLagPartial, isLagEstimate, type }: GroupDetail): string {
   if (lag === null) return isLagPartial ? `nothing ${type === 'Share' ? 'acknowledged' : 'committed'} yet` : '';
   if (lag === 0 && !isLagPartial) return 'nothing left to read';
-  return `${isLagPartial ? 'at least ' : ''}${counted(lag, 'record')} behind`;
+  return `${isLagPartial ? 'at least ' : ''}${about(isLagEstimate)}${counted(lag, 'record')} behind`;
 }
 
 function summaryText(group: GroupDetail): string {

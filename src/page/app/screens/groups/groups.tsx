@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { count } from '../../../../base/text/counts.ts';
+import { about, count } from '../../../../base/text/counts.ts';
 import type { GroupSummary, GroupsEvent, Hello } from '../../../api.ts';
 import { Command, Loading, Lost, NoneVisible } from '../../parts/basics.tsx';
 import { List } from '../../parts/list.tsx';
@@ -50,9 +50,9 @@ function GroupList({ hello }: { readonly hello: Hello }): JSX.Element {
   );
 }
 
-function lagText({ lag, isLagPartial }: GroupSummary): string {
+function lagText({ lag, isLagPartial, isLagEstimate }: GroupSummary): string {
   if (lag === null) return isLagPartial ? 'unknown' : '';
-  return isLagPartial ? `${count(lag)} or more` : count(lag);
+  return `${about(isLagEstimate)}${count(lag)}${isLagPartial ? ' or more' : ''}`;
 }
 
 function groupCells(group: GroupSummary): JSX.Element {

@@ -1,6 +1,6 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { count, counted } from '../../../../base/text/counts.ts';
+import { about, count, counted } from '../../../../base/text/counts.ts';
 import type { GroupDetail, OffsetChange, OffsetReset } from '../../../api.ts';
 import { FormDialog } from '../../parts/form-dialog.tsx';
 import { into } from '../../parts/hooks.ts';
@@ -123,15 +123,17 @@ export function MoveDialog({
 
 /** The number of records that a change leads over, in one direction. */
 function passed(changes: readonly OffsetChange[], sign: 1 | -1): number {
-  return changes.reduce((sum, { from, to: offset }) => sum + Math.max(0, sign * (offset - (from ?? offset))), 0);
+  const moved = changes.filter(({ from, to: offset }) => sign * (offset - (from ?? offset)) > 0);
+  return moved.reduce((sum, { recordCount = 0 }) => sum + recordCount, 0);
 }
 
 function Preview({ changes }: { readonly changes: readonly OffsetChange[] }): JSX.Element {
   const [again, skipped] = [passed(changes, -1), passed(changes, 1)];
+  const roughly = about(changes.some(({ isEstimate }) => isEstimate));
   return (
     <>
-      {again > 0 && <p>{counted(again, 'record')} will be read again.</p>}
-      {skipped > 0 && <p>{counted(skipped, 'record')} will never be read.</p>}
+      {again > 0 && <p>{roughly + counted(again, 'record')} will be read again.</p>}
+      {skipped > 0 && <p>{roughly + counted(skipped, 'record')} will never be read.</p>}
       <ChangeTable changes={changes} />
     </>
   );

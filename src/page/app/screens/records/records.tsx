@@ -1,7 +1,7 @@
 import { type Signal, useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
-import { count, counted } from '../../../../base/text/counts.ts';
+import { about, count, counted } from '../../../../base/text/counts.ts';
 import { sizeText } from '../../../../base/text/sizes.ts';
 import type { Hello, RecordSummary } from '../../../api.ts';
 import { useKeys } from '../../keys.ts';
@@ -200,7 +200,8 @@ function StatusLine(props: {
       <span class="faint" role="status">
         {isFiltered
           ? progress.value !== undefined && `${counted(list.records.value.length, 'record')} found${more}`
-          : status.value !== undefined && `${counted(recordCount, 'record')} in ${counted(topicCount, 'topic')}${rate}`}
+          : status.value !== undefined &&
+            `${about(status.value.isEstimate)}${counted(recordCount, 'record')} in ${counted(topicCount, 'topic')}${rate}`}
       </span>
       {unreadableTopics.length > 0 && (
         <span class="problem" title={unreadableTopics.join(', ')}>

@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { count, counted } from '../../../../base/text/counts.ts';
+import { about, count, counted } from '../../../../base/text/counts.ts';
 import { sizeText } from '../../../../base/text/sizes.ts';
 import type { TopicDetail, TopicPartitionDetail, TopicSummary } from '../../../api.ts';
 import { Links, Lost, Missing } from '../../parts/basics.tsx';
@@ -53,7 +53,7 @@ export function Topic({ name, isInside }: { readonly name: string; readonly isIn
 
 function Facts({ topic }: { readonly topic: TopicDetail }): JSX.Element {
   const facts = [
-    counted(topic.recordCount, 'record'),
+    about(topic.isEstimate) + counted(topic.recordCount, 'record'),
     topic.sizeBytes === null ? '' : sizeText(topic.sizeBytes),
     topic.recordsPerSecond > 0 ? `${count(topic.recordsPerSecond)} new per second` : '',
   ];
@@ -116,7 +116,9 @@ function Actions({ topic }: { readonly topic: TopicDetail }): JSX.Element {
     onClose: dialog.close,
   };
   const loss =
-    topic.recordCount === 0 ? 'It holds no records.' : `Its ${counted(topic.recordCount, 'record')} will be lost.`;
+    topic.recordCount === 0
+      ? 'It holds no records.'
+      : `Its ${about(topic.isEstimate)}${counted(topic.recordCount, 'record')} will be lost.`;
   return (
     <>
       <a class="button" href={`/?q=${encodeURIComponent(`topic:${topic.name}`)}`}>
@@ -189,13 +191,13 @@ function Partitions({ partitions }: { readonly partitions: readonly TopicPartiti
       ]}
       items={partitions}
       first={[FIRST_PARTITIONS, 'partitions']}
-      row={({ partition, leader, replicas, isr, startOffset, endOffset, sizeBytes }) => (
+      row={({ partition, leader, replicas, isr, startOffset, endOffset, recordCount, sizeBytes }) => (
         <tr key={partition}>
           <td>{partition}</td>
           <ReplicaCells leader={leader} replicas={replicas} isr={isr} />
           <td class="number wide">{count(startOffset)}</td>
           <td class="number wide">{count(endOffset)}</td>
-          <td class="number">{count(endOffset - startOffset)}</td>
+          <td class="number">{count(recordCount)}</td>
           <td class="number wide">{sizeBytes === null ? '' : sizeText(sizeBytes)}</td>
         </tr>
       )}

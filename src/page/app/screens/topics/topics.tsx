@@ -1,6 +1,6 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { count } from '../../../../base/text/counts.ts';
+import { about, count } from '../../../../base/text/counts.ts';
 import { sizeText } from '../../../../base/text/sizes.ts';
 import type { Hello, NewTopic, TopicSummary, TopicsEvent } from '../../../api.ts';
 import { useKeys } from '../../keys.ts';
@@ -99,7 +99,7 @@ function topicCells(topic: TopicSummary): JSX.Element {
         {topic.name} <span class="problem">{partitionProblems(topic)}</span>
       </span>
       <span class="number wide">{count(topic.partitionCount)}</span>
-      <span class="number">{count(topic.recordCount)}</span>
+      <span class="number">{about(topic.isEstimate) + count(topic.recordCount)}</span>
       <span class="number">{topic.sizeBytes === null ? '' : sizeText(topic.sizeBytes)}</span>
       <span class="number wide">{topic.recordsPerSecond === 0 ? '' : count(topic.recordsPerSecond)}</span>
       <span class="faint wide" title={topic.groups.join(', ')}>

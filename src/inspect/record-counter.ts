@@ -1,0 +1,248 @@
+/**
+ * Counts the records of whole logs for views that look again and again. It reads each batch once, and remembers the offsets that
+ * have no record: markers, aborted records, and those that compaction has removed. Other logs are not read at all.
+ */
+import { KafkaError } from '../base/kafka-error.ts';
+import { ConfigResourceType, describeConfigs } from '../client/admin/configs.ts';
+import { describeProducers } from '../client/admin/producers.ts';
+import { type KafkaClient, partitionName, type TopicPartition } from '../client/index.ts';
+import { type Allowed, allowedTo } from '../client/refusals/allowed.ts';
+import { ifAnswered } from '../client/results.ts';
+import { type Backlog, fetchCommitted, findGaps, LAG_LIMITS, offsetCount, type RecordCount } from './backlog.ts';
+import type { GroupFacts, GroupPartitionFacts } from './groups.ts';
+import { type Logs, withLag } from './lag.ts';
+import { OffsetSet } from './offset-set.ts';
+import type { LogOffsets } from './topics.ts';
+import { QUICKLY } from './transactions.ts';
+
+export interface CountedLog extends TopicPartition, LogOffsets {
+  readonly topicId: string;
+  /** Null when it is not known. */
+  readonly sizeBytes: number | null;
+}
+
+/** A counter reads this much at once, and after that only at the given speed. */
+const MAX_BYTES = 64_000_000;
+const BYTES_PER_MS = 2000;
+const READING_MS = 3000;
+/** A log with more unread bytes or offsets is huge. Only its end is read, for rates and short lags. */
+const MAX_OFFSETS = 2_000_000;
+const END_BYTES = 4_000_000;
+const FETCH_BYTES = { maxBytes: 4_000_000, partitionMaxBytes: 1_000_000 };
+/** These limits let little else than a marker through. */
+const MARKER_BYTES = { maxBytes: 1_000_000, partitionMaxBytes: 100 };
+/** No API tells that a log was compacted. So one that has changed is counted again after this time, or when it has shrunk. */
+const RECOUNT_MS = 60_000;
+const FORGOTTEN_MS = 20 * 60_000;
+
+/** The knowledge about one log. The times are monotonic. */
+class Tally {
+  log: CountedLog;
+  seenMs = 0;
+  /** True when every offset is a record; undefined until the leader was asked. */
+  isPlain: boolean | undefined;
+  read = new OffsetSet();
+  gaps = new OffsetSet();
+  /** The start of an open transaction, if no other producer can have written markers after it. */
+  openOffset = Number.POSITIVE_INFINITY;
+  /** The last look at the cleanup policy, and the log at that time. */
+  checked: { readonly atMs: number; readonly log: CountedLog } | undefined;
+  work: Promise<void> | undefined;
+
+  constructor(log: CountedLog) {
+    this.log = log;
+  }
+
+  see(log: CountedLog, nowMs: number): void {
+    const before = this.log;
+    this.log = log;
+    this.seenMs = nowMs;
+    if (log.endOffset < before.endOffset) this.forgetFrom(log.endOffset);
+    else if (this.gaps.rangeCount > MAX_OFFSETS / 2) this.forgetFrom(0);
+    else if (log.startOffset === before.startOffset && (log.sizeBytes ?? Number.NaN) < (before.sizeBytes ?? 0))
+      this.checked = undefined;
+  }
+
+  forgetFrom(offset: number): void {
+    this.read.truncate(offset);
+    this.gaps.truncate(offset);
+    this.openOffset = Number.POSITIVE_INFINITY;
+  }
+
+  needsCheck(nowMs: number): boolean {
+    const { log, checked } = this;
+    if (checked === undefined) return log.endOffset > log.startOffset;
+    const hasChanged = log.endOffset !== checked.log.endOffset || log.sizeBytes !== checked.log.sizeBytes;
+    return hasChanged && nowMs - checked.atMs > RECOUNT_MS;
+  }
+
+  /** The offsets from the first one that is still to be read. */
+  unread(): Backlog {
+    const { topic, partition, startOffset, endOffset, sizeBytes } = this.log;
+    const unreadCount = endOffset - startOffset - this.read.sizeBetween(startOffset, endOffset);
+    const bytesPerOffset = (sizeBytes ?? 0) / Math.max(1, endOffset - startOffset);
+    const isHuge = unreadCount > MAX_OFFSETS || unreadCount * bytesPerOffset > MAX_BYTES;
+    const lastCount = Math.ceil(Math.min(LAG_LIMITS.maxOffsets, END_BYTES / bytesPerOffset));
+    const offset = this.read.firstMissing(Math.max(startOffset, isHuge ? endOffset - lastCount : 0));
+    return { topic, partition, offset, endOffset };
+  }
+}
+
+const nameOf = ({ topic, partition }: TopicPartition): string => partitionName(topic, partition);
+const hasUnread = (tally: Tally): boolean => offsetCount(tally.unread()) > 0;
+
+export class RecordCounter {
+  readonly #tallies = new Map<string, Tally>();
+  #budget = { bytes: MAX_BYTES, atMs: 0 };
+  #sweptMs = 0;
+
+  /** Reads what is new in the logs, as far as the limits allow. A broker that does not answer leaves estimates. */
+  async follow(client: KafkaClient, logs: readonly CountedLog[]): Promise<void> {
+    const nowMs = client.environment.clock.monotonicMs();
+    const tallies = logs.map((log) => {
+      const known = this.#tallies.get(nameOf(log));
+      const tally = known?.log.topicId === log.topicId ? known : new Tally(log);
+      this.#tallies.set(nameOf(log), tally);
+      tally.see(log, nowMs);
+      return tally;
+    });
+    if (nowMs - this.#sweptMs > RECOUNT_MS) {
+      this.#sweptMs = nowMs;
+      for (const [name, { seenMs }] of this.#tallies) if (nowMs - seenMs > FORGOTTEN_MS) this.#tallies.delete(name);
+    }
+    const otherWork = () => Promise.all(new Set(tallies.map(({ work }) => work)));
+    await otherWork();
+    const due = tallies.filter((tally) => tally.work === undefined && (hasUnread(tally) || tally.needsCheck(nowMs)));
+    if (due.length > 0) {
+      const work = ifAnswered(this.#update(client, due)).finally(() => {
+        for (const tally of due) tally.work = undefined;
+      });
+      for (const tally of due) tally.work = work;
+    }
+    await otherWork();
+  }
+
+  /** The records among offsets. Those that were not read count as records, and so do those of an open transaction. */
+  count(backlog: Backlog): RecordCount {
+    const tally = this.#tallies.get(nameOf(backlog));
+    const { offset, endOffset } = backlog;
+    const offsets = offsetCount(backlog);
+    if (tally === undefined || offsets === 0) return { count: offsets, isExact: offsets === 0 };
+    return {
+      count: offsets - tally.gaps.sizeBetween(offset, endOffset),
+      isExact: tally.isPlain === true || tally.read.firstMissing(offset) >= Math.min(endOffset, tally.openOffset),
+    };
+  }
+
+  /** The records in whole logs. */
+  total(logs: readonly (TopicPartition & LogOffsets)[]): RecordCount {
+    const counts = logs.map(({ topic, partition, startOffset: offset, endOffset }) =>
+      this.count({ topic, partition, offset, endOffset }),
+    );
+    return { count: counts.reduce((sum, { count }) => sum + count, 0), isExact: counts.every((it) => it.isExact) };
+  }
+
+  /** Sets `log` and `lag` of a group's partitions, without a request. The broker counts for a share group. */
+  withLag<G extends GroupFacts>(group: G, logs: Logs): G {
+    return withLag(group, logs, group.groupType === 'share' ? offsetCount : (backlog) => this.count(backlog).count);
+  }
+
+  /** True when a lag from {@link withLag} includes offsets that were not read. */
+  isLagEstimate(partitions: readonly GroupPartitionFacts[]): boolean {
+    return partitions.some(({ topic, partition, committed, log, unfinishedCount }) => {
+      if (committed === null || log === undefined || unfinishedCount !== undefined) return false;
+      const offset = Math.max(committed, log.startOffset);
+      return !this.count({ topic, partition, offset, endOffset: log.endOffset }).isExact;
+    });
+  }
+
+  async #update(client: KafkaClient, due: readonly Tally[]): Promise<undefined> {
+    const allowed = await allowedTo(client, QUICKLY);
+    const tallies = due.filter(({ log }) => allowed.onTopic('READ', log.topic));
+    await findCompacted(client, tallies, allowed);
+    const alone = await findTransactions(client, tallies.filter(hasUnread));
+    const { clock } = client.environment;
+    const startMs = clock.monotonicMs();
+    const bytes = Math.min(MAX_BYTES, this.#budget.bytes + (startMs - this.#budget.atMs) * BYTES_PER_MS);
+    this.#budget = { bytes, atMs: startMs };
+    // The news of small logs must not wait behind a long one.
+    let reading = tallies
+      .filter((tally) => tally.isPlain === false && hasUnread(tally))
+      .sort((a, b) => offsetCount(a.unread()) - offsetCount(b.unread()));
+    while (reading.length > 0 && this.#budget.bytes > 0 && clock.monotonicMs() - startMs < READING_MS) {
+      const backlogs = reading.map((tally) => tally.unread());
+      const answers = await fetchCommitted(client, backlogs, { ...FETCH_BYTES, ...QUICKLY });
+      let hasMoved = false;
+      reading = reading.filter((tally, at) => {
+        const fetched = answers.get(nameOf(tally.log));
+        const offset = backlogs[at]?.offset ?? 0;
+        if (fetched === undefined) return false;
+        this.#budget.bytes -= fetched.records?.length ?? 0;
+        const nextOffset = findGaps(fetched, offset, (start, end) => tally.gaps.add(start, end));
+        tally.read.add(offset, nextOffset);
+        hasMoved ||= nextOffset > offset;
+        const isOpen = fetched.lastStableOffset < fetched.highWatermark;
+        tally.openOffset = isOpen && alone.has(tally) ? fetched.lastStableOffset : Number.POSITIVE_INFINITY;
+        return hasUnread(tally) && nextOffset < fetched.lastStableOffset;
+      });
+      if (!hasMoved) break;
+    }
+  }
+}
+
+/** Finds the compacted logs among those that need a check, and forgets their counts. */
+async function findCompacted(client: KafkaClient, tallies: readonly Tally[], allowed: Allowed): Promise<void> {
+  const atMs = client.environment.clock.monotonicMs();
+  const due = tallies.filter((tally) => tally.needsCheck(atMs));
+  const resources = [...new Set(due.map(({ log }) => log.topic))]
+    .filter((name) => allowed.onTopic('DESCRIBE_CONFIGS', name))
+    .map((name) => ({ type: ConfigResourceType.TOPIC, name }));
+  const described =
+    resources.length === 0 ? [] : await describeConfigs(client, resources, { ...QUICKLY, names: ['cleanup.policy'] });
+  const compacted = new Set(
+    described.flatMap(({ resource, entries }) => (entries[0]?.value?.includes('compact') ? resource.name : [])),
+  );
+  for (const tally of due) {
+    tally.checked = { atMs, log: tally.log };
+    if (!compacted.has(tally.log.topic)) continue;
+    tally.isPlain = false;
+    tally.forgetFrom(0);
+  }
+}
+
+/** Finds the logs with transactions, and notes the others as read. Returns those with one transactional producer. */
+async function findTransactions(client: KafkaClient, tallies: readonly Tally[]): Promise<Set<Tally>> {
+  // A log may grow during the question, and the answer holds only for the offsets before it.
+  const asked = new Map(tallies.map((tally) => [tally, tally.log]));
+  const answers = await describeProducers(client, [...asked.values()], QUICKLY);
+  const alone = new Set<Tally>();
+  for (const [tally, log] of asked) {
+    const producers = answers.get(nameOf(log));
+    const isKnown = Array.isArray(producers);
+    // Only a marker gives a producer the epoch of a coordinator.
+    const found = isKnown
+      ? producers.filter((it) => it.currentTransactionStartOffset >= 0 || it.coordinatorEpoch >= 0)
+      : [];
+    if (found.length === 1) alone.add(tally);
+    // Brokers before Kafka 2.8 do not tell their producers.
+    if (found.length > 0 || (producers instanceof KafkaError && producers.errorName === 'UNSUPPORTED_VERSION'))
+      tally.isPlain = false;
+    if (!isKnown || tally.isPlain === false) asked.delete(tally);
+  }
+  // Brokers forget a producer after a day, and its last marker stays.
+  const lastOffsets = [...asked].flatMap(([{ isPlain }, log]) =>
+    isPlain ? [] : { ...log, offset: log.endOffset - 1 },
+  );
+  const lastBatches = await fetchCommitted(client, lastOffsets, { ...MARKER_BYTES, ...QUICKLY });
+  for (const [tally, log] of asked) {
+    const last = lastBatches.get(nameOf(log));
+    if (last !== undefined) {
+      tally.isPlain = true;
+      findGaps(last, log.endOffset - 1, () => {
+        tally.isPlain = false;
+      });
+    }
+    if (tally.isPlain) tally.read.add(0, log.endOffset);
+  }
+  return alone;
+}
