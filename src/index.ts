@@ -22,6 +22,7 @@ export type { ClientOptions } from './control/client-options.ts';
 export type { FaultRule, FaultState, RecordedRequest, RequestChoice, RequestFilter } from './control/faults/types.ts';
 export type {
   Cleanup,
+  CoordinatorMove,
   ExpiredLocks,
   ExpiredTransaction,
   ForceCalls,

@@ -1,9 +1,10 @@
-/** The fields in which the requests of clients, and their responses, name groups, topics and partitions. */
+/** The fields in which the requests of clients, and their responses, name groups, transactional ids, topics and partitions. */
 
 /** The names of nested lists, from the outside in. The elements of `outer` are neither groups nor topics. */
 export interface PartLists {
   readonly outer?: string;
   readonly groups?: string;
+  readonly transactions?: string;
   readonly topics?: string;
   readonly partitions?: string;
 }
@@ -33,7 +34,7 @@ const INDEXES = lists('topics', 'partitionIndexes');
 const RESPONSES = lists('responses', 'partitions');
 const DESCRIBED_GROUPS = reads([{ groups: 'groupIds' }], [{ groups: 'groups' }]);
 
-/** The APIs with lists of groups or topics, by name. */
+/** The APIs with lists of groups, transactional ids or topics, by name. */
 export const API_PARTS: ReadonlyMap<string, ApiParts> = new Map(
   Object.entries({
     Produce: writes(lists('topicData', 'partitionData'), lists('responses', 'partitionResponses')),
@@ -69,6 +70,7 @@ export const API_PARTS: ReadonlyMap<string, ApiParts> = new Map(
     ListPartitionReassignments: reads(INDEXES, []),
     OffsetDelete: writes(TOPICS),
     DescribeProducers: reads(INDEXES, TOPICS),
+    DescribeTransactions: reads([{ transactions: 'transactionalIds' }], [{ transactions: 'transactionStates' }]),
     ConsumerGroupDescribe: DESCRIBED_GROUPS,
     DescribeTopicPartitions: reads(lists('topics'), TOPICS),
     ShareGroupDescribe: DESCRIBED_GROUPS,
@@ -89,8 +91,15 @@ const APIS_OF_ONE_GROUP: ReadonlySet<string> = new Set([
   'StreamsGroupTopologyDescriptionUpdate',
 ]);
 
-/** True when the requests of an API are about groups, topics or partitions. */
-export function isAbout(api: string, kind: 'groups' | 'topics' | 'partitions'): boolean {
+/** The APIs with one transactional id for the whole request. The keys of FindCoordinator may be such ids, too. */
+const APIS_OF_TRANSACTIONS: ReadonlySet<string> = new Set([
+  ...['Produce', 'InitProducerId', 'AddPartitionsToTxn', 'AddOffsetsToTxn', 'TxnOffsetCommit', 'EndTxn'],
+  'FindCoordinator',
+]);
+
+/** True when the requests of an API are about groups, transactional ids, topics or partitions. */
+export function isAbout(api: string, kind: Exclude<keyof PartLists, 'outer'>): boolean {
+  if (kind === 'transactions' && APIS_OF_TRANSACTIONS.has(api)) return true;
   if (kind === 'groups' && APIS_OF_ONE_GROUP.has(api)) return true;
   const parts = API_PARTS.get(api);
   return parts !== undefined && [...parts.request, ...parts.response].some((found) => kind in found);

@@ -1,7 +1,7 @@
 /** The library's front of the calls in `src/control/faults`. */
 import type { KafkaError } from '../base/kafka-error.ts';
 import type { CallName, ResultOf } from '../control/calls.ts';
-import type { FaultRule, FaultState, RecordedRequest, RequestFilter } from '../control/faults/types.ts';
+import type { FaultState, GivenRule, RecordedRequest, RequestFilter } from '../control/faults/types.ts';
 import { checkOptions } from '../control/options.ts';
 import type { WaitOptions } from '../control/waiting.ts';
 
@@ -21,7 +21,7 @@ export interface FaultHelpers {
    * Adds a rule that chooses requests of clients, and fails, delays, disconnects, silences or counts them:
    * `fault({ api: 'Produce', topic: 'orders', error: 'NOT_ENOUGH_REPLICAS', times: 2 })`. Resolves when it is in force.
    */
-  fault(rule: FaultRule): Promise<Fault>;
+  fault(rule: GivenRule): Promise<Fault>;
   /** Returns the rules with their hits, oldest first. */
   faults(): Promise<FaultState[]>;
   /** Returns the requests that clients have sent since `clear`, oldest first. Fails rather than return too few. */

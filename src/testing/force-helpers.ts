@@ -25,5 +25,8 @@ export function forceHelpers(
     expireTransaction: (transactionalId) => call('expireTransaction', { transactionalId }),
     expireLocks: (group) => call('expireLocks', { group }),
     moveLeader: (topic, partition, node) => call('moveLeader', { topic, partition, node }),
+    moveCoordinator: (group, node) => call('moveCoordinator', { group, node }),
+    moveTransactionCoordinator: (transactionalId, node) =>
+      call('moveTransactionCoordinator', { transactionalId, node }),
   };
 }

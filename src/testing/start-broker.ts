@@ -122,7 +122,7 @@ export interface Broker extends SuiteHelpers {
    * Answers the next requests of an API with an error, both by Kafka's names: `fail('Produce', 'NOT_LEADER_OR_FOLLOWER', {
    * times: 2 })`. These requests have no other effect. `clear` removes the fault.
    */
-  fail(api: string, errorName: string, options?: FaultOptions): void;
+  fail(api: string, errorName: string | number, options?: FaultOptions): void;
   /** Stops the broker cleanly. Resolves when all data is on disk and the folder is unlocked. Repeated calls are allowed. */
   close(): Promise<void>;
   /** Closes the broker at the end of a block: `await using broker = await startBroker()`. */

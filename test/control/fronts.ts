@@ -70,6 +70,9 @@ export function library(steered: Steered): Front {
     applyRetention: ({ topic, ...options }) => steered.applyRetention(topic, options),
     expireTransaction: ({ transactionalId }) => steered.expireTransaction(transactionalId),
     moveLeader: ({ topic, partition, node }) => steered.moveLeader(topic, partition, node),
+    moveCoordinator: ({ group, node }) => steered.moveCoordinator(group, node),
+    moveTransactionCoordinator: ({ transactionalId, node }) =>
+      steered.moveTransactionCoordinator(transactionalId, node),
     nodes: () => ({ nodes: cluster.nodes }),
     kill: ({ node }) => cluster.kill(node),
     start: ({ node }) => cluster.start(node),
@@ -167,6 +170,9 @@ export function commandLine(steered: Steered, folder: string): Front {
     applyRetention: ({ topic, ...fields }) => json(['force', 'retention', topic], fields),
     expireTransaction: ({ transactionalId }) => json(['force', 'expire-transaction', transactionalId]),
     moveLeader: ({ topic, partition, node }) => json(['force', 'move-leader', topic, partition, node]),
+    moveCoordinator: ({ group, node }) => json(['force', 'move-coordinator', group, node]),
+    moveTransactionCoordinator: ({ transactionalId, node }) =>
+      json(['force', 'move-transaction-coordinator', transactionalId, node]),
     nodes: () => json(['cluster', 'status'], { dataDir }),
     kill: ({ node }) => json(['cluster', 'kill', node], { dataDir }),
     start: ({ node }) => json(['cluster', 'start', node], { dataDir }),

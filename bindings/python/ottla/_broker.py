@@ -218,13 +218,14 @@ class Broker:
         self, *, api: str | None = None, topic: str | None = None, partition: int | None = None,
         group: str | None = None, client_id: str | None = None, user: str | None = None, node: int | None = None,
         skip: int | None = None, times: int | None = None, chance: float | None = None, seed: int | None = None,
-        error: str | None = None, delay_ms: int | None = None, disconnect: bool | None = None,
+        error: str | int | None = None, delay_ms: int | None = None, disconnect: bool | None = None,
         silence: bool | None = None, when: Literal["before", "after"] | None = None,
+        transactional_id: str | None = None,
     ) -> Fault:  # fmt: skip
         """Adds a rule that chooses requests of clients, and fails, delays, disconnects, silences or counts them."""
         answer = self._call(
             "POST /faults", api=api, topic=topic, partition=partition, group=group, client_id=client_id, user=user,
-            node=node, skip=skip, times=times, chance=chance, seed=seed,
+            node=node, transactional_id=transactional_id, skip=skip, times=times, chance=chance, seed=seed,
             error=error, delay_ms=delay_ms, disconnect=disconnect, silence=silence, when=when,
         )  # fmt: skip
         return Fault(self._call, answer["id"])
@@ -239,12 +240,12 @@ class Broker:
     def requests(
         self, *, api: str | None = None, topic: str | None = None, partition: int | None = None,
         group: str | None = None, client_id: str | None = None, user: str | None = None, node: int | None = None,
-        last: int | None = None,
+        transactional_id: str | None = None, last: int | None = None,
     ) -> list[results.RecordedRequest]:  # fmt: skip
         """Returns the requests that clients have sent since `clear`, oldest first."""
         answer = self._call(
             "GET /requests", api=api, topic=topic, partition=partition, group=group, client_id=client_id, user=user,
-            node=node, last=last,
+            node=node, transactional_id=transactional_id, last=last,
         )  # fmt: skip
         return from_json(list[results.RecordedRequest], answer["requests"])
 
@@ -281,6 +282,15 @@ class Broker:
         """Makes a node the leader; by default the next replica that is in sync."""
         answer = self._call("POST /topics/{}/partitions/{}/move-leader", topic, partition, node=node)
         return from_json(results.LeaderMove, answer)
+
+    def move_coordinator(self, group: str, node: int | None = None) -> results.CoordinatorMove:
+        """Makes a node the coordinator of a group; by default the next one that is in sync."""
+        return from_json(results.CoordinatorMove, self._call("POST /groups/{}/move-coordinator", group, node=node))
+
+    def move_transaction_coordinator(self, transactional_id: str, node: int | None = None) -> results.CoordinatorMove:
+        """Makes a node the coordinator of a transactional id; by default the next one that is in sync."""
+        answer = self._call("POST /transactions/{}/move-coordinator", transactional_id, node=node)
+        return from_json(results.CoordinatorMove, answer)
 
     def _prepare(self, topics: Topics, seed: Seed | None = None) -> None:
         for topic in topics_of(topics):

@@ -104,6 +104,7 @@ class FaultState:
     disconnect: bool | None
     silence: bool | None
     when: Literal["before", "after"] | None
+    transactional_id: str | None = None
 
 
 @dataclass(frozen=True)
@@ -119,6 +120,7 @@ class RecordedRequest:
     topics: list[str]
     partitions: list[Partition]
     faults: list[int]
+    transactional_id: str | None = None
 
 
 @dataclass(frozen=True)
@@ -148,6 +150,12 @@ class ExpiredTransaction:
 class ExpiredLocks:
     records: int
     partitions: list[Partition]
+
+
+@dataclass(frozen=True)
+class CoordinatorMove:
+    coordinator: int
+    previous_coordinator: int
 
 
 @dataclass(frozen=True)

@@ -6,7 +6,17 @@ import type { FetchPartition } from '../requests/fetch-partitions.ts';
 import type { RegisteredHandler } from '../requests/handler.ts';
 import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';
-import { collectParts, type Level, levelsOf, type Part, partIn, partOf, type Struct, touches } from './parts.ts';
+import {
+  collectParts,
+  inTransaction,
+  type Level,
+  levelsOf,
+  type Part,
+  partIn,
+  partOf,
+  type Struct,
+  touches,
+} from './parts.ts';
 import type { RequestChoice } from './types.ts';
 
 export interface ClientRequest {
@@ -19,6 +29,7 @@ export interface ClientRequest {
 
 const APIS_WITH_PARTITIONS = new Set([...API_PARTS.keys()].filter((api) => isAbout(api, 'partitions')));
 const GROUP_KEY = 0;
+const TRANSACTION_KEY = 1;
 /** AddPartitionsToTxn is a request of brokers from this version on. */
 const FIRST_VERSION_WITH_SEVERAL_TRANSACTIONS = 4;
 
@@ -57,7 +68,21 @@ export function requestLevelOf({ apiKey, name, request }: RegisteredHandler, ver
 /** The part that a request names outside its lists. */
 export function rootPartOf(body: Struct): Part {
   const group = body['groupId'] || (body['keyType'] === GROUP_KEY && body['key']);
-  return partOf(typeof group === 'string' && group !== '' ? group : undefined);
+  const transactionalId =
+    body['transactionalId'] ||
+    body['v3AndBelowTransactionalId'] ||
+    (body['keyType'] === TRANSACTION_KEY && body['key']);
+  return inTransaction(partOf(nameOrNone(group)), nameOrNone(transactionalId));
+}
+
+function nameOrNone(value: unknown): string | undefined {
+  return typeof value === 'string' && value !== '' ? value : undefined;
+}
+
+/** The keys of FindCoordinator are groups, transactional ids, or share partitions, by which no rule chooses. */
+function levelOfKeys(level: Level | undefined, keyType: unknown = GROUP_KEY): Level | undefined {
+  if (keyType === TRANSACTION_KEY) return level && { ...level, kind: 'transactions' };
+  return keyType === GROUP_KEY ? level : undefined;
 }
 
 export function clientRequestOf(
@@ -69,7 +94,7 @@ export function clientRequestOf(
   const api = handler.name;
   const topicNameOf: TopicNames = (id) => services.image.topicById(id)?.name;
   const root = rootPartOf(body);
-  const level = (body['keyType'] ?? GROUP_KEY) === GROUP_KEY ? requestLevelOf(handler, version) : undefined;
+  const level = levelOfKeys(requestLevelOf(handler, version), body['keyType']);
   let parts: Part[] = [];
   collectParts(body, level, root, topicNameOf, parts);
   if (level !== undefined && (api === 'Fetch' || api === 'ShareFetch')) {

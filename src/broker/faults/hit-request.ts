@@ -17,7 +17,7 @@ import { requestReader } from '../requests/request-reader.ts';
 import type { BrokerServices } from '../requests/services.ts';
 import { type ClientRequest, requestLevelOf, rootPartOf } from './client-request.ts';
 import { errorCodeOfRule, PartialErrors } from './partial-errors.ts';
-import { covers, type Level, levelsOf, type Part, partOf, type Struct, touches } from './parts.ts';
+import { covers, inTransaction, type Level, levelsOf, type Part, partOf, type Struct, touches } from './parts.ts';
 import type { Rule } from './rule.ts';
 
 const SIZE_BYTES = 4;
@@ -37,15 +37,18 @@ export interface HitRequestOptions {
   readonly wantsAnswer: boolean;
 }
 
-function responseLevelOf({ name, response }: RegisteredHandler, version: number): Level | undefined {
-  return levelsOf(API_PARTS.get(name)?.response ?? [], response, version);
+function responseLevelOf({ name, response }: RegisteredHandler, { version, parts }: ClientRequest): Level | undefined {
+  const level = levelsOf(API_PARTS.get(name)?.response ?? [], response, version);
+  const hasTransactionKeys = name === 'FindCoordinator' && parts.some((part) => part.transactionalId !== undefined);
+  return level && hasTransactionKeys ? { ...level, kind: 'transactions' } : level;
 }
 
 /** True when a rule fails only the parts of a request that it names, or fails each part by itself. */
 export function failsParts({ fields, isOfFail }: Rule, handler: RegisteredHandler, request: ClientRequest): boolean {
-  const { error, topic, group } = fields;
-  const level = error === undefined || isOfFail ? undefined : responseLevelOf(handler, request.version);
+  const { error, topic, group, transactionalId } = fields;
+  const level = error === undefined || isOfFail ? undefined : responseLevelOf(handler, request);
   if (level === undefined) return false;
+  if (level.kind === 'transactions') return transactionalId !== undefined;
   if (!APIS_WITH_SESSIONS.has(request.api) && request.api !== 'Metadata')
     return topic !== undefined || (group !== undefined && level.kind === 'groups');
   const hasTopics = request.parts.some((part) => part.isAllTopics || (part.topic ?? part.topicId) !== undefined);
@@ -187,8 +190,8 @@ export class HitRequest {
     const reader = new Reader(bytes, SIZE_BYTES);
     readResponseHeader(handler.response, version, reader);
     const response: Struct = handler.response.decode(reader, version);
-    const level = responseLevelOf(handler, version);
-    const root: Part = partOf(parts[0]?.group);
+    const level = responseLevelOf(handler, request);
+    const root: Part = inTransaction(partOf(parts[0]?.group), parts[0]?.transactionalId);
     // The oldest rule comes last, so that its error stays.
     for (const { fields } of rules.reverse()) {
       const failed = parts.filter((part) => touches(fields, part));

@@ -1,7 +1,6 @@
 import { sleep } from '../../base/clock.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
-import { ErrorCode } from '../../protocol/error-codes.ts';
-import { checkKnownName } from '../../protocol/known-names.ts';
+import { checkApiName, presentErrorName } from '../../protocol/known-names.ts';
 import type { FromNode } from '../config/node-context.ts';
 import { ALL_HANDLERS } from '../handlers/all-handlers.ts';
 import type { Faults } from './faults.ts';
@@ -57,10 +56,10 @@ export function faultOrders(context: Context, faults: Faults): FaultOrders {
       if (rules().length < MAX_RULES) return add({ add: rule }).state;
       throw new KafkaError('INVALID_REQUEST', `there are ${MAX_RULES} faults already; remove some`);
     },
-    failRequests({ api, errorName: error, times }) {
+    failRequests({ api, errorName, times }) {
       const apis = ALL_HANDLERS.flatMap(({ name, listeners }) => (listeners.includes('broker') ? name : []));
-      checkKnownName('API', api, apis);
-      checkKnownName('error', error, Object.keys(ErrorCode));
+      checkApiName(api, apis);
+      const error = presentErrorName(errorName);
       if (!(times >= 1)) throw new KafkaError('INVALID_REQUEST', `times must be 1 or more, received ${times}`);
       remove([...book.rules.values()].filter(({ isOfFail, fields }) => isOfFail && fields.api === api));
       const limit = times < Number.MAX_SAFE_INTEGER && { times: Math.ceil(times) };

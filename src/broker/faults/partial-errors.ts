@@ -74,10 +74,12 @@ export class PartialErrors {
   }
 
   /** A new element for a part. APIs differ in the names of its fields, so it takes those that the schema has. */
-  #element({ kind, fields }: Level, { group, topic, topicId, partition }: Part, more: Struct = {}): Struct {
+  #element({ kind, fields }: Level, part: Part, more: Struct = {}): Struct {
+    const { group, transactionalId, topic, topicId, partition } = part;
     const names = {
       outer: {},
       groups: { groupId: group, key: group },
+      transactions: { transactionalId, key: transactionalId },
       topics: { name: topic, topic, topicName: topic, topicId, resourceName: topic, resourceType: TOPIC_RESOURCE },
       partitions: { partitionIndex: partition, index: partition, partition, partitionId: partition },
     };
@@ -90,6 +92,7 @@ export class PartialErrors {
   }
 }
 
-function keyOf({ kind }: Level, { group, topic, topicId, partition }: Part): unknown {
+function keyOf({ kind }: Level, { group, transactionalId, topic, topicId, partition }: Part): unknown {
+  if (kind === 'transactions') return transactionalId;
   return kind === 'groups' ? group : kind === 'topics' ? (topic ?? topicId) : partition;
 }

@@ -1,4 +1,4 @@
-/** Finds the groups, topics and partitions in a decoded request or response of any API. */
+/** Finds the groups, transactional ids, topics and partitions in a decoded request or response of any API. */
 import { type Uuid, ZERO_UUID } from '../../base/uuid.ts';
 import type { PartLists } from '../../protocol/request-parts.ts';
 import type { TopicNames } from '../../protocol/response-errors.ts';
@@ -9,9 +9,10 @@ import type { RequestChoice } from './types.ts';
 /** A decoded message, or an element of one of its lists. */
 export type Struct = Record<string, unknown>;
 
-/** The smallest thing that a request is about: a partition, a topic, a group, or nothing of these. */
+/** The smallest thing that a request is about: a partition, a topic, a group, a transactional id, or nothing of these. */
 export interface Part {
   readonly group: string | undefined;
+  readonly transactionalId: string | undefined;
   /** Undefined also for an id that no topic has. */
   readonly topic: string | undefined;
   readonly topicId: Uuid | undefined;
@@ -31,10 +32,14 @@ export interface Level {
 }
 
 export const TOPIC_RESOURCE = 2;
-const KINDS = ['outer', 'groups', 'topics', 'partitions'] as const;
+const KINDS = ['outer', 'groups', 'transactions', 'topics', 'partitions'] as const;
 
 export function partOf(group?: string, topic?: string, topicId?: Uuid, partition?: number, offset?: number): Part {
-  return { group, topic, topicId, partition, committedOffset: offset, isAllTopics: false };
+  return { group, transactionalId: undefined, topic, topicId, partition, committedOffset: offset, isAllTopics: false };
+}
+
+export function inTransaction(part: Part, transactionalId: string | undefined): Part {
+  return transactionalId === undefined ? part : { ...part, transactionalId };
 }
 
 /** The outermost list of a message in one version; undefined when it has none. */
@@ -56,7 +61,15 @@ export function elementsOf(owner: unknown, { list }: Level): unknown[] | null {
 }
 
 /** The part that an element of a list names, inside the part of its owner. */
-export function partIn(outer: Part, { kind }: Level, element: unknown, topicNameOf: TopicNames): Part {
+export function partIn(outer: Part, level: Level, element: unknown, topicNameOf: TopicNames): Part {
+  if (level.kind !== 'transactions')
+    return inTransaction(placeIn(outer, level, element, topicNameOf), outer.transactionalId);
+  const id =
+    typeof element === 'string' ? element : ((element as Struct)['transactionalId'] ?? (element as Struct)['key']);
+  return inTransaction(partOf(), id as string);
+}
+
+function placeIn(outer: Part, { kind }: Level, element: unknown, topicNameOf: TopicNames): Part {
   const { group } = outer;
   if (typeof element === 'number') return partOf(group, outer.topic, outer.topicId, element);
   if (typeof element === 'string') return kind === 'groups' ? partOf(element) : partOf(group, element);
@@ -91,18 +104,20 @@ export function collectParts(
 }
 
 /** True when a choice names the whole of a part. */
-export function covers({ group, topic, partition }: RequestChoice, part: Part): boolean {
+export function covers({ group, transactionalId, topic, partition }: RequestChoice, part: Part): boolean {
   return (
     (group === undefined || group === part.group) &&
+    (transactionalId === undefined || transactionalId === part.transactionalId) &&
     (topic === undefined || topic === part.topic) &&
     (partition === undefined || partition === part.partition)
   );
 }
 
 /** True when a choice names a part, or something in it. */
-export function touches({ group, topic, partition }: RequestChoice, part: Part): boolean {
+export function touches({ group, transactionalId, topic, partition }: RequestChoice, part: Part): boolean {
   return (
     (group === undefined || group === part.group) &&
+    (transactionalId === undefined || transactionalId === part.transactionalId) &&
     (topic === undefined || topic === part.topic || part.isAllTopics) &&
     (partition === undefined || partition === (part.partition ?? partition))
   );

@@ -25,7 +25,8 @@ class ApiLog {
 
 function sizeOf({ clientId, parts }: ClientRequest): number {
   let sizeBytes = REQUEST_BYTES + clientId.length;
-  for (const { group, topic } of parts) sizeBytes += PART_BYTES + (group?.length ?? 0) + (topic?.length ?? 0);
+  for (const { group, transactionalId, topic } of parts)
+    sizeBytes += PART_BYTES + (group?.length ?? 0) + (transactionalId?.length ?? 0) + (topic?.length ?? 0);
   return sizeBytes;
 }
 
@@ -79,12 +80,14 @@ export class RequestLog {
 
   #recorded({ timestamp, request: { parts, ...sender }, faults }: Entry): RecordedRequest {
     const groups = [...new Set(parts.flatMap(({ group }) => group ?? []))];
+    const transactionalId = parts[0]?.transactionalId;
     return {
       timestamp,
       node: this.#nodeId,
       ...sender,
       group: groups[0] ?? null,
       groups,
+      ...(transactionalId !== undefined && { transactionalId }),
       topics: [...new Set(parts.flatMap(({ topic }) => topic ?? []))],
       partitions: parts.flatMap(({ topic, partition, committedOffset }) =>
         topic === undefined || partition === undefined
@@ -97,8 +100,11 @@ export class RequestLog {
 }
 
 /** False when no request of an API can fit a filter. */
-function mayHave(api: string, { api: chosen = api, topic, group }: RequestFilter): boolean {
+function mayHave(api: string, { api: chosen = api, topic, group, transactionalId }: RequestFilter): boolean {
   return (
-    chosen === api && (topic === undefined || isAbout(api, 'topics')) && (group === undefined || isAbout(api, 'groups'))
+    chosen === api &&
+    (topic === undefined || isAbout(api, 'topics')) &&
+    (group === undefined || isAbout(api, 'groups')) &&
+    (transactionalId === undefined || isAbout(api, 'transactions'))
   );
 }

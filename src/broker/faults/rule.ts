@@ -62,13 +62,14 @@ export class Rule {
 }
 
 function describe(rule: FaultRule): string {
-  const { api, topic, partition, group, clientId, user, node, skip = 0, times, chance, seed } = rule;
+  const { api, topic, partition, group, transactionalId, clientId, user, node, skip = 0, times, chance, seed } = rule;
   const named = (words: string, name: string | undefined): string | false =>
     name !== undefined && `${words} ${JSON.stringify(name.slice(0, MAX_SHOWN_NAME))}`;
   const requests = [
     api === undefined ? 'requests' : `${api} requests`,
     named(partition === undefined ? 'for the topic' : `for partition ${partition} of the topic`, topic),
     named('of the group', group),
+    named('with the transactional id', transactionalId),
     named('from the client', clientId),
     named('of the user', user),
     node !== undefined && `at node ${node}`,

@@ -8,6 +8,8 @@ export interface RequestChoice {
   /** A partition of `topic`. */
   readonly partition?: number | undefined;
   readonly group?: string | undefined;
+  /** A transactional id that the request names. */
+  readonly transactionalId?: string | undefined;
   readonly clientId?: string | undefined;
   /** The name of the user who has logged in. */
   readonly user?: string | undefined;
@@ -25,7 +27,7 @@ export interface FaultRule extends RequestChoice {
   readonly chance?: number | undefined;
   /** Makes `chance` repeatable. The default is a random seed. */
   readonly seed?: number | undefined;
-  /** Kafka's name of the error to answer with, such as `NOT_ENOUGH_REPLICAS`. */
+  /** The error to answer with: Kafka's name, such as `NOT_ENOUGH_REPLICAS`, a name that a client prints, or its code. */
   readonly error?: string | undefined;
   readonly delayMs?: number | undefined;
   /** True to close the connection instead of an answer. */
@@ -36,7 +38,10 @@ export interface FaultRule extends RequestChoice {
   readonly when?: 'before' | 'after' | undefined;
 }
 
-/** A rule that was added. */
+/** A rule as a user gives it: the code of its error may be a number. */
+export type GivenRule = Omit<FaultRule, 'error'> & { readonly error?: string | number | undefined };
+
+/** A rule that was added. Its `error` is Kafka's present name. */
 export interface FaultState extends FaultRule {
   readonly id: number;
   /** The number of requests that the rule has hit, on all brokers together. */
@@ -75,6 +80,8 @@ export interface RecordedRequest {
   /** The first of `groups`, or null. */
   readonly group: string | null;
   readonly groups: string[];
+  /** The first transactional id that it names; absent when it names none. */
+  readonly transactionalId?: string | undefined;
   readonly topics: string[];
   /** Only a commit has a `committedOffset`. */
   readonly partitions: { topic: string; partition: number; committedOffset?: number | undefined }[];
@@ -99,7 +106,7 @@ export interface FaultOrders {
   /** Takes a rule whose fields are checked. */
   addFault(rule: FaultRule): FaultState;
   /** Adds the rule of the library's `fail`, in place of the last one for this API. */
-  failRequests(input: { readonly api: string; readonly errorName: string; readonly times: number }): void;
+  failRequests(input: { readonly api: string; readonly errorName: string | number; readonly times: number }): void;
   /** Removes one rule, or all. Returns their last states. */
   removeFaults(input: { readonly id?: number | undefined }): FaultState[];
   /** The rules, oldest first. The broker first reads the changes that other brokers have made. */

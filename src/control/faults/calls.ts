@@ -10,6 +10,7 @@ const id = wholeNumber('The id of the fault.', 1);
 const fault: v.GenericSchema<unknown, FaultState> = v.object({
   id,
   ...RULE_FIELDS,
+  error: v.optional(name("Kafka's present name of the error.")),
   hits: wholeNumber('The number of requests that it has hit, on all brokers.', 0, Number.MAX_SAFE_INTEGER),
   isActive: flag('False when it has used up its times.'),
   description: name('The rule in words.'),
@@ -25,6 +26,7 @@ const request = v.object({
   user: v.string(),
   group: v.pipe(v.nullable(v.string()), v.description('The first of groups.')),
   groups: v.array(v.string()),
+  transactionalId: v.optional(v.pipe(v.string(), v.description('The first transactional id that it names.'))),
   topics: v.array(v.string()),
   partitions: v.array(v.object({ topic: v.string(), partition: v.number(), committedOffset: v.optional(v.number()) })),
   faults: listOf('The faults that have hit it.', id),

@@ -4,10 +4,9 @@ import { messageOf } from '../../base/errors.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { isOwnClientId } from '../../base/own-clients.ts';
 import { systemRandom } from '../../base/random.ts';
-import type { FaultRule, RequestChoice } from '../../broker/faults/types.ts';
+import type { FaultRule, GivenRule, RequestChoice } from '../../broker/faults/types.ts';
 import { ApiKey } from '../../protocol/api-keys.ts';
-import { ErrorCode } from '../../protocol/error-codes.ts';
-import { checkKnownName } from '../../protocol/known-names.ts';
+import { checkApiName, presentErrorName } from '../../protocol/known-names.ts';
 import { isAbout, NODE_APIS } from '../../protocol/request-parts.ts';
 import { checkFields } from '../call.ts';
 import { flag, name, oneOf, wholeNumber } from '../fields.ts';
@@ -23,6 +22,7 @@ export const CHOICE_FIELDS = {
   topic: v.optional(name('A topic that the request is about.')),
   partition: v.optional(wholeNumber('A partition of that topic.')),
   group: v.optional(name('A group that the request is about.')),
+  transactionalId: v.optional(name('A transactional id that the request names.')),
   clientId: v.optional(name('The client id in the request.')),
   user: v.optional(name('The user who has logged in.')),
   node: v.optional(wholeNumber('The id of the broker that gets the request.')),
@@ -36,7 +36,12 @@ export const RULE_FIELDS = {
     v.pipe(v.number(CHANCE), v.gtValue(0, CHANCE), v.maxValue(1, CHANCE), v.description('The probability of a hit.')),
   ),
   seed: v.optional(wholeNumber('Makes chance repeatable. The default is a random one.', 0, MAX_SEED)),
-  error: v.optional(name("Answers with this error, by Kafka's name.")),
+  error: v.optional(
+    v.pipe(
+      v.union([v.string(), v.number()], 'the name or the code of an error'),
+      v.description("Answers with this error: Kafka's name, a name that a client prints, or its code."),
+    ),
+  ),
   delayMs: v.optional(wholeNumber('Delays the request, or its answer.')),
   disconnect: v.optional(flag('Closes the connection instead of an answer.')),
   silence: v.optional(flag('Gives no answer, and keeps the connection open.')),
@@ -48,36 +53,39 @@ function refuse(problem: string): never {
 }
 
 /** Throws KafkaError INVALID_REQUEST for a choice that no request of a client can fit. */
-export function checkChoice({ api, topic, partition, group, clientId, user }: RequestChoice): void {
+export function checkChoice({ api, topic, partition, group, transactionalId, clientId, user }: RequestChoice): void {
   if (partition !== undefined && topic === undefined) refuse('partition needs a topic');
   if (clientId !== undefined && isOwnClientId(clientId))
     refuse(`the client id ${shown(clientId)} is one of ottla's own, whose requests are neither hit nor recorded`);
   if (api === undefined) return;
   if (NODE_APIS.has(api)) refuse(`${api} is a request of nodes, which are neither hit nor recorded`);
-  checkKnownName('API', api, Object.keys(ApiKey));
-  for (const [kind, value] of Object.entries({ topic, partition, group })) {
-    if (value !== undefined && !isAbout(api, `${kind as 'topic' | 'partition' | 'group'}s`))
+  checkApiName(api, Object.keys(ApiKey));
+  const named = { topic, partition, group, transaction: transactionalId };
+  for (const [kind, value] of Object.entries(named)) {
+    if (value !== undefined && !isAbout(api, `${kind as keyof typeof named}s`))
       refuse(`a ${api} request is not about a ${kind}, so none would fit; choose it by clientId or user instead`);
   }
+  if (transactionalId !== undefined && group !== undefined && api === 'FindCoordinator')
+    refuse('a FindCoordinator request is about groups or about transactions, so none would fit both');
   if (user !== undefined && BEFORE_LOGIN.includes(api))
     refuse(`a client sends ${api} before it has a user; choose it by clientId instead`);
 }
 
 /** The rule as brokers keep it. Throws KafkaError INVALID_REQUEST for fields that do not go together. */
-export function completeRule(rule: FaultRule): FaultRule {
+export function completeRule(rule: GivenRule): FaultRule {
   checkChoice(rule);
-  const { error, delayMs, disconnect, silence, chance, seed, when } = rule;
+  const { delayMs, disconnect, silence, chance, seed, when } = rule;
+  const error = rule.error === undefined ? undefined : presentErrorName(rule.error);
   const isGiven = ([, value]: [string, unknown]): boolean => value !== undefined && value !== false;
   const actions = Object.entries({ error, delayMs, disconnect, silence })
     .filter(isGiven)
     .map(([action]) => action);
   if (actions.length > 1) refuse(`a fault does one thing, received ${actions.join(' and ')}; add a fault for each`);
   if (actions.length === 0 && when === 'after') refuse('when needs one of error, delayMs, disconnect and silence');
-  if (error !== undefined) checkKnownName('error', error, Object.keys(ErrorCode));
   if (error === 'NONE') refuse('NONE is no error; a fault without an action only counts');
   if (seed !== undefined && chance === undefined) refuse('seed needs a chance');
   const random = chance !== undefined && { seed: seed ?? systemRandom.int(MAX_SEED) };
-  return Object.fromEntries(Object.entries({ ...rule, ...random }).filter(isGiven));
+  return Object.fromEntries(Object.entries({ ...rule, error, ...random }).filter(isGiven));
 }
 
 /** Reads the values of `--fault`. Throws KafkaError INVALID_REQUEST. */

@@ -2,9 +2,10 @@
 import type {
   FaultRule,
   FaultState,
+  GivenRule,
   RecordedRequest,
   RequestChoice,
   RequestFilter,
 } from '../../broker/faults/types.ts';
 
-export type { FaultRule, FaultState, RecordedRequest, RequestChoice, RequestFilter };
+export type { FaultRule, FaultState, GivenRule, RecordedRequest, RequestChoice, RequestFilter };

@@ -5,11 +5,13 @@ import { parseDuration } from '../../base/text/durations.ts';
 import { defineCall, type InputOf } from '../call.ts';
 import { name, wholeNumber } from '../fields.ts';
 import { applyRetention, compact } from './cleanup.ts';
+import { moveGroupCoordinator, moveTransactionCoordinator } from './move-coordinator.ts';
 import { moveLeader } from './move-leader.ts';
 import { atGroupCoordinator, expireLocks, expireTransaction } from './timeouts.ts';
 
 const group = name('The id of the group.');
 const topic = name('The name of the topic.');
+const transactionalId = name('The transactional.id of the producer.');
 const count = (meaning: string) => wholeNumber(meaning, 0, Number.MAX_SAFE_INTEGER);
 const isDuration = (text: string): boolean => (parseDuration(text) ?? Number.NaN) <= Number.MAX_SAFE_INTEGER;
 const DURATION = 'a duration with its unit, such as 8d or 1h30m';
@@ -37,6 +39,8 @@ const cleanup = v.object({
   ),
 });
 const records = count('The number of records whose lock has ended.');
+const coordinator = v.optional(wholeNumber('The new coordinator. The default is the next node that is in sync.'));
+const coordinatorMove = v.object({ coordinator: v.number(), previousCoordinator: v.number() });
 
 export const FORCE_CALLS = {
   rebalance: defineCall({
@@ -111,12 +115,32 @@ export const FORCE_CALLS = {
     run: (session, { node, ...partition }) => moveLeader(session, partition, node),
   }),
 
+  moveCoordinator: defineCall({
+    summary: 'Makes a node the coordinator of a group.',
+    method: 'POST',
+    path: '/groups/:group/move-coordinator',
+    disturbs: true,
+    fields: { group, node: coordinator },
+    output: coordinatorMove,
+    run: (session, { group, node }) => moveGroupCoordinator(session, group, node),
+  }),
+
+  moveTransactionCoordinator: defineCall({
+    summary: 'Makes a node the coordinator of a transactional id.',
+    method: 'POST',
+    path: '/transactions/:transactionalId/move-coordinator',
+    disturbs: true,
+    fields: { transactionalId, node: coordinator },
+    output: coordinatorMove,
+    run: (session, { transactionalId, node }) => moveTransactionCoordinator(session, transactionalId, node),
+  }),
+
   expireTransaction: defineCall({
     summary: 'Aborts an open transaction as if its timeout had passed.',
     method: 'POST',
     path: '/transactions/:transactionalId/expire',
     disturbs: true,
-    fields: { transactionalId: name('The transactional.id of the producer.') },
+    fields: { transactionalId },
     output: v.object({ partitions: v.array(v.object({ topic: v.string(), partition: v.number() })) }),
     run: (session, { transactionalId }) => expireTransaction(session, transactionalId),
   }),

@@ -16,13 +16,22 @@ export function atGroupCoordinator<T>(
   return atCoordinator(session, { topic: OFFSETS_TOPIC, key: groupId, notFound }, order);
 }
 
-export async function expireTransaction(session: Session, transactionalId: string): Promise<ExpiredTransaction> {
+export function atTransactionCoordinator<T>(
+  session: Session,
+  transactionalId: string,
+  order: (coordinator: Steering, found: Survey) => Promise<T>,
+): Promise<T> {
   const notFound = new KafkaError(
     'TRANSACTIONAL_ID_NOT_FOUND',
     `there is no transactional id ${safeLine(transactionalId)}`,
   );
-  const place = { topic: TRANSACTIONS_TOPIC, key: transactionalId, notFound };
-  const partitions = await atCoordinator(session, place, (broker) => broker.expireTransaction(transactionalId));
+  return atCoordinator(session, { topic: TRANSACTIONS_TOPIC, key: transactionalId, notFound }, order);
+}
+
+export async function expireTransaction(session: Session, transactionalId: string): Promise<ExpiredTransaction> {
+  const partitions = await atTransactionCoordinator(session, transactionalId, (broker) =>
+    broker.expireTransaction(transactionalId),
+  );
   return { partitions: sorted(partitions) };
 }
 

@@ -54,6 +54,12 @@ export interface LeaderMove {
   readonly replicas: number[];
 }
 
+/** The result of `moveCoordinator` and `moveTransactionCoordinator`: node ids. */
+export interface CoordinatorMove {
+  readonly coordinator: number;
+  readonly previousCoordinator: number;
+}
+
 /** Calls that make a broker do now what it would do later, or for another cause. Each resolves when every broker shows the effect. */
 export interface ForceCalls {
   /**
@@ -73,4 +79,8 @@ export interface ForceCalls {
   expireLocks(groupId: string): Promise<ExpiredLocks>;
   /** Makes a node the leader and the preferred replica of a partition. The default is the next replica that is in sync. */
   moveLeader(topic: string, partition: number, node?: number): Promise<LeaderMove>;
+  /** Makes a node the coordinator of a group. The default is the next node that has the group's offsets in sync. */
+  moveCoordinator(groupId: string, node?: number): Promise<CoordinatorMove>;
+  /** Does the same for a transactional id. */
+  moveTransactionCoordinator(transactionalId: string, node?: number): Promise<CoordinatorMove>;
 }

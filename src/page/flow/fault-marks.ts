@@ -12,12 +12,14 @@ export function hurts({ isActive, error, delayMs, disconnect, silence }: FaultSt
   return isActive && (error !== undefined || delayMs !== undefined || disconnect === true || silence === true);
 }
 
-function fitsClient({ clientId, user, node }: FaultState, { summary, isClosed }: Client): boolean {
+function fitsClient(fault: FaultState, { summary, isClosed, transactionalId }: Client): boolean {
+  const { clientId, user, node } = fault;
   const name = summary.user ?? 'ANONYMOUS';
   const isUser = user === undefined || user === name || user === `User:${name}`;
   return (
     !isClosed &&
     isUser &&
+    (fault.transactionalId ?? transactionalId) === transactionalId &&
     (clientId ?? summary.clientId) === summary.clientId &&
     (node ?? summary.nodeId) === summary.nodeId
   );
@@ -32,6 +34,7 @@ export function faultsOfEdge(
     kind === 'write' ? WRITE_APIS.test(api) : READ_APIS.test(api) || (group !== null && GROUP_APIS.test(api));
   return faults
     .filter((fault) => (fault.topic ?? topic) === topic && (fault.group ?? group) === group)
+    .filter((fault) => fault.transactionalId === undefined || kind === 'write' || fault.api === 'TxnOffsetCommit')
     .filter((fault) => (fault.api === undefined || fitsApi(fault.api)) && clients.some((it) => fitsClient(fault, it)))
     .map(({ id }) => id);
 }
@@ -42,8 +45,8 @@ export function faultsOfApplication(
   clients: readonly Client[],
 ): number[] {
   return faults
-    .filter(({ clientId, user, group }) =>
-      group === undefined ? (clientId ?? user) !== undefined : groups.includes(group),
+    .filter(({ clientId, user, group, transactionalId }) =>
+      group === undefined ? (clientId ?? user ?? transactionalId) !== undefined : groups.includes(group),
     )
     .filter((fault) => clients.some((client) => fitsClient(fault, client)))
     .map(({ id }) => id);

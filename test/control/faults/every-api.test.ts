@@ -54,7 +54,15 @@ function placesOf(value: unknown, place: readonly unknown[] = []): string[] {
   if (typeof value !== 'object' || value === null || Buffer.isBuffer(value)) return [];
   const it = value as Body;
   const byId = [...topicIds].find(([, id]) => id === it['topicId'])?.[0];
-  const name = it['groupId'] || it['key'] || it['name'] || it['topic'] || it['topicName'] || it['resourceName'] || byId;
+  const name =
+    it['groupId'] ||
+    it['transactionalId'] ||
+    it['key'] ||
+    it['name'] ||
+    it['topic'] ||
+    it['topicName'] ||
+    it['resourceName'] ||
+    byId;
   const here = [...place, name ?? it['partitionIndex'] ?? it['index'] ?? it['partition'] ?? it['partitionId'] ?? []];
   const isHere = (it['errorCode'] ?? it['partitionErrorCode']) === ErrorCode[error];
   return [...(isHere ? [here.flat().join('/')] : []), ...Object.values(it).flatMap((inner) => placesOf(inner, here))];
@@ -105,5 +113,46 @@ test.each(HANDLERS.map((handler) => [handler.name, handler] as const))(
         }
       }
     }
+  },
+);
+
+const TRANSACTION_FIELDS = ['transactionalId', 'v3AndBelowTransactionalId', 'transactionalIds', 'keyType'];
+const OF_TRANSACTIONS = HANDLERS.filter(({ request }) => TRANSACTION_FIELDS.some((name) => name in request.fields));
+
+test.each(OF_TRANSACTIONS.map((handler) => [handler.name, handler] as const))(
+  'a rule for a transactional id chooses %s',
+  async (api, { request, response, versions }) => {
+    const { broker } = shared;
+    const connection = await shared.connect();
+    for (const name of ['hit', 'spared']) await broker.createTopic({ name, partitions: 2 });
+    const { topics } = await connection.send(metadataRequest, metadataResponse, 12, { topics: null });
+    for (const { name, topicId } of topics) topicIds.set(name ?? '', topicId);
+    const [lists = {}] = API_PARTS.get(api)?.request ?? [];
+    const aim = lists.partitions === undefined ? {} : { topic: 'hit', partition: 1 };
+    const fault = await broker.fault({ api, transactionalId: 'hit', ...aim, error });
+    const first = { Produce: 3, FindCoordinator: 1 }[api] ?? versions.min;
+    const last = api === 'AddPartitionsToTxn' ? 3 : versions.max;
+    for (let version = first; version <= last; version++) {
+      const placesFor = async (id: string): Promise<string[]> => {
+        const ids = [id, 'spared'];
+        const named = { transactionalId: id, v3AndBelowTransactionalId: id, key: id };
+        const body = {
+          ...filled(request.fields, version, Object.entries(lists)),
+          ...known(request.fields, version, {
+            ...COMMON,
+            ...named,
+            keyType: 1,
+            transactionalIds: ids,
+            coordinatorKeys: ids,
+          }),
+        };
+        return placesOf(await connection.send(request, response, version, body));
+      };
+      const hasList = api === 'DescribeTransactions' || (api === 'FindCoordinator' && version >= 4);
+      expect(await placesFor('hit'), `v${version}`).toEqual(['topic' in aim ? 'hit/1' : hasList ? 'hit' : '']);
+      expect(await placesFor('other'), `v${version}`).toEqual([]);
+    }
+    expect(await fault.hits()).toBe(last - first + 1);
+    expect(await broker.requests({ transactionalId: 'hit' })).toHaveLength(last - first + 1);
   },
 );

@@ -88,6 +88,12 @@ test('a consumer joins again after a rebalance, and as a new member after its ex
   expect(await until('it has joined again', () => joins.shift())).toBe(memberId);
   expect(await cluster.expireMember('billing', { clientId: 'kafkajs' })).toMatchObject({ memberId });
   expect(await until('it has joined anew', () => joins.shift())).not.toBe(memberId);
+  const { coordinator, previousCoordinator } = await cluster.moveCoordinator('billing');
+  expect(coordinator).not.toBe(previousCoordinator);
+  await until('it sends heartbeats to the new coordinator', async () => {
+    return (await cluster.requests({ api: 'Heartbeat', group: 'billing', node: coordinator })).length > 0;
+  });
+  await expect(cluster.moveCoordinator('biling')).rejects.toMatchObject({ errorName: 'GROUP_ID_NOT_FOUND' });
 });
 
 test('an expired transaction hides no later record, and cannot commit', async () => {
@@ -101,6 +107,9 @@ test('an expired transaction hides no later record, and cannot commit', async ()
   const transaction = await producer.transaction();
   await transaction.send({ topic: 'pay', messages: [{ value: 'lost' }] });
   await cluster.produce('pay', ['behind']);
+  const { coordinator, previousCoordinator } = await cluster.moveTransactionCoordinator('pay');
+  expect(coordinator).not.toBe(previousCoordinator);
+  await expect(cluster.moveTransactionCoordinator('play')).rejects.toThrow('there is no transactional id play');
   expect(await post('/transactions/pay/expire')).toEqual({ partitions: [{ topic: 'pay', partition: 0 }] });
   expect(await cluster.records('pay')).toMatchObject([{ value: 'behind' }]);
   await expect(transaction.commit()).rejects.toThrow(/epoch/);

@@ -161,8 +161,15 @@ test('a call that cannot have its effect names the cause, and changes nothing', 
     [() => broker.applyRetention('plain', '8d' as never), 'INVALID_REQUEST', '{ afterMs, after }'],
     [() => broker.moveLeader('plain', 0), 'ELIGIBLE_LEADERS_NOT_AVAILABLE', 'only one replica'],
     [() => broker.moveLeader('plain', 0, 7), 'INVALID_REPLICA_ASSIGNMENT', 'node 7 has no replica'],
+    [() => broker.moveCoordinator('nobody'), 'GROUP_ID_NOT_FOUND', 'there is no group nobody'],
+    [
+      () => broker.moveTransactionCoordinator('alone'),
+      'ELIGIBLE_LEADERS_NOT_AVAILABLE',
+      'a fault with the error NOT_COORDINATOR',
+    ],
     [() => broker.moveLeader('plain', 1), 'UNKNOWN_TOPIC_OR_PARTITION', 'only the partition 0'],
   ];
+  await RawProducer.start(broker.bootstrapServers, 'alone');
   for (const [call, errorName, text] of cases) await expect(call()).rejects.toMatchObject(refusal(errorName, text));
   for (const topic of ['plain', 'table', 'eternal']) expect(await contentOf(topic)).toBe('a=1 a=2');
 });

@@ -29,7 +29,7 @@ const ACTIONS = {
   silence: 'Give no answer',
   count: 'Only count them',
 };
-const TEXT_FIELDS = ['api', 'topic', 'group', 'clientId', 'user', 'error', 'when'];
+const TEXT_FIELDS = ['api', 'topic', 'group', 'transactionalId', 'clientId', 'user', 'error', 'when'];
 const NUMBER_FIELDS = ['partition', 'node', 'skip', 'times', 'chance', 'seed', 'delayMs'];
 
 /** Shows a person's own change without waiting for the next event. */
@@ -190,6 +190,7 @@ function NewFaultDialog({ onClose }: { readonly onClose: () => void }): JSX.Elem
         <div class="pairs">
           <Field label="Partition" name="partition" empty="any" />
           <Field label="Group" name="group" empty="any" />
+          <Field label="Transactional id" name="transactionalId" empty="any" />
           <Field label="Client id" name="clientId" empty="any" />
           <Field label="User" name="user" empty="any" />
           <Field label="Node" name="node" empty="any" />

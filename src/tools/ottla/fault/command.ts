@@ -56,7 +56,7 @@ function addVerb(program: Command, io: ToolIo): void {
     .option('--times <n>', 'the most hits (default: no limit)', count)
     .option('--chance <p>', 'the probability of a hit, such as 0.25', chance)
     .option('--seed <n>', 'makes --chance repeatable (default: a random one)', wholeNumber(0, 0xffffffff))
-    .option('--error <name>', "answer with this error, by Kafka's name", notEmpty)
+    .option('--error <name>', 'answer with this error, by its name or code', notEmpty)
     .option('--delay <duration>', 'delay the request, or its answer, such as 2s', durationWithUnit)
     .option('--disconnect', 'close the connection instead of an answer')
     .option('--silence', 'give no answer, and keep the connection open')

@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { counted } from '../../../base/text/counts.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import type { CallName, ResultOf } from '../../../control/calls.ts';
-import type { Cleanup } from '../../../control/force/types.ts';
+import type { Cleanup, CoordinatorMove } from '../../../control/force/types.ts';
 import { type ControlOptions, fieldsOf, withControlOptions } from '../../shared/control/options.ts';
 import { printJson } from '../../shared/json-output.ts';
 import { durationWithUnit } from '../../shared/options/duration.ts';
@@ -44,9 +44,17 @@ function addVerb<Name extends CallName>(program: Command, io: ToolIo, definition
 
 const withGroup = (command: Command): Command => command.argument('<group>', 'the id of the group', notEmpty);
 const withTopic = (command: Command): Command => command.argument('<topic>', 'the name of the topic', notEmpty);
+const withTransactionalId = (command: Command): Command =>
+  command.argument('<transactionalId>', 'the transactional.id of the producer', notEmpty);
+const withCoordinator = (command: Command): Command =>
+  command.argument('[node]', 'the new coordinator (default: the next node that is in sync)', number);
 const withPassedTime = (command: Command): Command =>
   withTopic(command).option('--after <duration>', 'act as if this time had passed, such as 8d', durationWithUnit);
 const removed = ({ removedRecords }: Cleanup): string => `removed ${counted(removedRecords, 'record')}`;
+const moved = ({ coordinator, previousCoordinator }: CoordinatorMove): string =>
+  coordinator === previousCoordinator
+    ? `node ${coordinator} is the coordinator already`
+    : `moved the coordinator from node ${previousCoordinator} to ${coordinator}`;
 
 function addGroupVerbs(program: Command, io: ToolIo): void {
   addVerb(program, io, {
@@ -95,7 +103,7 @@ function addOtherVerbs(program: Command, io: ToolIo): void {
     verb: 'expire-transaction',
     call: 'expireTransaction',
     does: 'abort an open transaction as if it had timed out',
-    takes: (command) => command.argument('<transactionalId>', 'the transactional.id of the producer', notEmpty),
+    takes: withTransactionalId,
     says: ({ partitions }) => `aborted the transaction in ${counted(partitions.length, 'partition')}`,
   });
   addVerb(program, io, {
@@ -110,6 +118,20 @@ function addOtherVerbs(program: Command, io: ToolIo): void {
       leader === previousLeader
         ? `node ${leader} leads already`
         : `moved the leader from node ${previousLeader} to ${leader}`,
+  });
+  addVerb(program, io, {
+    verb: 'move-coordinator',
+    call: 'moveCoordinator',
+    does: 'give a group another coordinator',
+    takes: (command) => withCoordinator(withGroup(command)),
+    says: moved,
+  });
+  addVerb(program, io, {
+    verb: 'move-transaction-coordinator',
+    call: 'moveTransactionCoordinator',
+    does: 'give a transactional id another coordinator',
+    takes: (command) => withCoordinator(withTransactionalId(command)),
+    says: moved,
   });
 }
 

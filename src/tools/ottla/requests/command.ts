@@ -18,7 +18,12 @@ function lineOf(request: RecordedRequest): string {
     ({ topic, partition, committedOffset }) =>
       `${topic}-${partition}${committedOffset === undefined ? '' : `@${committedOffset}`}`,
   );
-  const lists = { user: user === 'ANONYMOUS' ? [] : [user], group: groups, fault: faults };
+  const lists = {
+    user: user === 'ANONYMOUS' ? [] : [user],
+    group: groups,
+    transaction: [request.transactionalId ?? []].flat(),
+    fault: faults,
+  };
   return [
     `${new Date(timestamp).toISOString()} node=${node} ${api} v${version} client=${clientId}`,
     ...Object.entries(lists).flatMap(([name, values]) => (values.length === 0 ? [] : `${name}=${values.join()}`)),

@@ -9,6 +9,7 @@ export function withChoiceOptions(command: Command): Command {
     .option('--topic <name>', 'only those about this topic', notEmpty)
     .option('--partition <n>', 'only those about this partition of the topic', number)
     .option('--group <id>', 'only those about this group', notEmpty)
+    .option('--transactional-id <id>', 'only those that name this transactional id', notEmpty)
     .option('--client-id <id>', 'only those of this client', notEmpty)
     .option('--user <name>', 'only those of this user', notEmpty)
     .option('--node <id>', 'only those that this broker gets', number);

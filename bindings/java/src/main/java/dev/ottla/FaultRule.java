@@ -14,8 +14,10 @@ public final class FaultRule extends RequestChoice<FaultRule> {
     public FaultRule chance(double chance) { return set("chance", chance); }
     /** Makes the chance repeatable. */
     public FaultRule seed(long seed) { return set("seed", seed); }
-    /** Answers with this error, by Kafka's name. */
+    /** Answers with this error, by Kafka's name or by a name that a client prints. */
     public FaultRule error(String errorName) { return set("error", errorName); }
+    /** Answers with the error that has this code. */
+    public FaultRule error(int code) { return set("error", code); }
     /** Holds the request or its answer back. */
     public FaultRule delay(Duration delay) { return set("delayMs", delay.toMillis()); }
     /** Closes the connection. */

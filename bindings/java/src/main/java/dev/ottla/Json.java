@@ -90,7 +90,7 @@ final class Json {
         RecordComponent[] parts = record.getRecordComponents();
         Object[] values = Arrays.stream(parts).map(p -> convert(((Map<?, ?>) json).get(p.getName()), p.getGenericType())).toArray();
         try {
-            return record.getDeclaredConstructors()[0].newInstance(values);
+            return record.getDeclaredConstructor(Arrays.stream(parts).map(RecordComponent::getType).toArray(Class<?>[]::new)).newInstance(values);
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException("the answer " + json + " is no " + record.getName(), e);
         }

@@ -139,10 +139,18 @@ public final class OttlaBroker implements AutoCloseable {
     public LeaderMove moveLeader(String topic, int partition) { return moveLeader(topic, partition, NONE); }
     /** Moves the lead of a partition to this node. */
     public LeaderMove moveLeader(String topic, int partition, int node) { return moveLeader(topic, partition, Map.of("node", node)); }
+    /** Moves the coordinator of a group to the next node that is in sync. */
+    public CoordinatorMove moveCoordinator(String group) { return move(group(group, ""), NONE); }
+    /** Moves the coordinator of a group to this node. */
+    public CoordinatorMove moveCoordinator(String group, int node) { return move(group(group, ""), Map.of("node", node)); }
+    /** Moves the coordinator of a transactional id to the next node that is in sync. */
+    public CoordinatorMove moveTransactionCoordinator(String transactionalId) { return move(transaction(transactionalId, ""), NONE); }
+    /** Moves the coordinator of a transactional id to this node. */
+    public CoordinatorMove moveTransactionCoordinator(String transactionalId, int node) { return move(transaction(transactionalId, ""), Map.of("node", node)); }
 
     /** Aborts an open transaction, as its timeout does. */
     public ExpiredTransaction expireTransaction(String transactionalId) {
-        return call(ExpiredTransaction.class, "POST", "/transactions/" + Http.encode(transactionalId) + "/expire", NONE);
+        return call(ExpiredTransaction.class, "POST", transaction(transactionalId, "/expire"), NONE);
     }
 
     /** Returns the nodes of a cluster as they are now. */
@@ -179,6 +187,8 @@ public final class OttlaBroker implements AutoCloseable {
     private String variable(String name) { return ready.get("variables") instanceof Map<?, ?> all ? (String) all.get(name) : null; }
     private static String topic(String name, String rest) { return "/topics/" + Http.encode(name) + rest; }
     private static String group(String id, String rest) { return "/groups/" + Http.encode(id) + rest; }
+    private static String transaction(String id, String rest) { return "/transactions/" + Http.encode(id) + rest; }
+    private CoordinatorMove move(String path, Map<String, ?> fields) { return call(CoordinatorMove.class, "POST", path + "/move-coordinator", fields); }
     private Cleanup cleanup(String path, Duration after) { return call(Cleanup.class, "POST", path, Map.of("afterMs", after.toMillis())); }
 
     private LeaderMove moveLeader(String topic, int partition, Map<String, ?> fields) {

@@ -11,6 +11,8 @@ public abstract class RequestChoice<Self> extends Fields<Self> {
     public Self partition(int partition) { return set("partition", partition); }
     /** A group that the request names. */
     public Self group(String id) { return set("group", id); }
+    /** A transactional id that the request names. */
+    public Self transactionalId(String id) { return set("transactionalId", id); }
     /** The {@code client.id} of the sender. */
     public Self clientId(String id) { return set("clientId", id); }
     /** The user of the sender. */

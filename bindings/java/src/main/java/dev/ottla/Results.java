@@ -22,10 +22,24 @@ public final class Results {
     /** A {@link FaultRule} with its hits. */
     public record FaultState(int id, String api, String topic, Integer partition, String group, String clientId, String user, Integer node,
             Integer skip, Integer times, Double chance, Long seed, String error, Long delayMs, Boolean disconnect, Boolean silence,
-            String when, long hits, boolean isActive, String description) {}
+            String when, long hits, boolean isActive, String description, String transactionalId) {
+        /** A rule without a transactional id. */
+        public FaultState(int id, String api, String topic, Integer partition, String group, String clientId, String user, Integer node,
+                Integer skip, Integer times, Double chance, Long seed, String error, Long delayMs, Boolean disconnect, Boolean silence,
+                String when, long hits, boolean isActive, String description) {
+            this(id, api, topic, partition, group, clientId, user, node, skip, times, chance, seed, error, delayMs, disconnect, silence,
+                    when, hits, isActive, description, null);
+        }
+    }
     /** A request of a client, with the ids of the faults that have hit it. */
     public record RecordedRequest(long timestamp, int node, String api, int version, String clientId, String user, String group,
-            List<String> groups, List<String> topics, List<RequestedPartition> partitions, List<Integer> faults) {}
+            List<String> groups, List<String> topics, List<RequestedPartition> partitions, List<Integer> faults, String transactionalId) {
+        /** A request without a transactional id. */
+        public RecordedRequest(long timestamp, int node, String api, int version, String clientId, String user, String group,
+                List<String> groups, List<String> topics, List<RequestedPartition> partitions, List<Integer> faults) {
+            this(timestamp, node, api, version, clientId, user, group, groups, topics, partitions, faults, null);
+        }
+    }
     /** A partition in a request; a commit also has its offset. */
     public record RequestedPartition(String topic, int partition, Long committedOffset) {}
     /** The members of a group at the start of a rebalance. */
@@ -46,6 +60,8 @@ public final class Results {
     public record AbortedPartition(String topic, int partition) {}
     /** The new and the old leader of a partition, and its replicas in their new order. */
     public record LeaderMove(int leader, int previousLeader, List<Integer> replicas) {}
+    /** The new and the old coordinator of a group or a transactional id. */
+    public record CoordinatorMove(int coordinator, int previousCoordinator) {}
     /** A node of a cluster. Its state is {@code running}, {@code paused} or {@code stopped}. */
     public record ClusterNode(int id, List<String> roles, String state, String host, Integer port, Integer controllerPort, String rack,
             Long pid, String dataDir, String logFile) {}

@@ -65,6 +65,8 @@ final class Front {
             case "applyRetention" -> kafka.applyRetention(text("topic"), millis("afterMs"));
             case "expireTransaction" -> kafka.expireTransaction(text("transactionalId"));
             case "moveLeader" -> kafka.moveLeader(text("topic"), number("partition"), number("node"));
+            case "moveCoordinator" -> kafka.moveCoordinator(text("group"), number("node"));
+            case "moveTransactionCoordinator" -> kafka.moveTransactionCoordinator(text("transactionalId"), number("node"));
             case "nodes" -> Map.of("nodes", kafka.nodes());
             default -> throw new AssertionError("this front has no operation " + operation);
         };
@@ -97,6 +99,8 @@ final class Front {
                 value.getAsJsonObject().asMap().forEach((key, item) -> invoke(builder, name.replaceAll("s$", ""), key, item.getAsString()));
             else if (name.endsWith("Ms")) invoke(builder, name.replaceAll("Ms$", ""), Duration.ofMillis(value.getAsLong()));
             else if (name.endsWith("Bytes")) invoke(builder, name, (Object) Base64.getDecoder().decode(value.getAsString()));
+            else if (name.equals("error") && value.getAsJsonPrimitive().isNumber()) ((FaultRule) builder).error(value.getAsInt());
+            else if (name.equals("error")) ((FaultRule) builder).error(value.getAsString());
             else if (value.toString().equals("true")) invoke(builder, name);
             else invoke(builder, name, new Gson().<Object>fromJson(value, method(builder, name).getGenericParameterTypes()[0]));
         });
