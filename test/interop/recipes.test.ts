@@ -20,8 +20,8 @@ beforeAll(() => {
   mkdirSync(join(project, 'node_modules'));
   symlinkSync(repository, join(project, 'node_modules/ottla'));
   symlinkSync(join(repository, 'node_modules/kafkajs'), join(project, 'node_modules/kafkajs'));
-  for (const [name, language] of Object.entries({ 'kafka.yaml': 'yaml', 'recipes.test.mjs': 'js', 'test.sh': 'sh' }))
-    writeFileSync(join(project, name), blocks(language));
+  const files = { 'kafka.yaml': 'yaml', 'recipes.test.mjs': 'js', 'billing.mjs': 'mjs', 'test.sh': 'sh' };
+  for (const [name, language] of Object.entries(files)) writeFileSync(join(project, name), blocks(language));
 });
 afterAll(() => removeFolder(project));
 
