@@ -180,6 +180,7 @@ function buildFeatures(
     recent: replicaManager.recent,
     buffers: listeners.memory.buffers,
     leaders: brokers.open('dead-letters'),
+    cutsLastBatch: !context.kindnesses.has('whole-batches'),
   };
   const shareDelivery = new Lazy(
     () => new ShareDelivery({ clock, logger, config, image, channel, persister, purgatory, ...ofDelivery }),

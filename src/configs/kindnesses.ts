@@ -59,6 +59,11 @@ const TABLE = {
     kafka: 'waits as long as the client asks',
     noticedBy: 'tests that stop an idle consumer, which takes 5 s in kafkajs',
   },
+  'whole-batches': {
+    here: 'a response to Fetch or ShareFetch has only whole batches',
+    kafka: 'fills the byte limit, so that the last batch can be cut',
+    noticedBy: 'clients and proxies that cannot read a cut batch',
+  },
   'small-internal-topics': {
     here: 'the internal topics of `startBroker` without `dataDir` have one partition',
     kafka: 'gives them 50',

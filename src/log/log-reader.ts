@@ -10,6 +10,8 @@ export interface ReadLimits {
   /** Batches that reach this offset are not returned. */
   readonly endOffset: number;
   readonly minOneMessage: boolean;
+  /** True to add the start of the next batch, up to `maxBytes`, as Kafka's LogSegment.read does. */
+  readonly cutsLastBatch?: boolean | undefined;
   /** True when missing records count as compacted ones, so that readers do not wait for them. */
   readonly skipsMissing: boolean;
   /** Returns the buffer to read into, which may have been used before. */
@@ -92,7 +94,9 @@ export class SegmentReader {
 
   #readAt(segment: LogSegment, position: number, limits: ReadLimits): ReadResult {
     let available = segment.sizeBytes - position;
-    const length = Math.min(Math.max(limits.maxBytes, batch.BATCH_HEADER_SIZE), available);
+    // The header of a cut batch tells whether it may be sent.
+    const wantedBytes = limits.maxBytes + (limits.cutsLastBatch === true ? batch.BATCH_HEADER_SIZE : 0);
+    const length = Math.min(Math.max(wantedBytes, batch.BATCH_HEADER_SIZE), available);
     let buffer = readBytes(segment, position, length, limits);
     const goodBytes = countGoodBytes(segment, position, buffer, limits.fetchOffset);
     if (goodBytes < available) {
@@ -107,20 +111,27 @@ export class SegmentReader {
     if (firstSize > buffer.length) {
       buffer = readBytes(segment, position, Math.min(firstSize, available), limits);
     }
+    const limitBytes = Math.min(buffer.length, Math.max(limits.maxBytes, firstSize));
     let at = 0;
+    let isCut = false;
     let nextOffset = limits.fetchOffset;
     while (buffer.length - at >= batch.BATCH_HEADER_SIZE) {
       const size = batch.batchSizeBytes(buffer, at);
       if (size < batch.BATCH_HEADER_SIZE) throw corruptAt(segment, position + at);
       const last = batch.lastOffset(buffer, at);
-      if (size > buffer.length - at || last >= limits.endOffset) break;
+      if (last >= limits.endOffset) break;
+      if (size > limitBytes - at) {
+        isCut = limits.cutsLastBatch === true;
+        break;
+      }
       at += size;
       nextOffset = last + 1;
     }
     if (at === 0) return emptyRead(limits.fetchOffset);
     this.#remember({ offset: nextOffset, segment, position: position + at });
-    const chunks = [at === buffer.length ? buffer : buffer.subarray(0, at)];
-    return { chunks, sizeBytes: at, baseOffset: batch.baseOffset(buffer, 0), nextOffset };
+    const sizeBytes = isCut ? limitBytes : at;
+    const chunks = [sizeBytes === buffer.length ? buffer : buffer.subarray(0, sizeBytes)];
+    return { chunks, sizeBytes, baseOffset: batch.baseOffset(buffer, 0), nextOffset };
   }
 
   #remember(place: Place): void {

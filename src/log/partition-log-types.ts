@@ -41,14 +41,14 @@ export interface AppendOptions {
   readonly transactionVersion?: number;
 }
 
-/** Whole batches as they are stored in the log. The first one contains the requested offset. */
+/** Batches as they are stored in the log. The first one contains the requested offset. Only on request is the last one cut. */
 export interface ReadResult {
   /** Views to send unchanged, one after another. They must never be modified. */
   readonly chunks: readonly Buffer[];
   readonly sizeBytes: number;
   /** The base offset of the first batch, maybe below the requested offset. Without a batch it is the requested offset. */
   readonly baseOffset: number;
-  /** The offset after the last batch. Without a batch it is the requested offset. */
+  /** The offset after the last whole batch. Without a batch it is the requested offset. */
   readonly nextOffset: number;
 }
 

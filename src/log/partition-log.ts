@@ -201,7 +201,8 @@ export class PartitionLog {
   /**
    * Reads whole batches from the one that contains `fetchOffset`, up to `maxBytes` and below `maxOffset` (high watermark,
    * last stable offset or log end). With `minOneMessage` the first batch is returned even if it is larger. `allocate`
-   * returns the buffer to read into. Throws OFFSET_OUT_OF_RANGE when `fetchOffset` is not within the log.
+   * returns the buffer to read into. With `cutsLastBatch` the start of a batch that does not fit fills up `maxBytes`.
+   * Throws OFFSET_OUT_OF_RANGE when `fetchOffset` is not within the log.
    */
   read(
     fetchOffset: number,
@@ -209,6 +210,7 @@ export class PartitionLog {
     maxOffset: number,
     minOneMessage: boolean,
     allocate?: (sizeBytes: number) => Buffer,
+    cutsLastBatch = false,
   ): ReadResult {
     if (fetchOffset < this.logStartOffset || fetchOffset > this.logEndOffset) throw this.#outOfRange(fetchOffset);
     const endOffset = Math.min(maxOffset, this.#core.logEndOffset);
@@ -220,6 +222,7 @@ export class PartitionLog {
       endOffset,
       minOneMessage,
       allocate,
+      cutsLastBatch,
       skipsMissing: this.#core.config.cleanupPolicy.includes('compact'),
     };
     return this.#core.guarded('reading', () =>

@@ -11,7 +11,7 @@ import { KINDNESSES } from '../../src/configs/kindnesses.ts';
 import type { Diagnosis } from '../../src/doctor/types.ts';
 import { type Broker, type StartBrokerOptions, startBroker } from '../../src/index.ts';
 import { errorNameOf } from '../../src/protocol/error-codes.ts';
-import { fetchRequest, fetchResponse } from '../../src/protocol/messages/01-fetch.ts';
+import { type FetchResponse, fetchRequest, fetchResponse } from '../../src/protocol/messages/01-fetch.ts';
 import { addOffsetsToTxnRequest, addOffsetsToTxnResponse } from '../../src/protocol/messages/25-add-offsets-to-txn.ts';
 import { endTxnRequest, endTxnResponse } from '../../src/protocol/messages/26-end-txn.ts';
 import type { DescribeConfigsResponse } from '../../src/protocol/messages/32-describe-configs.ts';
@@ -196,6 +196,22 @@ describe('likeKafka', () => {
       expect(await errorOf({ bootstrapServers }, [50, 0, { users: [] }])).toBe(error);
     },
   );
+
+  test("the last batch of a fetch is cut, and ottla's own readers pass over it", async () => {
+    const values = ['a', 'b', 'c'].map((letter) => letter.repeat(30));
+    const sizes: (number | undefined)[] = [];
+    for (const broker of [kind, strict]) {
+      await broker.createTopic('cut');
+      for (const value of values) await broker.produce('cut', [value]);
+      const topics = [{ topic: 'cut', partitions: [{ partition: 0, partitionMaxBytes: 190 }] }];
+      const { responses } = (await answer(broker.bootstrapServers, [1, 12, { topics }])) as FetchResponse;
+      sizes.push(responses[0]?.partitions[0]?.records?.length);
+    }
+    expect(sizes).toEqual([98, 190]);
+    const from = ['--bootstrap-server', strict.bootstrapServers, '--topic', 'cut', '--partition', '0', '--offset', '0'];
+    const limits = ['--max-messages', '3', '--command-property', 'max.partition.fetch.bytes=190'];
+    expect((await ottla('kafka-console-consumer', [...from, ...limits])).stdout.split(/\s+/, 3)).toEqual(values);
+  });
 
   test("a package is no logger, and the name of Kafka's class sets the level of its part", async () => {
     const setLevel = (name: string): Case => [

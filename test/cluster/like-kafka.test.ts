@@ -9,6 +9,7 @@ import type { MetadataResponse } from '../../src/protocol/messages/03-metadata.t
 import { TestCluster } from '../support/clusters.ts';
 import { freePort, ottla, removeFolder, repository, temporaryFolder } from '../support/processes.ts';
 import { answer } from '../support/side-by-side.ts';
+import { until } from '../support/wait.ts';
 
 const timeoutMs = 90_000;
 const DESCRIBE_BROKER = ['--describe', '--all', '--entity-type', 'brokers', '--entity-name', '1'];
@@ -20,7 +21,7 @@ async function rebalanceDelayOf(bootstrap: string): Promise<string | undefined> 
 
 test('every broker of startCluster answers like Kafka, and the first records are written', async () => {
   const topics = [{ name: 'seeded', records: [{ value: 'a' }] }];
-  await using cluster = await startCluster({ likeKafka: true, topics });
+  await using cluster = await startCluster({ likeKafka: true, topics, config: { 'replica.fetch.max.bytes': 135 } });
   for (const { id, host, port } of cluster.nodes) {
     const response = (await answer(`${host}:${port}`, [
       3,
@@ -30,6 +31,12 @@ test('every broker of startCluster answers like Kafka, and the first records are
     expect(response.topics[0]?.errorCode).toBe(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
   }
   expect(await cluster.waitForRecords('seeded', 1, { timeoutMs })).toMatchObject([{ value: 'a' }]);
+  // A follower that was away gets several batches at once, and the last one is cut.
+  await cluster.stop(3);
+  for (const value of ['b', 'c', 'd']) await cluster.produce('seeded', [value]);
+  await cluster.start(3);
+  await until('node 3 has caught up', () => cluster.moveLeader('seeded', 0, 3).catch(() => undefined));
+  expect((await cluster.records('seeded')).map(({ value }) => value)).toEqual(['a', 'b', 'c', 'd']);
   await expect(startCluster({ likeKafka: 1 as unknown as boolean })).rejects.toThrow('likeKafka must be true or false');
 });
 

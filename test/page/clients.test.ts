@@ -234,7 +234,8 @@ describe('an exchange', () => {
     // Compressed with gzip.
     records[22] = 1;
     records.writeInt32BE(7, 57);
-    const partitions = [records, Buffer.from('small'), [records, records], null].map((each, partitionIndex) => ({
+    const cut = Buffer.concat([records, records.subarray(0, 100)]);
+    const partitions = [cut, Buffer.from('small'), [records, records], null].map((each, partitionIndex) => ({
       partitionIndex,
       highWatermark: 7,
       records: each,
@@ -251,7 +252,7 @@ describe('an exchange', () => {
         {
           topicId: `${topicId} (orders)`,
           partitions: [
-            { records: '7 records, gzip, 5000 bytes' },
+            { records: '7 records, gzip, 5100 bytes' },
             { records: '5 bytes' },
             { records: '14 records, gzip, 10000 bytes' },
             { partitionIndex: 3, highWatermark: 7, records: null },

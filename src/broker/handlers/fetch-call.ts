@@ -43,7 +43,7 @@ const MAX_REMEMBERED_PARTITIONS = 1000;
 /** The parts of the broker that a fetch uses. */
 export type FetchServices = Pick<
   BrokerServices,
-  'nodeId' | 'clock' | 'logger' | 'config' | 'image' | 'cluster' | 'replicaManager' | 'fetch'
+  'nodeId' | 'clock' | 'logger' | 'config' | 'image' | 'cluster' | 'replicaManager' | 'fetch' | 'kindnesses'
 > & { readonly listeners: Pick<BrokerServices['listeners'], 'memory' | 'turns'> };
 
 /** Serves one Fetch request: reads, waits if there is too little data, reads again, responds. */
@@ -278,6 +278,7 @@ export class FetchCall {
         limit,
         minOneMessage && !isThrottled,
         take,
+        !this.#services.kindnesses.has('whole-batches'),
       );
       if (follower !== undefined && updatesFollower && read.divergingEpoch === undefined) {
         partition.followerFetched(follower, fetchOffset, requested.followerLogStartOffset, this.#replicaEpoch);

@@ -248,6 +248,7 @@ export class Partition {
     maxBytes: number,
     minOneMessage: boolean,
     allocate?: (sizeBytes: number) => Buffer,
+    cutsLastBatch = false,
   ): PartitionRead {
     const { log } = this;
     this.traffic.reads++;
@@ -255,7 +256,9 @@ export class Partition {
     const { highWatermark, lastStableOffset, logStartOffset } = log;
     const endOffset = isolation === 'lastStableOffset' ? log.stableEndFrom(fetchOffset) : this.endOffset(isolation);
     const records =
-      divergingEpoch === undefined ? log.read(fetchOffset, maxBytes, endOffset, minOneMessage, allocate) : undefined;
+      divergingEpoch === undefined
+        ? log.read(fetchOffset, maxBytes, endOffset, minOneMessage, allocate, cutsLastBatch)
+        : undefined;
     return { highWatermark, lastStableOffset, logStartOffset, divergingEpoch, records };
   }
 

@@ -126,7 +126,8 @@ export function recordCountOf(chunks: readonly Buffer[], fetchOffset: number): n
   let count = 0;
   for (const bytes of chunks) {
     for (let at = 0; at + batch.BATCH_HEADER_SIZE <= bytes.length; at += batch.batchSizeBytes(bytes, at)) {
-      if (batch.magic(bytes, at) !== batch.CURRENT_MAGIC) return count;
+      if (batch.magic(bytes, at) !== batch.CURRENT_MAGIC || at + batch.batchSizeBytes(bytes, at) > bytes.length)
+        return count;
       if (batch.isControl(bytes, at)) continue;
       const inBatch = batch.recordCount(bytes, at);
       count += at > 0 ? inBatch : Math.max(0, Math.min(inBatch, batch.lastOffset(bytes, at) + 1 - fetchOffset));

@@ -1,7 +1,8 @@
 import type { Callback } from '../../base/callback.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
-import { LATEST_TIMESTAMP } from '../../log/partition-log-types.ts';
+import { LATEST_TIMESTAMP, type ReadResult } from '../../log/partition-log-types.ts';
 import { errorCodeOf, errorInfo } from '../../protocol/error-codes.ts';
+import * as batch from '../../records/record-batch.ts';
 import { type AcquiredRecords, type Demand, lastNeededOffset } from '../../share/partition/acquisition.ts';
 import { LogBatches } from '../../share/partition/log-batches.ts';
 import type { DeliverySettings } from '../../share/partition/settings.ts';
@@ -17,6 +18,7 @@ export interface ShareLeaderOptions extends DeadLetterOptions {
   readonly persister: Pick<Persister, 'read' | 'write'>;
   readonly buffers: BufferPool;
   readonly recent: RecentTraffic;
+  readonly cutsLastBatch: boolean;
 }
 
 /** The group of a share partition. */
@@ -206,14 +208,22 @@ export class ShareLeader {
 
   // Clients allow 50 MB and take 500 records. So the size of a read is guessed from the last one, and grows if necessary.
   #read(fetchOffset: number, neededEnd: number, maxBytes: number, minOneBatch: boolean) {
-    const { buffers } = this.#options;
+    const { buffers, cutsLastBatch } = this.#options;
     const { log, traffic } = this.partition;
     traffic.reads++;
     const endOffset = this.#group.settings.readsCommitted ? log.stableEndFrom(fetchOffset) : log.highWatermark;
     const guess = Math.ceil((neededEnd - fetchOffset) * this.#recordBytes + this.#batchBytes);
     for (let sizeBytes = Math.max(0, guess) + MIN_READ_BYTES; ; sizeBytes *= READ_GROWTH) {
-      const read = log.read(fetchOffset, Math.min(sizeBytes, maxBytes), endOffset, minOneBatch, buffers.take);
-      if (read.nextOffset >= neededEnd || sizeBytes >= maxBytes) return read;
+      const read = log.read(
+        fetchOffset,
+        Math.min(sizeBytes, maxBytes),
+        endOffset,
+        minOneBatch,
+        buffers.take,
+        cutsLastBatch,
+      );
+      // Only the client's limit may cut a batch that is sent, and not the guess.
+      if ((read.nextOffset >= neededEnd && !isCutAfterOneBatch(read)) || sizeBytes >= maxBytes) return read;
       for (const chunk of read.chunks) buffers.giveBack(chunk);
     }
   }
@@ -235,6 +245,11 @@ export class ShareLeader {
     this.deadLetters.close();
     this.#group.changed(this);
   }
+}
+
+function isCutAfterOneBatch({ chunks: [bytes], nextOffset }: ReadResult): boolean {
+  if (bytes === undefined) return false;
+  return batch.lastOffset(bytes, 0) + 1 === nextOffset && batch.batchSizeBytes(bytes, 0) < bytes.length;
 }
 
 // Clients get the message only after a write.

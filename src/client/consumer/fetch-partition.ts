@@ -135,11 +135,8 @@ export class FetchChunk {
   /** True when more than markers is left. */
   get hasRecordsLeft(): boolean {
     if (this.#isInBatch && (this.partition.position ?? 0) < this.#nextBatchOffset) return true;
-    const records = this.#records;
-    for (let at = this.#at; at + batch.BATCH_HEADER_SIZE <= records.length; ) {
-      if (!batch.isControl(records, at)) return true;
-      at += Math.max(batch.BATCH_HEADER_SIZE, batch.batchSizeBytes(records, at));
-    }
+    const records = this.#records.subarray(this.#at);
+    for (const at of batch.batchesIn(records)) if (!batch.isControl(records, at)) return true;
     return false;
   }
 

@@ -12,8 +12,8 @@ export function bytesText(parts: readonly Buffer[]): string {
   const codecs = new Set<string>();
   let count = 0;
   for (const bytes of parts) {
-    for (let at = 0; at < bytes.length; at += batch.batchSizeBytes(bytes, at)) {
-      if (!isBatch(bytes, at)) return size;
+    // A fetch may end with a cut batch.
+    for (let at = 0; isBatch(bytes, at); at += batch.batchSizeBytes(bytes, at)) {
       count += batch.recordCount(bytes, at);
       codecs.add(codecName(batch.codecId(bytes, at)));
     }

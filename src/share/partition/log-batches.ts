@@ -6,7 +6,7 @@ export interface AbortedStart {
   readonly firstOffset: number;
 }
 
-/** One or more whole batches from the log. Only their headers are read. */
+/** One or more whole batches from the log, which a cut one may follow. Only their headers are read. */
 export class LogBatches implements OffsetRange {
   readonly firstOffset: number;
   readonly lastOffset: number;
@@ -14,13 +14,17 @@ export class LogBatches implements OffsetRange {
   readonly aborted: OffsetRange[] = [];
   readonly #bytes: Buffer;
   readonly #positions: number[] = [];
+  /** The size of the whole batches. */
+  readonly #sizeBytes: number;
 
   /** @param transactions the aborted transactions whose records must not be delivered */
   constructor(bytes: Buffer, transactions: readonly AbortedStart[]) {
     this.#bytes = bytes;
-    for (let at = 0; at < bytes.length; at += batch.batchSizeBytes(bytes, at)) this.#positions.push(at);
+    for (const at of batch.batchesIn(bytes)) this.#positions.push(at);
+    const lastAt = this.#positions.at(-1) ?? 0;
+    this.#sizeBytes = lastAt + batch.batchSizeBytes(bytes, lastAt);
     this.firstOffset = batch.baseOffset(bytes, 0);
-    this.lastOffset = batch.lastOffset(bytes, this.#positions.at(-1) ?? 0);
+    this.lastOffset = batch.lastOffset(bytes, lastAt);
     if (transactions.length > 0) this.#findAborted(transactions);
   }
 
@@ -69,9 +73,11 @@ export class LogBatches implements OffsetRange {
     return at === undefined ? Number.POSITIVE_INFINITY : batch.baseOffset(this.#bytes, at);
   }
 
-  /** A view of the batches that contain the offsets. */
+  /** A view of the batches that contain the offsets. A single one keeps the cut batch, as in ShareFetchUtils.maybeSliceFetchRecords. */
   slice(firstOffset: number, lastOffset: number): Buffer {
     const positions = this.#positions;
-    return this.#bytes.subarray(positions[this.#countUpTo(firstOffset) - 1], positions[this.#countUpTo(lastOffset)]);
+    if (positions.length === 1) return this.#bytes;
+    const end = positions[this.#countUpTo(lastOffset)] ?? this.#sizeBytes;
+    return this.#bytes.subarray(positions[this.#countUpTo(firstOffset) - 1], end);
   }
 }
