@@ -1,10 +1,15 @@
 /** Goal: a wait for records returns what `records` would return at that moment, whatever happens to the topic meanwhile. */
-import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
+import { cpSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { Fetcher } from '../../src/client/consumer/fetcher.ts';
 import { TopicReader } from '../../src/control/records/topic-reader.ts';
 import { type Broker, type StoredRecord, startBroker } from '../../src/index.ts';
+import { tool as waitTool } from '../../src/tools/ottla/wait/command.ts';
+import { freePort, removeFolder, temporaryFolder } from '../support/processes.ts';
 import { RawProducer } from '../support/raw-transactions.ts';
 import { type Case, untilAnswered } from '../support/side-by-side.ts';
+import { runCaptured } from '../support/tool-io.ts';
 import { PATIENT } from '../support/wait.ts';
 
 let broker: Broker;
@@ -108,4 +113,24 @@ test('a read ends when its topic is deleted or replaced under it', async () => {
   expect(valuesOf(await broker.records('under'))).toBe('x');
   beforeFirstPoll(() => broker.deleteTopic('under'));
   await expect(broker.records('under')).rejects.toThrow('there is no topic under');
+});
+
+test('`ottla wait` reads a log again that has lost its end and has grown past the old one', async () => {
+  const [folder, port] = [temporaryFolder(), await freePort()];
+  let own = await startBroker({ port, dataDir: join(folder, 'first'), topics: ['t'] });
+  onTestFinished(() => own.close().finally(() => removeFolder(folder)));
+  await own.produce('t', ['kept']);
+  const dataDir = join(folder, 'earlier');
+  cpSync(own.dataDir, dataDir, { recursive: true, filter: (path) => !path.endsWith('.lock') });
+  // These take three offsets, and give no record.
+  const producer = await RawProducer.start(own.bootstrapServers, 'lost');
+  for (const value of ['a', 'b']) await producer.untilWritten('t', value);
+  await producer.end(false);
+  afterFirstLook(async () => {
+    await own.close();
+    own = await startBroker({ port, dataDir });
+    await own.produce('t', ['w', 'x', 'y', 'z']);
+  });
+  const args = ['--bootstrap-server', own.bootstrapServers, '--topic', 't', '--count', '5', '--timeout', '60s'];
+  expect(await runCaptured(waitTool, args)).toEqual({ code: 0, stdout: 't has 5 records\n', stderr: '' });
 });
