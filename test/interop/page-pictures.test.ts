@@ -1,14 +1,20 @@
-/** Goal: a person sees a topic as bars, watches a rebalance and reads the curves, on a broker's page and with `ottla ui`. */
+/**
+ * Goal: a person sees a topic as bars, watches a rebalance and reads the curves, on a broker's page and with `ottla ui`. All screens
+ * are accessible.
+ */
+
 import { type Consumer, Kafka, logLevel } from 'kafkajs';
 import type { Browser, Locator, Page } from 'playwright-core';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { STEP_MS } from '../../src/base/recent-values.ts';
 import { alterConsumerGroupOffsets } from '../../src/client/admin/groups/group-offsets.ts';
 import { KafkaClient } from '../../src/client/index.ts';
 import { type Broker, startBroker } from '../../src/index.ts';
+import type { ClientsEvent } from '../../src/page/api.ts';
 import type { CurveName, Curves } from '../../src/page/curves/api.ts';
+import { EventReader } from '../page/event-reader.ts';
 import { pageServers } from '../page/page-server.ts';
-import { findChromium, openPage, startBrowser } from '../support/browser.ts';
+import { accessibilityFindings, findChromium, openPage, startBrowser } from '../support/browser.ts';
 
 const PATIENCE = { timeout: 60_000, interval: 250 };
 /** A member that hangs must stay in its group for the whole test. */
@@ -169,6 +175,52 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
       .getByText(/parcels\s*0 leader, 1 leader/)
       .waitFor();
     expect(page.errors).toEqual([]);
+    await page.close();
+  }, 240_000);
+
+  test('axe-core finds nothing serious on any screen, and finds a mistake', async () => {
+    await fill('letters', 'sorting');
+    await broker.fault({ api: 'Produce', topic: 'letters', delayMs: 1 });
+    const body = JSON.stringify({ schema: '{"type":"string"}' });
+    await fetch(`${broker.url}/subjects/letters-value/versions`, { method: 'POST', body });
+    const writer = kafka('post').producer();
+    await writer.connect();
+    onTestFinished(() => writer.disconnect());
+    await writer.send({ topic: 'letters', messages: [{ value: '{"to":"Ann"}', partition: 0 }] });
+    const page = await open(`${broker.url}/`);
+    const findings: string[] = [];
+    const visit = async (path: string, content: string): Promise<void> => {
+      // The page follows its own links without loading again, so axe-core is loaded once.
+      await page.evaluate(`history.pushState(null, '', ${JSON.stringify(path)}); dispatchEvent(new Event('popstate'))`);
+      await page.locator('main').locator(content).filter({ visible: true }).first().waitFor();
+      findings.push(...(await accessibilityFindings(page)).map((finding) => `${path}, ${finding}`));
+    };
+    const screens = {
+      '/': 'text=Ann',
+      '/flow': '.flow-label',
+      '/groups': 'text=sorting',
+      '/clients': 'text=post',
+      '/topics': 'text=letters',
+      '/cluster': '.replica',
+      '/schema-registry': 'text=letters-value',
+      '/faults': 'text=Produce',
+      '/doctor': 'text=group sorting',
+    };
+    for (const [path, content] of Object.entries(screens)) await visit(path, content);
+    const links = await page.getByRole('navigation', { name: 'Screens' }).getByRole('link').all();
+    expect(await Promise.all(links.map((link) => link.getAttribute('href')))).toEqual(Object.keys(screens));
+    const clients = await EventReader.open(`${broker.url}/_/clients/live`);
+    const listed = await clients.next<ClientsEvent>('clients').finally(() => clients.close());
+    const connectionId = listed.clients.find(({ clientId }) => clientId === 'post')?.connectionId ?? '';
+    await visit(`/clients/${encodeURIComponent(connectionId)}`, 'h1:has-text("post")');
+    await visit('/topics/letters/0/10', 'text=Written by');
+    await visit('/topics/letters', '.curves canvas');
+    await visit('/groups/sorting', 'text=Lag in records');
+    await visit('/schema-registry/letters-value', 'text=New version');
+    expect(findings).toEqual([]);
+
+    await page.evaluate("document.body.insertAdjacentHTML('beforeend', '<button></button>')");
+    expect(await accessibilityFindings(page)).toContain('dark: button-name: <button></button>');
     await page.close();
   }, 240_000);
 });

@@ -1,5 +1,6 @@
 import { accessSync, constants } from 'node:fs';
 import { delimiter, join } from 'node:path';
+import axe from 'axe-core';
 import { type Browser, chromium, type Page } from 'playwright-core';
 
 /** The path of Chromium; undefined when it is not installed. */
@@ -38,4 +39,33 @@ export async function openPage(
   page.on('pageerror', (error) => errors.push(error.message));
   await page.goto(url);
   return Object.assign(page, { errors });
+}
+
+/** This rule is not among the default ones, but people who steer by voice depend on it. */
+const AXE_OPTIONS: axe.RunOptions = {
+  rules: { 'label-content-name-mismatch': { enabled: true } },
+  resultTypes: ['violations'],
+};
+const LOOKS = [
+  ['light', 1280],
+  ['dark', 360],
+] as const;
+
+/** The serious and critical findings of axe-core on the present screen, light and wide as well as dark and narrow. */
+export async function accessibilityFindings(page: Page): Promise<string[]> {
+  if (await page.evaluate("!('axe' in window)")) await page.evaluate(axe.source);
+  const findings: string[] = [];
+  for (const [colorScheme, width] of LOOKS) {
+    await Promise.all([
+      page.emulateMedia({ colorScheme, reducedMotion: 'reduce' }),
+      page.setViewportSize({ width, height: 800 }),
+    ]);
+    // The pictures are laid out again in the frame after a change of the size.
+    await page.evaluate('new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))');
+    const { violations } = await page.evaluate<axe.AxeResults>(`axe.run(${JSON.stringify(AXE_OPTIONS)})`);
+    for (const { id, impact, nodes } of violations)
+      if (impact === 'serious' || impact === 'critical')
+        findings.push(...nodes.map(({ html }) => `${colorScheme}: ${id}: ${html}`));
+  }
+  return findings;
 }

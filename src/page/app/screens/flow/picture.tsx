@@ -83,8 +83,7 @@ function BoxView(props: {
   };
   const lines = (
     <>
-      <strong>{isFolded(box) ? `+ ${title}` : title}</strong>
-      <span>{note}</span>
+      <strong>{isFolded(box) ? `+ ${title}` : title}</strong> <span>{note}</span>
     </>
   );
   if (isFolded(box)) {
@@ -123,7 +122,7 @@ function Label(props: { readonly arrow: Arrow; readonly part: Part; readonly lay
       aria-label={sentence}
     >
       {lines.map((line) => (
-        <span key={line}>{line}</span>
+        <span key={line}>{line} </span>
       ))}
     </a>
   );
