@@ -4,10 +4,11 @@ import { useLayoutEffect, useRef } from 'preact/hooks';
 import uPlot from 'uplot';
 import { count } from '../../../base/text/counts.ts';
 import { sizeText } from '../../../base/text/sizes.ts';
-import type { CurveName, Curves } from '../../curves/api.ts';
+import type { CurveName, Curves, Mark } from '../../curves/api.ts';
 import { withEarlier } from '../../curves/with-earlier.ts';
 import { request, useAnswer } from '../server.ts';
 import { time } from '../times.ts';
+import { highestShown, runsOf } from './curve-layout.ts';
 import './curves.css';
 
 interface ChartKind {
@@ -41,8 +42,8 @@ const HEIGHT_PX = 160;
 const MAX_LISTED_MARKS = 30;
 /** A young curve is drawn on an axis of this length. */
 const MIN_SPAN_MS = 120_000;
-/** Marks that are closer than this share one label. */
-const LABEL_PX = 22;
+/** Marks that are closer than this become one band. */
+const BAND_PX = 14;
 /** The points that a key moves the readout by. */
 const KEY_STEPS: Readonly<Record<string, number>> = {
   ArrowLeft: -1,
@@ -249,6 +250,64 @@ function lonePoints({ data }: uPlot, seriesIndex: number): number[] {
   return line.flatMap((value, at) => (value != null && line[at - 1] == null && line[at + 1] == null ? at : []));
 }
 
+/** Returns a function that writes a text at the first of some places where it touches no earlier text. */
+function labeller({ ctx }: uPlot, y: number): (text: string, ...lefts: ((width: number) => number)[]) => void {
+  const taken: (readonly [number, number])[] = [];
+  ctx.textAlign = 'left';
+  return (text, ...lefts) => {
+    const { width } = ctx.measureText(`${text} `);
+    const left = lefts
+      .map((leftOf) => Math.min(leftOf(width), ctx.canvas.width - width))
+      .find((x) => taken.every(([from, to]) => x >= to || x + width <= from));
+    if (left === undefined) return;
+    taken.push([left, left + width]);
+    ctx.fillText(text, left, y);
+  };
+}
+
+/** A single mark is a line, and many are a light band with their number. */
+function drawMarks(chart: uPlot, marks: readonly Mark[]): void {
+  const { ctx, bbox } = chart;
+  const xOf = (timeMs: number): number =>
+    Math.round(Math.min(chart.valToPos(timeMs, 'x', true), bbox.left + bbox.width));
+  const leftMs = chart.posToVal(0, 'x');
+  const shown = marks.filter(({ timeMs }) => timeMs >= leftMs);
+  const label = labeller(chart, bbox.top);
+  ctx.textBaseline = 'bottom';
+  for (const run of runsOf(shown, chart.posToVal(BAND_PX, 'x') - leftMs)) {
+    const [from, to] = [xOf(run.fromMs), xOf(run.toMs)];
+    ctx.globalAlpha = 0.15;
+    ctx.fillRect(from, bbox.top, to - from, bbox.height);
+    ctx.globalAlpha = run.kind === 'failover' ? 1 : 0.5;
+    ctx.fillRect(from, bbox.top, 1, bbox.height);
+    ctx.globalAlpha = 1;
+    const text = `${run.count > 1 ? `${count(run.count)} ` : ''}${run.kind === 'rebalance' ? 'R' : 'F'}`;
+    label(
+      text,
+      (width) => (from + to - width) / 2,
+      () => from,
+      (width) => from - width,
+      () => to,
+    );
+  }
+}
+
+/** Writes the height beside each spike that leaves the chart, the highest first. */
+function drawSpikes(chart: uPlot, format: ChartKind['format']): void {
+  const [timesMs, ...lines] = chart.data;
+  const top = chart.scales['y']?.max ?? Number.POSITIVE_INFINITY;
+  const values = Array.from(timesMs, (_, at) => Math.max(...lines.map((line) => line[at] ?? 0)));
+  const peaks = values.flatMap((value, at) =>
+    value > top && value >= (values[at - 1] ?? 0) && value > (values[at + 1] ?? 0) ? { value, at } : [],
+  );
+  const label = labeller(chart, chart.bbox.top + 2);
+  chart.ctx.textBaseline = 'top';
+  for (const { value, at } of peaks.sort((a, b) => b.value - a.value)) {
+    const x = chart.valToPos(timesMs[at] ?? 0, 'x', true);
+    label(`↑${format(value)}`, () => x + 5 * uPlot.pxRatio);
+  }
+}
+
 function optionsOf({ lines, format }: ChartKind, element: HTMLElement, latest: () => Curves): uPlot.Options {
   // A canvas cannot use variables of styles, so the element has the colours in properties.
   const colour = (name: 'color' | 'outlineColor' | 'borderTopColor') => (): string => getComputedStyle(element)[name];
@@ -257,23 +316,12 @@ function optionsOf({ lines, format }: ChartKind, element: HTMLElement, latest: (
     grid: { stroke: colour('borderTopColor'), width: 1 },
     ticks: { show: false },
   };
-  const drawMarks = (chart: uPlot): void => {
-    const { ctx, bbox } = chart;
-    ctx.save();
-    ctx.fillStyle = colour('color')();
-    ctx.textAlign = 'center';
-    ctx.textBaseline = 'bottom';
-    const labels: { readonly x: number; readonly letters: Set<string> }[] = [];
-    for (const { timeMs, kind } of latest().marks) {
-      const x = Math.round(Math.min(chart.valToPos(timeMs, 'x', true), bbox.left + bbox.width));
-      if (x < bbox.left) continue;
-      ctx.fillRect(x, bbox.top, 1, bbox.height);
-      if (x - (labels.at(-1)?.x ?? Number.NEGATIVE_INFINITY) > LABEL_PX * uPlot.pxRatio)
-        labels.push({ x, letters: new Set() });
-      labels.at(-1)?.letters.add(kind === 'rebalance' ? 'R' : 'F');
-    }
-    for (const { x, letters } of labels) ctx.fillText([...letters].join(' '), x, bbox.top);
-    ctx.restore();
+  const draw = (chart: uPlot): void => {
+    chart.ctx.save();
+    chart.ctx.fillStyle = colour('color')();
+    drawMarks(chart, latest().marks);
+    drawSpikes(chart, format);
+    chart.ctx.restore();
   };
   return {
     width: element.clientWidth,
@@ -289,7 +337,7 @@ function optionsOf({ lines, format }: ChartKind, element: HTMLElement, latest: (
           return [Math.min(timesMs[0] ?? 0, lastMs - MIN_SPAN_MS), lastMs];
         },
       },
-      y: { range: (_chart, _low, high) => [0, Math.max(4, (high ?? 0) * 1.1)] },
+      y: { range: ({ data: [, ...values] }) => [0, Math.max(4, highestShown(values) * 1.25)] },
     },
     axes: [
       { ...axis, size: 28, space: 70, values: (_, ticks) => ticks.map((ms) => time(ms)) },
@@ -304,6 +352,6 @@ function optionsOf({ lines, format }: ChartKind, element: HTMLElement, latest: (
         points: { show: false, filter: lonePoints, size: 6 },
       })),
     ],
-    hooks: { draw: [drawMarks] },
+    hooks: { draw: [draw] },
   };
 }

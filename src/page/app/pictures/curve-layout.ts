@@ -1,0 +1,43 @@
+/** Keeps curves readable: a spike must not flatten them, and many marks must not cover them. */
+import type { Mark } from '../../curves/api.ts';
+
+type Line = ArrayLike<number | null | undefined>;
+
+/** At most this part of the values above zero can be spikes. */
+const SPIKE_SHARE = 0.1;
+/** A spike is this many times as high as all other values. */
+const SPIKE_FACTOR = 4;
+/** With fewer values, nothing is usual yet. */
+const MIN_VALUES = 6;
+
+/** The highest value that the axis shows. Spikes are cut, but not the present values. */
+export function highestShown(lines: readonly Line[]): number {
+  const values = lines.flatMap((line) => Array.from(line, (value) => value ?? 0)).filter((value) => value > 0);
+  values.sort((a, b) => b - a);
+  const usual = values[values.length < MIN_VALUES ? 0 : Math.ceil(values.length * SPIKE_SHARE)] ?? 0;
+  const highest = values.find((value) => value <= usual * SPIKE_FACTOR) ?? 0;
+  return Math.max(highest, ...lines.map((line) => line[line.length - 1] ?? 0));
+}
+
+/** Marks of one kind that follow each other closely. */
+export interface MarkRun {
+  readonly kind: Mark['kind'];
+  readonly fromMs: number;
+  toMs: number;
+  count: number;
+}
+
+/** Joins the marks that are at most `gapMs` apart. Failovers come first, because they are rarer and matter more. */
+export function runsOf(marks: readonly Mark[], gapMs: number): MarkRun[] {
+  const runs: MarkRun[] = [];
+  for (const kind of ['failover', 'rebalance'] as const) {
+    for (const { timeMs } of marks.filter((mark) => mark.kind === kind)) {
+      const last = runs.at(-1);
+      if (last?.kind === kind && timeMs - last.toMs <= gapMs) {
+        last.toMs = timeMs;
+        last.count++;
+      } else runs.push({ kind, fromMs: timeMs, toMs: timeMs, count: 1 });
+    }
+  }
+  return runs;
+}
