@@ -1,4 +1,5 @@
 import type { BrokerView, ClientProblem, ConnectionView } from '../broker/broker-view.ts';
+import { AddressCheck } from '../doctor/addresses.ts';
 import { Doctor, INSIDE_STATES, sorted, withInsideFindings } from '../doctor/diagnose.ts';
 import type { InsideFacts, LossFacts } from '../doctor/facts.ts';
 import { getJson } from '../http/client.ts';
@@ -14,11 +15,8 @@ const MIN_AGE_MS = 5000;
 const MAX_LOAD = 0.02;
 /** An older diagnosis would tell of problems that are over, and not of new ones. */
 const MAX_AGE_MS = 20_000;
-/** A client that is silent for this long after it asked for addresses does not only start slowly. */
-const SILENCE_MS = 10_000;
 /** A frozen broker must not hold up the diagnosis for longer than it does already. */
 const OTHER_BROKER_MS = 4000;
-const LOOP_COUNT = 3;
 /** Lost members count for this long. */
 const LOSSES_MS = 600_000;
 
@@ -74,6 +72,7 @@ const shared = new WeakMap<PageContext, Diagnoses>();
 /** Keeps the last diagnosis for a while, because every open page asks for it. */
 export class Diagnoses {
   readonly #context: PageContext;
+  readonly #addresses: AddressCheck | undefined;
   #doctor: Doctor | undefined;
   #diagnosis: Promise<Diagnosis> | undefined;
   /** The monotonic time at which the diagnosis is too old. */
@@ -88,6 +87,7 @@ export class Diagnoses {
 
   constructor(context: PageContext) {
     this.#context = context;
+    this.#addresses = context.broker && new AddressCheck(context.broker, context.clock);
   }
 
   async doctor(): Promise<Doctor> {
@@ -95,7 +95,7 @@ export class Diagnoses {
     const client = await this.#context.admin();
     this.#doctor ??= new Doctor(client, {
       terminal,
-      inside: broker === undefined ? undefined : insideFacts(broker, this.#context),
+      inside: broker === undefined ? undefined : insideFacts(broker, this.#context, this.#addresses),
     });
     return this.#doctor;
   }
@@ -115,7 +115,8 @@ export class Diagnoses {
     const { clock } = this.#context;
     const start = process.cpuUsage();
     try {
-      const { findings, checked } = await (await this.doctor()).examine();
+      const examine = async () => (await this.doctor()).examine();
+      const { findings, checked } = await (this.#addresses?.diagnose(examine) ?? examine());
       // A diagnosis mostly waits while a broker does not answer. That is no load.
       const { user, system } = process.cpuUsage(start);
       const restMs = (user + system) / 1000 / MAX_LOAD;
@@ -128,20 +129,12 @@ export class Diagnoses {
   }
 }
 
-function insideFacts(broker: BrokerView, context: PageContext): InsideFacts {
+function insideFacts(broker: BrokerView, context: PageContext, addresses: AddressCheck | undefined): InsideFacts {
   const { clock } = context;
   const connectionsOf = (clientId: string, address: string): ConnectionView[] =>
     broker.connections().filter((info) => info.clientId === clientId && info.remoteAddress === address);
-  /** A client that cannot reach the address that it was told looks around again and again, or is silent. */
-  const isLost = ({ clientId, address, count, lastMs, subject }: ClientProblem): boolean => {
-    const connections = connectionsOf(clientId, address);
-    if (connections.some(({ hasWorked }) => hasWorked)) return false;
-    return (
-      subject.isGuess === true ||
-      count >= LOOP_COUNT ||
-      (connections.length > 0 && clock.nowMs() - lastMs >= SILENCE_MS)
-    );
-  };
+  const isLost = (problem: ClientProblem) =>
+    addresses?.isLost(problem, connectionsOf(problem.clientId, problem.address));
   /** A quota that was changed or removed since then no longer explains anything. */
   const isQuotaGone = ({ subject: { quota } }: ClientProblem): boolean =>
     quota !== undefined && !broker.hasQuota(quota);

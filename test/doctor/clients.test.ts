@@ -1,4 +1,5 @@
 /** Goal: the doctor inside a broker explains what clients do wrong, and the log of the broker says the same. */
+
 import { connect as connectTls } from 'node:tls';
 import { Kafka, logLevel } from 'kafkajs';
 import { expect, test } from 'vitest';
@@ -21,7 +22,7 @@ import {
 } from '../../src/protocol/messages/68-consumer-group-heartbeat.ts';
 import { brokers } from '../broker/harness.ts';
 import { freePort, removeFolder, temporaryFolder } from '../support/processes.ts';
-import { connectTo, produceBatch } from '../support/raw-client.ts';
+import { connectTo } from '../support/raw-client.ts';
 import { until } from '../support/wait.ts';
 import { barrier, practice } from './harness.ts';
 
@@ -166,7 +167,8 @@ test('two processes with one group.instance.id', async () => {
 });
 
 test('a client that cannot reach the advertised address', async () => {
-  const { broker } = await startWithLog({ config: { 'advertised.listeners': 'PLAINTEXT://127.0.0.1:1' } });
+  const address = `127.0.0.1:${await freePort()}`;
+  const { broker } = await startWithLog({ config: { 'advertised.listeners': `PLAINTEXT://${address}` } });
   const kafka = new Kafka({
     clientId: 'billing',
     brokers: [`127.0.0.1:${broker.port}`],
@@ -176,9 +178,9 @@ test('a client that cannot reach the advertised address', async () => {
   const producer = kafka.producer();
   await producer.connect();
   await expect(producer.send({ topic: 'orders', messages: [{ value: 'a' }] })).rejects.toThrow();
-  const [finding] = await problemsOf(broker);
+  const [, finding] = await problemsOf(broker);
   expect(finding).toMatchObject({ rule: 'unreachable-address', about: { client: 'billing' } });
-  expect(finding?.sentence).toContain('it was told 127.0.0.1:1 and probably cannot reach that address from there.');
+  expect(finding?.sentence).toContain(`it was told ${address} and probably cannot reach that address from there.`);
   await producer.disconnect();
 });
 
@@ -285,27 +287,6 @@ test('a member that is alive and does not fetch', async () => {
     removeFolder(folder);
   }
 });
-
-test.each(['topic', 'coordinator'])(
-  'a client behind a forwarded port, which asks for a %s again and again',
-  async (what) => {
-    const { broker } = await startWithLog({ host: '127.0.0.1' });
-    const connection = await connect(broker);
-    const ask = () =>
-      what === 'topic'
-        ? connection.send(metadataRequest, metadataResponse, 9, { topics: [{ name: 'orders' }] })
-        : connection.send(findCoordinatorRequest, findCoordinatorResponse, 3, { key: 'g', keyType: 0 });
-    const findings = async () => ((await (await fetch(`${broker.url}/_/doctor?now`)).json()) as Diagnosis).findings;
-    for (let i = 0; i < 3; i++) await ask();
-    expect(await findings()).toEqual([]);
-    for (let i = 0; i < 5; i++) await ask();
-    const [finding] = await findings();
-    expect(finding).toMatchObject({ rule: 'unreachable-address', severity: 'warning', about: { client: 'raw' } });
-    expect(finding?.command).toMatch(/ serve --containers$/);
-    await produceBatch(await connect(broker), 'orders', 0, ['it has come']);
-    expect(await findings()).toEqual([]);
-  },
-);
 
 test('a reader with assign() is at work while it is connected', async () => {
   const { broker } = await startWithLog({ topics: [{ name: 'orders', records: ['a', 'b', 'c'] }] });

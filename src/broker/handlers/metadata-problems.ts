@@ -49,21 +49,26 @@ export function noteAddress(
   told: { readonly host?: string | undefined; readonly port?: number | undefined },
   mustConnect: boolean,
 ): void {
-  // A client behind a forwarded port seems to use the right address already. Only its repeated Metadata requests
-  // show that it cannot connect.
-  const isGuess = !mustConnect || isSameAddress(told.host ?? '', told.port ?? 0, connection);
-  if (isGuess && (connection.hasWorked || !problems.isOnlyAskingForMetadata(connection))) return;
+  const { host = '', port = 0 } = told;
+  if (connection.hasWorked || isSameAddress(host, port, connection)) return;
+  const { remoteAddress, localAddress, localPort } = connection;
+  const isOnThisMachine = isLoopback(remoteAddress) || remoteAddress === localAddress;
+  // The doctor can try the address for a client on this machine. From another machine, a loopback address is surely wrong.
+  const isGuess = !isOnThisMachine && !isLoopback(host);
+  if (isGuess && !mustConnect) return;
   const describe = (): string =>
-    `asks for the addresses of the brokers and then never comes: it was told ${told.host}:${told.port} and probably cannot reach that address from there`;
+    `asks for the addresses of the brokers and then never comes: it was told ${host}:${port} and probably cannot reach that address from there`;
   problems.note('unreachable-address', connection, clientId, describe, {
     isGuess,
-    isAddressLocal: /^(?:localhost|::1|127\..*)$/.test(told.host ?? '') && told.port === connection.localPort,
+    isAddressLocal: !isOnThisMachine && isLoopback(host) && port === localPort,
+    ...(isOnThisMachine && { toldOnThisMachine: { host, port } }),
   });
 }
 
-/** True when the client already uses the address that it is told. */
+const isLoopback = (host: string): boolean => /^(?:localhost|::1|127\..*)$/i.test(host);
+
+/** True when the client has come to the address that it is told. Behind a forwarded port it only seems so, which no broker can know. */
 function isSameAddress(host: string, port: number, { localAddress, localPort, listener }: ConnectionInfo): boolean {
   if (listener.name === CONTAINER_LISTENER) return port === localPort;
-  const isLoopback = localAddress === '::1' || localAddress.startsWith('127.');
-  return port === localPort && (host === localAddress || (host === 'localhost' && isLoopback));
+  return port === localPort && (host === localAddress || (host === 'localhost' && isLoopback(localAddress)));
 }

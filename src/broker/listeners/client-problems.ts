@@ -37,6 +37,8 @@ export interface ProblemSubject {
   readonly instance?: string;
   /** True when the client was told an address that works from this machine. */
   readonly isAddressLocal?: boolean;
+  /** The address that a client on this machine was told. */
+  readonly toldOnThisMachine?: { readonly host: string; readonly port: number };
   /** True when a healthy client could behave in the same way. */
   readonly isGuess?: boolean;
   /** The kindness without which the client would have failed. */
@@ -78,10 +80,6 @@ const MAX_WARNINGS = 20;
 const WARNING_PERIOD_MS = 60_000;
 /** A client that fails this many times is in a loop, and does not only start too early. */
 export const LOOP_COUNT = 3;
-/** A client that waits for nothing asks for metadata every few minutes. Requests within this time of each other are a series. */
-const LOOKUP_PAUSE_MS = 20_000;
-/** A healthy client asks up to three times at its start. */
-const MAX_HEALTHY_LOOKUPS = 4;
 
 /**
  * Remembers the problems of clients for the doctor. It is written only where a request is refused or unusual, never while all
@@ -91,8 +89,6 @@ export class ClientProblems {
   readonly #clock: Clock;
   /** The problem that happened last is the last entry. */
   readonly #problems = new Map<string, ClientProblem>();
-  /** The series of Metadata requests of clients that have done nothing else, by address and client id. */
-  readonly #lookups = new Map<string, { count: number; lastMs: number }>();
   readonly #warnings = new Map<ClientProblemKind, { readonly untilMs: number; count: number }>();
 
   constructor(clock: Clock) {
@@ -163,20 +159,8 @@ export class ClientProblems {
     return 1;
   }
 
-  /** Counts a Metadata request. True when the client has asked again and again, and has never read or written. */
-  isOnlyAskingForMetadata({ remoteAddress, clientId }: ConnectionInfo): boolean {
-    const key = `${remoteAddress} ${cut(clientId)}`;
-    const nowMs = this.#clock.monotonicMs();
-    const known = this.#lookups.get(key);
-    const count = known === undefined || nowMs - known.lastMs > LOOKUP_PAUSE_MS ? 1 : known.count + 1;
-    if (known === undefined && this.#lookups.size >= MAX_PROBLEMS) this.#lookups.clear();
-    this.#lookups.set(key, { count, lastMs: nowMs });
-    return count > MAX_HEALTHY_LOOKUPS;
-  }
-
   /** Called when a connection closes that did real work: its client can reach the address that it was told. */
   worked({ remoteAddress, clientId }: ConnectionInfo): void {
-    this.#lookups.delete(`${remoteAddress} ${cut(clientId)}`);
     if (this.#problems.size > 0) this.#problems.delete(keyOf('unreachable-address', remoteAddress, clientId, {}));
   }
 

@@ -17,7 +17,7 @@ const LOOP_COUNT = 3;
 export const DOCTOR_CLIENT_ID = 'ottla-doctor';
 
 const CONTAINER_ADVICE =
-  ' In a container or behind a forwarded port, that address leads elsewhere. Stop ottla, add --containers to the command that starts it (serve, cluster start, exec or compose up), and give such clients the address that it prints.';
+  ' In a container or on another machine, that address leads elsewhere. Stop ottla, add --containers to the command that starts it (serve, cluster start, exec or compose up), and give such clients the address that it prints.';
 
 function containerCommand({ command }: Terminal, nodeCount: number): string {
   return `${command} ${nodeCount > 1 ? 'cluster start' : 'serve'} --containers`;

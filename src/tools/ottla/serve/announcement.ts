@@ -62,6 +62,13 @@ async function containersOf({ broker, http }: StartedNode) {
   return { addresses, text: containersText(addresses, 'ottla: ') };
 }
 
+/** The doctor's sentence about an advertised address that does not lead to this broker. */
+async function wrongAddressText({ broker }: StartedNode, io: ToolIo): Promise<string | undefined> {
+  if (broker.firstListener.advertised === undefined) return undefined;
+  const { AddressCheck } = await import('../../../doctor/addresses.ts');
+  return (await new AddressCheck(broker, io.clock).finding())?.sentence;
+}
+
 /**
  * Announces on stdout that the broker is ready. Example commands for the user go to stderr. From now on tools find the broker,
  * unless it belongs to the program that started it.
@@ -92,6 +99,12 @@ export async function announce(started: StartedNode, options: ServeOptions, io: 
     );
   for (const url of http?.registryUrls ?? []) io.stdout.write(`ottla: schema registry on ${url}\n`);
   if (containers !== undefined) io.stdout.write(containers.text);
+  const wrongAddress = await wrongAddressText(started, io);
+  if (wrongAddress !== undefined) {
+    await io.stdout.drained();
+    io.stderr.write(`ottla: ${wrongAddress}\n\nCtrl-C stops the broker.\n`);
+    return;
+  }
   const { securityProtocol } = broker.firstListener;
   const settings = clientAccess !== undefined ? 'written' : securityProtocol === 'PLAINTEXT' ? 'none' : 'missing';
   const commands = await firstCommands(bootstrapServers, settings, io);

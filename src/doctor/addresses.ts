@@ -1,0 +1,142 @@
+/**
+ * Tries the addresses that a broker advertises, for its own doctor and for its start. The broker's own clients cannot notice a wrong
+ * one, because they take a short cut.
+ */
+import dns from 'node:dns/promises';
+import { connect } from 'node:net';
+import type { Clock } from '../base/clock.ts';
+import { silentLogger } from '../base/logger.ts';
+import type { BrokerView, ClientProblem, ConnectionView } from '../broker/broker-view.ts';
+import { isLoopback } from '../http/addresses.ts';
+import { CLIENT_RULES, DOCTOR_CLIENT_ID } from './rules/clients.ts';
+import type { Diagnosis, Finding } from './types.ts';
+
+const PATIENCE_MS = 1000;
+/** A client that stays for this long without any work does not only start slowly, or look around. */
+const SILENCE_MS = 10_000;
+const LOOP_COUNT = 3;
+
+interface Address {
+  readonly host: string;
+  readonly port: number;
+}
+
+/** `unknown`: the lookup of the name has not ended in time. */
+type Reach = 'reached' | 'unknown-name' | 'unreachable' | 'unknown';
+
+const textOf = ({ host, port }: Address): string => `${host}:${port}`;
+
+/** @param unknownHost the name in the address, when it does not resolve */
+export function unreachableFinding(nodeId: number, address: string, unknownHost: string | undefined): Finding {
+  const why =
+    unknownHost === undefined
+      ? 'this address cannot be reached from here'
+      : `the name ${unknownHost} does not resolve here`;
+  const effect =
+    'So clients on this machine cannot read or write. Change advertised.listeners, or add a listener for them.';
+  const sentence = `Broker ${nodeId} tells its clients to come to ${address}, but ${why}. ${effect}`;
+  const rule = 'advertised-address-unreachable';
+  return { rule, severity: 'problem', about: { node: nodeId }, sentence, evidence: [], command: null };
+}
+
+export function otherClusterFinding(addresses: string, clusterIds: string[], advertised: string[]): Finding {
+  const reason =
+    'It advertises the address of another cluster, or the given addresses belong to several. Change advertised.listeners.';
+  const sentence = `Clients that come to ${addresses} are sent on to another cluster, and read and write there. ${reason}`;
+  const evidence = [`cluster ids: ${clusterIds.join(', ')}`, `advertised: ${advertised.join(', ')}`];
+  return { rule: 'other-cluster', severity: 'problem', about: {}, sentence, evidence, command: null };
+}
+
+function within<T>(clock: Clock, work: Promise<T>, late: T): Promise<T> {
+  return new Promise((resolve) => {
+    const timer = clock.schedule(PATIENCE_MS, () => resolve(late), true);
+    void work.then(resolve).finally(() => timer.cancel());
+  });
+}
+
+async function reachOf({ host, port }: Address, clock: Clock): Promise<Reach> {
+  const lookUp = dns.lookup(host, { all: true }).catch(() => []);
+  const found = await within(clock, lookUp, undefined);
+  if (found === undefined) return 'unknown';
+  if (found.length === 0) return 'unknown-name';
+  const attempts = found.map(({ address }) => {
+    const socket = connect({ host: address, port });
+    const isAccepted = new Promise<boolean>((resolve) => {
+      socket.once('connect', () => resolve(true)).on('error', () => resolve(false));
+    });
+    return within(clock, isAccepted, false).finally(() => socket.destroy());
+  });
+  return (await Promise.all(attempts)).includes(true) ? 'reached' : 'unreachable';
+}
+
+/** The id of the cluster at an address without TLS and logins; undefined when it is not told. */
+async function clusterIdAt(address: string, clock: Clock): Promise<string | undefined> {
+  const { KafkaClient } = await import('../client/index.ts');
+  const properties = new Map(Object.entries({ 'bootstrap.servers': address, 'client.id': DOCTOR_CLIENT_ID }));
+  const client = await KafkaClient.create('admin', properties, { clock, logger: silentLogger, isInBackground: true });
+  const answer = client.fetchMetadata([], clock.nowMs() + PATIENCE_MS).finally(() => client.close());
+  return (await answer).clusterId ?? undefined;
+}
+
+/** Knows whether clients can reach the addresses that one broker advertises. */
+export class AddressCheck {
+  readonly #broker: BrokerView;
+  readonly #clock: Clock;
+  #unreachable = new Set<string>();
+
+  constructor(broker: BrokerView, clock: Clock) {
+    this.#broker = broker;
+    this.#clock = clock;
+  }
+
+  /** The finding about the first listener, which is the one for clients on this machine. Usual addresses are not tried. */
+  async finding(): Promise<Finding | undefined> {
+    const { firstListener, node, clusterId } = this.#broker;
+    const { name, type, advertised, boundHost, securityProtocol } = firstListener;
+    if (type !== 'broker' || !advertised?.host) return undefined;
+    const ownPort = this.#broker.port(name);
+    const address = { host: advertised.host, port: advertised.port || ownPort };
+    const isOnLoopback = ['', '0.0.0.0', '::', 'localhost', '127.0.0.1'].includes(boundHost);
+    const isBound = address.host === boundHost || (isOnLoopback && ['localhost', '127.0.0.1'].includes(address.host));
+    if (isBound && address.port === ownPort) return undefined;
+    const reach = await reachOf(address, this.#clock);
+    if (reach === 'unknown-name' || reach === 'unreachable')
+      return unreachableFinding(node.nodeId, textOf(address), reach === 'unknown-name' ? address.host : undefined);
+    if (reach === 'unknown' || securityProtocol !== 'PLAINTEXT') return undefined;
+    const otherId = await clusterIdAt(textOf(address), this.#clock).catch(() => undefined);
+    if (otherId === undefined || otherId === clusterId) return undefined;
+    const own = textOf({ host: isOnLoopback || isLoopback(boundHost) ? 'localhost' : boundHost, port: ownPort });
+    return otherClusterFinding(own, [clusterId, otherId], [textOf(address)]);
+  }
+
+  /** Tries the addresses, then examines the rest, and adds its own finding. */
+  async diagnose(examine: () => Promise<Diagnosis>): Promise<Diagnosis> {
+    const told = this.#broker.clientProblems().flatMap(({ subject }) => subject.toldOnThisMachine ?? []);
+    const tries = [...new Map(told.map((address) => [textOf(address), address]))].map(async ([text, address]) =>
+      ['unknown-name', 'unreachable'].includes(await reachOf(address, this.#clock)) ? text : [],
+    );
+    const [finding, ...unreachable] = await Promise.all([this.finding(), ...tries]);
+    this.#unreachable = new Set(unreachable.flat());
+    const { findings, checked } = await examine();
+    if (finding === undefined) return { findings, checked };
+    return {
+      findings: [finding, ...findings],
+      checked: checked.filter((state) => state !== CLIENT_RULES['unreachable-address']),
+    };
+  }
+
+  /**
+   * True when a client that has only asked for addresses cannot reach the one that it was told. A healthy admin client does the same
+   * and leaves. So asking again and again counts only when the address is known to be wrong.
+   * @param connections the open connections of the client
+   */
+  isLost({ count, subject }: ClientProblem, connections: readonly ConnectionView[]): boolean {
+    const { toldOnThisMachine: told, isGuess } = subject;
+    if (connections.some(({ hasWorked }) => hasWorked)) return false;
+    if (told !== undefined && !this.#unreachable.has(textOf(told))) return false;
+    const nowMs = this.#clock.nowMs();
+    return (
+      (!isGuess && count >= LOOP_COUNT) || connections.some(({ connectedMs }) => nowMs - connectedMs >= SILENCE_MS)
+    );
+  }
+}
