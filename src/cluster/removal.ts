@@ -1,5 +1,6 @@
 import { sleep } from '../base/clock.ts';
 import { KafkaError } from '../base/kafka-error.ts';
+import { counted } from '../base/text/counts.ts';
 import { describeCluster } from '../client/admin/cluster/cluster.ts';
 import { describeTopics } from '../client/admin/topics/describe-topics.ts';
 import { listTopics } from '../client/admin/topics/list-topics.ts';
@@ -28,7 +29,7 @@ export function checkRemovable(cluster: Cluster, id: number): void {
   const { replicationFactor } = cluster.spec;
   if (rest < Math.max(1, replicationFactor)) {
     throw new ClusterError(
-      `new topics have ${replicationFactor} replicas, and only ${rest} brokers would be left; see start --rf`,
+      `new topics have ${replicationFactor} replicas, and only ${counted(rest, 'broker')} would be left; see start --rf`,
     );
   }
 }

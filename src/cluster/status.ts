@@ -42,6 +42,7 @@ export interface ClusterStatus {
   readonly controllerEpoch: number;
   readonly topics: number;
   readonly partitions: number;
+  /** The partitions that have a leader and a replica out of sync, as in Kafka's metric. */
   readonly underReplicated: number;
   readonly withoutLeader: number;
   /** The reason why some values are unknown; set when no broker that knows an active controller answered. */
@@ -225,8 +226,8 @@ async function countReplicas(client: KafkaClient, { counts, totals }: Replicas):
     if (description instanceof KafkaError) continue;
     for (const { leader, replicas, isr } of description.partitions) {
       totals.partitions++;
-      if (isr.length < replicas.length) totals.underReplicated++;
       if (leader === null) totals.withoutLeader++;
+      else if (isr.length < replicas.length) totals.underReplicated++;
       const inSync = new Set(isr.map(({ id }) => id));
       for (const { id } of replicas) {
         const count = counts.get(id) ?? { led: 0, followed: 0, outOfSync: 0 };

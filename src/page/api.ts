@@ -33,6 +33,8 @@ export interface Hello {
   readonly isLimited: boolean;
   /** True when the page can kill, pause and cut off nodes, because `ottla cluster` started them. */
   readonly hasFaults: boolean;
+  /** True when the broker accepts the calls that disturb clients or destroy data: see `--allow-control`. */
+  readonly allowsControl: boolean;
   /** True when the page can show schemas. Only a page that is inside can also change them. */
   readonly hasSchemas: boolean;
   /** The command that runs ottla in a terminal: `ottla`, or a path to it. */

@@ -4,6 +4,7 @@ import { listTopics } from '../client/admin/topics/list-topics.ts';
 import { schemeOf } from '../http/addresses.ts';
 import { connectOptions } from '../inspect/words.ts';
 import type { Hello } from './api.ts';
+import { consentOf } from './cluster/node-commands.ts';
 import type { PageContext, PagePart } from './context.ts';
 
 /** The first request of the page: the broker, its version, and what the page can show of it. */
@@ -23,6 +24,7 @@ async function describeUs(context: PageContext): Promise<Hello> {
     isInside: broker !== undefined,
     isLimited,
     hasFaults: clusterDirectory !== undefined,
+    allowsControl: consentOf(context).isForAll,
     hasSchemas: broker !== undefined || (onTopic('READ', '_schemas') && (await hasSchemasTopic(context))),
     command: context.terminal.command,
     connectOptions: connectOptions(context.terminal),

@@ -109,7 +109,7 @@ test.skipIf(!HAS_TERMINALS)('a terminal asks for a missing password and does not
 
 test.each([
   [['serve', '--user', 'hunter2'], 'user 1 has no password, and there is no terminal to ask'],
-  [['serve', '--usr=alice:hunter2'], "unknown option '--usr'"],
+  [['serve', '--usr=alice:hunter2'], 'there is no option --usr.'],
   [['--user=alice:hunter2', 'serve'], 'no option is named "--user"'],
   [['cluster', 'start', '--user', 'alice', 'hunter2'], 'are for the whole cluster'],
 ])('%j is refused without its password', async (args, text) => {

@@ -76,3 +76,7 @@ test.each([60, 80, 100, 124, 200])('each node has one line of at most %i columns
   expect(head).toMatch(/^Node .*Address .*State .*Out of sync/);
   expect(nodes[2]).toMatch(/127\.0\.0\.1:9094 .*paused, cut off from 1,2/);
 });
+
+test('one topic is no plural', async () => {
+  expect(await statusTable(STATUS, new Window(200))).toContain('1 topic, 3 partitions');
+});

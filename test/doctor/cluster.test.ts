@@ -2,6 +2,8 @@
 
 import { expect, test } from 'vitest';
 import { createTopics } from '../../src/client/admin/topics/topic-changes.ts';
+import type { Facts } from '../../src/doctor/facts.ts';
+import { offlinePartitions } from '../../src/doctor/rules/cluster.ts';
 import { clusters, settle, THREE_COMBINED } from '../broker/cluster-harness.ts';
 import { findingOf, practice } from './harness.ts';
 
@@ -45,4 +47,11 @@ test('a broker that stopped: copies, producers with acks=all, partitions and the
   expect(quorum.sentence).toMatch(
     /^Controller 3 of 3 does not follow\. If another one stops, topics cannot be created/,
   );
+});
+
+test("the user's partitions are listed before internal ones", () => {
+  const partitions = [{ leader: -1, replicas: [], isr: [] }];
+  const topics = new Map(['__consumer_offsets', 'orders'].map((name) => [name, { name, id: name, partitions }]));
+  const facts = { cluster: { topics }, terminal: { command: 'ottla', bootstrapServers: '' } } as unknown as Facts;
+  expect([...offlinePartitions(facts)]).toMatchObject([{ evidence: ['orders-0 and __consumer_offsets-0'] }]);
 });

@@ -83,7 +83,8 @@ describe('a doctor that is let in', () => {
   test('a super user gets the findings of the broker itself, over https with the same login', async () => {
     const { code, stdout } = await run(loginOf('admin'));
     expect(code).toBe(0);
-    expect(stdout).toMatch(/All is well\. Checked:.*no client is refused for a missing permission/s);
+    expect(stdout).toMatch(/All is well\./);
+    expect((await diagnose('admin')).checked).toContain('no client is refused for a missing permission');
   });
 
   test('a user without permissions is told what was not seen', async () => {

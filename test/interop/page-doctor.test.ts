@@ -25,6 +25,7 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
       const page = await openPage(browser, `${broker.url}/doctor`);
       page.setDefaultTimeout(60_000);
       await page.getByRole('heading', { name: 'All is well' }).waitFor();
+      await page.getByText(/^\d+ checks passed$/).click();
       await page.getByText('every partition has a leader').waitFor();
 
       const socket = connectTls({ host: '127.0.0.1', port: broker.port, rejectUnauthorized: false });

@@ -75,3 +75,9 @@ test('a broker that joins, is fenced and comes back', () => {
   expect(tell(image, fence)).toEqual(['broker 2 is fenced: it gets no more clients']);
   expect(tell(image, fence)).toEqual([]);
 });
+
+test("the user's topics come before internal ones", () => {
+  const subjects = ['__consumer_offsets-0', '__transaction_state-0', 'orders-0'];
+  const changes = subjects.map((subject) => ({ kind: 'isr' as const, before: '', subject, after: '' }));
+  expect(changeTexts(changes)[0]?.text).toBe('orders-0, __consumer_offsets-0, __transaction_state-0');
+});

@@ -1,7 +1,10 @@
 /** Goal: the page knows its broker, whatever addresses the broker advertises. */
-import { expect, test } from 'vitest';
+
+import { expect, onTestFinished, test } from 'vitest';
+import { startBroker } from '../../src/index.ts';
 import type { Hello } from '../../src/page/api.ts';
 import { brokers } from '../broker/harness.ts';
+import { removeFolder, temporaryFolder } from '../support/processes.ts';
 
 const { start } = brokers();
 
@@ -11,6 +14,16 @@ test('the first answer names the broker and the commands that write the first re
   expect(hello).toMatchObject({ clusterId: broker.clusterId, nodeId: 1, isInside: true, hasSchemas: true });
   expect(hello.firstCommands[0]).toContain(`--bootstrap-server ${broker.bootstrapServers}`);
 });
+
+test.each([true, false])(
+  'the page knows beforehand whether a broker that keeps its data allows control: %s',
+  async (allowControl) => {
+    const dataDir = temporaryFolder();
+    onTestFinished(() => removeFolder(dataDir));
+    await using broker = await startBroker({ page: true, dataDir, allowControl });
+    expect(await (await fetch(`${broker.url}/_/hello`)).json()).toMatchObject({ allowsControl: allowControl });
+  },
+);
 
 test('a broker whose advertised name only its clients know shows its topics and schemas', async () => {
   const config = { 'advertised.listeners': 'PLAINTEXT://kafka.invalid:9092' };

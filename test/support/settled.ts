@@ -36,6 +36,10 @@ export async function untilSettled(bootstrap: string): Promise<void> {
 /** Waits until all replicas are in sync. All brokers must run; one that is behind could show the state before a fault. */
 export async function untilInSync(cluster: TestCluster, timeoutMs?: number): Promise<void> {
   await untilSettled(cluster.bootstrap);
-  await until('all replicas are in sync', async () => (await cluster.status()).underReplicated === 0, timeoutMs);
+  await until(
+    'all replicas are in sync',
+    () => cluster.status().then(({ underReplicated, withoutLeader }) => underReplicated + withoutLeader === 0),
+    timeoutMs,
+  );
   await untilSettled(cluster.bootstrap);
 }

@@ -1,6 +1,7 @@
 import type { Clock, Timer } from '../../base/clock.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Logger } from '../../base/logger.ts';
+import { counted } from '../../base/text/counts.ts';
 import { ANONYMOUS } from '../../security/principal.ts';
 import { Login } from '../../security/sasl/login.ts';
 import type { AcceptThrottle } from './accept-throttle.ts';
@@ -82,7 +83,8 @@ export class ConnectionQuotas {
     const ofAddress = this.#byAddress.get(address) ?? 0;
     const { maxConnectionsPerIp, maxConnectionsPerIpOverrides } = this.#limits;
     const perIp = maxConnectionsPerIpOverrides.get(address) ?? maxConnectionsPerIp;
-    if (ofAddress >= perIp) return `${address} has ${perIp} connections, as many as max.connections.per.ip allows`;
+    if (ofAddress >= perIp)
+      return `${address} has ${counted(perIp, 'connection', String)}, as many as max.connections.per.ip allows`;
     this.#byAddress.set(address, ofAddress + 1);
     this.#total++;
     return undefined;

@@ -1,4 +1,5 @@
 import type { Random } from '../../base/random.ts';
+import { counted } from '../../base/text/counts.ts';
 import { isSecretProperty } from '../../configs/properties.ts';
 import type { ClusterSpec, NodeSpec } from '../layout.ts';
 import { ClusterError } from '../layout.ts';
@@ -25,7 +26,7 @@ export async function changeSpec(spec: ClusterSpec, plan: ClusterPlan, random: R
     throw new ClusterError(`--rf must be at most ${brokerCount}, the number of brokers, received ${replicationFactor}`);
   }
   if (replicationFactor !== spec.replicationFactor) {
-    changes.push(`new topics have ${replicationFactor} replicas (before: ${spec.replicationFactor})`);
+    changes.push(`new topics have ${counted(replicationFactor, 'replica')} (before: ${spec.replicationFactor})`);
   }
   checkOverrides(overrides);
   const properties = new Map(Object.entries(spec.overrides));

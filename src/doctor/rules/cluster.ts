@@ -1,4 +1,5 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
+import { internalLast } from '../../base/internal-topics.ts';
 import { counted, plural } from '../../base/text/counts.ts';
 import { durationText } from '../../base/text/durations.ts';
 import { sizeText } from '../../base/text/sizes.ts';
@@ -33,7 +34,7 @@ function partitionsWith(
       if (isWanted(facts)) found.push({ topic, partition, leader, replicas, isr });
     });
   }
-  return found;
+  return internalLast(found, ({ topic }) => topic.name);
 }
 
 function names(partitions: readonly PlacedPartition[]): string {
@@ -168,7 +169,7 @@ export function* replicasOutOfSync({ cluster, terminal }: Facts): Generator<Find
 
 /** Partitions that refuse producers with acks=all. */
 export function* tooFewInSync({ cluster, terminal }: Facts): Generator<Finding> {
-  for (const [name, required] of cluster.minInsyncReplicas) {
+  for (const [name, required] of internalLast([...cluster.minInsyncReplicas], ([topic]) => topic)) {
     const topic = cluster.topics.get(name);
     const topics = topic === undefined ? new Map() : new Map([[name, topic]]);
     const thin = partitionsWith({ topics }, ({ leader, isr }) => leader >= 0 && isr.length < required);

@@ -1,9 +1,9 @@
 /** The calls for tests at a broker's port, and the orders that other processes give to this broker. */
+
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { SECURITY_FILE_NAMES } from '../../base/system/files/safe-removal.ts';
 import type { BrokerView } from '../../broker/broker-view.ts';
-import { type ControlConsent, readConsent } from '../../cluster/control-consent.ts';
 import { CONTAINER_LISTENER } from '../../configs/container-listener.ts';
 import { controlRoutes, steeringRoute } from '../../control/http/routes.ts';
 import { localSteering, remoteBroker, STEERING_PATH } from '../../control/remote.ts';
@@ -12,7 +12,7 @@ import { isLoopback } from '../../http/addresses.ts';
 import { isControlPath, type RouteRequest } from '../../http/answer.ts';
 import type { AccessRule, Mount } from '../../http/mount.ts';
 import { Router } from '../../http/router.ts';
-import { findCluster, nodesFromInside } from '../../page/cluster/node-commands.ts';
+import { consentOf, findCluster, nodesFromInside } from '../../page/cluster/node-commands.ts';
 import type { OwnBroker, PageContext } from '../../page/context.ts';
 
 const ACCESS: AccessRule = {
@@ -29,12 +29,8 @@ const ACCESS: AccessRule = {
 /** `ottla ui` has none of these routes: it must not lend its login to calls that empty another Kafka. */
 export function control(context: PageContext): Mount {
   const { broker, own } = context;
-  const routesOf = (view: BrokerView, { steering, allowsControl }: OwnBroker) => {
-    const consent = (): ControlConsent => {
-      const cluster = findCluster(context);
-      const { isForAll = false, key = '' } = (cluster && readConsent(cluster.layout)) ?? {};
-      return { isForAll: isForAll || allowsControl, key };
-    };
+  const routesOf = (view: BrokerView, { steering }: OwnBroker) => {
+    const consent = () => consentOf(context);
     const targetOf = (request: RouteRequest): Target => targetFromInside(context, view, request);
     return [...controlRoutes({ targetOf, consent }), steeringRoute(steering, consent)];
   };

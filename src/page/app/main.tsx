@@ -10,7 +10,7 @@ import { followLinks, go, parts, query } from './route.ts';
 import { FaultMark } from './screens/faults.tsx';
 import { askEarlyForRecords } from './screens/records/state.ts';
 import { SCREENS, screenPath } from './screens.ts';
-import { closeEarly, otherPages, request } from './server.ts';
+import { allowsControl, closeEarly, otherPages, request } from './server.ts';
 
 const BADGE_MS = 15_000;
 const SLOW_MS = 1000;
@@ -109,6 +109,7 @@ async function start(): Promise<void> {
       const hello = await request<Hello>('GET', '/_/hello');
       clearTimeout(slow);
       otherPages.value = hello.otherPages;
+      allowsControl.value = hello.allowsControl;
       followLinks();
       listenToKeys();
       render(<App hello={hello} />, document.body);

@@ -1,4 +1,5 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
+import { internalLast } from '../../base/internal-topics.ts';
 import { isSensitive } from '../../configs/config-definition.ts';
 import { BROKER_TABLE } from '../../configs/config-tables.ts';
 import { TOPIC_TABLE } from '../../configs/topic-configs.ts';
@@ -34,7 +35,7 @@ export function changeTexts(changes: readonly Change[]): { readonly kind: Kind; 
   return [...groups.values()].flatMap((group) => {
     const [first] = group;
     if (first === undefined) return [];
-    const subjects = [...new Set(group.map(({ subject }) => subject))];
+    const subjects = internalLast([...new Set(group.map(({ subject }) => subject))], String);
     const more = subjects.length - MAX_SUBJECTS;
     const shown = subjects.slice(0, more === 1 ? MAX_SUBJECTS + 1 : MAX_SUBJECTS).join(', ');
     const isPlural = subjects.length > 1;

@@ -2,6 +2,7 @@ import { Slices } from '../../base/slices.ts';
 import { nodeFileSystem } from '../../base/system/files/file-system.ts';
 import { startDetached } from '../../base/system/processes/detached.ts';
 import { Cluster } from '../../cluster/cluster.ts';
+import { type ControlConsent, readConsent } from '../../cluster/control-consent.ts';
 import { ClusterError } from '../../cluster/layout.ts';
 import { ClusterNodes, type NodeControl } from '../../cluster/node-control.ts';
 import { checkCanPause } from '../../cluster/processes/node-process.ts';
@@ -93,4 +94,11 @@ export async function commandNode(context: PageContext, request: RouteRequest): 
   } catch (error) {
     throw error instanceof ClusterError ? new HttpError(422, error.message) : error;
   }
+}
+
+/** The consent to calls that disturb: that of the broker's own start, or that of its cluster. */
+export function consentOf(context: PageContext): ControlConsent {
+  const cluster = findCluster(context);
+  const { isForAll = false, key = '' } = (cluster && readConsent(cluster.layout)) ?? {};
+  return { isForAll: isForAll || context.own?.allowsControl === true, key };
 }

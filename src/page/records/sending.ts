@@ -1,5 +1,6 @@
 import { messageOf } from '../../base/errors.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
+import { counted } from '../../base/text/counts.ts';
 import { type BatchResult, Producer, type ProducerRecord } from '../../client/producer/producer.ts';
 import { HttpError } from '../../http/answer.ts';
 import { errorOf } from '../../network/errors.ts';
@@ -179,7 +180,7 @@ async function checkTopic(context: PageContext, topic: string, partition: number
   if (partition >= length) {
     throw new HttpError(
       400,
-      `topic "${topic}" has ${length} partitions, the last one is ${length - 1}; received ${partition}`,
+      `topic "${topic}" has ${counted(length, 'partition')}, the last one is ${length - 1}; received ${partition}`,
     );
   }
 }

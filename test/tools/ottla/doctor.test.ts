@@ -38,10 +38,10 @@ describe('a broker that answers', () => {
   });
   afterAll(() => broker.close());
 
-  test('all is well: exit code 0, and a list of what was checked', async () => {
+  test('all is well: exit code 0, and one line', async () => {
     const { code, stdout, stderr } = await run(broker.bootstrapServers);
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
-    expect(stdout).toMatch(/^All is well\. Checked:\n {2}a controller leads the cluster\n {2}all brokers answer\n/);
+    expect(stdout).toMatch(/^All is well\. \d+ checks passed; --output json lists them\.\n$/);
   });
 
   test('a group that waits for its application is a warning, which is no failure', async () => {

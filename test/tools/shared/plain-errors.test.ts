@@ -1,4 +1,5 @@
 /** Goal: a person at a terminal reads in one sentence what was wrong and what to do; a script gets Kafka's texts. */
+
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { tool as cluster } from '../../../src/tools/kafka/cluster/command.ts';
 import { tool as configs } from '../../../src/tools/kafka/configs/command.ts';
@@ -7,12 +8,13 @@ import { tool as consoleProducer } from '../../../src/tools/kafka/console-produc
 import { tool as consumerGroups } from '../../../src/tools/kafka/consumer-groups/command.ts';
 import { tool as features } from '../../../src/tools/kafka/features/command.ts';
 import { tool as topics } from '../../../src/tools/kafka/topics/command.ts';
+import { tool as consume } from '../../../src/tools/ottla/consume/command.ts';
 import { illegalArgument } from '../../../src/tools/shared/java/errors.ts';
 import { commandFailed } from '../../../src/tools/shared/java/log-line.ts';
 import { runGuarded } from '../../../src/tools/shared/run-guarded.ts';
 import type { Tool } from '../../../src/tools/shared/tool.ts';
 import { ToolBench } from '../../support/tool-bench.ts';
-import { runCaptured, TestIo } from '../../support/tool-io.ts';
+import { runCaptured, runTool, TestIo } from '../../support/tool-io.ts';
 
 const terminal = { terminal: true } as const;
 
@@ -136,4 +138,12 @@ test('an unexpected failure is also reported without Java class names', async ()
   expect([await runGuarded(broken, [], person), await runGuarded(broken, [], script)]).toEqual([1, 1]);
   expect(person.stderr.text).toBe('kafka-test: the reason\n');
   expect(script.stderr.text).toBe('Exception in thread "main" java.lang.RuntimeException: the reason\n');
+});
+
+test.each([
+  ['-g', 'there is no option -g. --help lists them.'],
+  ["--pasword=it's secret", 'there is no option --pasword. --help lists them.'],
+  ['--outpt', 'there is no option --outpt. Did you mean --output?'],
+])("ottla's own commands tell of the unknown option %s in the same way", async (word, sentence) => {
+  expect((await runTool(consume, ['orders', word])).stderr).toBe(`ottla consume: ${sentence}\n`);
 });

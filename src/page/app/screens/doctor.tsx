@@ -1,4 +1,5 @@
 import type { JSX } from 'preact';
+import { counted } from '../../../base/text/counts.ts';
 import type { Diagnosis, Finding, Hello } from '../../api.ts';
 import { Failed, Findings } from '../parts/basics.tsx';
 import { useAnswer } from '../server.ts';
@@ -30,8 +31,8 @@ export function Doctor({ hello }: { readonly hello: Hello }): JSX.Element {
           </section>
         );
       })}
-      <details class="panel" open={isWell}>
-        <summary>Everything that was checked</summary>
+      <details class="panel">
+        <summary>{counted(checked.length, 'check')} passed</summary>
         <ul class="checked">
           {checked.map((text) => (
             <li key={text}>{text}</li>

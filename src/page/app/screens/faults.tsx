@@ -158,7 +158,7 @@ function NewFaultDialog({ onClose }: { readonly onClose: () => void }): JSX.Elem
   };
   const submit = (form: FormData): Promise<void> => request('POST', PATH, ruleOf(form)).then(load);
   return (
-    <FormDialog title="New fault" action="Add" onSubmit={submit} onClose={onClose}>
+    <FormDialog title="New fault" action="Add" needsControl onSubmit={submit} onClose={onClose}>
       <div class="pairs">
         <Field label="Requests" name="api" empty="all" suggestions={APIS} />
         <Field label="Topic" name="topic" empty="any" />

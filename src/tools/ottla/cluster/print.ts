@@ -130,7 +130,7 @@ function summary(status: ClusterStatus): string {
   const unaware = status.unaware.length === 0 ? '' : `, unknown to node ${status.unaware.join(', ')}`;
   if (status.problem !== undefined) return `No broker knows an active controller: ${status.problem}\n`;
   return (
-    `${status.topics} topics, ${status.partitions} partitions, ${status.underReplicated} under-replicated, ` +
+    `${counted(status.topics, 'topic', String)}, ${counted(status.partitions, 'partition', String)}, ${status.underReplicated} under-replicated, ` +
     `${status.withoutLeader} without a leader; controller ${status.activeController} in epoch ${status.controllerEpoch}${unaware}\n`
   );
 }

@@ -1,3 +1,4 @@
+import { counted } from '../../../base/text/counts.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import type { Finding } from '../../../doctor/types.ts';
 import { wrappedLines } from '../../shared/terminal/table-width.ts';
@@ -36,5 +37,5 @@ export async function printFindings(
     draw(io, `${bold(TITLES[finding.severity])}\n${await findingText(finding, io)}\n`);
   }
   if (checked.length === 0 || findings.some(({ severity }) => severity !== 'note')) return;
-  draw(io, `${bold('All is well.')} Checked:\n${checked.map((text) => `${INDENT}${safeLine(text)}\n`).join('')}`);
+  draw(io, `${bold('All is well.')} ${counted(checked.length, 'check')} passed; --output json lists them.\n`);
 }

@@ -1,6 +1,6 @@
 import { EMPTY_BUFFER } from '../../../base/bytes.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
-import { counted } from '../../../base/text/counts.ts';
+import { counted, plural } from '../../../base/text/counts.ts';
 import { TextError } from '../../../base/text/decode.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { Producer } from '../../../client/producer/producer.ts';
@@ -128,7 +128,9 @@ function report(deliveries: Deliveries, progress: Progress, isInterrupted: boole
   if (deliveries.lost === 0) return;
   const all = deliveries.lost + deliveries.delivered;
   const reason = isInterrupted ? 'the broker did not accept them in time' : deliveries.reason;
-  io.stderr.write(`${COMMAND}: ${deliveries.lost} of ${all} records were not delivered: ${reason}\n`);
+  io.stderr.write(
+    `${COMMAND}: ${deliveries.lost} of ${counted(all, 'record', String)} ${plural(all, 'was', 'were')} not delivered: ${reason}\n`,
+  );
 }
 
 function hadSchema({ keyNotes, valueNotes }: RecordFromJson): boolean {

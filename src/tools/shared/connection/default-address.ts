@@ -63,6 +63,10 @@ export async function defaultAddress(io: Place, commandConfig?: string): Promise
 /** Finds the brokers to connect to and prints their address for a person at a terminal. */
 export async function chooseAddress(io: ToolIo, commandConfig?: string): Promise<string> {
   const { bootstrapServers, source } = await defaultAddress(io, commandConfig);
-  if (io.terminal.stderr) io.stderr.write(`ottla: using ${bootstrapServers}, ${source}\n`);
+  if (io.terminal.stderr) {
+    io.stderr.write(`ottla: using ${bootstrapServers}, ${source}\n`);
+    // The line must be out before a prompt or the first output on stdout.
+    await io.stderr.drained();
+  }
   return bootstrapServers;
 }

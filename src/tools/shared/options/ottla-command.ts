@@ -29,8 +29,7 @@ export function ottlaProgram(name: string, description: string, examples: readon
     .configureOutput({
       writeOut: (text) => io.stdout.write(text),
       writeErr: (text) => io.stderr.write(text),
-      // The value of a misspelt option may be a password.
-      outputError: (text, write) => write(text.replace(/^(error: unknown option '--[\w-]+)=.*'/, "$1'")),
+      outputError: (text, write) => write(errorText(name, text)),
       getOutHelpWidth: () => io.columns,
       getErrHelpWidth: () => io.columns,
     });
@@ -43,6 +42,14 @@ export function ottlaProgram(name: string, description: string, examples: readon
     command.addHelpText('beforeAll', `Examples:\n${lines}`);
   }
   return command;
+}
+
+/** Gives an error of commander the form of ottla's other errors. */
+function errorText(name: string, text: string): string {
+  // The value of a misspelt option may be a password.
+  const [, option, hint] = /^error: unknown option '(--?[^=']*).*?'(?:\n\((Did you mean .*)\))?\n$/s.exec(text) ?? [];
+  if (option === undefined) return text.replace(/^error: /, `${name}: `);
+  return `${name}: there is no option ${option}. ${hint ?? '--help lists them.'}\n`;
 }
 
 const plainHelp = new Help();
@@ -97,7 +104,7 @@ function checkWords(verb: Command, argv: readonly string[], io: ToolIo): void {
   const strayWord = strayWordIn(line);
   const namesTarget = optionsGivenTo(verb).some(({ name, isGiven }) => isGiven && NAMES_TARGET.includes(name));
   if (strayWord !== undefined && !namesTarget) {
-    printLine(io, `error: ${refusalFor(strayWord)}`, 'stderr');
+    printLine(io, `${(verb.parent ?? verb).name()}: ${refusalFor(strayWord)}`, 'stderr');
     throw new CommanderError(1, 'ottla.strayWord', strayWord);
   }
   const doubt = io.terminal.stderr ? (strayWord ?? pastedWordIn(line.words)) : undefined;

@@ -6,14 +6,14 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { identifyChild, identifyProcess } from '../../../../src/base/system/processes/process-identity.ts';
 import { openMark } from '../../../../src/base/system/processes/process-mark.ts';
-import { defaultAddress } from '../../../../src/tools/shared/connection/default-address.ts';
+import { chooseAddress, defaultAddress } from '../../../../src/tools/shared/connection/default-address.ts';
 import { noteRunningNode } from '../../../../src/tools/shared/local-nodes/running-nodes.ts';
 import { withAddress } from '../../../../src/tools/shared/options/address-option.ts';
 import type { TerminalFlags, Tool } from '../../../../src/tools/shared/tool.ts';
 import { loadTool } from '../../../../src/tools/tools.ts';
 import { removeFolder, temporaryFolder } from '../../../support/processes.ts';
 import { IS_WINDOWS } from '../../../support/system.ts';
-import { TestIo } from '../../../support/tool-io.ts';
+import { TestIo, TypingIo } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';
 
 let env: Record<string, string>;
@@ -166,4 +166,14 @@ describe('a command line without an address', () => {
   ])('%s %j is left unchanged', async (name, argv) => {
     expect(await complete(name, argv, TERMINAL)).toEqual({ argv, said: '' });
   });
+});
+
+test('the address is out before the tool can show a prompt', async () => {
+  const io = Object.assign(new TypingIo(), { env: { OTTLA_BOOTSTRAP_SERVERS: '127.0.0.1:9092' } });
+  let sent = '';
+  io.stderr.drained = async () => {
+    sent = io.stderr.text;
+  };
+  await chooseAddress(io);
+  expect(sent).toContain('ottla: using 127.0.0.1:9092');
 });

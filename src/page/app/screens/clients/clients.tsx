@@ -69,7 +69,7 @@ function ClientList({ hello }: { readonly hello: Hello }): JSX.Element {
           The clients of {plural(silentBrokers.length, 'broker')} {silentBrokers.join(', ')} are missing: no answer.
         </p>
       )}
-      {more > 0 && <p class="faint">{count(more)} more connections are not listed.</p>}
+      {more > 0 && <p class="faint">Not listed: {counted(more, 'more connection')}.</p>}
     </>
   );
 }

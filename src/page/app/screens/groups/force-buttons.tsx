@@ -23,6 +23,7 @@ export function ForceButtons({ group }: { readonly group: GroupDetail }): JSX.El
         <FormDialog
           title={`Rebalance ${groupId}`}
           action="Start the rebalance"
+          needsControl
           onClose={dialog.close}
           onSubmit={() => request('POST', `${path}/rebalance`)}
         >
@@ -33,6 +34,7 @@ export function ForceButtons({ group }: { readonly group: GroupDetail }): JSX.El
         <FormDialog
           title={`Expire a member of ${groupId}`}
           action="End its session"
+          needsControl
           onClose={dialog.close}
           onSubmit={(fields) => request('POST', `${path}/expire-member`, { memberId: fields.get('memberId') })}
         >

@@ -230,7 +230,7 @@ function Members({ group, isInside }: { readonly group: GroupDetail; readonly is
         </tr>
       )}
     >
-      {members.length > MAX_MEMBERS && <p class="faint">and {count(members.length - MAX_MEMBERS)} more members</p>}
+      {members.length > MAX_MEMBERS && <p class="faint">and {counted(members.length - MAX_MEMBERS, 'more member')}</p>}
     </TablePanel>
   );
 }

@@ -155,7 +155,9 @@ function ChangeTable({ changes }: { readonly changes: readonly OffsetChange[] })
           </tr>
         ))}
       </tbody>
-      {changes.length > FIRST_CHANGES && <caption>and {count(changes.length - FIRST_CHANGES)} more partitions</caption>}
+      {changes.length > FIRST_CHANGES && (
+        <caption>and {counted(changes.length - FIRST_CHANGES, 'more partition')}</caption>
+      )}
     </table>
   );
 }

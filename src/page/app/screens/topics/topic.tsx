@@ -90,6 +90,7 @@ function CompactButton({ name }: { readonly name: string }): JSX.Element {
         <FormDialog
           title={`Compact ${name}`}
           action="Compact now"
+          needsControl
           onClose={dialog.close}
           onSubmit={() => request('POST', `/ottla/v1${to('topics', name)}/compact`)}
         >
