@@ -219,7 +219,7 @@ export function withProcesses(status: ClusterStatus, cluster: Cluster): ClusterS
   return { ...status, nodes };
 }
 
-async function countReplicas(client: KafkaClient, { counts, totals }: Replicas): Promise<void> {
+export async function countReplicas(client: KafkaClient, { counts, totals }: Replicas): Promise<void> {
   const names = (await listTopics(client, { listInternal: true })).map(({ name }) => name);
   totals.topics = names.length;
   for (const description of (await describeTopics(client, names)).values()) {

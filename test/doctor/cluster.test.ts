@@ -2,6 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { createTopics } from '../../src/client/admin/topics/topic-changes.ts';
+import { countReplicas } from '../../src/cluster/status.ts';
 import type { Facts } from '../../src/doctor/facts.ts';
 import { offlinePartitions } from '../../src/doctor/rules/cluster.ts';
 import { clusters, settle, THREE_COMBINED } from '../broker/cluster-harness.ts';
@@ -35,6 +36,9 @@ test('a broker that stopped: copies, producers with acks=all, partitions and the
   const missing = await findingOf('broker-missing', examine);
   expect(missing).toMatchObject({ severity: 'warning', about: { node: 3 } });
   expect(missing.sentence).toMatch(/^Broker 3 is not there, so [23] partitions have one copy less than planned\./);
+  const totals = { topics: 0, partitions: 0, underReplicated: 0, withoutLeader: 0 };
+  await countReplicas(client, { counts: new Map(), totals });
+  expect(missing.sentence, 'the status counts as the doctor does').toContain(`so ${totals.underReplicated} partitions`);
   const findings = await examine();
   const strict = findings.find(({ rule, about }) => rule === 'too-few-in-sync' && about.topic === 'strict');
   expect(strict?.sentence).toBe(

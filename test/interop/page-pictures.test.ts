@@ -187,6 +187,7 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
     await writer.connect();
     onTestFinished(() => writer.disconnect());
     await writer.send({ topic: 'letters', messages: [{ value: '{"to":"Ann"}', partition: 0 }] });
+    await fetch(`${broker.url}/_/doctor?now`);
     const page = await open(`${broker.url}/`);
     const findings: string[] = [];
     const visit = async (path: string, content: string): Promise<void> => {
@@ -199,7 +200,7 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
       '/': 'text=Ann',
       '/flow': '.flow-label',
       '/groups': 'text=sorting',
-      '/clients': 'text=post',
+      '/clients': 'text=letters',
       '/topics': 'text=letters',
       '/cluster': '.replica',
       '/schema-registry': 'text=letters-value',
@@ -213,6 +214,7 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
     const listed = await clients.next<ClientsEvent>('clients').finally(() => clients.close());
     const connectionId = listed.clients.find(({ clientId }) => clientId === 'post')?.connectionId ?? '';
     await visit(`/clients/${encodeURIComponent(connectionId)}`, 'h1:has-text("post")');
+    await visit('/flow?table=1', 'td');
     await visit('/topics/letters/0/10', 'text=Written by');
     await visit('/topics/letters', '.curves canvas');
     await visit('/groups/sorting', 'text=Lag in records');
