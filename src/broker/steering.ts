@@ -2,6 +2,8 @@
  * The orders with which `src/control` acts on one broker. An order has at most one argument. The argument and the result are plain
  * JSON, because the caller may be another process.
  */
+
+import { type AccountQuestion, type BrokerAccount, viewAccount } from './account/account-view.ts';
 import type { NodeContext } from './config/node-context.ts';
 import type { Faults } from './faults/faults.ts';
 import { faultOrders } from './faults/orders.ts';
@@ -13,6 +15,7 @@ import type { ClientProblemKind } from './listeners/client-problems.ts';
 import type { NodeParts } from './node-parts.ts';
 import { type StateView, viewState } from './state-view.ts';
 
+export type * from './account/account-view.ts';
 export type { CleanedPartition, LogStart, PartitionView, TopicView } from './force/log-orders.ts';
 export type * from './state-view.ts';
 
@@ -20,6 +23,8 @@ export interface BrokerSteering extends CoordinatorOrders, LogOrders, FaultOrder
   /** Forgets what earlier tests have left in this broker's memory. Then it has only these fault rules. */
   forget(rules?: readonly SavedRule[]): void;
   viewState(): StateView;
+  /** Tells what this broker has seen of some groups and of the readers of some topics. */
+  account(question: AccountQuestion): BrokerAccount;
   /** Expires members as soon as another one joins their group. This order is for the coordinator. */
   letMembersYield(order: Yielding): void;
   /** The problems of clients since {@link forget}, the newest last. */
@@ -37,10 +42,14 @@ export function brokerSteering(context: NodeContext, parts: NodeParts, faults: F
     ...logOrders(context, parts.replicaManager, parts.logManager),
     ...faultOrders(context, faults),
     viewState: () => viewState(context, parts, faults, yielding),
+    account: (question) => viewAccount(context, parts, faults, question),
     letMembersYield: (order) => yielding.note(order),
     forget(rules = []) {
       faults.clear();
       for (const rule of rules) faults.book.write(rule);
+      faults.hindered.clear();
+      parts.groups.coordinator.events.accounts.forgetPast();
+      listeners.closedReaders.all = [];
       forgottenMs = clock.nowMs();
     },
     clientProblems: () =>

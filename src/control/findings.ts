@@ -1,6 +1,7 @@
 /** The doctor's findings and the refused clients. A client often hides its problem, and a test only sees that nothing happens. */
 import type { ClientProblemKind } from '../broker/broker-view.ts';
 import type { Finding } from '../doctor/types.ts';
+import { VERDICT_RULES } from '../inspect/verdict/kinds.ts';
 import type { Session } from './session.ts';
 
 const PATIENCE_MS = 10_000;
@@ -25,7 +26,13 @@ export async function findings(session: Session, patienceMs = PATIENCE_MS): Prom
   const timer = clock.schedule(patienceMs, giveUp);
   const ask = () => Promise.all(doctors.map((it) => Promise.race([it.findings().catch(() => []), none])));
   const found = await session.using({ close: giveUp }, ask).finally(() => timer.cancel());
-  return [...new Map(found.flat().map((finding) => [finding.sentence, finding])).values()];
+  // All brokers judge all groups, each a moment later than the other.
+  const keyOf = (it: Finding): string => (isVerdict(it) ? `${it.rule} ${it.about.group}` : it.sentence);
+  return [...new Map(found.flat().map((finding) => [keyOf(finding), finding])).values()];
+}
+
+export function isVerdict({ rule, about }: Finding): boolean {
+  return VERDICT_RULES.has(rule) && about.group !== undefined;
 }
 
 export function isRefusal({ rule }: Finding): boolean {

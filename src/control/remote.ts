@@ -5,6 +5,7 @@ import { KafkaError } from '../base/kafka-error.ts';
 import type { BrokerSteering } from '../broker/steering.ts';
 import type { Diagnosis } from '../doctor/types.ts';
 import type { HttpTarget } from '../http/client.ts';
+import type { AccountSource } from '../inspect/accounts.ts';
 import type { SteeredBroker, Steering } from './target.ts';
 
 export const STEERING_PATH = '/_/steer/';
@@ -14,6 +15,8 @@ export const KEY_HEADER = 'x-ottla-key';
 export const STEERED = Symbol.for('ottla.steered');
 const ORDER_TIMEOUT_MS = 60_000;
 const DOCTOR_TIMEOUT_MS = 10_000;
+/** A verdict does without the account of a frozen broker. */
+const ACCOUNT_TIMEOUT_MS = 2000;
 
 /** Makes a {@link Steering} from a function that carries an order and its input, both as JSON. */
 export function steeringBy(send: (order: string, input: unknown) => Promise<unknown>): Steering {
@@ -35,6 +38,12 @@ export function localSteering(steering: BrokerSteering | Steering): Steering {
   });
 }
 
+/** Asks brokers for their accounts. One that is down, is older, or does not let the user see them is left out. */
+export function accountsOf(brokers: readonly Pick<SteeredBroker, 'steering'>[]): AccountSource {
+  return async (question) =>
+    (await Promise.all(brokers.map(({ steering }) => steering.account(question).catch(() => [])))).flat();
+}
+
 /** The error in an answer of `/ottla/v1` or of an order. */
 export function errorIn(body: string): KafkaError {
   const { errorName = 'UNKNOWN_SERVER_ERROR', message, error } = parseObject(body) ?? {};
@@ -47,7 +56,8 @@ export function remoteBroker(id: number, reach: () => Promise<HttpTarget>, key =
     const { sendRequest } = await import('../http/client.ts');
     const body = Buffer.from(JSON.stringify({ input }));
     const call = { method: 'POST', path: STEERING_PATH + order, headers: { [KEY_HEADER]: key }, body };
-    const response = await sendRequest(await reach(), { ...call, timeoutMs: ORDER_TIMEOUT_MS }).catch((error) => {
+    const timeoutMs = order === 'account' ? ACCOUNT_TIMEOUT_MS : ORDER_TIMEOUT_MS;
+    const response = await sendRequest(await reach(), { ...call, timeoutMs }).catch((error) => {
       throw new KafkaError('BROKER_NOT_AVAILABLE', `broker ${id} does not answer by HTTP: ${messageOf(error)}`);
     });
     if (response.status !== 200) throw errorIn(response.body);

@@ -1,9 +1,10 @@
 /** The broker or cluster that the calls work on. Each front makes its own. This file has only types. */
 import type { BrokerSteering } from '../broker/steering.ts';
-import type { ClientEnvironment } from '../client/index.ts';
+import type { ClientEnvironment, KafkaClient } from '../client/index.ts';
 import type { Cuts } from '../cluster/faults/cuts.ts';
 import type { NodeControl } from '../cluster/node-control.ts';
 import type { Finding } from '../doctor/types.ts';
+import type { AccountSource } from '../inspect/accounts.ts';
 import type { Access } from '../security/setup/client-settings.ts';
 
 /** The orders of {@link BrokerSteering}, for a broker that may run in another process. */
@@ -45,6 +46,8 @@ export interface Target {
   brokers(): readonly SteeredBroker[];
   /** Replaces the doctors of the {@link brokers}, for a Kafka whose brokers cannot be asked one by one. */
   examine?(): Promise<readonly Finding[]>;
+  /** Replaces the accounts of the {@link brokers} in the same way. */
+  accounts?(client: KafkaClient): AccountSource;
   /** The folder in which the broker, or the whole cluster, remembers its seeds. */
   readonly folder?: () => string;
   /** Undefined for brokers that ottla has started. */

@@ -5,7 +5,7 @@ import { similarName } from '../base/text/closest.ts';
 import { safeLine } from '../base/text/escape.ts';
 import { listTopics } from '../client/admin/topics/list-topics.ts';
 import type { Finding } from '../doctor/types.ts';
-import { findings, isRefusal, refusalsAmong } from './findings.ts';
+import { findings, isRefusal, isVerdict, refusalsAmong } from './findings.ts';
 import type { Closable, Session } from './session.ts';
 
 /** The time limit of a wait. */
@@ -42,6 +42,10 @@ export interface Wait<T> {
   attempt(): Promise<T | undefined>;
   /** Says what was missing at the last attempt. */
   missing(): string;
+  /** The result when the time is over, if the last attempt was good enough. */
+  atTheLimit?(): T | undefined;
+  /** The verdict on the group of the wait. */
+  verdict?(): Promise<string | undefined>;
 }
 
 /** Repeats the attempt until it has a result. Throws KafkaError REQUEST_TIMED_OUT. */
@@ -67,23 +71,41 @@ export async function waitUntil<T>(session: Session, wait: Wait<T>): Promise<T> 
   } finally {
     timer.cancel();
   }
+  const result = wait.atTheLimit?.();
+  if (result !== undefined) return result;
   throw new KafkaError('REQUEST_TIMED_OUT', safeLine(wait.missing()) + (await explanation(session, wait)));
 }
 
-async function explanation(session: Session, { timeoutMs, about }: Wait<unknown>): Promise<string> {
-  // A real Kafka has no doctor.
-  if (session.target.use !== undefined) return '';
+async function explanation(session: Session, { timeoutMs, about, verdict }: Wait<unknown>): Promise<string> {
   const leftMs = timeoutMs > TEST_LIMIT_MS ? MAX_DOCTOR_MS : TEST_LIMIT_MS - timeoutMs;
-  const found = await findings(session, Math.min(MAX_DOCTOR_MS, Math.max(MIN_DOCTOR_MS, leftMs)));
+  const patienceMs = Math.min(MAX_DOCTOR_MS, Math.max(MIN_DOCTOR_MS, leftMs));
+  // A real Kafka has no doctor.
+  const hasDoctor = session.target.use === undefined;
+  const [all, judged] = await Promise.all([
+    hasDoctor ? findings(session, patienceMs) : [],
+    verdict && within(session, patienceMs, verdict()),
+  ]);
+  const own = judged === undefined ? [] : [judged];
+  if (!hasDoctor) return listed('\nThe doctor finds:', own);
+  const found = all.filter((it) => judged === undefined || it.about.group !== about.group || !isVerdict(it));
   const refusals = await refusalsAmong(session, found).catch(() => []);
   const isAbout = ({ about: { topic, group } }: Finding): boolean =>
     (topic !== undefined && topic === about.topic) || (group !== undefined && group === about.group);
   const others = found.filter((finding) => !isAbout(finding) && finding.severity !== 'note');
-  const sentences = [...found.filter(isAbout), ...others].flatMap((it) => (isRefusal(it) ? [] : it.sentence));
+  const sentencesOf = (some: readonly Finding[]): string[] => some.flatMap((it) => (isRefusal(it) ? [] : it.sentence));
+  const sentences = [...sentencesOf(found.filter(isAbout)), ...own, ...sentencesOf(others)];
   return (
     listed(`; the ${session.target.kind} has refused clients:`, refusals.slice(-SHOWN_REFUSALS)) +
     listed('\nThe doctor finds:', sentences.slice(0, SHOWN_FINDINGS))
   );
+}
+
+/** Undefined when the answer fails or comes too late. */
+export function within<T>({ clock }: Session, timeoutMs: number, answer: Promise<T>): Promise<T | undefined> {
+  return new Promise((resolve) => {
+    const timer = clock.schedule(timeoutMs, () => resolve(undefined));
+    answer.then(resolve, () => resolve(undefined)).finally(() => timer.cancel());
+  });
 }
 
 function listed(heading: string, sentences: readonly string[]): string {

@@ -117,9 +117,11 @@ export class AddressCheck {
     );
     const [finding, ...unreachable] = await Promise.all([this.finding(), ...tries]);
     this.#unreachable = new Set(unreachable.flat());
-    const { findings, checked } = await examine();
-    if (finding === undefined) return { findings, checked };
+    const diagnosis = await examine();
+    if (finding === undefined) return diagnosis;
+    const { findings, checked } = diagnosis;
     return {
+      ...diagnosis,
       findings: [finding, ...findings],
       checked: checked.filter((state) => state !== CLIENT_RULES['unreachable-address']),
     };

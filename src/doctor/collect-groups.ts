@@ -1,7 +1,6 @@
-import { listOffsetsAt, OffsetSpec } from '../client/admin/topics/offsets.ts';
 import { type KafkaClient, partitionName, type TopicPartition } from '../client/index.ts';
 import { succeeded } from '../client/results.ts';
-import { type DescribedGroup, describeGroups, type GroupFacts, withOffsets } from '../inspect/groups.ts';
+import { type DescribedGroup, describeGroups, withOffsets } from '../inspect/groups.ts';
 import { withLags } from '../inspect/lag.ts';
 import { type LogOffsets, readLogOffsets, type TopicFacts } from '../inspect/topics.ts';
 import { QUESTION_MS } from './collect-cluster.ts';
@@ -45,17 +44,16 @@ export async function collectGroups(
     const found = await withOffsets(client, described, options);
     const all = found.flatMap(({ partitions }) => partitions);
     const topics = await topicsOf([...new Set(all.map(({ topic }) => topic))]);
-    const { logs, heldNames } = await collectLogs(client, topics, all, patience);
+    const logs = await collectLogs(client, topics, all, patience);
     const examined = found.map(async (group): Promise<ExaminedGroup> => {
-      const held = group.partitions.filter(({ topic, partition }) => heldNames.has(partitionName(topic, partition)));
-      if (group.groupType !== 'share') return { ...group, held };
+      if (group.groupType !== 'share') return group;
       const share = await collectShareConfigs(client, group, options);
       // A share group that begins with the oldest record stores no start offset until it finishes or releases a record.
       const partitions = group.partitions.map((entry) => {
         const log = share.startsAtEarliest ? logs.get(partitionName(entry.topic, entry.partition)) : undefined;
         return { ...entry, committed: entry.committed ?? log?.startOffset ?? null };
       });
-      return { ...group, held, share, partitions };
+      return { ...group, share, partitions };
     });
     groups.push(...(await withLags(client, await Promise.all(examined), logs)));
   }
@@ -68,7 +66,7 @@ function readsRecords({ state, members, groupType, protocolType }: DescribedGrou
   return groupType !== 'classic' || protocolType === 'consumer' || protocolType === '';
 }
 
-/** The offsets of partitions, and the names of those in which a transaction is open. */
+/** The offsets of partitions. */
 async function collectLogs(
   client: KafkaClient,
   topics: Topics,
@@ -82,22 +80,8 @@ async function collectLogs(
     return leader >= 0 && !silent.has(leader);
   });
   const logs = new Map<string, LogOffsets>();
-  const heldNames = new Set<string>();
   for (const part of inParts(askable, PARTITIONS_AT_ONCE)) {
     for (const [name, log] of succeeded(await readLogOffsets(client, part, { timeoutMs }))) logs.set(name, log);
-    // The end comes before the stable end. Otherwise records that arrive meanwhile would look like an open transaction.
-    const stableEnds = await listOffsetsAt(client, part, OffsetSpec.LATEST, { timeoutMs, readCommitted: true });
-    for (const [name, { offset }] of succeeded(stableEnds)) {
-      if (offset < (logs.get(name)?.endOffset ?? offset)) heldNames.add(name);
-    }
   }
-  return { logs, heldNames };
-}
-
-/** The time of the newest record in the topics of a group. */
-export async function newestRecordMs(client: KafkaClient, { partitions }: GroupFacts): Promise<number | undefined> {
-  const withLogs = partitions.filter(({ log }) => log !== undefined).slice(0, PARTITIONS_AT_ONCE);
-  const found = succeeded(await listOffsetsAt(client, withLogs, OffsetSpec.MAX_TIMESTAMP, { timeoutMs: QUESTION_MS }));
-  const newest = Math.max(...[...found.values()].map(({ timestamp }) => timestamp));
-  return newest > 0 ? newest : undefined;
+  return logs;
 }

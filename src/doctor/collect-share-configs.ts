@@ -15,8 +15,7 @@ export async function collectShareConfigs(
     const [described] = (await ifAnswered(describeConfigs(client, [{ type, name }], { ...options, names }))) ?? [];
     return names.map((configName) => described?.entries.find((entry) => entry.name === configName)?.value || undefined);
   };
-  const [isolationLevel, offsetReset, deadLetterTopic] = await configsOf(ConfigResourceType.GROUP, group.groupId, [
-    'share.isolation.level',
+  const [offsetReset, deadLetterTopic] = await configsOf(ConfigResourceType.GROUP, group.groupId, [
     'share.auto.offset.reset',
     'errors.deadletterqueue.topic.name',
   ]);
@@ -25,7 +24,6 @@ export async function collectShareConfigs(
     return value === undefined ? undefined : value.trim().toLowerCase() === 'true';
   };
   return {
-    readsCommitted: isolationLevel === 'read_committed',
     startsAtEarliest: offsetReset === 'earliest',
     deadLetterTopic,
     isDeadLetterTopicEnabled: await flagOf(ConfigResourceType.TOPIC, deadLetterTopic ?? '', DEAD_LETTERS_ENABLE),

@@ -3,24 +3,26 @@ import { OFFSETS_TOPIC } from '../base/internal-topics.ts';
 import { similarName } from '../base/text/closest.ts';
 import { listGroups } from '../client/admin/groups/list-groups.ts';
 import type { KafkaClient } from '../client/index.ts';
+import { NO_ACCOUNTS } from '../inspect/accounts.ts';
 import type { GroupFacts } from '../inspect/groups.ts';
 import { readAllTopics, readTopics } from '../inspect/topics.ts';
+import { GroupObserver } from '../inspect/verdict/observer.ts';
+import type { GroupEvidence } from '../inspect/verdict/types.ts';
+import { verdictOf } from '../inspect/verdict/verdict.ts';
 import { listed, nameText, type Terminal } from '../inspect/words.ts';
 import { collectCluster, QUESTION_MS } from './collect-cluster.ts';
-import { collectGroups, newestRecordMs, type Patience } from './collect-groups.ts';
-import { collectPendingOffsets, collectTransactions } from './collect-transactions.ts';
+import { collectGroups, type Patience } from './collect-groups.ts';
 import type { ClusterFacts, ExaminedGroup, Facts, InsideFacts } from './facts.ts';
 import { collectHidden, type Hidden, hiddenFinding, withoutHiddenTopics } from './hidden.ts';
-import { GroupProgress } from './progress.ts';
 import { CLIENT_RULES, clientFindings, kindnessFindings } from './rules/clients.ts';
 import * as clusterRules from './rules/cluster.ts';
 import { faultFindings } from './rules/faults.ts';
 import * as groupRules from './rules/groups.ts';
 import { lostRecords, NO_RECORDS_LOST, RECORDS_LOST } from './rules/lost-records.ts';
-import { crashingMembers, membersThatDoNotFetch, slowGroups } from './rules/progress.ts';
 import { droppedDeadLetters, refusedDeadLetters, returningRecords } from './rules/share-groups.ts';
 import { notReady } from './rules/streams.ts';
-import { heldByTransaction, offsetsInTransaction, withoutHeldRecords } from './rules/transactions.ts';
+import { verdictFindings, verdictStates } from './rules/verdicts.ts';
+
 import type { Finding } from './types.ts';
 
 type ClusterRule = (facts: Facts) => Iterable<Finding>;
@@ -42,41 +44,29 @@ type GroupRule = (group: ExaminedGroup, facts: Facts) => Iterable<Finding>;
 interface GroupRuleTraits {
   /** Only a broker itself can check the rule. */
   readonly isInside?: true;
-  /** The rule looks for the reason in the application, so it does not see the records that a transaction holds back. */
-  readonly blamesApplication?: true;
   /** The types of groups for which the rule is not true. Members of a share group share partitions and commit no offsets. */
   readonly notFor?: readonly string[];
 }
 
 /** Rules about single groups, by their healthy state. The first finding is the most likely reason when a group stands still. */
-const GROUP_RULES: readonly (readonly [string, GroupRule, GroupRuleTraits?])[] = [
+const GROUP_RULES: readonly (readonly [string | undefined, GroupRule, GroupRuleTraits?])[] = [
   ['groups read topics that exist', groupRules.missingTopics],
   ['streams groups are ready', notReady],
   ['no group reads a topic with a misspelled name', groupRules.misspelledTopics],
   ['groups can reach their partitions', groupRules.unreadablePartitions],
-  ['no transaction holds back a group', heldByTransaction],
-  ['no transaction holds offsets of a group', offsetsInTransaction],
   ['committed offsets lead to existing records', groupRules.offsetsOutOfRange, { notFor: ['share'] }],
-  ['groups with waiting records have members', groupRules.withoutMembers],
   ['dead-letter topics allow dead letters', droppedDeadLetters],
   ['brokers can write dead letters', refusedDeadLetters, { isInside: true }],
   ['no record keeps coming back to a share group', returningRecords, { isInside: true }],
-  ['members stay', crashingMembers, { isInside: true, blamesApplication: true }],
-  ['members ask for records', membersThatDoNotFetch, { isInside: true, blamesApplication: true, notFor: ['share'] }],
-  ['groups advance', slowGroups, { blamesApplication: true, notFor: ['share'] }],
+  [undefined, (group, facts) => verdictFindings(facts.verdicts.get(group.groupId), facts.nowMs)],
   ['all members have partitions', groupRules.idleMembers, { notFor: ['share', 'streams'] }],
   ['members of a group read the same topics', groupRules.differentSubscriptions],
-  ['groups are not dividing their partitions', groupRules.rebalancing],
-  ['groups read to the end', groupRules.atTheEnd],
 ];
 
 /** The names of the rules that only a broker itself can check. */
 export const INSIDE_RULES: ReadonlySet<string> = new Set([
   ...Object.keys(CLIENT_RULES),
   RECORDS_LOST,
-  'member-does-not-fetch',
-  'member-crashes',
-  groupRules.READS_WITH_ASSIGN,
   'dead-letters-refused',
   'record-comes-back',
 ]);
@@ -85,7 +75,7 @@ export const INSIDE_RULES: ReadonlySet<string> = new Set([
 export const INSIDE_STATES: ReadonlySet<string> = new Set([
   ...Object.values(CLIENT_RULES),
   NO_RECORDS_LOST,
-  ...GROUP_RULES.flatMap(([healthy, , traits]) => (traits?.isInside ? healthy : [])),
+  ...GROUP_RULES.flatMap(([healthy, , traits]) => (traits?.isInside ? (healthy ?? []) : [])),
 ]);
 
 const UNKNOWN_CLUSTER: ClusterFacts = {
@@ -113,6 +103,8 @@ export interface DoctorOptions {
   readonly terminal: Terminal;
   /** The facts that only a broker knows, when the doctor works inside one. */
   readonly inside?: InsideFacts | undefined;
+  /** Gathers the evidence about groups. The default has no accounts of brokers. */
+  readonly observer?: GroupObserver;
 }
 
 export interface Examination {
@@ -122,15 +114,16 @@ export interface Examination {
   readonly facts: Facts;
 }
 
-/** Examines a cluster. It remembers the offsets of groups, so that a second examination sees which of them stand still. */
+/** Examines a cluster. The verdicts on its groups come from `inspect`. */
 export class Doctor {
   readonly #client: KafkaClient;
   readonly #options: DoctorOptions;
-  readonly #progress = new GroupProgress();
+  readonly #observer: GroupObserver;
 
   constructor(client: KafkaClient, options: DoctorOptions) {
     this.#client = client;
     this.#options = options;
+    this.#observer = options.observer ?? new GroupObserver(NO_ACCOUNTS, options.terminal);
   }
 
   /** Examines the cluster and its groups. Throws KafkaError when no broker answers. */
@@ -140,7 +133,7 @@ export class Doctor {
     const patience = this.#patienceWith(cluster);
     const groupIds = groupId === undefined ? await this.#groupIds(patience?.timeoutMs) : [groupId];
     const groups = await collectGroups(client, groupIds, () => Promise.resolve(cluster.topics), patience);
-    const facts = await this.#facts(cluster, groups);
+    const facts = await this.#facts(cluster, groups, patience);
     const untrue = new Set<string>();
     const findings = CLUSTER_RULES.flatMap(([healthy, find]) => {
       const found = [...find(facts)];
@@ -163,7 +156,7 @@ export class Doctor {
       hidden === undefined
         ? findings
         : [...(await withoutHiddenTopics(client, findings, cluster)), hiddenFinding(hidden, facts.terminal)];
-    return { findings: sorted(condensed(seen)), checked: healthyStates(facts, untrue, hidden), facts };
+    return { findings: sorted(condensed(seen)), checked: healthyStates(facts, findings, untrue, hidden), facts };
   }
 
   /** Inside a broker the doctor sees everything. */
@@ -196,10 +189,19 @@ export class Doctor {
     if (topics === undefined || (known === undefined && isDoubtful)) topics = await readAllTopics(client, options);
     // The doctor knows more about the start of a share group than its offsets tell.
     const same = found.share?.startsAtEarliest ? undefined : shown;
-    const group = { ...found, ...same, newestRecordMs: await newestRecordMs(client, found) };
+    const group = { ...found, ...same };
     const cluster = { ...UNKNOWN_CLUSTER, topics };
     const findings = findingsOf(group, await this.#facts(cluster, [group]));
     return sorted(known === undefined ? await withoutHiddenTopics(client, findings, cluster) : findings);
+  }
+
+  /** The evidence on which the verdict on a group rests; null when there is no such group. */
+  async evidenceOf(groupId: string): Promise<GroupEvidence | null> {
+    const client = this.#client;
+    const groups = await collectGroups(client, [groupId], (names) =>
+      readTopics(client, names, { timeoutMs: QUESTION_MS }),
+    );
+    return (await this.#observer.evidence(client, groups))[0] ?? null;
   }
 
   #nowMs(): number {
@@ -221,24 +223,18 @@ export class Doctor {
       .map(({ groupId }) => groupId);
   }
 
-  async #facts(cluster: ClusterFacts, groups: readonly ExaminedGroup[]): Promise<Facts> {
+  async #facts(cluster: ClusterFacts, groups: readonly ExaminedGroup[], patience?: Patience): Promise<Facts> {
     const { terminal, inside } = this.#options;
-    const [transactions, pendingOffsets] = await Promise.all([
-      collectTransactions(this.#client, groups),
-      collectPendingOffsets(this.#client, groups, cluster),
-    ]);
-    const nowMs = this.#nowMs();
-    const progress = new Map(groups.map((group) => [group.groupId, this.#progress.look(group, nowMs)]));
+    const evidence = await this.#observer.evidence(this.#client, groups, patience ?? { timeoutMs: QUESTION_MS });
     const similar = new Map<string, string | undefined>();
     return {
       nowMs: this.#client.environment.clock.nowMs(),
       terminal,
       cluster,
       groups,
-      transactions,
-      pendingOffsets,
+      evidence,
+      verdicts: new Map(evidence.map((it) => [it.groupId, verdictOf(it, terminal)])),
       inside,
-      progressOf: ({ groupId }) => progress.get(groupId),
       similarTopic: (name) => {
         if (!similar.has(name) && similar.size < MAX_SIMILAR_TOPICS) {
           similar.set(name, similarName(name, cluster.topics.keys()));
@@ -250,7 +246,12 @@ export class Doctor {
 }
 
 /** The healthy states that are known to be true. */
-function healthyStates({ cluster, inside }: Facts, untrue: ReadonlySet<string>, hidden: Hidden | undefined): string[] {
+function healthyStates(
+  { cluster, inside, evidence }: Facts,
+  findings: readonly Finding[],
+  untrue: ReadonlySet<string>,
+  hidden: Hidden | undefined,
+): string[] {
   const { quorum, logDirs, silent } = cluster;
   const seesTopics = hidden === undefined || (!hidden.isCluster && hidden.topicCount === 0);
   const isKnown = (rule: ClusterRule, source: 'metadata' | undefined): boolean => {
@@ -262,8 +263,10 @@ function healthyStates({ cluster, inside }: Facts, untrue: ReadonlySet<string>, 
   };
   const states = CLUSTER_RULES.flatMap(([healthy, rule, source]) => (isKnown(rule, source) ? healthy : []));
   // The groups of a broker that does not answer are not known.
-  if (silent.size === 0 && seesTopics && (hidden?.groupCount ?? 0) === 0)
-    states.push(...GROUP_RULES.map(([healthy]) => healthy));
+  if (silent.size === 0 && seesTopics && (hidden?.groupCount ?? 0) === 0) {
+    const hasAccounts = evidence.every(({ account }) => account !== null);
+    states.push(...GROUP_RULES.flatMap(([healthy]) => healthy ?? verdictStates(findings, hasAccounts)));
+  }
   if (inside !== undefined) states.push(...Object.values(CLIENT_RULES));
   return states.filter((state) => !untrue.has(state) && (inside !== undefined || !INSIDE_STATES.has(state)));
 }
@@ -274,20 +277,17 @@ function isEmpty({ partitions }: ExaminedGroup, topic: string): boolean {
 
 /** The findings of all rules about a group. Adds the healthy states that are not true to `untrue`. */
 function findingsOf(group: ExaminedGroup, facts: Facts, untrue = new Set<string>()): Finding[] {
-  const unheld = withoutHeldRecords(group, facts);
-  return GROUP_RULES.flatMap(([healthy, find, { notFor = [], blamesApplication } = {}]) => {
+  return GROUP_RULES.flatMap(([healthy, find, { notFor = [] } = {}]) => {
     if (notFor.includes(group.groupType)) return [];
-    const found = [...find(blamesApplication ? unheld : group, facts)];
-    if (found.length > 0 && find !== groupRules.atTheEnd) untrue.add(healthy);
+    const found = [...find(group, facts)];
+    if (found.length > 0 && healthy !== undefined) untrue.add(healthy);
     return found;
   });
 }
 
 /** Adds the findings that only brokers know. Several brokers may tell the same. */
 export function withInsideFindings(findings: readonly Finding[], ofBrokers: readonly Finding[]): Finding[] {
-  const hasReader = ({ about }: Finding): boolean =>
-    ofBrokers.some((other) => other.rule === groupRules.READS_WITH_ASSIGN && other.about.group === about.group);
-  const all = findings.filter((finding) => finding.rule !== groupRules.WITHOUT_MEMBERS || !hasReader(finding));
+  const all = [...findings];
   for (const finding of ofBrokers) {
     if (INSIDE_RULES.has(finding.rule) && !all.some(({ sentence }) => sentence === finding.sentence)) all.push(finding);
   }

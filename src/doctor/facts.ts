@@ -1,15 +1,11 @@
 import type { ClientProblem, ReplicaLoss } from '../broker/broker-view.ts';
 import type { FaultState } from '../broker/faults/types.ts';
-import type { GroupMember } from '../client/admin/groups/describe-groups.ts';
-import type { TopicPartition } from '../client/index.ts';
-import type { GroupFacts, GroupPartitionFacts } from '../inspect/groups.ts';
+import type { GroupFacts } from '../inspect/groups.ts';
 import type { TopicFacts } from '../inspect/topics.ts';
-import type { OpenTransaction } from '../inspect/transactions.ts';
+import type { GroupEvidence, Verdict } from '../inspect/verdict/types.ts';
 import type { Terminal } from '../inspect/words.ts';
 import type { PartitionDeliveries } from './types.ts';
 
-/** Consumers commit every five seconds by default, so a shorter pause means nothing. */
-export const MIN_PAUSE_MS = 5500;
 /** The config that allows dead letters in a topic. */
 export const DEAD_LETTERS_ENABLE = 'errors.deadletterqueue.group.enable';
 /** The config that lets brokers create dead-letter topics. */
@@ -61,7 +57,6 @@ export interface ClusterFacts {
 
 /** The configs of a share group. */
 export interface ShareFacts {
-  readonly readsCommitted: boolean;
   readonly deadLetterTopic: string | undefined;
   /** False when that topic does not allow dead letters; undefined when its configs are not known. */
   readonly isDeadLetterTopicEnabled: boolean | undefined;
@@ -75,20 +70,6 @@ export interface ShareFacts {
 export interface ExaminedGroup extends GroupFacts {
   /** Only a share group has them. */
   readonly share?: ShareFacts;
-  /** The partitions of the group in which a transaction is open. */
-  readonly held: readonly TopicPartition[];
-  /** The time of the newest record in the group's topics, in ms since 1970; undefined when it was not asked for. */
-  readonly newestRecordMs?: number | undefined;
-}
-
-/** The progress of a group since an earlier look. */
-export interface ProgressFacts {
-  /** The time since the group was first seen with its present committed offsets. */
-  readonly stalledMs: number;
-  /** The time between the two looks, and what happened in it. */
-  readonly elapsedMs: number;
-  readonly committedRecords: number;
-  readonly newRecords: number;
 }
 
 /** The facts that only a broker itself knows. */
@@ -101,12 +82,6 @@ export interface InsideFacts {
   controllers(): readonly number[];
   /** The processes of the nodes, when ottla has started the cluster. */
   processes(): ProcessFacts | undefined;
-  /** The time since a member last asked this broker for records; undefined when it never did. */
-  sinceFetchMs(member: GroupMember): number | undefined;
-  /** The ids of the connected clients that have committed offsets of a group without being its members. */
-  committersOutside(groupId: string): readonly string[];
-  /** The members of a group that were lost in the last minutes, by client id. */
-  lostMembers(groupId: string): ReadonlyMap<string, LossFacts>;
   /** The problems of clients that the broker remembers and that may still last. */
   clientProblems(): readonly ClientProblem[];
   /** The replicas that the broker has found without records that they had. */
@@ -125,52 +100,17 @@ export interface ProcessFacts {
   recoveryCommand(ids: readonly number[]): string | null;
 }
 
-/** The number of times that a group has lost a client, and the last time. */
-export interface LossFacts {
-  readonly count: number;
-  readonly lastMs: number;
-}
-
 /** All that the rules know. */
 export interface Facts {
   readonly nowMs: number;
   readonly terminal: Terminal;
   readonly cluster: ClusterFacts;
   readonly groups: readonly ExaminedGroup[];
-  readonly transactions: readonly OpenTransaction[];
-  /** The open transactions that may hold offsets of a group, by group id. */
-  readonly pendingOffsets: ReadonlyMap<string, readonly OpenTransaction[]>;
+  readonly evidence: readonly GroupEvidence[];
+  /** The verdicts on the groups, by their ids. */
+  readonly verdicts: ReadonlyMap<string, Verdict>;
   /** The topic that was probably meant with a misspelled name. */
   readonly similarTopic: (name: string) => string | undefined;
-  readonly progressOf: (group: GroupFacts) => ProgressFacts | undefined;
   /** Undefined when the doctor does not work inside a broker. */
   readonly inside: InsideFacts | undefined;
-}
-
-/** The records in the partitions of members that have not committed there. */
-export function recordsWithoutCommit({ partitions }: GroupFacts): number {
-  return partitions.reduce((sum, { committed, member, log }) => {
-    return committed !== null || member === undefined || log === undefined
-      ? sum
-      : sum + log.endOffset - log.startOffset;
-  }, 0);
-}
-
-/** The offset of the record that a group reads next in a partition; undefined when no record waits. */
-export function nextOffsetOf(entry: GroupPartitionFacts): number | undefined {
-  const { committed, log, member, lag = 0 } = entry;
-  if (lag > 0) return Math.max(committed ?? 0, log?.startOffset ?? 0);
-  // Without a commit, most applications begin with the oldest record.
-  const isUnread = committed === null && member !== undefined && log !== undefined && log.endOffset > log.startOffset;
-  return isUnread ? log.startOffset : undefined;
-}
-
-/** The partitions in which records wait for a group, each with the offset of the record that it reads next. */
-export function nextRecords({
-  partitions,
-}: GroupFacts): { readonly topic: string; partition: number; offset: number }[] {
-  return partitions.flatMap((entry) => {
-    const offset = nextOffsetOf(entry);
-    return offset === undefined ? [] : [{ topic: entry.topic, partition: entry.partition, offset }];
-  });
 }

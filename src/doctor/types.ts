@@ -1,3 +1,5 @@
+import type { Verdict } from '../inspect/verdict/kinds.ts';
+
 /** A finding of the doctor. The page, `ottla doctor` and other tools show the same findings. */
 export interface Finding {
   /** The name of the rule, such as `more-members-than-partitions`. */
@@ -25,6 +27,8 @@ export interface Diagnosis {
   readonly findings: readonly Finding[];
   /** The healthy states that were checked, in words: `every partition has a leader`. */
   readonly checked: readonly string[];
+  /** The verdict on each examined group. */
+  readonly verdicts?: readonly Verdict[];
 }
 
 /** GET /_/groups/GROUP/deliveries (inside only) lists the partitions that members of a share group fetch from this broker. */

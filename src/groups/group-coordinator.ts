@@ -122,6 +122,7 @@ export class GroupCoordinator {
 
   /** Deletes the offsets that groups committed for deleted topics. Share groups forget these topics. */
   onTopicsDeleted(topics: readonly { readonly id: Uuid; readonly name: string }[]): void {
+    for (const { name } of topics) this.events.accounts.forgetTopic(name);
     for (const shard of this.runtime.activeStates) {
       shard.performInParts([...tombstonesOfDeletedTopics(shard, topics), ...recordsWithoutDeletedTopics(shard)]);
     }

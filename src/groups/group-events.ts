@@ -1,6 +1,7 @@
 import type { Clock } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
 import { counted } from '../base/text/counts.ts';
+import { GroupAccounts } from './group-accounts.ts';
 
 export type GroupEventKind = 'joined' | 'left' | 'expired' | 'rebalance' | 'assigned' | 'empty' | 'other';
 
@@ -27,8 +28,16 @@ export interface AssignedPartitions {
   readonly partitions: readonly number[];
 }
 
+interface Member {
+  readonly memberId: string;
+  readonly clientId: string;
+}
+
 /** The parts of an event that not every event has. */
-type Details = Partial<Pick<GroupEvent, 'memberId' | 'clientId' | 'generation' | 'partitions'>>;
+type Details = Partial<Pick<GroupEvent, 'memberId' | 'clientId' | 'generation' | 'partitions'>> & {
+  /** The static member whose place a joining member takes. */
+  readonly replacedId?: string | null;
+};
 
 /** The number of events to remember, for all groups together. */
 const MAX_EVENTS = 2000;
@@ -37,8 +46,9 @@ const MAX_TEXT_LENGTH = 500;
 const MAX_TOPICS = 20;
 const MAX_PARTITIONS = 50;
 
-/** Logs the events of all groups of a coordinator, and remembers the newest ones for the page. */
+/** Logs the events of all groups of a coordinator, remembers the newest ones for the page, and enters them in the accounts. */
 export class GroupEvents {
+  readonly accounts: GroupAccounts;
   readonly #clock: Clock;
   readonly #logger: Logger;
   /** A ring: the event with number n is at n % MAX_EVENTS. */
@@ -48,6 +58,7 @@ export class GroupEvents {
   constructor(clock: Clock, logger: Logger) {
     this.#clock = clock;
     this.#logger = logger;
+    this.accounts = new GroupAccounts(clock);
   }
 
   /** Logs and remembers an event. The log line is a sentence: `group GROUP TEXT` or `member MEMBER of group GROUP TEXT`. */
@@ -59,13 +70,14 @@ export class GroupEvents {
     this.#remember(groupId, kind, text, details);
   }
 
+  /** Logs and remembers that a member joins, perhaps in the place of a static member. */
+  joined(groupId: string, { memberId, clientId }: Member, replacedId: string | null, reason?: string): void {
+    const text = replacedId === null ? 'joins' : `takes the place of ${replacedId}`;
+    this.add(groupId, 'joined', reason === undefined ? text : `${text}; ${reason}`, { memberId, clientId, replacedId });
+  }
+
   /** Remembers the partitions that a member has now. They are not logged, because large groups have many of them. */
-  assigned(
-    groupId: string,
-    member: { readonly memberId: string; readonly clientId: string },
-    generation: number,
-    partitions: readonly AssignedPartitions[],
-  ): void {
+  assigned(groupId: string, member: Member, generation: number, partitions: readonly AssignedPartitions[]): void {
     const count = partitions.reduce((sum, topic) => sum + topic.partitions.length, 0);
     const text = `has ${count === 0 ? 'no partitions' : counted(count, 'partition', String)}`;
     const { memberId, clientId } = member;
@@ -85,7 +97,7 @@ export class GroupEvents {
   #remember(groupId: string, kind: GroupEventKind, text: string, details: Details): void {
     const { memberId = null, clientId = null, generation = null, partitions = [] } = details;
     const number = this.#count++;
-    this.#events[number % MAX_EVENTS] = {
+    const event = {
       number,
       timeMs: this.#clock.nowMs(),
       groupId,
@@ -98,5 +110,7 @@ export class GroupEvents {
         .slice(0, MAX_TOPICS)
         .map((topic) => ({ topic: topic.topic, partitions: topic.partitions.slice(0, MAX_PARTITIONS) })),
     };
+    this.#events[number % MAX_EVENTS] = event;
+    this.accounts.enter(event, partitions, details.replacedId ?? null);
   }
 }

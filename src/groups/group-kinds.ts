@@ -16,8 +16,8 @@ interface GroupKind<R> {
   decode(recordType: number, keyReader: Reader, value: Buffer | null): R | undefined;
 }
 
-/** Applies a record to its group. It may create or delete the group. */
-type Replay = (groups: Map<string, Group>, keyReader: Reader, value: Buffer | null) => void;
+/** Applies a record to its group. It may create or delete the group. Returns the id of the group. */
+type Replay = (groups: Map<string, Group>, keyReader: Reader, value: Buffer | null) => string | undefined;
 
 let replays: ReadonlyMap<number, Replay> | undefined;
 
@@ -39,7 +39,7 @@ function replaysOf<R extends { readonly groupId: string }>(kind: GroupKind<R>): 
     recordType,
     (groups, keyReader, value) => {
       const record = kind.decode(recordType, keyReader, value);
-      if (record === undefined) return;
+      if (record === undefined) return undefined;
       const { groupId } = record;
       const existingGroup = groups.get(groupId);
       if (existingGroup instanceof kind.groupClass) {
@@ -50,6 +50,7 @@ function replaysOf<R extends { readonly groupId: string }>(kind: GroupKind<R>): 
         replaceGroup(groups, groupId, group);
         group.replay(record);
       }
+      return groupId;
     },
   ]);
 }

@@ -6,6 +6,7 @@ import type { CoordinatorRecord } from '../coordinator/types.ts';
 import { Reader } from '../protocol/reader.ts';
 import { ClassicGroup } from './classic/classic-group.ts';
 import type { Group } from './group.ts';
+import type { GroupAccounts } from './group-accounts.ts';
 import { replaceGroup, replayOf } from './group-kinds.ts';
 import { type DecodedRecord, decodeRecord, valueVersion } from './group-records.ts';
 import { OffsetStore, type StoredOffset } from './offsets/offset-store.ts';
@@ -19,8 +20,10 @@ export class GroupState {
   readonly offsets: OffsetStore;
   readonly #clock: Clock;
   readonly #logger: Logger;
+  readonly #accounts: GroupAccounts;
 
-  constructor(clock: Clock, logger: Logger, recentCommits: RecentCommits) {
+  constructor(clock: Clock, logger: Logger, recentCommits: RecentCommits, accounts: GroupAccounts) {
+    this.#accounts = accounts;
     this.offsets = new OffsetStore(recentCommits);
     this.#clock = clock;
     this.#logger = logger;
@@ -31,7 +34,7 @@ export class GroupState {
     const keyReader = new Reader(record.key);
     const replay = replayOf(keyReader.int16());
     if (replay !== undefined && valueVersion(record.value) === 0) {
-      replay(this.groups, keyReader, record.value);
+      this.#forgetIfDeleted(replay(this.groups, keyReader, record.value));
       return undefined;
     }
     const decoded = decodeRecord(record.key, record.value);
@@ -40,6 +43,7 @@ export class GroupState {
         return this.#applyOffset(decoded, recordOffset, producerId);
       case 'groupMetadata':
         replaceGroup(this.groups, decoded.groupId, decoded.value && ClassicGroup.load(decoded.groupId, decoded.value));
+        this.#forgetIfDeleted(decoded.groupId);
         return undefined;
       case 'unknown':
         this.#logger.warn(
@@ -47,6 +51,10 @@ export class GroupState {
         );
         return undefined;
     }
+  }
+
+  #forgetIfDeleted(groupId: string | undefined): void {
+    if (groupId !== undefined && !this.groups.has(groupId)) this.#accounts.forget(groupId);
   }
 
   // An offset commit without members creates a group that has only offsets.

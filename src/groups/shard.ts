@@ -50,7 +50,7 @@ export class GroupShard implements ShardContext, CoordinatorState {
     this.metadata = options.metadata;
     this.persister = options.persister;
     this.topicHashes = options.topicHashes;
-    this.#state = new GroupState(options.clock, options.logger, options.recentCommits);
+    this.#state = new GroupState(options.clock, options.logger, options.recentCommits, options.events.accounts);
   }
 
   get groups(): Map<string, Group> {
@@ -95,6 +95,9 @@ export class GroupShard implements ShardContext, CoordinatorState {
 
   unloaded(): void {
     this.#expiryTimer.cancel();
-    for (const group of this.groups.values()) group.stop(this);
+    for (const group of this.groups.values()) {
+      group.stop(this);
+      this.events.accounts.forget(group.groupId);
+    }
   }
 }

@@ -12,6 +12,8 @@ import { isLagPartial, type Logs, totalLag } from './lag.ts';
 import { RecordCounter } from './record-counter.ts';
 import { readAllTopics, readLogOffsets, readReplicaSizes } from './topics.ts';
 import { openTransactions, transactionalProducers } from './transactions.ts';
+import type { GroupObserver } from './verdict/observer.ts';
+import type { Verdict } from './verdict/types.ts';
 
 /** A group that reads a topic. */
 export interface TopicReader {
@@ -22,6 +24,8 @@ export interface TopicReader {
   readonly isLagPartial?: true;
   /** Set when `lag` includes offsets that may have no record. */
   readonly isLagEstimate?: true;
+  /** The verdict on the whole group, when it was asked for. */
+  readonly verdict?: Verdict;
 }
 
 /** A topic in the output of `ottla topics`. */
@@ -61,7 +65,12 @@ async function configsOf(admin: KafkaClient, topics: readonly string[]): Promise
 }
 
 /** Returns the groups of each topic that have members or committed offsets. */
-async function readersOf(admin: KafkaClient, logs: Logs, counter: RecordCounter): Promise<Map<string, TopicReader[]>> {
+async function readersOf(
+  admin: KafkaClient,
+  logs: Logs,
+  counter: RecordCounter,
+  observer: GroupObserver | undefined,
+): Promise<Map<string, TopicReader[]>> {
   const listings = (await listGroups(admin, EACH_BROKER)).groups.toSorted((a, b) => (a.groupId < b.groupId ? -1 : 1));
   const ofType = (type: RegExp) => listings.filter(({ groupType }) => type.test(groupType));
   const groups = await Promise.all([
@@ -70,12 +79,22 @@ async function readersOf(admin: KafkaClient, logs: Logs, counter: RecordCounter)
     readListedGroups(admin, ofType(/^(?!share$)/i)),
   ]);
   const readers = new Map<string, TopicReader[]>();
-  for (const group of groups.flat().map((found) => counter.withLag(found, logs))) {
+  const all = groups.flat().map((found) => counter.withLag(found, logs));
+  const shown = all.filter(({ partitions }) => partitions.some(({ log }) => log));
+  const verdicts = await observer?.verdicts(admin, shown);
+  for (const group of all) {
+    const verdict = verdicts?.get(group.groupId);
     for (const [topic, partitions] of byTopic(group.partitions)) {
       const lag = partitions.some(({ committed }) => committed !== null) ? totalLag({ partitions }) : null;
       const partial = lag !== null && isLagPartial(partitions) && { isLagPartial: true as const };
       const estimate = counter.isLagEstimate(partitions) && { isLagEstimate: true as const };
-      getOrInsert(readers, topic, () => []).push({ group: group.groupId, lag, ...partial, ...estimate });
+      getOrInsert(readers, topic, () => []).push({
+        group: group.groupId,
+        lag,
+        ...partial,
+        ...estimate,
+        ...(verdict && { verdict }),
+      });
     }
   }
   return readers;
@@ -107,6 +126,7 @@ export async function topicOverviews(
   names: readonly string[],
   listInternal: boolean,
   counter = new RecordCounter(),
+  observer?: GroupObserver,
 ): Promise<TopicOverview[]> {
   const all = await readAllTopics(admin);
   const missing = names.filter((name) => !all.has(name));
@@ -137,7 +157,7 @@ export async function topicOverviews(
     return log === undefined ? [] : { ...place, ...log, sizeBytes: sizeOf(name) ?? null };
   });
   await counter.follow(admin, counted);
-  const readers = await readersOf(admin, logs, counter);
+  const readers = await readersOf(admin, logs, counter, observer);
   const logsByTopic = byTopic(counted);
   return topics.map(({ name, partitions: facts }) => {
     const partitionNames = facts.map((_, partition) => partitionName(name, partition));

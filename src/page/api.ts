@@ -5,6 +5,7 @@
  */
 
 import type { ExplainedDeliveries, Finding } from '../doctor/types.ts';
+import type { Verdict } from '../inspect/verdict/kinds.ts';
 import type { ApplicationSummary } from './clients/api.ts';
 import type { RecordSummary } from './records/api.ts';
 import type { TopicPositions } from './topics/api.ts';
@@ -68,6 +69,8 @@ export interface GroupSummary {
   readonly isLagEstimate?: true | undefined;
   /** Records that the group commits per second. */
   readonly recordsPerSecond: number;
+  /** null for a group that reads no records, such as that of Kafka Connect. */
+  readonly verdict: Verdict | null;
 }
 
 /** Event `groups` of GET /_/groups/live, when something has changed, at most once a second. */

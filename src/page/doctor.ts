@@ -1,7 +1,7 @@
 import type { BrokerView, ClientProblem, ConnectionView } from '../broker/broker-view.ts';
 import { AddressCheck } from '../doctor/addresses.ts';
 import { Doctor, INSIDE_STATES, sorted, withInsideFindings } from '../doctor/diagnose.ts';
-import type { InsideFacts, LossFacts } from '../doctor/facts.ts';
+import type { InsideFacts } from '../doctor/facts.ts';
 import { getJson } from '../http/client.ts';
 import { CLUSTER_NAME } from '../protocol/acls.ts';
 import { operationBit } from '../security/acls/authorizer.ts';
@@ -9,6 +9,7 @@ import type { Diagnosis } from './api.ts';
 import { processFacts } from './cluster/process-facts.ts';
 import type { PageContext, PagePart } from './context.ts';
 import { otherPages } from './hello.ts';
+import { observerOf } from './verdicts.ts';
 
 const MIN_AGE_MS = 5000;
 /** The part of the processor's time that diagnoses may take. In large clusters they come less often. */
@@ -17,8 +18,6 @@ const MAX_LOAD = 0.02;
 const MAX_AGE_MS = 20_000;
 /** A frozen broker must not hold up the diagnosis for longer than it does already. */
 const OTHER_BROKER_MS = 4000;
-/** Lost members count for this long. */
-const LOSSES_MS = 600_000;
 
 /** The screen Doctor, and the findings about one group. */
 export const doctor: PagePart = (context) => {
@@ -40,6 +39,11 @@ export const doctor: PagePart = (context) => {
         return { json: { findings, checked: [] } satisfies Diagnosis };
       },
     },
+    {
+      method: 'GET',
+      path: '/_/doctor/groups/:group/evidence',
+      handle: async ({ params }) => ({ json: await (await diagnoses.doctor()).evidenceOf(params['group'] ?? '') }),
+    },
   ];
 };
 
@@ -52,9 +56,10 @@ async function withOtherBrokers(own: Promise<Diagnosis>, context: PageContext): 
     if (other === undefined || broker.metadata.brokers.get(nodeId)?.fenced) return [];
     return getJson(other, '/_/doctor?own', OTHER_BROKER_MS);
   });
-  const [{ findings, checked }, ...answered] = await Promise.all([own, ...answers]);
+  const [{ findings, checked, verdicts = [] }, ...answered] = await Promise.all([own, ...answers]);
   const others = answered.map(({ json }) => json as Diagnosis | undefined);
   return {
+    verdicts,
     findings: sorted(
       withInsideFindings(
         findings,
@@ -78,7 +83,7 @@ export class Diagnoses {
   /** The monotonic time at which the diagnosis is too old. */
   #staleMs = Number.POSITIVE_INFINITY;
 
-  /** The screens share one doctor, who remembers how the groups advance. */
+  /** The screens share one doctor. */
   static of(context: PageContext): Diagnoses {
     const diagnoses = shared.get(context) ?? new Diagnoses(context);
     shared.set(context, diagnoses);
@@ -95,6 +100,7 @@ export class Diagnoses {
     const client = await this.#context.admin();
     this.#doctor ??= new Doctor(client, {
       terminal,
+      observer: observerOf(this.#context),
       inside: broker === undefined ? undefined : insideFacts(broker, this.#context, this.#addresses),
     });
     return this.#doctor;
@@ -115,13 +121,16 @@ export class Diagnoses {
     const { clock } = this.#context;
     const start = process.cpuUsage();
     try {
-      const examine = async () => (await this.doctor()).examine();
-      const { findings, checked } = await (this.#addresses?.diagnose(examine) ?? examine());
+      const examine = async (): Promise<Diagnosis> => {
+        const { findings, checked, facts } = await (await this.doctor()).examine();
+        return { findings, checked, verdicts: [...facts.verdicts.values()] };
+      };
+      const diagnosis = await (this.#addresses?.diagnose(examine) ?? examine());
       // A diagnosis mostly waits while a broker does not answer. That is no load.
       const { user, system } = process.cpuUsage(start);
       const restMs = (user + system) / 1000 / MAX_LOAD;
       this.#staleMs = clock.monotonicMs() + Math.min(MAX_AGE_MS, Math.max(MIN_AGE_MS, restMs));
-      return { findings, checked };
+      return diagnosis;
     } catch (error) {
       this.#diagnosis = undefined;
       throw error;
@@ -130,7 +139,6 @@ export class Diagnoses {
 }
 
 function insideFacts(broker: BrokerView, context: PageContext, addresses: AddressCheck | undefined): InsideFacts {
-  const { clock } = context;
   const connectionsOf = (clientId: string, address: string): ConnectionView[] =>
     broker.connections().filter((info) => info.clientId === clientId && info.remoteAddress === address);
   const isLost = (problem: ClientProblem) =>
@@ -166,22 +174,6 @@ function insideFacts(broker: BrokerView, context: PageContext, addresses: Addres
       ),
     controllers: () => broker.quorum().voters.map(({ id }) => id),
     processes: () => processFacts(context),
-    sinceFetchMs({ clientId, host }) {
-      const fetchedMs = connectionsOf(clientId, host.replace(/^\//, '')).map(({ lastFetchMs }) => lastFetchMs);
-      const lastMs = Math.max(-1, ...fetchedMs);
-      return lastMs < 0 ? undefined : clock.monotonicMs() - lastMs;
-    },
-    committersOutside: (groupId) => [
-      ...new Set(broker.connections().flatMap((info) => (info.committedGroupId === groupId ? [info.clientId] : []))),
-    ],
-    lostMembers(groupId) {
-      const lost = new Map<string, LossFacts>();
-      for (const { kind, clientId, timeMs } of broker.groupEvents(groupId)) {
-        if (kind !== 'expired' || clientId === null || clock.nowMs() - timeMs > LOSSES_MS) continue;
-        lost.set(clientId, { count: (lost.get(clientId)?.count ?? 0) + 1, lastMs: timeMs });
-      }
-      return lost;
-    },
     clientProblems,
     lostReplicas: broker.lostReplicas,
     faults: () => context.own?.steering.faults() ?? [],

@@ -7,7 +7,7 @@ import { systemClock } from '../../src/base/clock.ts';
 import { systemRandom } from '../../src/base/random.ts';
 import { BrokerServer } from '../../src/broker/broker-server.ts';
 import { alterConsumerGroupOffsets } from '../../src/client/admin/groups/group-offsets.ts';
-import { KafkaClient } from '../../src/client/index.ts';
+import { Fetcher } from '../../src/client/consumer/fetcher.ts';
 import type { Finding } from '../../src/doctor/types.ts';
 import type { Broker, StartBrokerOptions } from '../../src/index.ts';
 import { HttpEntry } from '../../src/node/http/entry.ts';
@@ -248,7 +248,7 @@ test('a member that is lost again and again', async () => {
     await until('the member is lost', () => log.filter((line) => line.includes('is removed')).length >= losses);
   }
   const crashes = (await problemsOf(broker)).find(({ rule }) => rule === 'member-crashes');
-  expect(crashes?.sentence).toMatch(/^Group invoices has lost the member .* 3 times in the last minutes\./);
+  expect(crashes?.sentence).toMatch(/^Group invoices has lost the member .* 3 times in \d+ seconds?\./);
 });
 
 test('a member that is alive and does not fetch', async () => {
@@ -260,7 +260,7 @@ test('a member that is alive and does not fetch', async () => {
   ]);
   const server = await BrokerServer.start({ properties, topics: [{ name: 'orders', partitions: 1 }] });
   // The page lives half a minute later than the broker.
-  const clock = { ...systemClock, monotonicMs: () => systemClock.monotonicMs() + 30_000 };
+  const clock = { ...systemClock, nowMs: () => systemClock.nowMs() + 30_000 };
   const logger = { info: () => {}, warn: () => {}, error: () => {} };
   const options = { clock, random: systemRandom, logger, allowedHosts: [], isForEverybody: true };
   const entry = new HttpEntry(server, { ...options, command: () => 'ottla' });
@@ -278,7 +278,7 @@ test('a member that is alive and does not fetch', async () => {
       ({ rule }) => rule === 'member-does-not-fetch',
     );
     expect(finding?.sentence).toMatch(
-      /^A member of group invoices is alive, but has not asked for records for 3\d seconds\. Its application is busy/,
+      /^The member billing of group invoices has not asked for records for \d+ seconds\.$/,
     );
   } finally {
     open();
@@ -288,21 +288,24 @@ test('a member that is alive and does not fetch', async () => {
   }
 });
 
-test('a reader with assign() is at work while it is connected', async () => {
+test('a reader with assign() is at work while it is connected, and a client that only sets offsets is no reader', async () => {
   const { broker } = await startWithLog({ topics: [{ name: 'orders', records: ['a', 'b', 'c'] }] });
-  const client = await KafkaClient.create(
-    'admin',
-    new Map([
-      ['bootstrap.servers', broker.bootstrapServers],
-      ['client.id', 'flink'],
-    ]),
-  );
+  const settings = new Map([
+    ['bootstrap.servers', broker.bootstrapServers],
+    ['client.id', 'flink'],
+  ]);
+  const fetcher = await Fetcher.create(settings, {});
   const findings = async () =>
     ((await (await fetch(`${broker.url}/_/doctor/groups/job`)).json()) as Diagnosis).findings;
-  await alterConsumerGroupOffsets(client, 'job', [{ topic: 'orders', partition: 0, offset: 1 }]);
-  const sentence =
-    'Group job has no members, but flink commits for it, as a reader with assign() does. 2 records are not committed yet.';
+  await alterConsumerGroupOffsets(fetcher.client, 'job', [{ topic: 'orders', partition: 0, offset: 1 }]);
+  expect(await findings()).toMatchObject([{ rule: 'group-without-members', severity: 'warning' }]);
+  fetcher.assign([{ topic: 'orders', partition: 0, offset: 1 }]);
+  await until('it has read', async () => {
+    await fetcher.poll(100, () => {});
+    return fetcher.position('orders', 0) === 3;
+  });
+  const sentence = expect.stringMatching(/^Group job has no members, but flink commits for it, .* 2 records wait/);
   expect(await findings()).toMatchObject([{ rule: 'group-reads-with-assign', severity: 'note', sentence }]);
-  client.close();
+  fetcher.close();
   await until('it has gone', async () => (await findings()).find(({ rule }) => rule === 'group-without-members'));
 });

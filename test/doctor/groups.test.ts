@@ -2,10 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { alterConsumerGroupOffsets } from '../../src/client/admin/groups/group-offsets.ts';
 import { deleteRecords } from '../../src/client/admin/topics/offsets.ts';
-import type { Facts } from '../../src/doctor/facts.ts';
-import { crashingMembers, membersThatDoNotFetch, slowGroups } from '../../src/doctor/rules/progress.ts';
 import type { TopicDefinition } from '../../src/index.ts';
-import type { GroupFacts } from '../../src/inspect/groups.ts';
 import { topicOverviews } from '../../src/inspect/topic-overview.ts';
 import {
   consumerGroupHeartbeatRequest,
@@ -23,14 +20,14 @@ const EMPTY: TopicDefinition = { name: 'empty', partitions: 1 };
 
 async function scene(...topics: TopicDefinition[]) {
   const broker = await start({ topics, config });
-  return { broker, ...(await call(broker.bootstrapServers)) };
+  return { broker, ...(await call(broker)) };
 }
 
-test('a healthy group has only notes, and the note tells when the last record came', async () => {
+test('a healthy group has only notes, and the note tells when the last commit came', async () => {
   const { broker, doctor } = await scene(ORDERS);
   await consume(broker, 'invoices', 'orders');
   const note = await findingOf('group-at-the-end', () => doctor.examineGroup('invoices'));
-  expect(note.sentence).toMatch(/^Group invoices has read everything\. The last record came \d+ seconds? ago\.$/);
+  expect(note.sentence).toMatch(/^Group invoices has read everything\. Its last commit came \d+ seconds? ago\.$/);
   const { findings, checked } = await doctor.examine();
   expect(findings.map(({ severity }) => severity)).toEqual(['note']);
   expect(checked).toContain('every partition has a leader');
@@ -38,13 +35,13 @@ test('a healthy group has only notes, and the note tells when the last record ca
 });
 
 test('a group without members', async () => {
-  const { client, doctor } = await scene(ORDERS);
+  const { broker, client, doctor } = await scene(ORDERS);
   await alterConsumerGroupOffsets(client, 'invoices', [{ topic: 'orders', partition: 0, offset: 1 }]);
   const [finding] = await doctor.examineGroup('invoices');
   expect(finding).toMatchObject({ rule: 'group-without-members', severity: 'warning', about: { group: 'invoices' } });
-  expect(finding?.sentence).toBe(
-    'Group invoices has no members, and 2 records wait for it. Its application is stopped, or it reads with assign() and commits later.',
-  );
+  expect(finding?.sentence).toMatch(/^Group invoices has no members, so it is stopped\. 2 records wait/);
+  const [fromOutside] = await (await call(broker.bootstrapServers)).doctor.examineGroup('invoices');
+  expect(fromOutside?.sentence).toMatch(/Its application is stopped, or it reads with assign\(\) and commits later\.$/);
 });
 
 test('more members than partitions', async () => {
@@ -128,12 +125,12 @@ test('a group that stands still', async () => {
   try {
     await reached;
     expect((await doctor.examineGroup('invoices')).map(({ rule }) => rule)).not.toContain('group-stands-still');
-    skip(12_000);
+    skip(20_000);
     const { sentence, evidence, command } = await findingOf('group-stands-still', () =>
       doctor.examineGroup('invoices'),
     );
     expect(sentence).toMatch(
-      /^Group invoices has committed nothing for 12 seconds, although 2 records wait for it\. Its application is busy/,
+      /^Group invoices has stood at offset 1 of orders-0 for \d+ seconds\. Its client billing .* hangs/,
     );
     expect(evidence).toContain('next: orders-0 at offset 1');
     expect(command).toBe(
@@ -151,10 +148,12 @@ test('a group that has never committed', async () => {
   await consume(broker, 'invoices', 'orders', eachMessage);
   try {
     await reached;
-    expect(await doctor.examineGroup('invoices')).toEqual([]);
-    skip(12_000);
+    expect(await doctor.examineGroup('invoices')).toMatchObject([{ severity: 'note' }]);
+    skip(20_000);
     const { sentence } = await findingOf('nothing-committed', () => doctor.examineGroup('invoices'));
-    expect(sentence).toMatch(/^Group invoices has never committed an offset, although its topics hold 3 records\./);
+    expect(sentence).toMatch(
+      /^Group invoices has stood at offset 0 of orders-0 .*, and has never committed an offset\./,
+    );
   } finally {
     open();
   }
@@ -179,48 +178,12 @@ test('a group has not read everything while records wait in a partition without 
   expect(await readers()).toEqual([{ group: 'invoices', lag: 0 }]);
 });
 
-test('an application that crashed until it was mended', async () => {
-  const { broker, doctor } = await scene(ORDERS);
-  await consume(broker, 'invoices', 'orders');
-  await findingOf('group-at-the-end', () => doctor.examineGroup('invoices'));
-  const { facts } = await doctor.examine('invoices');
-  const [group] = facts.groups;
-  if (group === undefined) throw new Error('there is no group');
-  const inside = {
-    nodeId: 1,
-    topics: () => facts.cluster.topics,
-    nodes: () => facts.cluster.nodes,
-    controllers: () => [1],
-    processes: () => undefined,
-    sinceFetchMs: () => 0,
-    committersOutside: () => [],
-    lostMembers: () => new Map([['billing', { count: 4, lastMs: facts.nowMs }]]),
-    clientProblems: () => [],
-    lostReplicas: () => [],
-    deliveries: () => [],
-    faults: () => [],
-  };
-  const findings = (laterMs: number) => [...crashingMembers(group, { ...facts, inside, nowMs: facts.nowMs + laterMs })];
-  expect(findings(1000).map(({ rule }) => rule)).toEqual(['member-crashes']);
-  expect(findings(100_000)).toEqual([]);
-});
-
-test.each([
-  [24, []],
-  [40, ['lag-grows']],
-])('the lag between two commits is no falling behind: %i at 5 records a second', (lag, rules) => {
-  const group = { groupId: 'g', members: [{}], partitions: [{ lag }] } as unknown as GroupFacts;
-  const progressOf: Facts['progressOf'] = () => ({
-    stalledMs: 4000,
-    elapsedMs: 6000,
-    committedRecords: 25,
-    newRecords: 30,
+test('a group that falls behind on another Kafka', async () => {
+  const { broker } = await scene({
+    ...ORDERS,
+    records: ['a', 'b', 'c'].map((value) => ({ value, timestamp: Date.now() - 20_000 })),
   });
-  expect([...slowGroups(group, { progressOf } as Facts)].map(({ rule }) => rule)).toEqual(rules);
-});
-
-test('a group that falls behind', async () => {
-  const { broker, doctor, skip } = await scene(ORDERS);
+  const { doctor, skip } = await call(broker.bootstrapServers);
   const [first, second] = [barrier(1), barrier(4)];
   await consume(broker, 'invoices', 'orders', async (payload) => {
     await first.eachMessage(payload);
@@ -228,25 +191,19 @@ test('a group that falls behind', async () => {
   });
   try {
     await first.reached;
-    await broker.produce('orders', ['x', 'y', 'z']);
+    await broker.produce(
+      'orders',
+      ['x', 'y', 'z'].map((value) => ({ value, timestamp: Date.now() - 20_000 })),
+    );
     await doctor.examineGroup('invoices');
     await broker.produce('orders', ['d', 'e', 'f', 'g', 'h', 'i', 'j', 'k', 'l']);
     first.open();
     await second.reached;
     skip(6000);
     const { sentence } = await findingOf('lag-grows', () => doctor.examineGroup('invoices'));
-    expect(sentence).toMatch(/^Group invoices falls behind: 1\.[345] a second arrive, and it reads 0\.5 a second\./);
+    expect(sentence).toMatch(/^Group invoices falls behind: [\d.]+ a second arrive, and billing reads 0\.\d a second/);
   } finally {
     first.open();
     second.open();
   }
-});
-
-test('the records that wait for a paused member are those of all brokers', () => {
-  const member = { clientId: 'app', host: '/127.0.0.1', memberId: 'm' };
-  const partitions = [10, 25].map((lag, partition) => ({ topic: 't', partition, lag, member }));
-  const topics = new Map([['t', { partitions: [{ leader: 1 }, { leader: 2 }] }]]);
-  const facts = { inside: { nodeId: 1, sinceFetchMs: () => 20_000 }, cluster: { topics } };
-  const [finding] = membersThatDoNotFetch({ groupId: 'g', partitions } as never, facts as never);
-  expect(finding?.evidence).toContain('35 records wait');
 });

@@ -2,9 +2,11 @@ import { type Consumer, type EachMessageHandler, Kafka, logLevel } from 'kafkajs
 import { afterEach } from 'vitest';
 import { systemClock } from '../../src/base/clock.ts';
 import { KafkaClient } from '../../src/client/index.ts';
+import { accountsOf, STEERED } from '../../src/control/remote.ts';
 import { Doctor } from '../../src/doctor/diagnose.ts';
 import type { Finding } from '../../src/doctor/types.ts';
 import type { Broker } from '../../src/index.ts';
+import { GroupObserver } from '../../src/inspect/verdict/observer.ts';
 import { until } from '../support/wait.ts';
 
 /** Starts consumers and doctors that end after each test. */
@@ -34,8 +36,9 @@ export function practice() {
     return consumer;
   };
 
-  /** A client with a doctor. `skip` moves the doctor's clock forward. */
-  const call = async (bootstrapServers: string) => {
+  /** A client with a doctor. `skip` moves the doctor's clock forward. Given only an address, it takes the broker for another Kafka. */
+  const call = async (target: string | Broker) => {
+    const bootstrapServers = typeof target === 'string' ? target : target.bootstrapServers;
     let skippedMs = 0;
     const clock = {
       ...systemClock,
@@ -44,7 +47,9 @@ export function practice() {
     };
     const client = await KafkaClient.create('admin', new Map([['bootstrap.servers', bootstrapServers]]), { clock });
     clients.push(client);
-    const doctor = new Doctor(client, { terminal: { command: 'ottla', bootstrapServers } });
+    const terminal = { command: 'ottla', bootstrapServers };
+    const source = accountsOf(typeof target === 'string' ? [] : [Reflect.get(target, STEERED)]);
+    const doctor = new Doctor(client, { terminal, observer: new GroupObserver(source, terminal) });
     const skip = (ms: number): void => {
       skippedMs += ms;
     };

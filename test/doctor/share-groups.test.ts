@@ -42,14 +42,16 @@ test('unfinished records are a problem only without members', async () => {
   expect(await problems()).toEqual([]);
   await heartbeat(-1);
   const { sentence } = await findingOf('group-without-members', problems);
-  expect(sentence).toBe('Nobody reads for group jobs: its application does not run. 2 records wait for it.');
+  expect(sentence).toMatch(/^Group jobs has no members, so it is stopped: its last member raw .* 2 records wait/);
 });
 
 test('records wait for a stopped group that has not yet stored a start offset', async () => {
   const { queue, heartbeat, problems } = await scene();
   await heartbeat(-1);
   await queue.produce([3]);
-  const sentence = 'Nobody reads for group jobs: its application does not run. 3 records wait for it.';
+  const sentence = expect.stringMatching(
+    /^Group jobs has no members, so it is stopped: its last member raw .* 3 records wait/,
+  );
   expect(await problems()).toMatchObject([{ sentence }]);
 });
 
@@ -103,7 +105,7 @@ test('dead letters are dropped until their topic is created', async () => {
 
 test.each([
   ['read_committed', [{ rule: 'held-by-transaction', command: expect.stringContaining('--transactionalId payer') }]],
-  ['read_uncommitted', []],
+  ['read_uncommitted', [{ rule: 'group-unclear', severity: 'note' }]],
 ])('an open transaction and share.isolation.level=%s', async (level, expected) => {
   const { bootstrapServers, member } = await scene({ 'share.isolation.level': level });
   await (await RawProducer.start(bootstrapServers, 'payer')).untilWritten('jobs', 'open');

@@ -27,11 +27,11 @@ async function scene(...topics: TopicDefinition[]) {
     });
   const { doctor, ...rest } = await call(bootstrapServers);
   const problems = async () => (await doctor.examine()).findings.filter(({ severity }) => severity !== 'note');
-  return { bootstrapServers, heartbeat, run, problems, ...rest };
+  return { bootstrapServers, heartbeat, run, problems, doctor, ...rest };
 }
 
 test('a healthy first start has no problem, also before the first commit after 30 seconds', async () => {
-  const { heartbeat, run, problems, skip } = await scene(LINES);
+  const { heartbeat, run, problems, skip, doctor } = await scene(LINES);
   await heartbeat();
   expect(await problems()).toEqual([]);
   await run();
@@ -39,7 +39,7 @@ test('a healthy first start has no problem, also before the first commit after 3
   skip(12_000);
   expect(await problems()).toEqual([]);
   skip(30_000);
-  expect(await problems()).toMatchObject([{ rule: 'nothing-committed' }]);
+  expect(await doctor.examineGroup('wc')).toMatchObject([{ rule: 'nothing-committed', severity: 'note' }]);
 });
 
 test('a missing source topic', async () => {
@@ -75,7 +75,7 @@ test('a stopped application with waiting records', async () => {
   await heartbeat({ memberEpoch: -1 });
   const offsets = [0, 1].map((partition) => ({ topic: 'lines', partition, offset: 0 }));
   await alterConsumerGroupOffsets(client, 'wc', offsets);
-  const sentence = 'Nobody reads for group wc: its application does not run. 4 records wait for it.';
+  const sentence = expect.stringMatching(/^Group wc has no members, so it is stopped\. 4 records wait/);
   expect(await problems()).toMatchObject([{ rule: 'group-without-members', sentence }]);
 });
 

@@ -11,7 +11,9 @@ import { practice } from './harness.ts';
 const { start } = brokers();
 const { call } = practice();
 
-async function scene(records: string[] = []) {
+/** The doctor sees the broker as another Kafka, so only an old record can show that a group stands. */
+async function scene(values: string[] = []) {
+  const records = values.map((value) => ({ value, timestamp: Date.now() - 100_000 }));
   const config = { 'offsets.topic.num.partitions': 1 };
   const { bootstrapServers } = await start({ topics: [{ name: 'orders', partitions: 1, records }], config });
   const { client, doctor, skip } = await call(bootstrapServers);
@@ -66,7 +68,7 @@ test('a new transaction does not hide an application that is stuck at an older r
 });
 
 test('offsets in the open transaction of a dead producer hold back their group, and no other', async () => {
-  const { bootstrapServers, client, producer, join, lookTwice, command } = await scene(['a', 'b']);
+  const { bootstrapServers, client, doctor, producer, join, lookTwice, command } = await scene(['a', 'b']);
   await producer.commitOffset('invoices', 'orders', 1);
   expect(await stableOffset(bootstrapServers, 'invoices', 'orders')).toBe('unstable');
   await join();
@@ -74,20 +76,22 @@ test('offsets in the open transaction of a dead producer hold back their group, 
   const findings = await lookTwice();
   expect(findings).toMatchObject([{ rule: 'offsets-in-transaction', command }]);
   expect(findings[0]?.sentence).toMatch(/transactional id payer.*UNSTABLE_OFFSET_COMMIT/);
-  expect(await lookTwice('audit')).toMatchObject([{ rule: 'nothing-committed' }]);
+  const unknown = [{ rule: 'nothing-committed', severity: 'note' }];
+  expect(await doctor.examineGroup('audit')).toMatchObject(unknown);
   await fenceProducers(client, ['payer']);
   await producer.settled();
-  expect(await lookTwice()).toMatchObject([{ rule: 'nothing-committed' }]);
+  expect(await doctor.examineGroup('invoices')).toMatchObject(unknown);
 });
 
 test('a group that has only the marker of a transaction before it does not stand still', async () => {
-  const { client, producer, join, lookTwice } = await scene();
+  const { client, producer, join, lookTwice, skip } = await scene();
   await producer.untilWritten('orders', 'committed');
   await producer.end(true);
   for (const [groupId, offset] of Object.entries({ invoices: 1, audit: 0 })) {
     await alterConsumerGroupOffsets(client, groupId, [{ topic: 'orders', partition: 0, offset }]);
     await join(groupId);
   }
+  skip(100_000);
   expect(await lookTwice()).toEqual([]);
   expect(await lookTwice('audit')).toMatchObject([{ rule: 'group-stands-still' }]);
 });

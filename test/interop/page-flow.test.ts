@@ -114,7 +114,7 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
         9,
         { groupId: '__proto__', generationIdOrMemberEpoch: -1, topics },
       ]);
-      await link(page, /^__proto__ reads sensor-77: stuck, lag 1; its group has no members/).waitFor();
+      await link(page, /^__proto__ reads sensor-77: stuck, lag 1; stopped/).waitFor();
       const folded = page.getByRole('button', { name: /^Unfold 199 topics/ });
       await link(page, /^Application <b>gate<\/b>/).waitFor();
 
@@ -136,7 +136,7 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
         '[...document.querySelectorAll("main, .flow-part")].some((it) => it.scrollWidth > it.clientWidth)';
       await expect.poll(() => page.evaluate(overflow), PATIENT).toBe(false);
       await page.getByLabel('As a table', { exact: true }).check();
-      await link(page, /^stuck: its group has no members/).click();
+      await link(page, /^stuck: stopped/).click();
       await page.waitForURL(/\/groups\/__proto__$/);
       expect(page.errors).toEqual([]);
     });

@@ -7,7 +7,7 @@ import { type Dispatcher, type ServeRequest, serveRequest } from '../requests/di
 import type { RegisteredHandler } from '../requests/handler.ts';
 import { requestReader } from '../requests/request-reader.ts';
 import { type ClientRequest, clientRequestOf, fitsSender, isFromNode } from './client-request.ts';
-import { failsParts, HitRequest } from './hit-request.ts';
+import { failsParts, HinderedClients, HitRequest } from './hit-request.ts';
 import { type Journal, ownJournal, SharedJournal } from './journal.ts';
 import { covers, type Part, type Struct, touches } from './parts.ts';
 import { RequestLog } from './request-log.ts';
@@ -39,6 +39,7 @@ function mayHurtFetches({ fields: { api = 'Fetch' }, disturbs, isOfFail }: Rule)
 
 /** Stands between the dispatcher and the handlers, but only while there is a rule or requests are recorded. */
 export class Faults {
+  readonly hindered = new HinderedClients();
   readonly book: RuleBook;
   /** Undefined when requests are not recorded. */
   readonly log: RequestLog | undefined;
@@ -170,6 +171,7 @@ export class Faults {
     const hits = this.book.rules.size === 0 ? NO_RULES : this.#hitsOf(handler, request, isClient, wantsAnswer);
     if (isClient) this.#record(request, hits);
     if (hits !== NO_RULES && hits.some(({ disturbs }) => disturbs)) {
+      this.hindered.note(request.api, context.connection, hits, services.clock.nowMs());
       new HitRequest({ handler, services, context, sink, frame, request, wantsAnswer }, hits).run();
     } else if (handler.isPassedOn)
       serveRequest(handler, services, requestReader(services, frame, position), context, sink);

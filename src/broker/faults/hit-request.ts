@@ -9,7 +9,7 @@ import {
 } from '../../protocol/header.ts';
 import { Reader } from '../../protocol/reader.ts';
 import { API_PARTS } from '../../protocol/request-parts.ts';
-import type { ResponseSink } from '../listeners/connection-info.ts';
+import type { ConnectionInfo, ResponseSink } from '../listeners/connection-info.ts';
 import { serveRequest } from '../requests/dispatch.ts';
 import type { RegisteredHandler } from '../requests/handler.ts';
 import type { RequestContext } from '../requests/request-context.ts';
@@ -216,5 +216,31 @@ export class HitRequest {
       // Kafka, too, closes the connection when a Produce request with acks=0 fails.
       sink.disconnect(`fault ${rule.id} has hit a ${handler.name} request`);
     }
+  }
+}
+
+/** A consumer asks these to find its position. */
+const POSITION_APIS: ReadonlySet<string> = new Set(['OffsetFetch', 'ListOffsets']);
+/** Clients give up a request after about this time, and send it again. */
+const SILENCE_MS = 60_000;
+const MAX_CLIENTS = 100;
+
+/** The clients that a fault keeps from finding their position. A wait for a group must not take them for clients that never ask. */
+export class HinderedClients {
+  readonly #clients = new Map<string, { clientId: string; host: string; untilMs: number }>();
+
+  note(api: string, { clientId, remoteAddress: host }: ConnectionInfo, hits: readonly Rule[], nowMs: number): void {
+    if (!POSITION_APIS.has(api)) return;
+    if (this.#clients.size === MAX_CLIENTS) this.clear();
+    const heldMs = hits.reduce((sum, { fields }) => sum + (fields.silence ? SILENCE_MS : (fields.delayMs ?? 0)), 0);
+    this.#clients.set(`${host} ${clientId}`, { clientId, host, untilMs: nowMs + heldMs });
+  }
+
+  values(): Iterable<{ readonly clientId: string; readonly host: string; readonly untilMs: number }> {
+    return this.#clients.values();
+  }
+
+  clear(): void {
+    this.#clients.clear();
   }
 }

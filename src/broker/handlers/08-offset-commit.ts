@@ -16,7 +16,10 @@ export const offsetCommit = defineHandler({
   listeners: ['broker'],
   needs: [onGroup('READ'), checked('READ', 'TOPIC')],
   handle(services, request, context, reply) {
-    if (request.generationIdOrMemberEpoch < 0) context.connection.committedGroupId = request.groupId;
+    if (request.generationIdOrMemberEpoch < 0) {
+      context.connection.committedGroupId = request.groupId;
+      services.groups.events.accounts.committedWithoutJoining(request.groupId, context.connection);
+    }
     services.groups.commitOffsets(request, context, reply, () =>
       services.monitoring.kindnessNotes.committedInParts(context, request.groupId),
     );

@@ -20,13 +20,16 @@ export const joinGroup = defineHandler({
   needs: [onGroup('READ'), checked('DESCRIBE', 'TOPIC')],
   handle(services, request, context, reply) {
     const { groupId, groupInstanceId: instanceId } = request;
+    const { accounts } = services.groups.events;
     context.connection.groupId = groupId;
     services.groups.beforeJoin?.({ groupId, memberId: request.memberId, classicClient: context.connection });
     services.groups.joinGroup(request, context, (response) => {
       if (response.memberId) context.connection.memberId = response.memberId;
+      accounts.heard(groupId, response.memberId ?? '', context.connection, false);
       noteFencing(services, context, { groupId, instanceId }, response.errorCode);
       reply(response);
     });
+    accounts.rejoins(groupId, request.memberId, context.connection);
   },
   errorResponse: (error, _request, { apiVersion }) => ({
     errorCode: error.code,

@@ -18,6 +18,7 @@ export const heartbeat = defineHandler({
     const { groupId, groupInstanceId: instanceId } = request;
     context.connection.groupId = groupId;
     services.groups.heartbeat(request, context, (response) => {
+      services.groups.events.accounts.heard(groupId, request.memberId, context.connection, !response.errorCode);
       noteFencing(services, context, { groupId, instanceId }, response.errorCode);
       reply(response);
     });

@@ -16,6 +16,7 @@ import { checked, onGroup } from '../requests/needs.ts';
 import { noteFencing } from './fenced-members.ts';
 import { requireConsumerGroups } from './group-features.ts';
 import { requireVisibleTopics } from './group-permissions.ts';
+import { noteHeartbeat } from './heartbeats.ts';
 
 export const consumerGroupHeartbeat = defineHandler({
   request: consumerGroupHeartbeatRequest,
@@ -29,6 +30,7 @@ export const consumerGroupHeartbeat = defineHandler({
     context.connection.groupId = request.groupId;
     if (request.memberEpoch === 0) services.groups.beforeJoin?.({ ...request, topics: request.subscribedTopicNames });
     services.groups.consumerGroupHeartbeat(request, context, (response) => {
+      noteHeartbeat(services, context, request, response);
       noteFencing(services, context, request, response.errorCode);
       reply(response);
     });

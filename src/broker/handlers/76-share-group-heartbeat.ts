@@ -13,6 +13,7 @@ import { defineHandler } from '../requests/handler.ts';
 import { checked, onGroup } from '../requests/needs.ts';
 import { requireShareGroups } from './group-features.ts';
 import { requireVisibleTopics } from './group-permissions.ts';
+import { noteHeartbeat } from './heartbeats.ts';
 
 const MAX_MEMBER_ID_LENGTH = 36;
 
@@ -29,7 +30,10 @@ export const shareGroupHeartbeat = defineHandler({
     requireVisibleTopics(context.access, request.subscribedTopicNames);
     context.connection.groupId = request.groupId;
     if (request.memberEpoch === 0) services.groups.beforeJoin?.({ ...request, topics: request.subscribedTopicNames });
-    services.groups.share.heartbeat(request, context, reply);
+    services.groups.share.heartbeat(request, context, (response) => {
+      noteHeartbeat(services, context, request, response);
+      reply(response);
+    });
   },
   errorResponse: (error) => ({ errorCode: error.code }),
 });

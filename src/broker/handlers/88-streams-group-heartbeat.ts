@@ -21,6 +21,7 @@ import type { BrokerServices } from '../requests/services.ts';
 import { noteFencing } from './fenced-members.ts';
 import { requireStreamsGroups } from './group-features.ts';
 import { requireVisibleTopics, topicsOfTopology } from './group-permissions.ts';
+import { noteHeartbeat } from './heartbeats.ts';
 import { isValidTopicName } from './topic-names.ts';
 
 export const streamsGroupHeartbeat = defineHandler({
@@ -41,6 +42,7 @@ export const streamsGroupHeartbeat = defineHandler({
     context.connection.groupId = request.groupId;
     if (request.memberEpoch === 0) services.groups.beforeJoin?.(request);
     services.groups.streams.heartbeat(request, context, (result) => {
+      noteHeartbeat(services, context, request, result);
       noteFencing(services, context, request, result.errorCode);
       reply(createMissingTopics(services, context.access, result));
     });

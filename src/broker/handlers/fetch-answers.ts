@@ -10,6 +10,8 @@ type PartitionResponse = NonNullable<TopicResponse['partitions']>[number];
 /** The result of a fetch for one partition. */
 export interface Answer extends FetchPartitionAnswer {
   readonly chunks: readonly Buffer[];
+  /** The offset after the last whole batch; missing with an error. */
+  readonly nextOffset?: number;
   readonly response: PartitionResponse;
 }
 

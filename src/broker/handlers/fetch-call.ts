@@ -4,6 +4,7 @@ import { isOwnClientId } from '../../base/own-clients.ts';
 import type { ReadResult } from '../../log/partition-log-types.ts';
 import { ErrorCode, errorCodeOf } from '../../protocol/error-codes.ts';
 import type { FetchRequest, fetchResponse } from '../../protocol/messages/01-fetch.ts';
+import { MAX_REMEMBERED_PARTITIONS, type Readings, readingsOf } from '../listeners/readings.ts';
 import type { FetchIsolation, Partition, PartitionRead } from '../partitions/partition.ts';
 import { recordCountOf } from '../partitions/recent-traffic.ts';
 import { preferredReadReplica } from '../partitions/replication/replica-selector.ts';
@@ -37,9 +38,6 @@ const LARGE_BYTES = 64 * 1024;
 /** The largest response while other requests wait for their turn. */
 export const MAX_BYTES_PER_TURN = 1024 * 1024;
 
-/** A connection remembers the partitions of its last fetch for the page. With more, idle clients would hold much memory. */
-const MAX_REMEMBERED_PARTITIONS = 1000;
-
 /** The parts of the broker that a fetch uses. */
 export type FetchServices = Pick<
   BrokerServices,
@@ -57,6 +55,8 @@ export class FetchCall {
   readonly #replicaEpoch: number;
   readonly #isolation: FetchIsolation;
   readonly #mustLead: boolean;
+  /** Undefined for a follower, and for ottla's own clients. */
+  readonly #readings: Readings | undefined;
   readonly #leaders = new LeaderHints();
   /** The partitions that exist and do not rest; `#refused` has the errors of those that do not exist. */
   readonly #existing: FetchPartition[] = [];
@@ -83,6 +83,9 @@ export class FetchCall {
         ? 'lastStableOffset'
         : 'highWatermark';
     if (this.#isFollower && context.meter !== undefined) context.meter.isExempt = true;
+    this.#readings = this.#isFollower
+      ? undefined
+      : readingsOf(context.connection, this.#isolation === 'lastStableOffset');
     this.#mustLead =
       this.#isFollower || (this.#replicaId === CONSUMER && context.apiVersion < FIRST_VERSION_WITH_FOLLOWER_FETCH);
     this.#session = services.fetch.sessions.newContext<Answer>(
@@ -283,6 +286,8 @@ export class FetchCall {
       if (follower !== undefined && updatesFollower && read.divergingEpoch === undefined) {
         partition.followerFetched(follower, fetchOffset, requested.followerLogStartOffset, this.#replicaEpoch);
       }
+      if (updatesFollower)
+        this.#readings?.asked(partition.topicId, partition.partition, fetchOffset, this.#context.receivedAtMs);
       return this.#answer(requested, partition, read);
     } catch (error) {
       return this.#failure(requested, error);
@@ -320,6 +325,7 @@ export class FetchCall {
     return {
       request: requested,
       chunks,
+      nextOffset: records?.nextOffset ?? requested.fetchOffset,
       errorCode: 0,
       highWatermark,
       logStartOffset,
@@ -397,12 +403,13 @@ export class FetchCall {
   }
 
   #countConsumed(answers: readonly Answer[]): void {
-    const { replicaManager } = this.#services;
-    for (const { request, recordsSizeBytes, chunks } of answers) {
+    const { replicaManager, clock } = this.#services;
+    for (const { request, recordsSizeBytes, chunks, nextOffset = request.fetchOffset } of answers) {
       if (recordsSizeBytes === 0) continue;
       const partition = replicaManager.get(request.topicName ?? '', request.partition);
       if (partition === undefined) continue;
       partition.traffic.bytesOut += recordsSizeBytes;
+      this.#readings?.find(partition.topicId, partition.partition)?.sent(nextOffset, clock.monotonicMs());
       // The reads of ottla's own page and tools are no traffic of an application.
       if (!isOwnClientId(this.#context.clientId))
         partition.consumed(recordCountOf(chunks, request.fetchOffset), recordsSizeBytes);

@@ -1,5 +1,6 @@
 import type { KafkaPrincipal } from '../../security/principal.ts';
 import type { Login } from '../../security/sasl/login.ts';
+import type { Readings } from './readings.ts';
 
 /** The two kinds of listener (KIP-500): one for clients, one for controllers and the brokers that talk to them. */
 export type ListenerType = 'broker' | 'controller';
@@ -44,6 +45,8 @@ export interface ConnectionInfo {
   lastFetchMs: number;
   /** The existing partitions of the last fetch and its session. Empty before the first, and when there are very many. */
   fetched: Iterable<FetchedPartition>;
+  /** The offsets from which an application fetches; undefined before its first fetch. */
+  readings?: Readings | undefined;
   /** The group for which the client has last committed offsets without being a member. */
   committedGroupId?: string;
   /** The group for which the client has last worked: as a member, or by committing its offsets in a transaction. */
@@ -54,6 +57,8 @@ export interface ConnectionInfo {
   transactionalId?: string | undefined;
   /** The time at which the client connected. */
   readonly connectedMs: number;
+  /** The time at which the connection closed. */
+  closedMs?: number | undefined;
   /** The user: ANONYMOUS until a certificate or a login names another one. */
   principal: KafkaPrincipal;
   /** The login of this connection; set when the listener requires one. */

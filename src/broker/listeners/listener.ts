@@ -12,6 +12,7 @@ import type { HttpAcceptor } from './http-stream.ts';
 import type { ListenerLogins } from './listener-logins.ts';
 import { LoginGuard } from './login-guard.ts';
 import type { NetworkMemory } from './network-memory.ts';
+import type { ClosedReaders } from './readings.ts';
 import type { AcceptedStream, ListenFunction, ListeningServer } from './tcp-server.ts';
 import type { TlsAcceptor } from './tls-acceptor.ts';
 import type { Turns } from './turns.ts';
@@ -116,6 +117,7 @@ export interface ListenerOptions {
   readonly handleFrame: FrameHandler;
   readonly httpAcceptor: () => HttpAcceptor | undefined;
   readonly problems: ClientProblems;
+  readonly closedReaders?: ClosedReaders;
   /** Set when the listener speaks TLS. */
   readonly tlsAcceptor?: TlsAcceptor | undefined;
   readonly clock: Clock;
@@ -291,6 +293,8 @@ export class Listener {
       logger: this.#options.logger,
       onClosed: (closed: Connection) => {
         this.#connections.delete(closed);
+        info.closedMs = this.#options.clock.nowMs();
+        this.#options.closedReaders?.add(info);
         if (closed.info.hasWorked) this.#options.problems.worked(closed.info);
         this.#options.quotas.leave(info.remoteAddress);
       },
@@ -335,6 +339,8 @@ export class Listener {
       hasWorked: false,
       lastFetchMs: -1,
       fetched: [],
+      readings: undefined,
+      closedMs: undefined,
       groupId: undefined,
       transactionalId: undefined,
       connectedMs: clock.nowMs(),

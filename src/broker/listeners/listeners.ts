@@ -18,6 +18,7 @@ import { type ConnectionLimits, ConnectionQuotas, Listener } from './listener.ts
 import type { ListenerConfig } from './listener-config.ts';
 import { checkCredentials, type ListenerLogins } from './listener-logins.ts';
 import { NetworkMemory } from './network-memory.ts';
+import { ClosedReaders } from './readings.ts';
 import type { AcceptedStream, ListenFunction } from './tcp-server.ts';
 import type { TlsAcceptor } from './tls-acceptor.ts';
 import { Turns } from './turns.ts';
@@ -94,6 +95,7 @@ export class Listeners {
   readonly turns: Turns;
   /** The problems of clients that only this broker can see. */
   readonly problems: ClientProblems;
+  readonly closedReaders = new ClosedReaders();
   readonly clientQuotas: ClientQuotas;
   /** The limits on the rate of new connections, by the name of the listener. */
   readonly acceptThrottles = new Map<string, AcceptThrottle>();
@@ -126,7 +128,17 @@ export class Listeners {
       options.listeners.filter(({ type, name }) => type === 'broker' && name !== CONTAINER_LISTENER).length > 1;
     this.#listeners = options.listeners.map((info) => {
       const isForBrokersAlone = hasClientListener && info.name === options.interBrokerListenerName;
-      const shared = { listen, quotas: this.#quotas[info.type], memory, turns, problems, handleFrame, clock, logger };
+      const shared = {
+        closedReaders: this.closedReaders,
+        listen,
+        quotas: this.#quotas[info.type],
+        memory,
+        turns,
+        problems,
+        handleFrame,
+        clock,
+        logger,
+      };
       const httpAcceptor = () => (info.type === 'broker' ? this.httpAcceptor : undefined);
       const tlsAcceptor = options.tlsAcceptors?.get(info.name);
       const nodeRate = isForBrokersAlone ? undefined : rates[info.type];

@@ -58,6 +58,7 @@ export function controlRoutes({ targetOf, consent }: ControlRoutesOptions): Rout
 
 /** The orders that neither destroy nor disturb. */
 const HARMLESS: ReadonlySet<string> = new Set<keyof BrokerSteering>([
+  'account',
   'clientProblems',
   'faults',
   'awaitFault',

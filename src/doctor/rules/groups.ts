@@ -1,24 +1,13 @@
 import { isNamedLikeStreamsTopic } from '../../base/internal-topics.ts';
 import { count, counted, plural } from '../../base/text/counts.ts';
-import { durationText } from '../../base/text/durations.ts';
 import { topicPattern } from '../../base/text/offered-command.ts';
 import type { GroupMember } from '../../client/admin/groups/describe-groups.ts';
 import type { GroupFacts, GroupPartitionFacts } from '../../inspect/groups.ts';
-import { isLagPartial, totalLag } from '../../inspect/lag.ts';
+import { REBALANCING } from '../../inspect/verdict/verdict.ts';
 import { commandLine, listed, nameText } from '../../inspect/words.ts';
-import type { ExaminedGroup, Facts } from '../facts.ts';
+import type { Facts } from '../facts.ts';
 import type { Finding } from '../types.ts';
 import { INTERNAL_TOPIC_ADVICE } from './streams.ts';
-
-export const WITHOUT_MEMBERS = 'group-without-members';
-export const READS_WITH_ASSIGN = 'group-reads-with-assign';
-
-const REBALANCING: ReadonlySet<string> = new Set([
-  'PreparingRebalance',
-  'CompletingRebalance',
-  'Assigning',
-  'Reconciling',
-]);
 
 /** The topics that members want to read. */
 function subscriptions({ members }: GroupFacts): string[] {
@@ -189,63 +178,6 @@ export function* unreadablePartitions({ groupId, partitions }: GroupFacts, { clu
     about: { group: groupId },
     sentence: `Group ${nameText(groupId)} cannot read ${counted(dead.length, 'partition')}, because no broker leads ${plural(dead.length, 'it', 'them')}.`,
     evidence: [listed(dead, partitionText)],
-    command: null,
-  };
-}
-
-/** A group whose records wait because it has no members. */
-export function* withoutMembers(group: GroupFacts, { inside }: Facts): Generator<Finding> {
-  const lag = totalLag(group);
-  if (group.members.length > 0 || lag === 0) return;
-  const waiting = group.partitions.filter(({ lag = 0 }) => lag > 0);
-  const finding = {
-    about: { group: group.groupId },
-    evidence: [`in ${listed(waiting, partitionText)}`],
-    command: null,
-  };
-  const name = nameText(group.groupId);
-  const readers = inside?.committersOutside(group.groupId) ?? [];
-  if (readers.length > 0) {
-    const sentence = `Group ${name} has no members, but ${listed(readers, nameText)} commits for it, as a reader with assign() does. ${counted(lag, 'record')} ${plural(lag, 'is', 'are')} not committed yet.`;
-    yield { ...finding, rule: READS_WITH_ASSIGN, severity: 'note', sentence };
-    return;
-  }
-  const records = `${counted(lag, 'record')} ${plural(lag, 'waits', 'wait')} for it`;
-  // Only a consumer group can be used without joining it.
-  const sentence =
-    group.groupType === 'classic' || group.groupType === 'consumer'
-      ? `Group ${name} has no members, and ${records}. Its application is stopped, or it reads with assign() and commits later.`
-      : `Nobody reads for group ${name}: its application does not run. ${records}.`;
-  yield { ...finding, rule: WITHOUT_MEMBERS, severity: 'warning', sentence };
-}
-
-export function* rebalancing({ groupId, state, members }: GroupFacts): Generator<Finding> {
-  if (!REBALANCING.has(state)) return;
-  yield {
-    rule: 'group-rebalancing',
-    severity: 'note',
-    about: { group: groupId },
-    sentence: `Group ${nameText(groupId)} is dividing its partitions among its members. That takes a moment, unless members come and go.`,
-    evidence: [`state ${state}`, counted(members.length, 'member')],
-    command: null,
-  };
-}
-
-/** A group that has read everything. */
-export function* atTheEnd(group: ExaminedGroup, { nowMs }: Facts): Generator<Finding> {
-  const { groupId, members, partitions, newestRecordMs } = group;
-  const known = partitions.filter(({ committed, log }) => committed !== null && log !== undefined);
-  // A broker that does not answer may have more records.
-  const isAllKnown = partitions.every(({ log }) => log !== undefined) && !isLagPartial(partitions);
-  if (members.length === 0 || group.state === 'NotReady' || known.length === 0 || !isAllKnown || totalLag(group) > 0)
-    return;
-  const last = newestRecordMs === undefined ? '' : ` The last record came ${durationText(nowMs - newestRecordMs)} ago.`;
-  yield {
-    rule: 'group-at-the-end',
-    severity: 'note',
-    about: { group: groupId },
-    sentence: `Group ${nameText(groupId)} has read everything.${last}`,
-    evidence: [counted(members.length, 'member'), counted(known.length, 'partition')],
     command: null,
   };
 }

@@ -4,7 +4,7 @@ import { topicPattern } from '../../base/text/offered-command.ts';
 import { type Subtopology, topicsReadBy } from '../../client/admin/groups/streams-groups.ts';
 import type { GroupFacts } from '../../inspect/groups.ts';
 import { commandLine, listed, nameText } from '../../inspect/words.ts';
-import { type Facts, MIN_PAUSE_MS } from '../facts.ts';
+import type { Facts } from '../facts.ts';
 import type { Finding } from '../types.ts';
 
 /** The advice about a missing internal topic. A topic that a person creates gets the wrong number of partitions. */
@@ -69,7 +69,7 @@ export function* notReady(group: GroupFacts, facts: Facts): Generator<Finding> {
   for (const topic of causes) yield mismatch(groupId, topic, countOf, facts);
   if (causes.length > 0) return;
   // A first start is not ready from the creation of the internal topics until the next heartbeat, 5 seconds later.
-  const isLasting = (facts.progressOf(group)?.stalledMs ?? 0) >= MIN_PAUSE_MS;
+  const isLasting = facts.verdicts.get(groupId)?.kind === 'standing';
   const reason = isLasting
     ? "An internal topic cannot be created or does not fit, or joined topics have different numbers of partitions. The application's log names the topic."
     : 'That is normal for some seconds at the first start, while the broker creates its internal topics.';

@@ -176,7 +176,7 @@ function addMember(ctx: ShardContext, group: ClassicGroup, join: Join, memberId:
   // A new member cannot send heartbeats, because it does not know its id yet. The coordinator cannot see whether the client
   // still waits, so the wait has a time limit. A client that still waits then tries again.
   rescheduleHeartbeat(ctx, group, member, NEW_MEMBER_JOIN_TIMEOUT_MS);
-  ctx.events.add(group.groupId, 'joined', `joins; ${clientReason(request.reason)}`, member);
+  ctx.events.joined(group.groupId, member, null, clientReason(request.reason));
   return prepareRebalanceOrCompleteJoin(ctx, group, `${memberId} joins`);
 }
 
@@ -241,7 +241,7 @@ function replaceStaticMember(
   const before = { ...member };
   const { request, reply, rebalanceTimeoutMs } = join;
   group.updateMember(member, join.protocols, rebalanceTimeoutMs, request.sessionTimeoutMs, reply);
-  ctx.events.add(group.groupId, 'joined', `takes the place of ${oldMemberId}; ${clientReason(request.reason)}`, member);
+  ctx.events.joined(group.groupId, member, oldMemberId, clientReason(request.reason));
   const reason = `static member ${groupInstanceId} rejoins as ${newMemberId}`;
   if (group.state === 'CompletingRebalance') return prepareRebalance(ctx, group, reason);
   if (group.state !== 'Stable') return maybeCompleteJoin(ctx, group);

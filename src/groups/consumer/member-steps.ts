@@ -50,7 +50,7 @@ export function announce(ctx: ShardContext, group: ConsumerGroup, step: Step, re
   const regex = updateRegularExpressions(ctx, group, member, wanted, records);
   const change = { group, sender: wanted, former: formerMembers(group, step) };
   if (!group.members.has(wanted.memberId)) {
-    ctx.events.add(groupId, 'joined', replacedId === null ? 'joins' : `takes the place of ${replacedId}`, wanted);
+    ctx.events.joined(groupId, wanted, replacedId);
   }
   // Members of the classic protocol have no pattern, so their old pattern has no effect from now on.
   const isClassic = wanted.classicMemberMetadata !== null;

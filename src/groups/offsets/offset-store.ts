@@ -14,6 +14,8 @@ export interface OffsetSlot extends Noted {
   latest: StoredOffset | null;
   /** The newest replicated offset, for readers that do not wait for replication. */
   committed: StoredOffset | null;
+  /** The time and the offset of the last moves of `committed`, in turn. They belong to {@link RecentCommits}. */
+  readonly moves: number[];
 }
 
 type ByPartition = Map<number, OffsetSlot>;
@@ -74,7 +76,7 @@ export class OffsetStore {
     if (offset === null && this.get(groupId, topic, partition) === undefined) return;
     const slot = this.#slot(groupId, topic, partition);
     if (offset !== null && offset.offset !== slot.committed?.offset)
-      this.#recent.beforeCommit(slot, offset.commitTimestampMs);
+      this.#recent.beforeCommit(slot, offset.commitTimestampMs, offset.offset);
     slot.committed = offset;
     this.#removeIfUnused(groupId, topic, partition, slot);
   }
@@ -128,8 +130,7 @@ export class OffsetStore {
   #slot(groupId: string, topic: string, partition: number): OffsetSlot {
     const topics = getOrInsert(this.#groups, groupId, () => new Map());
     const partitions = getOrInsert(topics, topic, () => new Map());
-    const slot = getOrInsert(partitions, partition, () => ({ latest: null, committed: null, notedStep: 0 }));
-    return slot;
+    return getOrInsert(partitions, partition, () => ({ latest: null, committed: null, moves: [], notedStep: 0 }));
   }
 
   #removeIfUnused(groupId: string, topic: string, partition: number, slot: OffsetSlot): void {

@@ -103,7 +103,7 @@ function decide(
     subscribedTopicNames:
       subscribedTopicNames === null ? member.subscribedTopicNames : sortedNames(subscribedTopicNames),
   };
-  if (!group.members.has(memberId)) ctx.events.add(groupId, 'joined', 'joins', updated);
+  if (!group.members.has(memberId)) ctx.events.joined(groupId, updated, null);
   const hasNewTopics = !hasSameTopics(member, updated);
   const records = hasNewTopics || !isSameClient(member, updated) ? [newMemberMetadataRecord(groupId, updated)] : [];
   const update = updateGroup(ctx, group, updated, hasNewTopics, records);

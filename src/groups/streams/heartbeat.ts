@@ -233,7 +233,7 @@ function addEvents(ctx: ShardContext, step: Step): void {
   const { groupId } = group;
   if (ctx.groups.get(groupId)?.type === 'classic') ctx.events.add(groupId, 'other', 'becomes a streams group');
   if (!group.members.has(after.memberId)) {
-    ctx.events.add(groupId, 'joined', formerId === after.memberId ? 'joins' : `takes the place of ${formerId}`, after);
+    ctx.events.joined(groupId, after, formerId === after.memberId ? null : formerId);
   }
   if (groupEpoch !== group.metadata.epoch) {
     const { problem } = step.fitted;

@@ -1,4 +1,5 @@
 /** The data of the screen Flow. Server and browser share these types. */
+import type { Verdict } from '../../inspect/verdict/kinds.ts';
 
 export interface FlowTopic {
   readonly name: string;
@@ -40,8 +41,12 @@ export interface FlowEdge {
   readonly lag: number | null;
   /** Set when `lag` may include offsets without a record, because they were not read. */
   readonly isLagEstimate?: true | undefined;
-  /** The reason why waiting records are not read; null when nothing is stuck. */
+  /** The reason why waiting records are not read: the label of the verdict; null when nothing is stuck. */
   readonly stuck: string | null;
+  /** The verdict on its group. A verdict about the group's other topics is left out. */
+  readonly verdict?: Pick<Verdict, 'kind' | 'severity' | 'label' | 'sentence' | 'lagMs'> | undefined;
+  /** Set for a write whose open transaction holds a group back. */
+  readonly holdsReaders?: true | undefined;
   /** The ids of the faults that can hit its requests. */
   readonly faults: readonly number[];
 }

@@ -8,11 +8,10 @@ import type { PageContext, PagePart } from '../context.ts';
 import { type LiveLoop, liveEvent } from '../live-loop.ts';
 import type { FlowApplication, FlowEdge, FlowEvent } from './api.ts';
 import { faultsOfApplication, faultsOfEdge, hurts } from './fault-marks.ts';
-import type { Backlogs, GroupRead, WatchedGroup } from './group-watch.ts';
+import type { Backlogs, WatchedGroup } from './group-watch.ts';
 
-/** Consumers commit every five seconds by default, and Kafka Streams every 30 seconds. */
+/** A reader without a group has no verdict. It is stuck when it has asked for nothing new for this long. */
 const STUCK_MS = 10_000;
-const STREAMS_STUCK_MS = 40_000;
 const MAX_NAMES = 20;
 const STATE_TOPIC = /^(.+)-(?:changelog|repartition|subscription-(?:registration|response)(?:-\d+)?-topic)$/;
 
@@ -45,13 +44,19 @@ function fetchesOf({ clients }: Application): Map<string, Fetches> {
   return new Map([...byTopic].map(([topic, reads]) => [topic, sumUp(reads)]));
 }
 
-function stuckReason(group: WatchedGroup, { lag, stalledMs }: GroupRead, fetches: Fetches | undefined): string | null {
-  if (group.state === 'NotReady') return 'its group is not ready';
-  if (lag === null) return fetchReason(fetches);
-  if (lag === 0 || !group.isDescribed) return null;
-  // A consumer that chooses its partitions itself commits without being a member.
-  if (group.members.length === 0) return fetches === undefined ? 'its group has no members' : fetchReason(fetches);
-  return stalledMs >= (group.isStreams ? STREAMS_STUCK_MS : STUCK_MS) ? 'it commits no progress' : null;
+function judged({ verdict }: WatchedGroup, topic: string): Pick<Edge, 'stuck' | 'verdict'> {
+  if (verdict === undefined || (verdict.topics.length > 0 && !verdict.topics.includes(topic))) return { stuck: null };
+  const { kind, severity, label, sentence, lagMs } = verdict;
+  const isStuck = severity !== 'note' && kind !== 'falling-behind' && kind !== 'working';
+  return { stuck: isStuck ? label : null, verdict: { kind, severity, label, sentence, lagMs } };
+}
+
+function holdsReaders({ clients }: Application, { kind, topic }: Edge, { groups }: Backlogs): true | undefined {
+  const isOwn = (id: string | null): boolean =>
+    id !== null && clients.some(({ transactionalId }) => transactionalId === id);
+  const holds =
+    kind === 'write' && groups.some(({ verdict }) => verdict?.topics.includes(topic) && isOwn(verdict.transactionalId));
+  return holds || undefined;
 }
 
 function fetchReason(fetches: Fetches | undefined): string | null {
@@ -81,7 +86,7 @@ function edgesOf(application: Application, groups: readonly WatchedGroup[]): Edg
         recordsPerSecond: read.recordsPerSecond ?? fetches?.recordsPerSecond ?? 0,
         lag: read.lag ?? fetches?.lag ?? null,
         isLagEstimate: (read.lag === null ? fetches : read)?.isLagEstimate || undefined,
-        stuck: stuckReason(group, read, fetches),
+        ...judged(group, topic),
       });
     }
   }
@@ -145,6 +150,7 @@ function graphOf(
         ...edge,
         application: application.id,
         recordsPerSecond: rounded(edge.recordsPerSecond),
+        holdsReaders: holdsReaders(application, edge, backlogs),
         faults: marks,
       });
     }

@@ -1,6 +1,7 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import type { GroupFacts, GroupPartitionFacts } from '../../inspect/groups.ts';
 import { RecordCounter } from '../../inspect/record-counter.ts';
+import type { Verdict } from '../../inspect/verdict/types.ts';
 import type { TopicSummary } from '../api.ts';
 import type { KnownMember } from '../clients/applications.ts';
 import type { PageContext } from '../context.ts';
@@ -8,6 +9,7 @@ import { readGroups, topicsOf } from '../groups/group-summary.ts';
 import { Rates } from '../rates.ts';
 import { counterOf } from '../record-counts.ts';
 import { logsOf, readTopicStates, summaryOf } from '../topics/topic-state.ts';
+import { verdictsOf } from '../verdicts.ts';
 
 const AVERAGE_MS = 5000;
 /** The speed of a group is the average of its commits of this time. */
@@ -21,16 +23,12 @@ export interface GroupRead {
   readonly isLagEstimate: boolean;
   /** The committed records; null unless the group was seen to commit twice, and is not overdue. */
   readonly recordsPerSecond: number | null;
-  /** The longest time for which one partition has had waiting records and the same offset. */
-  readonly stalledMs: number;
 }
 
 export interface WatchedGroup {
   readonly groupId: string;
-  readonly state: string;
   readonly isStreams: boolean;
-  /** False when its coordinator has not told its members. */
-  readonly isDescribed: boolean;
+  readonly verdict: Verdict | undefined;
   readonly members: readonly KnownMember[];
   readonly reads: readonly GroupRead[];
 }
@@ -43,7 +41,7 @@ export interface Backlogs {
 
 /** The commits of a group in one topic, as far as they were seen. The times are monotonic. */
 export class Progress {
-  readonly #positions = new Map<number, { readonly committed: number | null; readonly sinceMs: number }>();
+  readonly #positions = new Map<number, number | null>();
   /** The looks at which the offsets had changed, with the records up to then. */
   #commits: { readonly atMs: number; readonly recordCount: number }[] = [];
   #lastLookMs = 0;
@@ -53,26 +51,23 @@ export class Progress {
     this.#counter = counter;
   }
 
-  look(topic: string, partitions: readonly GroupPartitionFacts[], hasMembers: boolean, nowMs: number): GroupRead {
+  look(topic: string, partitions: readonly GroupPartitionFacts[], nowMs: number): GroupRead {
     let added = 0;
-    let stalledMs = 0;
     let lag: number | null = null;
     for (const { partition, committed, lag: waiting } of partitions) {
       const last = this.#positions.get(partition);
-      const isStalled = last?.committed === committed && (waiting ?? 0) > 0 && hasMembers;
-      if (isStalled) stalledMs = Math.max(stalledMs, nowMs - last.sinceMs);
-      else this.#positions.set(partition, { committed, sinceMs: nowMs });
+      this.#positions.set(partition, committed);
       if (committed !== null)
         added += this.#counter.count({
           topic,
           partition,
-          offset: last?.committed ?? committed,
+          offset: last ?? committed,
           endOffset: committed,
         }).count;
       if (waiting !== undefined) lag = (lag ?? 0) + waiting;
     }
     const isLagEstimate = this.#counter.isLagEstimate(partitions);
-    return { topic, lag, isLagEstimate, stalledMs, recordsPerSecond: this.#rate(added, nowMs) };
+    return { topic, lag, isLagEstimate, recordsPerSecond: this.#rate(added, nowMs) };
   }
 
   // Consumers commit in steps, so a rate is measured from one commit to another.
@@ -115,26 +110,28 @@ export class GroupWatch {
     const logs = logsOf(states);
     const facts = found.map((group) => counterOf(this.#context).withLag(group, logs));
     const progress = new Map<string, Progress>();
-    const groups = facts.map((group) => this.#watch(group, progress, nowMs));
+    const verdicts = await verdictsOf(this.#context, facts);
+    const groups = facts.map((group) => ({
+      ...this.#watch(group, progress, nowMs),
+      verdict: verdicts.get(group.groupId),
+    }));
     this.#progress = progress;
     return { topics, groups };
   }
 
-  #watch(group: GroupFacts, progress: Map<string, Progress>, nowMs: number): WatchedGroup {
-    const { groupId, state, groupType, partitionAssignor, members } = group;
+  #watch(group: GroupFacts, progress: Map<string, Progress>, nowMs: number): Omit<WatchedGroup, 'verdict'> {
+    const { groupId, groupType, partitionAssignor, members } = group;
     const names = [...topicsOf(group), ...members.flatMap(({ subscribedTopics }) => subscribedTopics)];
     const byTopic = new Map<string, GroupPartitionFacts[]>(names.map((topic) => [topic, []]));
     for (const entry of group.partitions) byTopic.get(entry.topic)?.push(entry);
     const reads = [...byTopic].map(([topic, partitions]) => {
       const key = `${topic} ${groupId}`;
       const known = getOrInsert(progress, key, () => this.#progress.get(key) ?? new Progress(counterOf(this.#context)));
-      return known.look(topic, partitions, members.length > 0, nowMs);
+      return known.look(topic, partitions, nowMs);
     });
     return {
       groupId,
-      state,
       isStreams: groupType === 'streams' || partitionAssignor === 'stream',
-      isDescribed: group.coordinator !== undefined,
       members: members.map(({ clientId, host, assignment }) => ({
         groupId,
         clientId,

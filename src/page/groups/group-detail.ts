@@ -2,9 +2,11 @@ import { getOrInsert } from '../../base/get-or-insert.ts';
 import type { BrokerView, ConnectionView } from '../../broker/broker-view.ts';
 import { partitionName } from '../../client/index.ts';
 import { comparePartitions } from '../../client/types.ts';
+import { verdictFindings } from '../../doctor/rules/verdicts.ts';
 import { askForDeliveries, explainDeliveries } from '../../doctor/share-deliveries.ts';
 import type { GroupFacts } from '../../inspect/groups.ts';
 import { type Logs, totalLag, withLag } from '../../inspect/lag.ts';
+import { VERDICT_RULES } from '../../inspect/verdict/kinds.ts';
 import { commandLine } from '../../inspect/words.ts';
 import type { GroupDetail, GroupMember, GroupPartition } from '../api.ts';
 import { Latest } from '../clients/latest.ts';
@@ -15,6 +17,7 @@ import type { Rates } from '../rates.ts';
 import { counterOf } from '../record-counts.ts';
 import { positionsOf } from '../topics/positions.ts';
 import { logsOf, readTopicStates } from '../topics/topic-state.ts';
+import { verdictsOf } from '../verdicts.ts';
 import { partitionsOf, readGroups, summaryOf, topicsOf } from './group-summary.ts';
 
 const MAX_DRAWN_TOPICS = 3;
@@ -35,8 +38,8 @@ export function groupDoctor(context: PageContext, groupId: string): FindingsOf {
     present = facts;
     const { examined, findings = [] } = (await latest.get(FINDINGS_PATIENCE_MS)) ?? {};
     const isSame = examined?.state === facts.state && examined.members.length === facts.members.length;
-    // The summary says all that notes say. Above a busy group they would come and go.
-    return isSame ? findings.filter(({ severity }) => severity !== 'note') : [];
+    // The screen has the verdict of this very moment.
+    return isSame ? findings.filter(({ rule }) => !VERDICT_RULES.has(rule)) : [];
   };
 }
 
@@ -62,8 +65,11 @@ export async function readGroup(
   const coordinator = facts.coordinator?.id ?? -1;
   const summary = summaryOf(facts, logs, rates, counter, clock.monotonicMs());
   const tool = facts.groupType === 'classic' ? 'consumer' : facts.groupType;
+  const [verdicts, findings] = await Promise.all([verdictsOf(context, [facts]), findingsOf(facts)]);
+  const verdict = verdicts.get(groupId) ?? null;
   return {
     ...summary,
+    verdict,
     describeCommand: commandLine(context.terminal, `${tool}-groups`, '--describe', '--group', groupId),
     coordinator,
     assignor: facts.partitionAssignor,
@@ -82,7 +88,9 @@ export async function readGroup(
       .slice(0, MAX_DRAWN_TOPICS)
       .map((topic) => ({ topic, ...positionsOf(topic, states, [facts], counter) })),
     offsetLag: summary.lag === null ? null : totalLag(withLag(facts, logs)),
-    findings: await findingsOf(facts),
+    findings: [...findings, ...verdictFindings(verdict ?? undefined, clock.nowMs())].filter(
+      ({ severity }) => severity !== 'note',
+    ),
     hasTimeline: broker !== undefined && broker.node.nodeId === coordinator,
     notReadyReason: notReadyReason(broker, facts),
     deliveries: await readDeliveries(context, facts),

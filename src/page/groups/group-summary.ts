@@ -52,7 +52,7 @@ export function summaryOf(
   rates: Rates,
   counter: RecordCounter,
   nowMs: number,
-): GroupSummary {
+): Omit<GroupSummary, 'verdict'> {
   const { groupId, groupType, protocolType, state } = group;
   const partitions = partitionsOf(group, logs);
   const commits = partitions.flatMap(({ topic, partition, committed: offset }) =>

@@ -8,6 +8,7 @@ import { counterOf } from '../record-counts.ts';
 import { ClusterLogs } from '../records/logs.ts';
 import { Decoding } from '../records/schema-decoding.ts';
 import { logsOf, readTopicStates } from '../topics/topic-state.ts';
+import { verdictsOf } from '../verdicts.ts';
 import { groupDoctor, readGroup } from './group-detail.ts';
 import { readGroups, summaryOf, topicsOf } from './group-summary.ts';
 import { applyReset, deleteGroup, parseReset, planReset, withRecords } from './offset-reset.ts';
@@ -81,7 +82,12 @@ function groupList(context: PageContext): LiveLoop {
     const found = await readGroups(await context.admin());
     const logs = logsOf(await readTopicStates(context, [...new Set(found.flatMap((group) => [...topicsOf(group)]))]));
     const [counter, nowMs] = [counterOf(context), context.clock.monotonicMs()];
-    const summaries = found.map((group) => summaryOf(counter.withLag(group, logs), logs, rates, counter, nowMs));
+    const facts = found.map((group) => counter.withLag(group, logs));
+    const verdicts = await verdictsOf(context, facts);
+    const summaries = facts.map((group) => ({
+      ...summaryOf(group, logs, rates, counter, nowMs),
+      verdict: verdicts.get(group.groupId) ?? null,
+    }));
     rates.keepOnly(new Set(summaries.map(({ groupId }) => groupId)));
     summaries.sort((a, b) => (a.groupId < b.groupId ? -1 : 1));
     return { groups: summaries };

@@ -13,7 +13,7 @@ import { pageServers } from '../page-server.ts';
 const { start, connect } = brokers();
 let skippedMs = 0;
 const clock: Clock = {
-  nowMs: () => systemClock.nowMs(),
+  nowMs: () => systemClock.nowMs() + skippedMs,
   monotonicMs: () => systemClock.monotonicMs() + skippedMs,
   schedule: (...timer) => systemClock.schedule(...timer),
 };
@@ -77,7 +77,10 @@ test('a share group is a box with its lag', async () => {
 
 test('for another Kafka there are groups and no writers; a group is stuck without progress, and without members', async () => {
   const broker = await start({ topics: ['orders'] });
-  await produceBatch(await connect(broker), 'orders', 0, ['a', 'b', 'c']);
+  await broker.produce(
+    'orders',
+    ['a', 'b', 'c'].map((value) => ({ value, partition: 0, timestamp: Date.now() - 100_000 })),
+  );
   const consumer = new Kafka({ brokers: [broker.bootstrapServers], logLevel: logLevel.NOTHING }).consumer({
     groupId: 'billing',
     maxWaitTimeInMs: 100,
@@ -93,7 +96,7 @@ test('for another Kafka there are groups and no writers; a group is stuck withou
     edges: [{ kind: 'read', topic: 'orders', group: 'billing' }],
   });
   skippedMs += 10_000;
-  await flowWith(({ edges }) => edges[0]?.stuck === 'it commits no progress');
+  await flowWith(({ edges }) => edges[0]?.stuck === 'standing at orders-0 offset 1');
   await consumer.disconnect();
-  await flowWith(({ edges }) => edges[0]?.stuck === 'its group has no members');
+  await flowWith(({ edges }) => edges[0]?.stuck === 'stopped');
 });

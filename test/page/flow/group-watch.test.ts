@@ -7,7 +7,7 @@ test('a group that has stopped while nobody watched has no rate', () => {
   const progress = new Progress();
   const rate = (second: number, committed: number) => {
     const partition = { partition: 0, committed, lag: 5 } as GroupPartitionFacts;
-    return progress.look('t', [partition], true, second * 1000).recordsPerSecond;
+    return progress.look('t', [partition], second * 1000).recordsPerSecond;
   };
   expect([rate(0, 0), rate(1, 2), rate(2, 4)]).toEqual([null, null, 2]);
   expect([rate(40, 20), rate(41, 20)]).toEqual([null, null]);

@@ -1,5 +1,6 @@
 import type { JSX } from 'preact';
 import { counted } from '../../../base/text/counts.ts';
+import { quietHeadline } from '../../../inspect/verdict/kinds.ts';
 import type { Diagnosis, Finding, Hello } from '../../api.ts';
 import { Failed, Findings } from '../parts/basics.tsx';
 import { useAnswer } from '../server.ts';
@@ -20,7 +21,7 @@ export function Doctor({ hello }: { readonly hello: Hello }): JSX.Element {
   const isWell = findings.every(({ severity }) => severity === 'note');
   return (
     <div class="doctor">
-      {isWell && <h1>All is well</h1>}
+      {isWell && <h1>{quietHeadline(findings)}</h1>}
       {TITLES.map(([severity, title]) => {
         const found = findings.filter((finding) => finding.severity === severity);
         if (found.length === 0) return null;

@@ -150,14 +150,18 @@ const MAX_EXPLAINED = 10;
 
 /** Tells a person why a group does not advance. */
 async function explain({ client, io }: GroupsContext, groupId: string): Promise<void> {
-  const [{ Doctor, INSIDE_RULES, sorted }, { insideFindings }, { findingText }] = await Promise.all([
-    import('../../../doctor/diagnose.ts'),
-    import('../../ottla/doctor/inside.ts'),
-    import('../../ottla/doctor/print.ts'),
-  ]);
+  const [{ Doctor, INSIDE_RULES, sorted }, { insideFindings }, { findingText }, { GroupObserver }, { localAccounts }] =
+    await Promise.all([
+      import('../../../doctor/diagnose.ts'),
+      import('../../ottla/doctor/inside.ts'),
+      import('../../ottla/doctor/print.ts'),
+      import('../../../inspect/verdict/observer.ts'),
+      import('../../shared/local-nodes/local-accounts.ts'),
+    ]);
   const terminal = { command: 'ottla', bootstrapServers: client.config.bootstrapServers.join(',') };
+  const observer = new GroupObserver(localAccounts(client, io), terminal);
   const [outside, inside] = await Promise.all([
-    ifAnswered(new Doctor(client, { terminal }).examineGroup(groupId)),
+    ifAnswered(new Doctor(client, { terminal, observer }).examineGroup(groupId)),
     ifAnswered(insideFindings(client, io, groupId)),
   ]);
   const seenInside = (inside?.findings ?? []).filter(({ rule }) => INSIDE_RULES.has(rule));

@@ -4,12 +4,16 @@ import { parseHostPort } from '../../../client/connections/bootstrap.ts';
 import type { NodeNews } from '../../../client/environment.ts';
 import { KafkaClient } from '../../../client/index.ts';
 import { Doctor, type Examination, INSIDE_STATES, sorted, withInsideFindings } from '../../../doctor/diagnose.ts';
-import { type ExaminedGroup, MIN_PAUSE_MS, nextRecords } from '../../../doctor/facts.ts';
 import { DOCTOR_CLIENT_ID } from '../../../doctor/rules/clients.ts';
 import type { Finding } from '../../../doctor/types.ts';
 import { unknownGroup, unknownTopic } from '../../../doctor/unknown-names.ts';
+import { isWaiting } from '../../../inspect/verdict/marks.ts';
+import { GroupObserver } from '../../../inspect/verdict/observer.ts';
+import { WATCH_MS } from '../../../inspect/verdict/standing.ts';
+import type { GroupEvidence, Verdict } from '../../../inspect/verdict/types.ts';
 import { chooseAddress } from '../../shared/connection/default-address.ts';
 import { printJson } from '../../shared/json-output.ts';
+import { localAccounts } from '../../shared/local-nodes/local-accounts.ts';
 import { isListening } from '../../shared/local-nodes/local-broker.ts';
 import { readCommandConfig } from '../../shared/options/command-config.ts';
 import { principalOf } from '../../shared/refusals/missing-permissions.ts';
@@ -28,8 +32,12 @@ const UNREACHABLE = 2;
 export async function examine(options: DoctorCommandOptions, io: ToolIo): Promise<number> {
   const addresses = options.bootstrapServer ?? (await chooseAddress(io, options.commandConfig));
   const { commandConfig, output } = options;
-  const print = async (findings: readonly Finding[], checked: readonly string[]): Promise<void> => {
-    if (output === 'json') printJson(io, { findings, checked });
+  const print = async (
+    findings: readonly Finding[],
+    checked: readonly string[],
+    verdicts: readonly Verdict[] = [],
+  ): Promise<void> => {
+    if (output === 'json') printJson(io, { findings, checked, verdicts });
     else await printFindings(findings, checked, io);
   };
   const properties = readCommandConfig(commandConfig, io);
@@ -55,9 +63,10 @@ export async function examine(options: DoctorCommandOptions, io: ToolIo): Promis
     });
     const more = commandConfig === undefined ? [] : ['--command-config', commandConfig];
     const terminal = { command: 'ottla', bootstrapServers: addresses, options: more, principal: principalOf(client) };
+    const observer = new GroupObserver(localAccounts(client, io), terminal);
     // Both wait a while when a broker does not answer.
     const [examination, inside] = await Promise.all([
-      examineTwice(client, new Doctor(client, { terminal }), options.group, io),
+      examineTwice(client, new Doctor(client, { terminal, observer }), options.group, io),
       insideFindings(client, io),
     ]);
     const findings = withInside(
@@ -75,10 +84,10 @@ export async function examine(options: DoctorCommandOptions, io: ToolIo): Promis
           ...findings.filter((finding) => finding.rule === 'not-examined' || isWanted(finding, options, examination)),
           ...(inside?.findings ?? []).filter(({ rule }) => rule === CLIENTS_NOT_EXAMINED && isReachable),
         ]);
-    await print(shown, [
-      ...examination.checked,
-      ...(inside?.checked ?? []).filter((state) => INSIDE_STATES.has(state)),
-    ]);
+    const { checked, facts } = examination;
+    const isShown = ({ group }: Verdict): boolean => isWanted({ about: { group } }, options, examination);
+    const checkedInside = (inside?.checked ?? []).filter((state) => INSIDE_STATES.has(state));
+    await print(shown, [...checked, ...checkedInside], [...facts.verdicts.values()].filter(isShown));
     return shown.some(({ severity }) => severity === 'problem') ? PROBLEMS : 0;
   } catch (error) {
     if (!(error instanceof KafkaError)) throw error;
@@ -108,29 +117,32 @@ async function isAnyListening(addresses: string): Promise<boolean> {
   return (await Promise.all(places.map(({ host, port }) => isListening(host, port)))).some(Boolean);
 }
 
-/** Looks again after some seconds when records wait for a group, because one look cannot tell whether the group advances. */
+/** Another Kafka keeps no account, and one look cannot tell whether a group advances. So the doctor looks again after some seconds. */
 async function examineTwice(client: KafkaClient, doctor: Doctor, groupId: string | undefined, io: ToolIo) {
   const first = await doctor.examine(groupId);
-  const busy = first.facts.groups.filter(needsSecondLook);
+  const busy = first.facts.evidence.filter(needsSecondLook);
   if (busy.length === 0) return first;
   const groups = busy.length === 1 ? `group ${busy[0]?.groupId}` : `${busy.length} groups`;
-  io.showStatus?.(`watching ${groups} for ${Math.ceil(MIN_PAUSE_MS / 1000)} seconds`);
-  await client.sleep(MIN_PAUSE_MS);
+  io.showStatus?.(`watching ${groups} for ${Math.ceil(WATCH_MS / 1000)} seconds`);
+  await client.sleep(WATCH_MS);
   const second = await doctor.examine(groupId);
   io.showStatus?.('');
   return second;
 }
 
-function needsSecondLook(group: ExaminedGroup): boolean {
-  const { members, state, share, held } = group;
-  if (members.length === 0) return false;
-  if (share === undefined) return state === 'NotReady' || nextRecords(group).length > 0;
+function needsSecondLook({ account, members, state, groupType, partitions }: GroupEvidence): boolean {
+  if (account !== null || members.length === 0) return false;
   // The only finding about a share group that needs time is a long transaction.
-  return share.readsCommitted && held.length > 0;
+  if (groupType === 'share') return partitions.some(({ transaction }) => transaction !== null);
+  return state === 'NotReady' || partitions.some(isWaiting);
 }
 
 /** True for findings about the group and the topic of the command line, and about things that they need. */
-function isWanted({ about }: Finding, { group, topic }: DoctorCommandOptions, { facts }: Examination): boolean {
+function isWanted(
+  { about }: Pick<Finding, 'about'>,
+  { group, topic }: DoctorCommandOptions,
+  { facts }: Examination,
+): boolean {
   const topicsOf = (groupId: string | undefined): ReadonlySet<string> => {
     const found = facts.groups.find((candidate) => candidate.groupId === groupId);
     return new Set([

@@ -1,6 +1,7 @@
 import { counted } from '../../../base/text/counts.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import type { Finding } from '../../../doctor/types.ts';
+import { quietHeadline } from '../../../inspect/verdict/kinds.ts';
 import { wrappedLines } from '../../shared/terminal/table-width.ts';
 import { draw, loadChalk } from '../../shared/terminal/terminal.ts';
 import type { ToolIo } from '../../shared/tool.ts';
@@ -37,5 +38,8 @@ export async function printFindings(
     draw(io, `${bold(TITLES[finding.severity])}\n${await findingText(finding, io)}\n`);
   }
   if (checked.length === 0 || findings.some(({ severity }) => severity !== 'note')) return;
-  draw(io, `${bold('All is well.')} ${counted(checked.length, 'check')} passed; --output json lists them.\n`);
+  draw(
+    io,
+    `${bold(`${quietHeadline(findings)}.`)} ${counted(checked.length, 'check')} passed; --output json lists them.\n`,
+  );
 }

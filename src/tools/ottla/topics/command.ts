@@ -1,6 +1,7 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { about, counted } from '../../../base/text/counts.ts';
 import type { RecordCounter } from '../../../inspect/record-counter.ts';
+import type { GroupObserver } from '../../../inspect/verdict/observer.ts';
 import { tool as kafkaTopics } from '../../kafka/topics/command.ts';
 import { printJson } from '../../shared/json-output.ts';
 import { type Example, notEmpty, ottlaProgram, outputFormat, runProgram } from '../../shared/options/ottla-command.ts';
@@ -27,17 +28,30 @@ interface Options {
 
 /** `--watch` runs the command again in this process, and then only the new records are read. */
 let counter: RecordCounter | undefined;
+let observer: GroupObserver | undefined;
 
 async function show(names: readonly string[], options: Options, io: ToolIo): Promise<void> {
-  const [{ withOttlaAdmin }, { topicOverviews }, { overviewTable, transactionsNote }, counting] = await Promise.all([
+  const [
+    { withOttlaAdmin },
+    { topicOverviews },
+    { overviewTable, transactionsNote, verdictsNote },
+    counting,
+    observing,
+    { localAccounts },
+  ] = await Promise.all([
     import('../../shared/connection/ottla-session.ts'),
     import('../../../inspect/topic-overview.ts'),
     import('./print.ts'),
     import('../../../inspect/record-counter.ts'),
+    import('../../../inspect/verdict/observer.ts'),
+    import('../../shared/local-nodes/local-accounts.ts'),
   ]);
   counter ??= new counting.RecordCounter();
   const { topics, none } = await withOttlaAdmin('ottla topics', options, io, async (admin) => {
-    const found = await topicOverviews(admin, names, options.internal === true, counter);
+    const more = options.commandConfig === undefined ? [] : ['--command-config', options.commandConfig];
+    const terminal = { command: 'ottla', bootstrapServers: admin.config.bootstrapServers.join(','), options: more };
+    observer = new observing.GroupObserver(localAccounts(admin, io), terminal, observer);
+    const found = await topicOverviews(admin, names, options.internal === true, counter, observer);
     if (found.length > 0) return { topics: found, none: '' };
     const { noTopicsSentence } = await import('../../shared/refusals/hidden-topics.ts');
     return { topics: found, none: await noTopicsSentence(admin, 'ottla topics') };
@@ -45,7 +59,8 @@ async function show(names: readonly string[], options: Options, io: ToolIo): Pro
   if (options.output === 'json') printJson(io, topics);
   else if (topics.length > 0) draw(io, await overviewTable(topics, io.terminal.stdout ? io.columns : undefined));
   else io.stderr.write(`${none}\n`);
-  if (options.output !== 'json') (io.terminal.stdout ? io.stdout : io.stderr).write(transactionsNote(topics));
+  if (options.output !== 'json')
+    (io.terminal.stdout ? io.stdout : io.stderr).write(transactionsNote(topics) + verdictsNote(topics));
 }
 
 async function empty(names: readonly string[], options: Options, io: ToolIo): Promise<void> {

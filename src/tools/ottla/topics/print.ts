@@ -1,10 +1,14 @@
 import { about } from '../../../base/text/counts.ts';
 import { durationText } from '../../../base/text/durations.ts';
+import { safeLine } from '../../../base/text/escape.ts';
 import { sizeText } from '../../../base/text/sizes.ts';
 import type { TopicOverview, TopicReader } from '../../../inspect/topic-overview.ts';
 import { terminalTable } from '../../shared/terminal/terminal.ts';
 
 const MOST_READERS = 3;
+const MOST_VERDICTS = 5;
+/** Records wait this long between two ordinary commits. */
+const MIN_LAG_MS = 10_000;
 
 /** Describes the retention: `7 days`, `compacted`, `7 days or 1 GB a partition`. */
 export function retentionText({ cleanupPolicy, retentionMs, retentionBytes }: TopicOverview): string {
@@ -20,9 +24,13 @@ export function retentionText({ cleanupPolicy, retentionMs, retentionBytes }: To
   return parts.join(', ');
 }
 
-function readerText({ group, lag, isLagPartial, isLagEstimate }: TopicReader): string {
-  if (isLagPartial) return `${group} (${lag} or more behind)`;
-  return lag === null || lag === 0 ? group : `${group} (${about(isLagEstimate)}${lag} behind)`;
+function readerText({ group, lag, isLagPartial, isLagEstimate, verdict }: TopicReader): string {
+  const lagMs = verdict?.lagMs ?? 0;
+  // The time is that of the whole group.
+  const time = lagMs >= MIN_LAG_MS && verdict?.lag === lag ? `, ${durationText(lagMs, 'short')}` : '';
+  const behind = isLagPartial ? [`${lag} or more behind`] : lag ? [`${about(isLagEstimate)}${lag} behind${time}`] : [];
+  const facts = [...(verdict === undefined || verdict.severity === 'note' ? [] : [verdict.label]), ...behind];
+  return facts.length === 0 ? group : `${group} (${facts.join(', ')})`;
 }
 
 function readersText(readers: readonly TopicReader[]): string {
@@ -68,4 +76,15 @@ export function transactionsNote(topics: readonly TopicOverview[]): string {
       'a transaction is open, and readers of committed records wait for it (ottla transactions list)',
     )
   );
+}
+
+/** The sentences of the verdicts that name a trouble, the worst first; empty when there is none. */
+export function verdictsNote(topics: readonly TopicOverview[]): string {
+  const verdicts = [...new Set(topics.flatMap(({ readBy }) => readBy.flatMap(({ verdict }) => verdict ?? [])))];
+  // The table says all about a group that is only stopped.
+  const troubled = ['problem', 'warning'].flatMap((it) =>
+    verdicts.filter(({ severity, kind }) => severity === it && kind !== 'stopped'),
+  );
+  const lines = troubled.slice(0, MOST_VERDICTS).map(({ sentence }) => `${safeLine(sentence)}\n`);
+  return lines.length === 0 ? '' : `${lines.join('')}"ottla doctor" tells more, with the commands that help.\n`;
 }

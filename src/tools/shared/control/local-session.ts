@@ -6,6 +6,7 @@ import type { Finding } from '../../../doctor/types.ts';
 import { OPEN_ACCESS } from '../../../security/setup/client-settings.ts';
 import { chooseAddress } from '../connection/default-address.ts';
 import { checkReachable } from '../connection/ottla-session.ts';
+import { localAccounts } from '../local-nodes/local-accounts.ts';
 import { localBrokers } from '../local-nodes/local-pages.ts';
 import { readCommandConfig } from '../options/command-config.ts';
 import type { ToolIo } from '../tool.ts';
@@ -48,6 +49,7 @@ export async function withLocalSession<T>(
     clientProperties: () => properties,
     clientEnvironment: { clock: io.clock, random: io.random },
     brokers: () => [],
+    accounts: (client) => localAccounts(client, io, url !== undefined),
     examine: async () =>
       url === undefined
         ? session.withClient((client) => examine(client, bootstrapServers, io))

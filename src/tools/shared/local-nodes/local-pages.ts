@@ -5,12 +5,15 @@ import { type HttpTarget, routeOf } from '../../../http/client.ts';
 import type { ToolIo } from '../tool.ts';
 import { EXEC_CLUSTER_VARIABLE, runningNodes } from './running-nodes.ts';
 
-/** The pages of the cluster's brokers that ottla runs on this machine, with the TLS and the login of the client. */
-export async function localBrokers(client: KafkaClient, io: ToolIo): Promise<HttpTarget[]> {
+/**
+ * The pages of the cluster's brokers that ottla runs on this machine, with the TLS and the login of the client.
+ * @param isOttla true when the caller knows that all brokers are ottla's
+ */
+export async function localBrokers(client: KafkaClient, io: ToolIo, isOttla = false): Promise<HttpTarget[]> {
   const { clusterId, nodes } = await describeCluster(client);
   // The nodes of `ottla exec` leave no notes, so that the tools of other terminals do not take them.
   const running =
-    io.env[EXEC_CLUSTER_VARIABLE] === clusterId
+    isOttla || io.env[EXEC_CLUSTER_VARIABLE] === clusterId
       ? nodes.map(({ id, host, port }) => ({ nodeId: id, bootstrapServers: `${host}:${port}` }))
       : runningNodes(io.env).filter((node) => node.clusterId === clusterId && node.roles.includes('broker'));
   if (running.length === 0) return [];

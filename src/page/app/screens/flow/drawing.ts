@@ -92,7 +92,7 @@ function stateOf({ topics, applications }: Box): boolean[] {
 function fold({ boxes, arrows }: Part, kind: 'topics' | 'applications', opened: readonly string[]): Part {
   const marks = new Map<string, Set<string>>();
   for (const { from, to, edges } of arrows) {
-    const reasons = [...new Set(edges.map(({ stuck }) => stuck))].sort();
+    const reasons = [...new Set(edges.map(({ stuck, verdict }) => stuck ?? verdict?.kind === 'falling-behind'))].sort();
     const state = JSON.stringify([reasons, edges.some(({ faults }) => faults.length > 0)]);
     getOrInsert(marks, from, () => new Set()).add(`to ${to} ${state}`);
     getOrInsert(marks, to, () => new Set()).add(`from ${from} ${state}`);

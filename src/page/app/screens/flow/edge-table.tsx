@@ -4,7 +4,7 @@ import type { FlowEdge, FlowEvent } from '../../../flow/api.ts';
 import { TablePanel } from '../../parts/table.tsx';
 import { to } from '../../route.ts';
 import { isTroubled } from './drawing.ts';
-import { applicationHref, edgesHref } from './words.ts';
+import { applicationHref, edgesHref, troubleOf } from './words.ts';
 
 const FIRST_ROWS = 200;
 
@@ -21,7 +21,8 @@ export function EdgeTable({
     const { kind, topic, group, recordsPerSecond, lag, stuck, faults } = edge;
     const application = applications.get(edge.application);
     const href = application && applicationHref(application);
-    const trouble = [...(stuck === null ? [] : [`stuck: ${stuck}`]), ...faults.map((id) => `fault ${id}`)];
+    const reason = stuck === null ? troubleOf(edge) : `stuck: ${stuck}`;
+    const trouble = [...(reason === undefined ? [] : [reason]), ...faults.map((id) => `fault ${id}`)];
     return (
       <tr key={JSON.stringify([edge.application, kind, topic, group])}>
         <td>{href === undefined ? application?.name : <a href={href}>{application?.name}</a>}</td>

@@ -91,7 +91,10 @@ function Content({
 
 /** One line that names the trouble. Its height is fixed, so that the picture stays where it is. */
 function Status({ flow }: { readonly flow: FlowEvent }): JSX.Element {
-  const stuck = flow.edges.filter((edge) => edge.stuck !== null);
+  const stuck = flow.edges
+    .filter((edge) => edge.stuck !== null)
+    .sort((a, b) => a.recordsPerSecond - b.recordsPerSecond);
+  const slow = flow.edges.filter(({ verdict }) => verdict?.kind === 'falling-behind');
   const offline = flow.topics.filter((topic) => topic.offline > 0);
   const [first] = stuck;
   const name = flow.applications.find(({ id }) => id === first?.application)?.name ?? '';
@@ -115,6 +118,12 @@ function Status({ flow }: { readonly flow: FlowEvent }): JSX.Element {
         >
           <strong>{count(stuck.length)} stuck:</strong> {name} on {first.topic}, {first.stuck}
           {stuck.length > 1 && `; and ${count(stuck.length - 1)} more`}
+        </a>
+      )}
+      {slow[0]?.group != null && (
+        <a class="problem" href={slow.length > 1 ? '/flow?table=1' : to('groups', slow[0].group)}>
+          {slow[0].group} is {slow[0].verdict?.label}
+          {slow.length > 1 && `, and ${count(slow.length - 1)} more`}
         </a>
       )}
       {offline.length > 0 && (

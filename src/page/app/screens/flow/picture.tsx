@@ -5,14 +5,24 @@ import { count } from '../../../../base/text/counts.ts';
 import { go, to } from '../../route.ts';
 import { type Arrow, type Box, hasTrouble, nearest, type Part } from './drawing.ts';
 import { type Layout, layOut, shapeOf } from './layout.ts';
-import { applicationHref, edgesHref, isFolded, labelOf, noteOf, rateOf, recordsHref, titleOf } from './words.ts';
+import {
+  applicationHref,
+  edgesHref,
+  isFolded,
+  labelOf,
+  noteOf,
+  rateOf,
+  recordsHref,
+  titleOf,
+  troubleOf,
+} from './words.ts';
 
 /** A part with more boxes shows only this many at first. */
 const FIRST_BOXES = 40;
 const LOOKS = ['idle', 'busy', 'fault', 'stuck'] as const;
 
 function lookOf({ edges }: Arrow): (typeof LOOKS)[number] {
-  if (edges.some(({ stuck }) => stuck !== null)) return 'stuck';
+  if (edges.some(({ stuck, holdsReaders }) => stuck !== null || holdsReaders)) return 'stuck';
   if (edges.some(({ faults }) => faults.length > 0)) return 'fault';
   return rateOf(edges) > 0 ? 'busy' : 'idle';
 }
@@ -108,7 +118,7 @@ function Label(props: { readonly arrow: Arrow; readonly part: Part; readonly lay
   const { x = 0, y = 0 } = layout.arrows.get(arrow.id) ?? {};
   const [from, target] = [arrow.from, arrow.to].map((id) => part.boxes.filter((box) => box.id === id).map(titleOf));
   const lines = labelOf(arrow.edges);
-  const reason = arrow.edges.find(({ stuck }) => stuck !== null)?.stuck;
+  const reason = arrow.edges.map(troubleOf).find((text) => text !== undefined);
   const action = arrow.edges[0]?.kind === 'write' ? `${from} writes ${target}` : `${target} reads ${from}`;
   const lagCount = arrow.edges.filter(({ lag }) => lag !== null).length;
   const sum = lagCount > 1 ? ` (the sum of ${count(lagCount)} lags)` : '';
@@ -118,7 +128,7 @@ function Label(props: { readonly arrow: Arrow; readonly part: Part; readonly lay
       class={`flow-label ${lookOf(arrow)}`}
       style={{ left: `${x}px`, top: `${y}px` }}
       href={edgesHref(arrow.edges)}
-      title={sentence}
+      title={arrow.edges.length === 1 ? (arrow.edges[0]?.verdict?.sentence ?? sentence) : sentence}
       aria-label={sentence}
     >
       {lines.map((line) => (

@@ -71,12 +71,21 @@ function rateLines(edges: readonly FlowEdge[]): string[] {
   return edges.some(({ lag }) => (lag ?? 0) > 0) ? [] : ['idle'];
 }
 
+/** The trouble of an edge in a few words; undefined when it has none. */
+export function troubleOf({ stuck, verdict, holdsReaders }: FlowEdge): string | undefined {
+  if (holdsReaders) return 'its open transaction holds readers back';
+  return stuck ?? (verdict?.kind === 'falling-behind' ? verdict.label : undefined);
+}
+
 /** The one or two lines on an arrow. */
 export function labelOf(edges: readonly FlowEdge[]): string[] {
   const lags = edges.flatMap((edge) => edge.lag ?? []);
   const total = `${edges.some(({ isLagEstimate }) => isLagEstimate) ? '~' : ''}${short(sum(lags, Number))}`;
   const lag = lags.length === 0 ? [] : [`${lags.length > 1 ? 'Σ ' : ''}lag ${total}`];
+  if (edges.some(({ holdsReaders }) => holdsReaders)) return ['open', 'transaction'];
+  const isBehind = edges.some(({ verdict }) => verdict?.kind === 'falling-behind');
   const isStuck = edges.some(({ stuck }) => stuck !== null);
-  if (!edges.some(({ faults }) => faults.length > 0)) return [...(isStuck ? ['stuck'] : rateLines(edges)), ...lag];
+  const first = isStuck ? ['stuck'] : isBehind ? [`slow, ${short(rateOf(edges))}/s`] : rateLines(edges);
+  if (!edges.some(({ faults }) => faults.length > 0)) return [...first, ...lag];
   return isStuck ? ['stuck, fault', ...lag] : ['fault', lag[0] ?? `${short(rateOf(edges))}/s`];
 }

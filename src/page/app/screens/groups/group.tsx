@@ -1,6 +1,7 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { about, count, counted } from '../../../../base/text/counts.ts';
+import { durationText } from '../../../../base/text/durations.ts';
 import { memberName } from '../../../../doctor/member-name.ts';
 import type {
   GroupDetail,
@@ -39,9 +40,9 @@ function isOther({ type }: GroupSummary): boolean {
   return type === 'Share' || type === 'Streams';
 }
 
-/** The state in plain words, with the type of groups that are no consumers. */
+/** The verdict, or else the state in plain words, with the type of groups that are no consumers. */
 export function stateText(group: GroupSummary): string {
-  const text = STATES[group.state] ?? 'rebalancing';
+  const text = group.verdict?.label ?? STATES[group.state] ?? 'rebalancing';
   return isOther(group) ? `${group.type.toLowerCase()} group, ${text}` : text;
 }
 
@@ -86,6 +87,9 @@ export function Group({ groupId, hello }: { readonly groupId: string; readonly h
         <section class="panel">
           <p>{summaryText(detail)}</p>
           {detail.notReadyReason !== null && findings.length === 0 && <p class="problem">{detail.notReadyReason}</p>}
+          {detail.verdict?.kind === 'unknown' && findings.length === 0 && (
+            <p class="faint">{detail.verdict.sentence}</p>
+          )}
           {findings.length > 0 && <Findings findings={findings} />}
           {isOther(detail) && detail.memberCount === null && <OtherTool group={detail} />}
         </section>
@@ -134,10 +138,12 @@ function lagText({ lag, isLagPartial, isLagEstimate, type }: GroupDetail): strin
 
 function summaryText(group: GroupDetail): string {
   const { memberCount, recordsPerSecond, coordinator } = group;
+  const lagMs = group.verdict?.lagMs ?? 0;
   const facts = [
     stateText(group),
     memberCount === null || memberCount === 0 ? '' : counted(memberCount, 'member'),
     lagText(group),
+    lagMs < 1000 ? '' : `the oldest has waited for ${durationText(lagMs)}`,
     recordsPerSecond === 0 ? '' : `${count(recordsPerSecond)} per second`,
     coordinator < 0 ? '' : `coordinated by broker ${coordinator}`,
   ].filter((fact) => fact !== '');

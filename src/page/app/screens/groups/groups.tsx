@@ -1,5 +1,6 @@
 import type { JSX } from 'preact';
 import { about, count } from '../../../../base/text/counts.ts';
+import { durationText } from '../../../../base/text/durations.ts';
 import type { GroupSummary, GroupsEvent, Hello } from '../../../api.ts';
 import { Command, Loading, Lost, NoneVisible } from '../../parts/basics.tsx';
 import { List } from '../../parts/list.tsx';
@@ -39,6 +40,7 @@ function GroupList({ hello }: { readonly hello: Hello }): JSX.Element {
             <span>State</span>
             <span class="number wide">Members</span>
             <SortBy name="behind" label="Behind" class="number" />
+            <span class="number wide">In time</span>
             <span class="number wide">Per second</span>
             <span class="wide">Topics</span>
           </>
@@ -56,14 +58,17 @@ function lagText({ lag, isLagPartial, isLagEstimate }: GroupSummary): string {
 }
 
 function groupCells(group: GroupSummary): JSX.Element {
+  const { verdict } = group;
+  const lagMs = verdict?.lagMs ?? 0;
   return (
     <>
       <span title={group.groupId}>{group.groupId}</span>
-      <span class="faint" title={stateText(group)}>
+      <span class={verdict === null || verdict.severity === 'note' ? 'faint' : 'problem'} title={verdict?.sentence}>
         {stateText(group)}
       </span>
       <span class="number wide">{group.memberCount === null ? '' : count(group.memberCount)}</span>
       <span class="number">{lagText(group)}</span>
+      <span class="number wide">{lagMs < 1000 ? '' : durationText(lagMs, 'short')}</span>
       <span class="number wide">{group.recordsPerSecond === 0 ? '' : count(group.recordsPerSecond)}</span>
       <span class="faint wide" title={group.topics.join(', ')}>
         {group.topics.join(', ')}

@@ -1,0 +1,198 @@
+/** Reads what one broker has seen of some groups and topics. `src/inspect` joins the accounts of all brokers and judges them. */
+import { getOrInsert } from '../../base/get-or-insert.ts';
+import { STEP_MS, stepOf } from '../../base/recent-values.ts';
+import type { GroupAccount, Life } from '../../groups/group-accounts.ts';
+import type { GroupCoordinator } from '../../groups/group-coordinator.ts';
+import { movesOf } from '../../groups/offsets/recent-commits.ts';
+import type { NodeContext } from '../config/node-context.ts';
+import type { Faults } from '../faults/faults.ts';
+import type { ConnectionInfo } from '../listeners/connection-info.ts';
+import type { Listeners } from '../listeners/listeners.ts';
+import type { Reader } from '../listeners/readings.ts';
+import type { ReplicaManager } from '../partitions/replica-manager.ts';
+import type { ShareDelivery } from '../share/share-delivery.ts';
+
+export type { Life };
+
+/** The ends of partitions are told for five minutes. */
+const ARRIVAL_STEPS = 60;
+/** A share group that has finished no record in these steps is not seen to work. */
+const SHARE_STEPS = 3;
+const NEWCOMER_MS = 10_000;
+const MAX_READINGS = 20_000;
+
+interface Parts {
+  readonly listeners: Listeners;
+  readonly replicaManager: ReplicaManager;
+  readonly groups: { readonly coordinator: GroupCoordinator };
+  readonly shareDelivery: { readonly ifBuilt: ShareDelivery | undefined };
+}
+
+export interface AccountQuestion {
+  readonly groupIds: readonly string[];
+  /** The topics whose readers are wanted. */
+  readonly topics: readonly string[];
+  /** The topics whose past ends are wanted. */
+  readonly growingTopics: readonly string[];
+}
+
+/** An offset at a time. All times of an account are those of the wall clock. */
+export type Mark = readonly [timeMs: number, offset: number];
+
+interface Place {
+  readonly topic: string;
+  readonly partition: number;
+}
+
+interface Client {
+  readonly clientId: string;
+  readonly host: string;
+}
+
+/** The fetches of one connection from one partition; `Reading` in `listeners/readings.ts` explains the fields. */
+export interface SeenReading extends Client {
+  readonly nodeId: number;
+  /** The name that the library has given itself. */
+  readonly software: string;
+  readonly readsCommitted: boolean;
+  readonly firstOffset: number;
+  readonly firstMs: number;
+  readonly offset: number;
+  readonly lastMs: number;
+  readonly sentOffset: number;
+  readonly sentFromOffset: number;
+  readonly repeatedOffset: number;
+  readonly repeatCount: number;
+  readonly awaitedOffset: number;
+  readonly awaitedUntilMs: number;
+  readonly closedMs: number | null;
+}
+
+export interface CoordinatedGroup extends GroupAccount {
+  /** The last moves of each committed offset, oldest first. `isCut`: there were earlier ones. */
+  readonly commits: readonly (Place & { readonly moves: readonly Mark[]; readonly isCut: boolean })[];
+  /** The time at which each client of a member with a closed connection has last connected to the coordinator. */
+  readonly reconnections: readonly (Client & { readonly timeMs: number })[];
+}
+
+export interface BrokerAccount {
+  /** The groups of the question that this broker coordinates. */
+  readonly groups: readonly CoordinatedGroup[];
+  readonly readings: readonly (SeenReading & Place)[];
+  /** The past ends of the partitions that this broker leads, oldest first. An end grows evenly between two marks. */
+  readonly ends: readonly (Place & { readonly marks: readonly Mark[] })[];
+  /** The partitions in which share groups have a start offset on this broker. */
+  readonly shares: readonly (Place & { readonly groupId: string; readonly hasMoved: boolean })[];
+  /** The members of any group that have just got partitions. */
+  readonly newcomers: readonly Life[];
+  /** The clients whose questions for offsets a fault has hit, and the end of its effect. */
+  readonly hindered: readonly (Client & { readonly untilMs: number })[];
+}
+
+export function viewAccount(
+  context: NodeContext,
+  parts: Parts,
+  faults: Faults,
+  { groupIds, topics, growingTopics }: AccountQuestion,
+): BrokerAccount {
+  const nowMs = context.clock.nowMs();
+  const connections = Array.from(parts.listeners.connections(), ({ info }) => info);
+  const { accounts } = parts.groups.coordinator.events;
+  return {
+    groups: coordinatedGroups(parts, groupIds, connections),
+    readings: readingsOf(context, topics, connections, parts.listeners.closedReaders.all),
+    ends: endsOf(context, parts, growingTopics),
+    shares: sharesOf(context, parts, groupIds),
+    newcomers: topics.length === 0 ? [] : [...accounts.assignedSince(nowMs - NEWCOMER_MS)],
+    hindered: [...faults.hindered.values()],
+  };
+}
+
+function coordinatedGroups(
+  { groups: { coordinator } }: Parts,
+  groupIds: readonly string[],
+  connections: readonly ConnectionInfo[],
+): CoordinatedGroup[] {
+  const shards = [...coordinator.runtime.activeStates];
+  return groupIds.flatMap((groupId) => {
+    const shard = shards.find(({ groups }) => groups.has(groupId));
+    if (shard === undefined) return [];
+    const account = coordinator.events.accounts.of(groupId);
+    const commits = [...(shard.offsets.ofGroup(groupId) ?? [])].flatMap(([topic, slots]) =>
+      Array.from(slots, ([partition, slot]) => ({ topic, partition, ...movesOf(slot) })),
+    );
+    const closed = account.lives.filter(({ closedMs, end }) => closedMs !== null && end === null);
+    const clientIds = new Set(closed.map(({ clientId }) => clientId));
+    const newest = new Map<string, CoordinatedGroup['reconnections'][number]>();
+    for (const { clientId, remoteAddress: host, connectedMs: timeMs } of clientIds.size === 0 ? [] : connections) {
+      const key = `${host} ${clientId}`;
+      if (clientIds.has(clientId) && timeMs > (newest.get(key)?.timeMs ?? 0))
+        newest.set(key, { clientId, host, timeMs });
+    }
+    return { ...account, commits, reconnections: [...newest.values()] };
+  });
+}
+
+function readingsOf(
+  { clock, image, node }: NodeContext,
+  topics: readonly string[],
+  open: readonly ConnectionInfo[],
+  closed: readonly Reader[],
+): BrokerAccount['readings'] {
+  const found: (SeenReading & Place)[] = [];
+  const toWallMs = clock.nowMs() - clock.monotonicMs();
+  const wall = (monotonicMs: number): number => Math.floor(monotonicMs + toWallMs);
+  const existing = topics.flatMap((name) => image.topic(name) ?? []);
+  const add = (reader: Reader, fetched: ConnectionInfo['fetched'], lastFetchMs: number): void => {
+    const { clientId, remoteAddress: host, clientSoftwareName: software, closedMs = null, readings } = reader;
+    if (readings === undefined || existing.length === 0) return;
+    const inLastFetch = new Map<string | undefined, Set<number>>();
+    for (const { topicName, partition } of fetched) getOrInsert(inLastFetch, topicName, () => new Set()).add(partition);
+    const client = { nodeId: node.nodeId, clientId, host, software, closedMs, readsCommitted: readings.readsCommitted };
+    for (const { name: topic, id } of existing) {
+      for (const [partition, reading] of readings.ofTopic(id)) {
+        if (found.length === MAX_READINGS) return;
+        const lastMs = wall(inLastFetch.get(topic)?.has(partition) ? lastFetchMs : reading.lastMs);
+        const times = { firstMs: wall(reading.firstMs), lastMs, awaitedUntilMs: wall(reading.awaitedUntilMs) };
+        found.push({ topic, partition, ...client, ...reading, ...times });
+      }
+    }
+  };
+  for (const info of open) add(info, info.fetched, info.lastFetchMs);
+  for (const reader of closed) add(reader, [], 0);
+  return found;
+}
+
+function endsOf({ clock, image }: NodeContext, { replicaManager }: Parts, topics: readonly string[]) {
+  const { recent } = replicaManager;
+  const nowMs = clock.nowMs();
+  const led = topics.flatMap((topic) =>
+    (image.topic(topic)?.partitions ?? []).flatMap((_, partition) => {
+      const replica = replicaManager.get(topic, partition);
+      return replica?.isLeader ? replica : [];
+    }),
+  );
+  if (led.length === 0) return [];
+  const firstStep = Math.max(stepOf(nowMs) - ARRIVAL_STEPS, recent.ends.firstKnownStep, stepOf(recent.startMs));
+  const timeOf = (index: number): number => Math.min(nowMs, Math.max(recent.startMs, (firstStep + index) * STEP_MS));
+  const wanted = new Set(led.map(({ ends }) => ends));
+  const pasts = recent.ends.read(firstStep, stepOf(nowMs), (ends) => wanted.has(ends));
+  return led.map(({ topic, partition, ends }) => {
+    const all = [...(pasts.get(ends)?.[1] ?? []), ends.endOffset];
+    const marks = all.flatMap((end, i): Mark[] => (end === all[i - 1] && end === all[i + 1] ? [] : [[timeOf(i), end]]));
+    return { topic, partition, marks };
+  });
+}
+
+function sharesOf({ clock, image }: NodeContext, parts: Parts, groupIds: readonly string[]) {
+  const step = stepOf(clock.nowMs());
+  return groupIds.flatMap((groupId) => {
+    const loaded = parts.shareDelivery.ifBuilt?.describe(groupId) ?? [];
+    if (loaded.length === 0) return [];
+    const moved = parts.replicaManager.recent.shares.read(step - SHARE_STEPS, step, (it) => it.groupId === groupId);
+    const names = new Set(Array.from(moved.keys(), (it) => `${image.topicById(it.topicId)?.name} ${it.partition}`));
+    return loaded.map(({ topic, partition }) => {
+      return { groupId, topic, partition, hasMoved: names.has(`${topic} ${partition}`) };
+    });
+  });
+}

@@ -1,0 +1,13 @@
+import type { RequestContext } from '../requests/request-context.ts';
+import type { BrokerServices } from '../requests/services.ts';
+
+/** Enters the heartbeat of a consumer, share or streams group in its account. A negative epoch means that the member leaves. */
+export function noteHeartbeat(
+  { groups }: Pick<BrokerServices, 'groups'>,
+  { connection }: RequestContext,
+  request: { readonly groupId: string; readonly memberId: string; readonly memberEpoch: number },
+  response: { readonly errorCode?: number | undefined; readonly memberId?: string | null | undefined },
+): void {
+  const isAccepted = !response.errorCode && request.memberEpoch >= 0;
+  groups.events.accounts.heard(request.groupId, response.memberId || request.memberId, connection, isAccepted);
+}

@@ -1,0 +1,114 @@
+/** The leader's account of its readers: the offset from which each connection fetches each partition. */
+import { getOrInsert } from '../../base/get-or-insert.ts';
+import { isOwnClientId } from '../../base/own-clients.ts';
+import type { Uuid } from '../../base/uuid.ts';
+
+/** A connection remembers this many partitions. With more, idle clients would hold much memory. */
+export const MAX_REMEMBERED_PARTITIONS = 1000;
+const MAX_CLOSED_READERS = 100;
+/** A reader that asks for one offset for this long has to wait: for new records, for a transaction, or for a quota. */
+const WAIT_MS = 3000;
+
+/** The fetches of one connection from one partition. The times are monotonic. */
+export class Reading {
+  readonly firstOffset: number;
+  readonly firstMs: number;
+  /** The offset and the time of the last fetch that named the partition. A partition that rests in a session is not named. */
+  offset: number;
+  lastMs: number;
+  /** The offset after the last record that was sent, and the fetch offset of that response. */
+  sentOffset: number;
+  sentFromOffset: number;
+  /** The offset to which the reader has last gone back, and how often in a row. */
+  repeatedOffset = -1;
+  repeatCount = 0;
+  /** The last offset for which the reader had to wait, and the end of that wait. */
+  awaitedOffset = -1;
+  awaitedUntilMs = 0;
+  /** The time of the first fetch after the last records; -1 before that fetch. */
+  #askedMs = -1;
+
+  constructor(offset: number, nowMs: number) {
+    this.firstOffset = offset;
+    this.firstMs = nowMs;
+    this.offset = offset;
+    this.lastMs = nowMs;
+    this.sentOffset = offset;
+    this.sentFromOffset = offset;
+  }
+
+  asked(offset: number, nowMs: number): void {
+    if (offset < this.sentOffset) {
+      this.repeatCount = offset === this.repeatedOffset ? this.repeatCount + 1 : 1;
+      this.repeatedOffset = offset;
+    }
+    this.offset = offset;
+    this.sentOffset = offset;
+    this.lastMs = nowMs;
+    if (this.#askedMs < 0) this.#askedMs = nowMs;
+  }
+
+  sent(nextOffset: number, nowMs: number): void {
+    if (this.#askedMs >= 0 && nowMs - this.#askedMs >= WAIT_MS) {
+      this.awaitedOffset = this.offset;
+      this.awaitedUntilMs = nowMs;
+    }
+    this.#askedMs = -1;
+    this.sentFromOffset = this.offset;
+    this.sentOffset = nextOffset;
+  }
+}
+
+/** The readings of one connection. */
+export class Readings {
+  readsCommitted = false;
+  readonly #byTopic = new Map<Uuid, Map<number, Reading>>();
+  #size = 0;
+
+  find(topicId: Uuid, partition: number): Reading | undefined {
+    return this.#byTopic.get(topicId)?.get(partition);
+  }
+
+  ofTopic(topicId: Uuid): Iterable<readonly [number, Reading]> {
+    return this.#byTopic.get(topicId) ?? [];
+  }
+
+  asked(topicId: Uuid, partition: number, offset: number, nowMs: number): void {
+    let reading = this.find(topicId, partition);
+    if (reading === undefined) {
+      if (this.#size === MAX_REMEMBERED_PARTITIONS) return;
+      this.#size++;
+      reading = new Reading(offset, nowMs);
+      getOrInsert(this.#byTopic, topicId, () => new Map()).set(partition, reading);
+    }
+    reading.asked(offset, nowMs);
+  }
+}
+
+/** A connection that has fetched. */
+export interface Reader {
+  readonly clientId: string;
+  readonly remoteAddress: string;
+  readonly clientSoftwareName: string;
+  readonly closedMs?: number | undefined;
+  readings?: Readings | undefined;
+}
+
+/** The readings of a connection that fetches now; undefined for ottla's own clients. */
+export function readingsOf(reader: Reader, readsCommitted: boolean): Readings | undefined {
+  if (reader.readings === undefined && isOwnClientId(reader.clientId)) return undefined;
+  reader.readings ??= new Readings();
+  reader.readings.readsCommitted = readsCommitted;
+  return reader.readings;
+}
+
+/** The readers that have closed last. They show at which offset an application has ended. */
+export class ClosedReaders {
+  all: readonly Reader[] = [];
+
+  add({ clientId, remoteAddress, clientSoftwareName, closedMs, readings }: Reader): void {
+    if (readings === undefined) return;
+    const reader = { clientId, remoteAddress, clientSoftwareName, closedMs, readings };
+    this.all = [...this.all.slice(1 - MAX_CLOSED_READERS), reader];
+  }
+}

@@ -1,0 +1,180 @@
+/** The coordinator's account of each group: who came and went, and why. It changes only with a request, and has no timer. */
+import type { Clock } from '../base/clock.ts';
+import type { AssignedPartitions, GroupEvent } from './group-events.ts';
+
+/** The limits of the account. The groups that were not heard of for the longest time are forgotten first. */
+const MAX_GROUPS = 5000;
+const MAX_MEMBERS = 2000;
+const MAX_PAST = 24;
+const MAX_TOPICS = 1000;
+
+/** The connection on which a member talks to its coordinator. */
+export interface MemberConnection {
+  readonly clientId: string;
+  readonly remoteAddress: string;
+  readonly connectedMs: number;
+  readonly closedMs?: number | undefined;
+}
+
+/** The time of one member in its group. A member that leaves and joins again has another life. */
+export interface Life {
+  readonly memberId: string;
+  clientId: string;
+  /** null when the member joined before this broker became its coordinator. */
+  readonly joinedMs: number | null;
+  /** The time at which its first connection to this coordinator was opened. */
+  connectedMs: number;
+  /** The time of its last heartbeat or join. */
+  heardMs: number;
+  /** The time of its last JoinGroup; 0 = none. */
+  rejoinedMs: number;
+  /** The time at which it last got partitions, or at which this coordinator first heard of it. */
+  assignedMs: number;
+  /** The last partitions that it had. A long list is cut. */
+  partitions: readonly AssignedPartitions[];
+  /** The time at which its connection closed; null while it is open. */
+  closedMs: number | null;
+  end: LifeEnd | null;
+}
+
+interface LifeEnd {
+  readonly timeMs: number;
+  /** `replaced`: another process has taken the place of a static member. */
+  readonly kind: 'left' | 'expired' | 'replaced';
+  readonly text: string;
+}
+
+export interface GroupAccount {
+  readonly groupId: string;
+  /** The present members, and those that have ended last. */
+  readonly lives: readonly Life[];
+  /** The starts of the last rebalances. */
+  readonly rebalancesMs: readonly number[];
+  /** The topics in which members have had partitions. */
+  readonly topics: readonly string[];
+  /** The client that has last committed without being a member. */
+  readonly committer: { readonly clientId: string; readonly host: string } | null;
+}
+
+interface Present {
+  readonly life: Life;
+  connection?: MemberConnection;
+}
+
+class Account {
+  readonly present = new Map<string, Present>();
+  readonly topics = new Set<string>();
+  ended: Life[] = [];
+  rebalancesMs: number[] = [];
+  committer: GroupAccount['committer'] = null;
+
+  begin(memberId: string, clientId: string, joinedMs: number | null, nowMs: number): Present {
+    const times = { joinedMs, connectedMs: joinedMs ?? 0, heardMs: nowMs, rejoinedMs: 0, assignedMs: nowMs };
+    const member = { life: { memberId, clientId, ...times, partitions: [], closedMs: null, end: null } };
+    if (this.present.size < MAX_MEMBERS) this.present.set(memberId, member);
+    return member;
+  }
+
+  end(memberId: string, end: LifeEnd): void {
+    const member = this.present.get(memberId);
+    if (member === undefined) return;
+    this.present.delete(memberId);
+    this.ended = [...this.ended.slice(1 - MAX_PAST), { ...lifeOf(member), end }];
+  }
+}
+
+function lifeOf({ life, connection }: Present): Life {
+  return { ...life, closedMs: connection?.closedMs ?? null };
+}
+
+export class GroupAccounts {
+  readonly #clock: Clock;
+  readonly #accounts = new Map<string, Account>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Enters an event. `partitions` is the list of an assignment before it was cut. */
+  enter(event: GroupEvent, partitions: readonly AssignedPartitions[], replacedId: string | null): void {
+    const { kind, memberId, timeMs, text } = event;
+    if (kind === 'other') return;
+    const account = this.#accountOf(event.groupId);
+    if (kind === 'rebalance') account.rebalancesMs = [...account.rebalancesMs.slice(1 - MAX_PAST), timeMs];
+    if (memberId === null) return;
+    if (kind === 'left' || kind === 'expired') account.end(memberId, { timeMs, kind, text });
+    else if (kind === 'joined') {
+      account.end(replacedId ?? memberId, { timeMs, kind: 'replaced', text: 'is replaced by a new process' });
+      const { life } = account.begin(memberId, event.clientId ?? '', timeMs, timeMs);
+      // A static member takes over the partitions without a rebalance.
+      if (replacedId !== null)
+        life.partitions = account.ended.find((it) => it.memberId === replacedId)?.partitions ?? [];
+    } else if (kind === 'assigned') {
+      const { life } = account.present.get(memberId) ?? account.begin(memberId, event.clientId ?? '', null, timeMs);
+      life.assignedMs = timeMs;
+      if (partitions.length > 0) life.partitions = event.partitions;
+      for (const { topic } of partitions) if (account.topics.size < MAX_TOPICS) account.topics.add(topic);
+    }
+  }
+
+  /** Notes a heartbeat. Only one that the group has accepted can make an unknown member known. */
+  heard(groupId: string, memberId: string, connection: MemberConnection, isAccepted: boolean): Life | undefined {
+    const nowMs = this.#clock.nowMs();
+    let member = this.#accounts.get(groupId)?.present.get(memberId);
+    if (member === undefined && !isAccepted) return undefined;
+    member ??= this.#accountOf(groupId).begin(memberId, connection.clientId, null, nowMs);
+    member.connection = connection;
+    member.life.heardMs = nowMs;
+    member.life.connectedMs = Math.min(member.life.connectedMs, connection.connectedMs);
+    return member.life;
+  }
+
+  /** Notes a JoinGroup, which may wait for the other members. */
+  rejoins(groupId: string, memberId: string, connection: MemberConnection): void {
+    const life = this.heard(groupId, memberId, connection, false);
+    if (life !== undefined) life.rejoinedMs = life.heardMs;
+  }
+
+  committedWithoutJoining(groupId: string, { clientId, remoteAddress: host }: MemberConnection): void {
+    this.#accountOf(groupId).committer = { clientId, host };
+  }
+
+  of(groupId: string): GroupAccount {
+    const { present, ended, rebalancesMs, topics, committer } = this.#accounts.get(groupId) ?? new Account();
+    const lives = [...ended, ...Array.from(present.values(), lifeOf)];
+    return { groupId, lives, rebalancesMs, topics: [...topics], committer };
+  }
+
+  /** The members of all groups that have got partitions since some time. */
+  *assignedSince(timeMs: number): Generator<Life> {
+    for (const { present } of this.#accounts.values())
+      for (const member of present.values()) if (member.life.assignedMs >= timeMs) yield lifeOf(member);
+  }
+
+  /** Called when a group is deleted, or gets another coordinator. */
+  forget(groupId: string): void {
+    this.#accounts.delete(groupId);
+  }
+
+  forgetTopic(topic: string): void {
+    for (const { topics } of this.#accounts.values()) topics.delete(topic);
+  }
+
+  /** Forgets all but the present members, so that one test is not blamed for another. */
+  forgetPast(): void {
+    for (const account of this.#accounts.values()) {
+      account.ended = [];
+      account.rebalancesMs = [];
+      account.topics.clear();
+    }
+  }
+
+  #accountOf(groupId: string): Account {
+    const accounts = this.#accounts;
+    const account = accounts.get(groupId) ?? new Account();
+    accounts.delete(groupId);
+    accounts.set(groupId, account);
+    if (accounts.size > MAX_GROUPS) accounts.delete(accounts.keys().next().value ?? '');
+    return account;
+  }
+}

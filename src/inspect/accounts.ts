@@ -1,0 +1,91 @@
+/** The accounts that ottla's brokers keep of groups, and the two facts that a wait takes from them. */
+import type { AccountQuestion, BrokerAccount } from '../broker/steering.ts';
+import { partitionName } from '../client/index.ts';
+import type { GroupFacts, GroupPartitionFacts } from './groups.ts';
+import type { TopicFacts } from './topics.ts';
+import { isSameClient, livesById, readingsOf } from './verdict/readers.ts';
+
+/** Asks all brokers of ottla that can be reached, and leaves out those that do not answer. Another Kafka has none. */
+export type AccountSource = (question: AccountQuestion) => Promise<readonly BrokerAccount[]>;
+
+export const NO_ACCOUNTS: AccountSource = async () => [];
+
+/** Members with one client id that get a partition within this time may take each other's fetch for their own. */
+const RIVALS_MS = 3000;
+
+/** Joins the accounts of all brokers. */
+export async function readAccounts(source: AccountSource, question: Partial<AccountQuestion>): Promise<BrokerAccount> {
+  const all = await source({ groupIds: [], topics: [], growingTopics: [], ...question });
+  return {
+    groups: all.flatMap(({ groups }) => groups),
+    readings: all.flatMap(({ readings }) => readings),
+    ends: all.flatMap(({ ends }) => ends),
+    shares: all.flatMap(({ shares }) => shares),
+    newcomers: all.flatMap(({ newcomers }) => newcomers),
+    hindered: all.flatMap(({ hindered }) => hindered),
+  };
+}
+
+/** The topics of which a group reads all partitions. A reader with `assign()` has only those partitions in which it has committed. */
+export function wholeTopicsOf(group: GroupFacts, { groups }: Pick<BrokerAccount, 'groups'>): string[] {
+  const isOfMembers = group.groupType !== 'classic' || group.protocolType === 'consumer';
+  if (!isOfMembers) return [];
+  // A share group also lists partitions that it has never read.
+  const own = group.partitions.filter(({ committed, member }) => committed !== null || member !== undefined);
+  const earlier = groups.find(({ groupId }) => groupId === group.groupId)?.topics ?? [];
+  return [...new Set([...own.map(({ topic }) => topic), ...earlier])];
+}
+
+/** All partitions that a group has or has had. A member may end before its first commit in a partition. */
+export function partitionsHad(
+  group: GroupFacts,
+  wholeTopics: readonly string[],
+  topics: ReadonlyMap<string, TopicFacts>,
+): GroupPartitionFacts[] {
+  const own = group.partitions.filter(({ committed, member }) => committed !== null || member !== undefined);
+  const names = new Set(own.map(({ topic, partition }) => partitionName(topic, partition)));
+  const others = wholeTopics.flatMap((topic) =>
+    (topics.get(topic)?.partitions ?? []).flatMap((_, partition) =>
+      names.has(partitionName(topic, partition)) ? [] : { topic, partition, committed: null },
+    ),
+  );
+  return [...own, ...others];
+}
+
+/** An assigned partition in which the next record may still be skipped. */
+export interface MissingPosition extends GroupPartitionFacts {
+  /** The time at which its member got it; undefined when no account tells. */
+  readonly assignedMs: number | undefined;
+  /** The time until which a fault keeps the member from its position; 0 = none. */
+  readonly hinderedMs: number;
+}
+
+/** The assigned partitions without a position: nothing is committed there, and the member has not fetched since it got them. */
+export function missingPositions(group: GroupFacts, account: BrokerAccount): MissingPosition[] {
+  const { groupId, groupType } = group;
+  const lives = livesById(account.groups.find((it) => it.groupId === groupId)?.lives);
+  return group.partitions.flatMap((entry) => {
+    const { topic, partition, committed, member } = entry;
+    if (committed !== null || member === undefined) return [];
+    const isHere = (it: { topic: string; partition: number }): boolean =>
+      it.topic === topic && it.partition === partition;
+    if (groupType === 'share' && account.shares.some((it) => it.groupId === groupId && isHere(it))) return [];
+    const client = { clientId: member.clientId, host: member.host.replace(/^\//, '') };
+    const life = lives.get(member.memberId);
+    const hinderedMs = account.hindered.find((it) => isSameClient(it, client))?.untilMs ?? 0;
+    const missing = { ...entry, assignedMs: life?.assignedMs, hinderedMs };
+    if (life === undefined || groupType === 'share') return missing;
+    const rivals = account.newcomers.filter(
+      ({ memberId, clientId, assignedMs, partitions }) =>
+        memberId !== life.memberId &&
+        clientId === life.clientId &&
+        assignedMs > life.connectedMs - RIVALS_MS &&
+        !lives.has(memberId) &&
+        partitions.some((it) => it.topic === topic && it.partitions.includes(partition)),
+    );
+    const open = account.readings.filter((it) => isHere(it) && it.closedMs === null);
+    const oldest = [life, ...rivals].reduce((first, other) => (other.connectedMs < first.connectedMs ? other : first));
+    const hasFetched = readingsOf(client, life, open).some(({ lastMs }) => lastMs >= life.assignedMs);
+    return hasFetched && readingsOf(client, oldest, open).length > rivals.length ? [] : missing;
+  });
+}

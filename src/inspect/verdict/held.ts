@@ -1,0 +1,91 @@
+/** Decides whether an open transaction holds a group back. Its application is then not to blame. */
+import { count } from '../../base/text/counts.ts';
+import { durationText } from '../../base/text/durations.ts';
+import type { OpenTransaction } from '../transactions.ts';
+import { commandLine, listed, nameText, type Terminal } from '../words.ts';
+import type { Waiting } from './marks.ts';
+import * as say from './phrases.ts';
+import { type GroupReader, openReadings } from './readers.ts';
+import { WATCH_MS } from './standing.ts';
+import type { GroupEvidence, Judgement } from './types.ts';
+
+/** Kafka ends a transaction after this time, unless its producer asked for more. */
+const DEFAULT_TIMEOUT_MS = 60_000;
+
+/** True when the reader of a partition has all that it can get before an open transaction ends. */
+export function isHeld(partition: Waiting, reader: GroupReader | undefined, { nowMs }: GroupEvidence): boolean {
+  const { transaction, next } = partition;
+  if (transaction === null) return false;
+  const readings = reader === undefined ? [] : openReadings(reader, partition);
+  if (readings.length > 0)
+    return readings.some(({ readsCommitted, offset }) => readsCommitted && offset >= transaction.startOffset);
+  // A waiting group may stand before the start of the transaction, because markers and aborted records lie between.
+  const onlyHeldWait = partition.lag <= partition.log.endOffset - transaction.startOffset;
+  return (
+    next <= transaction.startOffset &&
+    (next === transaction.startOffset || (onlyHeldWait && nowMs - transaction.startedMs >= WATCH_MS))
+  );
+}
+
+function ownerText({ transactionalId, producerId }: OpenTransaction): string {
+  return transactionalId === null ? `producer ${producerId}` : `transactional id ${nameText(transactionalId)}`;
+}
+
+/** Most transactions take less than a second. One is long when it outlasts the usual pause of the group, too. */
+function judge(open: OpenTransaction, usualMs: number, nowMs: number, terminal: Terminal, sentence: string) {
+  const { topic, partition, startOffset, transactionalId, startedMs } = open;
+  const openMs = nowMs - startedMs;
+  const told = { sinceMs: startedMs, sentence: `${sentence} It has been open for ${durationText(openMs)}.` };
+  if (openMs < Math.max(WATCH_MS, 2 * usualMs)) return { ...told, kind: 'working', severity: 'note' } as const;
+  const words =
+    transactionalId === null
+      ? ['abort', '--topic', topic, '--partition', String(partition), '--start-offset', String(startOffset)]
+      : ['forceTerminateTransaction', '--transactionalId', transactionalId];
+  return {
+    ...told,
+    kind: 'held',
+    transactionalId,
+    severity: openMs > DEFAULT_TIMEOUT_MS ? 'problem' : 'warning',
+    sentence: `${told.sentence} If its producer is dead, abort it.`,
+    command: commandLine(terminal, 'transactions', ...words),
+  } as const;
+}
+
+/** Judges the oldest transaction that holds back records of the group. */
+export function heldRecords(
+  held: readonly Waiting[],
+  usualMs: number,
+  evidence: GroupEvidence,
+  terminal: Terminal,
+): Judgement | undefined {
+  const [first] = held.toSorted((a, b) => (a.transaction?.startedMs ?? 0) - (b.transaction?.startedMs ?? 0));
+  const open = first?.transaction;
+  if (first === undefined || !open) return undefined;
+  const { topic, partition, committed, log, memberId } = first;
+  const readers =
+    evidence.groupType === 'share'
+      ? `Share group ${nameText(evidence.groupId)} has share.isolation.level=read_committed. Its members`
+      : `In group ${nameText(evidence.groupId)}, consumers with isolation.level=read_committed`;
+  const sentence = `${readers} wait at offset ${count(open.startOffset)} of ${topic}-${partition}, until the transaction of ${ownerText(open)} ends.`;
+  return {
+    ...judge(open, usualMs, evidence.nowMs, terminal, sentence),
+    rule: 'held-by-transaction',
+    client: evidence.members.find((member) => member.memberId === memberId)?.clientId ?? null,
+    place: { topic, partition, offset: open.startOffset },
+    topics: say.topicsOf(held),
+    evidence: [
+      `committed ${committed === null ? 'nothing' : count(committed)}, end ${count(log.endOffset)}`,
+      ...(held.length > 1 ? [`held: ${listed(held, say.partitionText)}`] : []),
+    ],
+  };
+}
+
+/** Consumers get no offsets at their start while an open transaction may still change them (KIP-447). */
+export function heldOffsets(usualMs: number, evidence: GroupEvidence, terminal: Terminal): Judgement | undefined {
+  const [open, ...others] = evidence.pendingOffsets;
+  if (open === undefined) return undefined;
+  const sentence = `An open transaction holds offsets of group ${nameText(evidence.groupId)}${others.length > 0 ? ', probably' : ':'} that of ${ownerText(open)}. A consumer that starts gets UNSTABLE_OFFSET_COMMIT and reads nothing until the transaction ends.`;
+  const judged = judge(open, usualMs, evidence.nowMs, terminal, sentence);
+  const facts = others.length > 0 ? [`it may also be that of ${listed(others, ownerText)}`] : [];
+  return judged.kind === 'held' ? { ...judged, rule: 'offsets-in-transaction', evidence: facts } : undefined;
+}

@@ -1,0 +1,114 @@
+/** Finds the open transactions that hold records or offsets of groups. */
+import { OFFSETS_TOPIC } from '../../base/internal-topics.ts';
+import { coordinatorPartition } from '../../base/java/hash.ts';
+import { partitionsByTopic } from '../../client/admin/by-topic.ts';
+import { ConfigResourceType, describeConfigs } from '../../client/admin/configs.ts';
+import { groupCall } from '../../client/admin/groups/group-call.ts';
+import { listOffsetsAt, OffsetSpec } from '../../client/admin/topics/offsets.ts';
+import { type CallOptions, type KafkaClient, partitionName, type TopicPartition } from '../../client/index.ts';
+import { allowedTo } from '../../client/refusals/allowed.ts';
+import { ifAnswered, succeeded } from '../../client/results.ts';
+import { errorOf } from '../../network/errors.ts';
+import { ErrorCode } from '../../protocol/error-codes.ts';
+import { offsetFetchRequest, offsetFetchResponse } from '../../protocol/messages/09-offset-fetch.ts';
+import { readTopics } from '../topics.ts';
+import { type OpenTransaction, openTransactions, transactionalProducers, withOwners } from '../transactions.ts';
+
+/** One look finds the open transactions of this many partitions, and the pending offsets of this many groups. */
+const MAX_HELD_PARTITIONS = 50;
+const MAX_HELD_GROUPS = 50;
+/** This version of OffsetFetch asks for one group and has `requireStable`. */
+const FIRST_VERSION_WITH_REQUIRE_STABLE = 7;
+
+/** The oldest open transaction of each partition, by `topic-partition`. */
+export async function readHolders(
+  client: KafkaClient,
+  ends: readonly (TopicPartition & { readonly endOffset: number })[],
+  options: CallOptions,
+): Promise<Map<string, OpenTransaction>> {
+  if (ends.length === 0) return new Map();
+  const unique = new Map(ends.map((entry) => [partitionName(entry.topic, entry.partition), entry]));
+  // The ends were read before the stable ends. Otherwise records that arrive meanwhile would look like an open transaction.
+  const stable = await listOffsetsAt(client, [...unique.values()], OffsetSpec.LATEST, {
+    ...options,
+    readCommitted: true,
+  });
+  const held = [...succeeded(stable)].flatMap(([name, { offset }]) => {
+    const entry = unique.get(name);
+    return entry !== undefined && offset < entry.endOffset ? entry : [];
+  });
+  const open = await readOpen(client, held.slice(0, MAX_HELD_PARTITIONS), options);
+  return new Map(open.reverse().map((it) => [partitionName(it.topic, it.partition), it]));
+}
+
+/**
+ * The open transactions that may hold offsets of a group, by group id; the first one began first. No API names the
+ * transaction of a pending offset, so these are all open transactions in the group's partition of `__consumer_offsets`.
+ */
+export async function readPendingOffsets(
+  client: KafkaClient,
+  groups: readonly { readonly groupId: string; readonly partitions: readonly TopicPartition[] }[],
+  options: CallOptions,
+): Promise<Map<string, OpenTransaction[]>> {
+  const answers = await Promise.all(
+    groups.slice(0, MAX_HELD_GROUPS).map(async ({ groupId, partitions }) => {
+      const answer = await ifAnswered(askForStableOffsets(client, groupId, partitions, options));
+      return answer?.isUnstable === true ? groupId : [];
+    }),
+  );
+  const groupIds = answers.flat();
+  if (groupIds.length === 0 || !(await allowedTo(client, options)).onTopic('READ', OFFSETS_TOPIC)) return new Map();
+  const count = (await readTopics(client, [OFFSETS_TOPIC], options)).get(OFFSETS_TOPIC)?.partitions.length;
+  if (count === undefined) return new Map();
+  const places = groupIds.map((groupId) => ({
+    groupId,
+    topic: OFFSETS_TOPIC,
+    partition: coordinatorPartition(groupId, count),
+  }));
+  const open = await readOpen(client, places, options);
+  return new Map(places.map(({ groupId, partition }) => [groupId, open.filter((it) => it.partition === partition)]));
+}
+
+/** True when open transactions hold back the members of a share group. */
+export async function sharesCommitted(client: KafkaClient, groupId: string, options: CallOptions): Promise<boolean> {
+  const resources = [{ type: ConfigResourceType.GROUP, name: groupId }];
+  const described = await ifAnswered(
+    describeConfigs(client, resources, { ...options, names: ['share.isolation.level'] }),
+  );
+  return described?.[0]?.entries[0]?.value === 'read_committed';
+}
+
+/** Asks as a starting consumer does. `listConsumerGroupOffsets` would ask again until the transaction ends. */
+function askForStableOffsets(
+  client: KafkaClient,
+  groupId: string,
+  partitions: readonly TopicPartition[],
+  options: CallOptions,
+) {
+  const topics = partitionsByTopic(partitions).map(([name, partitionIndexes]) => ({ name, partitionIndexes }));
+  return groupCall(
+    client,
+    'listConsumerGroupOffsets',
+    'OFFSET_FETCH',
+    groupId,
+    options,
+    async (connection, timeoutMs) => {
+      const body = { groupId, topics, requireStable: true };
+      const bounds = { timeoutMs, maxVersion: FIRST_VERSION_WITH_REQUIRE_STABLE };
+      const response = await connection.send(offsetFetchRequest, offsetFetchResponse, body, bounds);
+      const codes = response.topics.flatMap((topic) => topic.partitions.map(({ errorCode }) => errorCode));
+      return errorOf(response.errorCode) ?? { isUnstable: codes.includes(ErrorCode.UNSTABLE_OFFSET_COMMIT) };
+    },
+  );
+}
+
+async function readOpen(
+  client: KafkaClient,
+  partitions: readonly TopicPartition[],
+  options: CallOptions,
+): Promise<OpenTransaction[]> {
+  if (partitions.length === 0) return [];
+  const allowed = await allowedTo(client, options);
+  const readable = partitions.filter(({ topic }) => allowed.onTopic('READ', topic));
+  return withOwners(client, openTransactions(await transactionalProducers(client, readable, options)), options);
+}

@@ -1,0 +1,45 @@
+/** Another Kafka keeps no account. The offsets of earlier looks stand in for a part of it. */
+import type { Mark } from '../../broker/steering.ts';
+import { partitionName } from '../../client/index.ts';
+import type { GroupEvidence, PartitionEvidence } from './types.ts';
+
+const MAX_GROUPS = 1000;
+const MAX_MARKS = 60;
+const MIN_MARK_DISTANCE_MS = 2500;
+/** After a longer break, the time of a commit is not known. */
+const MAX_BREAK_MS = 30_000;
+
+/** Adds a mark. Marks that follow each other quickly replace each other. */
+function withMark(marks: readonly Mark[], mark: Mark): Mark[] {
+  const isQuick = mark[0] - (marks.at(-2)?.[0] ?? 0) < MIN_MARK_DISTANCE_MS;
+  return [...marks.slice(1 - MAX_MARKS, isQuick ? -1 : undefined), mark];
+}
+
+export class Looks {
+  readonly #last = new Map<string, GroupEvidence>();
+
+  /** Remembers a look, and returns it with the past of its offsets. Other members begin a new past. */
+  add(look: GroupEvidence): GroupEvidence {
+    const { groupId, nowMs } = look;
+    const idsOf = ({ members }: GroupEvidence): string =>
+      members
+        .map(({ memberId }) => memberId)
+        .sort()
+        .join();
+    const found = this.#last.get(groupId);
+    const last = found && nowMs - found.nowMs < MAX_BREAK_MS && idsOf(found) === idsOf(look) ? found : undefined;
+    const before = new Map(last?.partitions.map((it) => [partitionName(it.topic, it.partition), it]));
+    const partitions = look.partitions.map((now): PartitionEvidence => {
+      const { moves = [], ends = [], committed = null } = before.get(partitionName(now.topic, now.partition)) ?? {};
+      const moved =
+        now.committed === null || now.committed === committed ? moves : withMark(moves, [nowMs, now.committed]);
+      const grown = now.log === null ? ends : withMark(ends, [nowMs, now.log.endOffset]);
+      return { ...now, moves: moved, isCut: moved.length === MAX_MARKS, ends: grown };
+    });
+    const evidence = { ...look, partitions, watchedSinceMs: last?.watchedSinceMs ?? nowMs };
+    this.#last.delete(groupId);
+    this.#last.set(groupId, evidence);
+    if (this.#last.size > MAX_GROUPS) this.#last.delete(this.#last.keys().next().value ?? '');
+    return evidence;
+  }
+}

@@ -1,0 +1,63 @@
+/** Reads offsets over time. */
+import type { Mark } from '../../broker/steering.ts';
+import type { PartitionEvidence } from './types.ts';
+
+/** A partition in which records wait. */
+export interface Waiting extends PartitionEvidence {
+  readonly log: NonNullable<PartitionEvidence['log']>;
+  readonly next: number;
+  readonly lag: number;
+}
+
+export function isWaiting(partition: PartitionEvidence): partition is Waiting {
+  return partition.log !== null && partition.next !== null && (partition.lag ?? 0) > 0;
+}
+
+/** The earliest and the latest time at which a record can have arrived. The earliest is 0 when it came before the first mark. */
+export function arrivalOf(ends: readonly Mark[], offset: number, nowMs: number): { fromMs: number; toMs: number } {
+  const at = ends.findIndex(([, end]) => end > offset);
+  if (at < 0) return { fromMs: ends.at(-1)?.[0] ?? 0, toMs: nowMs };
+  return { fromMs: ends[at - 1]?.[0] ?? 0, toMs: ends[at]?.[0] ?? nowMs };
+}
+
+/**
+ * The arrival of the first record that waits. Markers and aborted records may lie before it and be much older, so it is counted
+ * back from the end. A timestamp only counts when it is older than the marks, because producers may choose any.
+ */
+export function firstArrival({ ends, log, lag, nextRecordMs }: Waiting, nowMs: number) {
+  const { fromMs, toMs } = arrivalOf(ends, log.endOffset - lag, nowMs);
+  return fromMs === 0 && nextRecordMs !== null ? { fromMs, toMs: Math.min(toMs, nextRecordMs) } : { fromMs, toMs };
+}
+
+/** The time for which the oldest record has waited, as exactly as the marks tell. */
+export function lagMsOf(partition: Waiting, nowMs: number): number {
+  const { fromMs, toMs } = firstArrival(partition, nowMs);
+  return Math.max(0, Math.round(nowMs - (fromMs === 0 ? toMs : (fromMs + toMs) / 2)));
+}
+
+/** The offset of the last mark up to a time. */
+export function offsetAt(marks: readonly Mark[], timeMs: number): number | undefined {
+  return marks.findLast(([atMs]) => atMs <= timeMs)?.[1];
+}
+
+/** The end of a partition at a time, if it grew evenly between two marks. */
+export function endAt({ ends, log }: PartitionEvidence, timeMs: number): number {
+  const at = ends.findIndex(([atMs]) => atMs > timeMs);
+  const [before, after] = [ends.at(at < 0 ? -1 : Math.max(0, at - 1)), ends[at]];
+  if (before === undefined) return log?.endOffset ?? 0;
+  if (after === undefined || after === before) return before[1];
+  return before[1] + ((after[1] - before[1]) * (timeMs - before[0])) / (after[0] - before[0]);
+}
+
+export function lastMoveMs({ moves }: PartitionEvidence): number {
+  return moves.at(-1)?.[0] ?? 0;
+}
+
+export function sumOf<T>(items: readonly T[], numberOf: (item: T) => number): number {
+  return items.reduce((sum, item) => sum + numberOf(item), 0);
+}
+
+/** The highest number, and at least 0. */
+export function maxOf<T>(items: readonly T[], numberOf: (item: T) => number): number {
+  return items.reduce((max, item) => Math.max(max, numberOf(item)), 0);
+}

@@ -1,0 +1,126 @@
+/** Decides whether a reader falls behind. It compares from commit to commit, because the lag always grows between two of them. */
+import { count, counted } from '../../base/text/counts.ts';
+import { durationText } from '../../base/text/durations.ts';
+import { topicPattern } from '../../base/text/offered-command.ts';
+import { commandLine, type Terminal } from '../words.ts';
+import { endAt, firstArrival, isWaiting, maxOf, offsetAt, sumOf } from './marks.ts';
+import * as say from './phrases.ts';
+import { type GroupReader, openReadings } from './readers.ts';
+import type { Rhythm } from './rhythm.ts';
+import { WATCH_MS } from './standing.ts';
+import type { GroupEvidence, Judgement } from './types.ts';
+
+/** A burst is over within the shorter time. The longer one is the past that counts. */
+const MIN_SPAN_MS = 14_000;
+const SPAN_MS = 60_000;
+/** The marks of the ends lie this far apart. */
+const MARK_MS = 5000;
+/** The arrivals must exceed the commits by this factor. A short look at another Kafka may miss a part of a commit's records. */
+const EXCESS = 1.05;
+const SHORT_LOOK_EXCESS = 1.25;
+
+interface Point {
+  readonly timeMs: number;
+  readonly end: number;
+  readonly committed: number;
+}
+
+function exceeds(from: Point, to: Point, factor: number): boolean {
+  return to.committed > from.committed && to.end - from.end > factor * (to.committed - from.committed) + 1;
+}
+
+/** The first and the last commit of a time in which more arrived than the reader committed. */
+function growthOf(
+  reader: GroupReader,
+  rhythm: Rhythm,
+  { nowMs, watchedSinceMs }: GroupEvidence,
+): [Point, Point] | undefined {
+  const partitions = reader.partitions.filter(({ next }) => next !== null);
+  const starts = partitions.map(
+    (it) => (it.moves.length === 0 ? it.next : openReadings(reader, it)[0]?.firstOffset) ?? it.moves[0]?.[1] ?? 0,
+  );
+  const pointAt = (timeMs: number): Point => ({
+    timeMs,
+    end: sumOf(partitions, (it) => endAt(it, timeMs)),
+    committed: sumOf([...partitions.entries()], ([i, it]) => offsetAt(it.moves, timeMs) ?? starts[i] ?? 0),
+  });
+  if (watchedSinceMs !== null && nowMs - watchedSinceMs < 2 * MIN_SPAN_MS) {
+    const [first, last] = [pointAt(watchedSinceMs), pointAt(nowMs)];
+    const isOld = partitions.some((it) => isWaiting(it) && nowMs - firstArrival(it, nowMs).toMs > MIN_SPAN_MS);
+    return nowMs - watchedSinceMs >= WATCH_MS && isOld && exceeds(first, last, SHORT_LOOK_EXCESS)
+      ? [first, last]
+      : undefined;
+  }
+  const knownMs = maxOf(partitions, ({ isCut, moves, ends }) =>
+    Math.max(isCut ? (moves[0]?.[0] ?? 0) : 0, ends[0]?.[0] ?? 0),
+  );
+  const seconds = new Map(rhythm.moves.map(({ timeMs }) => [Math.floor(timeMs / 1000), timeMs]));
+  const times = [...seconds.values()].filter((timeMs) => timeMs >= knownMs);
+  const recent = times.filter((timeMs, i) => nowMs - timeMs <= SPAN_MS || i >= times.length - 3).map(pointAt);
+  const isCaughtUp = ({ timeMs, committed }: Point): boolean =>
+    sumOf(partitions, ({ ends }) => offsetAt(ends, timeMs) ?? 0) <= committed;
+  const points = recent.slice(Math.max(0, recent.findLastIndex(isCaughtUp)));
+  const [first, last] = [points[0], points.at(-1)];
+  if (first === undefined || last === undefined || last.timeMs - first.timeMs < MIN_SPAN_MS) return undefined;
+  const distance = ({ timeMs }: Point): number => Math.abs(2 * timeMs - first.timeMs - last.timeMs);
+  const middle = points.reduce((best, point) => (distance(point) < distance(best) ? point : best));
+  const hasHalves = Math.min(middle.timeMs - first.timeMs, last.timeMs - middle.timeMs) >= MARK_MS * 0.9;
+  const stillArrive = pointAt(nowMs).end > pointAt(nowMs - 2 * MARK_MS).end;
+  const isBehind = last.end - last.committed > ((last.end - first.end) * MARK_MS) / 2 / (last.timeMs - first.timeMs);
+  const grows = hasHalves && exceeds(first, middle, EXCESS) && exceeds(middle, last, EXCESS);
+  return grows && stillArrive && isBehind ? [first, last] : undefined;
+}
+
+function rateText(perSecond: number): string {
+  return `${perSecond < 10 ? perSecond.toFixed(1) : count(Math.round(perSecond))} a second`;
+}
+
+export function fallingBehind(
+  reader: GroupReader,
+  rhythm: Rhythm,
+  evidence: GroupEvidence,
+  terminal: Terminal,
+): Judgement | undefined {
+  const { nowMs, members, partitions } = evidence;
+  const [first, last] = growthOf(reader, rhythm, evidence) ?? [];
+  const waiting = reader.partitions.filter(isWaiting);
+  if (first === undefined || last === undefined || waiting.length === 0) return undefined;
+  // Markers take offsets, too.
+  const recordShare = sumOf(waiting, ({ lag }) => lag) / sumOf(waiting, ({ log, next }) => log.endOffset - next);
+  const rate = (offsets: number): string => rateText((offsets * recordShare * 1000) / (last.timeMs - first.timeMs));
+  const topics = say.topicsOf(waiting);
+  const [topic = ''] = topics;
+  const partitionCount = partitions.filter((it) => it.topic === topic).length;
+  const canShare = waiting.length > 1;
+  const needsPartitions = !canShare && partitionCount <= members.length;
+  const advice = canShare
+    ? 'More members help, as long as there are more partitions than members.'
+    : needsPartitions
+      ? 'More members help only with more partitions.'
+      : `All of it lies in ${waiting.map(say.partitionText).join()}, so more members do not help.`;
+  return {
+    kind: 'falling-behind',
+    severity: 'warning',
+    rule: 'lag-grows',
+    sinceMs: first.timeMs,
+    client: reader.clientId,
+    topics,
+    sentence: `${say.groupText(evidence)} falls behind: ${rate(last.end - first.end)} arrive, and ${say.clientText(reader)} reads ${rate(last.committed - first.committed)}, for at least ${durationText(nowMs - first.timeMs)}. ${advice}`,
+    evidence: [
+      say.waitingText(waiting, nowMs),
+      counted(members.length, 'member'),
+      counted(partitions.length, 'partition'),
+    ],
+    command: needsPartitions
+      ? commandLine(
+          terminal,
+          'topics',
+          '--alter',
+          '--topic',
+          topicPattern(topic),
+          '--partitions',
+          String(2 * partitionCount),
+        )
+      : say.describeCommand(terminal, evidence),
+  };
+}

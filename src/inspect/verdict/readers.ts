@@ -1,0 +1,79 @@
+/** Finds out who reads for a group. A Fetch names no group, so a connection belongs to a member by its client id, host and age. */
+import { getOrInsert } from '../../base/get-or-insert.ts';
+import type { Life, SeenReading } from '../../broker/steering.ts';
+import { maxOf } from './marks.ts';
+import type { GroupEvidence, PartitionEvidence } from './types.ts';
+
+/** A client may fetch on a connection that it has opened a moment before the one to its coordinator. */
+const CONNECTING_MS = 50;
+/** A group without members is at work while its offsets move this often. */
+const OUTSIDE_COMMITS_MS = 15_000;
+
+interface Client {
+  readonly clientId: string;
+  readonly host: string;
+}
+
+/** A member, or a client that has chosen its partitions with `assign()`. */
+export interface GroupReader extends Client {
+  readonly memberId: string | null;
+  readonly life: Life | undefined;
+  readonly partitions: readonly PartitionEvidence[];
+}
+
+export function isSameClient(one: Client, other: Client): boolean {
+  return one.clientId === other.clientId && one.host === other.host;
+}
+
+/** The newest life of each member id. */
+export function livesById(lives: readonly Life[] = []): Map<string, Life> {
+  return new Map(lives.map((life) => [life.memberId, life]));
+}
+
+/** The readings that may be a member's. Those of an older program with the same client id are not. */
+export function readingsOf(client: Client, life: Life | undefined, readings: readonly SeenReading[]): SeenReading[] {
+  const sinceMs = (life?.connectedMs ?? 0) - CONNECTING_MS;
+  return readings.filter((reading) => isSameClient(reading, client) && reading.firstMs >= sinceMs);
+}
+
+/** The open readings that may be a reader's. There are several when programs with one client id have started together. */
+export function openReadings(reader: GroupReader, { readings }: PartitionEvidence): SeenReading[] {
+  const open = readingsOf(reader, reader.life, readings).filter(({ closedMs }) => closedMs === null);
+  // The connection to an earlier leader stays open.
+  const newest = open.find(({ lastMs }) => lastMs === maxOf(open, (other) => other.lastMs));
+  return open.filter(({ nodeId }) => nodeId === newest?.nodeId);
+}
+
+export function readersOf(evidence: GroupEvidence): GroupReader[] {
+  const { members, partitions, account } = evidence;
+  if (members.length === 0) return outsideReader(evidence);
+  const lives = livesById(account?.lives);
+  const owned = new Map<string | null, PartitionEvidence[]>();
+  for (const partition of partitions) getOrInsert(owned, partition.memberId, () => []).push(partition);
+  return members.map(({ memberId, clientId, host }) => {
+    return { memberId, clientId, host, life: lives.get(memberId), partitions: owned.get(memberId) ?? [] };
+  });
+}
+
+/**
+ * A client that commits without joining reads for the group while it fetches from where the group stands. A tool that sets offsets
+ * fetches nothing. Offsets in transactions come from the producer, whose client id may be another.
+ */
+function outsideReader({ partitions, account, nowMs }: GroupEvidence): GroupReader[] {
+  if (account === null) return [];
+  const emptyMs = maxOf(account.lives, ({ end }) => end?.timeMs ?? 0);
+  const committed = partitions.filter((partition) => partition.committed !== null);
+  const [reading] = committed.flatMap(({ readings, moves, next }) => {
+    const isMoving = moves.filter(([timeMs]) => timeMs > Math.max(emptyMs, nowMs - OUTSIDE_COMMITS_MS)).length >= 2;
+    const lastMs = moves.at(-1)?.[0] ?? 0;
+    return readings.filter((it) => {
+      const isCommitter = account.committer !== null && isSameClient(it, account.committer);
+      const hasBegunThere = it.firstOffset === next && it.firstMs >= lastMs;
+      const hasCommitted = it.firstMs <= lastMs && it.firstOffset <= (next ?? 0) && (next ?? 0) <= it.sentOffset;
+      return it.closedMs === null && (isCommitter ? hasBegunThere || hasCommitted : isMoving && hasCommitted);
+    });
+  });
+  if (reading === undefined) return [];
+  const own = committed.filter(({ readings }) => readings.some((it) => isSameClient(it, reading)));
+  return [{ memberId: null, clientId: reading.clientId, host: reading.host, life: undefined, partitions: own }];
+}

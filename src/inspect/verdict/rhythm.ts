@@ -1,0 +1,70 @@
+/** Learns from the past commits of a reader how long it usually takes. A pause only means something against that. */
+import { arrivalOf, maxOf } from './marks.ts';
+import { type GroupReader, openReadings } from './readers.ts';
+import type { PartitionEvidence } from './types.ts';
+
+/** Commits of several partitions within this time are one commit. */
+const TOGETHER_MS = 200;
+
+/** A commit that has moved the offset of one partition. */
+interface Move {
+  readonly partition: PartitionEvidence;
+  readonly timeMs: number;
+  readonly offsetCount: number;
+  /** The first of its records has arrived between these times. */
+  readonly arrival: { readonly fromMs: number; readonly toMs: number };
+}
+
+export interface Rhythm {
+  /** The moves since the reader has joined, oldest first. */
+  readonly moves: readonly Move[];
+  /** The offsets that each commit has moved, in all partitions together. */
+  readonly steps: readonly number[];
+  /** The longest time without a commit while records waited, at least and at most. */
+  readonly pauseMs: number;
+  readonly maxPauseMs: number;
+  /** The time for a record in its quickest commit, at least and at most; undefined before the first commit. */
+  readonly recordMs: { readonly min: number; readonly max: number } | undefined;
+}
+
+function movesOf(reader: GroupReader, partition: PartitionEvidence, sinceMs: number, nowMs: number): Move[] {
+  const { moves, isCut, ends, log } = partition;
+  const start = openReadings(reader, partition)[0]?.firstOffset ?? log?.startOffset;
+  return moves.flatMap(([timeMs, offset], i) => {
+    const before = moves[i - 1]?.[1] ?? (isCut ? undefined : start);
+    if (timeMs < sinceMs || before === undefined || offset <= before) return [];
+    // A marker that lay at the old offset may be much older than the records.
+    const arrival = arrivalOf(ends, Math.min(before + 1, offset - 1), nowMs);
+    return { partition, timeMs, offsetCount: offset - before, arrival };
+  });
+}
+
+export function rhythmOf(reader: GroupReader, sinceMs: number, nowMs: number): Rhythm {
+  const { partitions } = reader;
+  const moves = partitions.flatMap((it) => movesOf(reader, it, sinceMs, nowMs)).sort((a, b) => a.timeMs - b.timeMs);
+  // Before this time, the moves of some partition are forgotten, so a pause may be none.
+  const knownMs = maxOf(partitions, ({ isCut, moves: [first] }) => (isCut ? (first?.[0] ?? 0) : 0));
+  const commits: { timeMs: number; step: number; fromMs: number; toMs: number }[] = [];
+  for (const { timeMs, offsetCount, arrival } of moves.filter((move) => move.timeMs > knownMs)) {
+    const last = commits.at(-1);
+    if (last === undefined || timeMs - last.timeMs > TOGETHER_MS)
+      commits.push({ timeMs, step: offsetCount, ...arrival });
+    else {
+      last.step += offsetCount;
+      last.fromMs = Math.min(last.fromMs, arrival.fromMs);
+      last.toMs = Math.min(last.toMs, arrival.toMs);
+    }
+  }
+  const pauses = commits.map(({ timeMs, step, fromMs, toMs }, i) => {
+    const beforeMs = commits[i - 1]?.timeMs ?? Math.max(sinceMs, knownMs);
+    return { step, minMs: Math.max(0, timeMs - Math.max(beforeMs, toMs)), maxMs: timeMs - Math.max(beforeMs, fromMs) };
+  });
+  const quickest = (key: 'minMs' | 'maxMs'): number => Math.min(...pauses.map((pause) => pause[key] / pause.step));
+  return {
+    moves,
+    steps: pauses.map(({ step }) => step),
+    pauseMs: maxOf(pauses, ({ minMs }) => minMs),
+    maxPauseMs: maxOf(pauses, ({ maxMs }) => maxMs),
+    recordMs: pauses.length === 0 ? undefined : { min: quickest('minMs'), max: quickest('maxMs') },
+  };
+}

@@ -1,0 +1,232 @@
+/**
+ * Decides whether a reader stands still. A broker sees only fetches and commits, and a slow batch or a rare commit looks like a
+ * hang for a while. So a pause is first "I cannot tell", and "standing" only when no healthy program explains it.
+ */
+import { count } from '../../base/text/counts.ts';
+import { durationText } from '../../base/text/durations.ts';
+import type { SeenReading } from '../../broker/steering.ts';
+import type { Terminal } from '../words.ts';
+import { firstArrival, lastMoveMs, maxOf, sumOf, type Waiting } from './marks.ts';
+import * as say from './phrases.ts';
+import { type GroupReader, openReadings } from './readers.ts';
+import type { Rhythm } from './rhythm.ts';
+import type { GroupEvidence, Judgement } from './types.ts';
+
+/** Consumers commit every five seconds by default, and Kafka Streams every 30 seconds. */
+const PAUSE_MS = 10_000;
+const STREAMS_PAUSE_MS = 40_000;
+const SLACK_MS = 2000;
+/** A look at another Kafka has to last this long to see one default commit. */
+export const WATCH_MS = 5500;
+/** Few programs commit less often than once a minute. */
+const RARE_COMMIT_MS = 65_000;
+/** `max.poll.interval.ms`: a member that needs longer for its records loses its partitions. */
+const LONG_PAUSE_MS = 300_000;
+/** A fetch waits for up to five seconds at the broker, and heartbeats come as often. */
+const FETCH_PAUSE_MS = 7000;
+const HEARTBEAT_PAUSE_MS = 10_000;
+/** The time that a program may take for a record when nothing is known about it. Large batches have quick records. */
+const SMALL_BATCH = { count: 30, recordMs: 1200 };
+const LARGE_BATCH_RECORD_MS = 300;
+const REPEATS = 3;
+/** These libraries fetch only when the program has taken the records before. Others, above all librdkafka, fetch far ahead. */
+const FETCHES_ON_DEMAND = /^(?:apache-kafka-java|kgo|kafka-python|aiokafka)/;
+const KAFKAJS_ASSIGNOR = 'RoundRobinAssigner';
+
+/** A partition whose commit has not moved for longer than usual. */
+interface Stall {
+  readonly partition: Waiting;
+  readonly sinceMs: number;
+  /** The time of the pause without that in which the reader was busy with older records. */
+  readonly pauseMs: number;
+  /** Undefined when the reader's connection is not known for certain. */
+  readonly reading: SeenReading | undefined;
+  readonly isFetching: boolean;
+}
+
+type Cause = 'repeats' | 'silent' | 'holds' | 'ignores' | 'fetches' | 'outside';
+
+function stallOf(partition: Waiting, reader: GroupReader, rhythm: Rhythm, evidence: GroupEvidence): Stall {
+  const { nowMs, watchedSinceMs } = evidence;
+  const readings = openReadings(reader, partition);
+  const assignedMs =
+    watchedSinceMs ??
+    reader.life?.assignedMs ??
+    (reader.memberId === null ? maxOf(readings, (it) => it.firstMs) : nowMs);
+  const awaitedMs = maxOf(readings, (it) =>
+    it.awaitedOffset <= partition.log.endOffset - partition.lag && it.awaitedOffset <= partition.next + 1
+      ? it.awaitedUntilMs
+      : 0,
+  );
+  const sinceMs = Math.max(lastMoveMs(partition), firstArrival(partition, nowMs).toMs, assignedMs, awaitedMs);
+  // A program with a backlog works through one partition after the other.
+  const busyMs = maxOf(rhythm.moves, ({ timeMs, arrival }) => {
+    const isBehind = timeMs - arrival.toMs > rhythm.pauseMs + SLACK_MS || arrival.fromMs <= sinceMs;
+    return isBehind && timeMs - sinceMs <= 2 * (timeMs - arrival.fromMs) ? timeMs : 0;
+  });
+  return {
+    partition,
+    sinceMs,
+    pauseMs: nowMs - Math.max(sinceMs, busyMs),
+    reading: readings.length === 1 ? readings[0] : undefined,
+    isFetching: readings.some(({ lastMs }) => nowMs - lastMs < FETCH_PAUSE_MS),
+  };
+}
+
+/** The time that a reader may need for the records that it has fetched and not committed. */
+function batchMs(stalls: readonly Stall[], { recordMs }: Rhythm): number {
+  const held = stalls.map(({ partition: { next, lag }, reading, isFetching }) => {
+    const { sentOffset = next, sentFromOffset = next } = isFetching ? {} : (reading ?? {});
+    return {
+      count: Math.max(0, Math.min(lag, sentOffset - next)),
+      isBegun: sentFromOffset < next && next < sentOffset,
+    };
+  });
+  // A program that commits in the middle of a batch does not wait for its end.
+  if (held.some(({ isBegun }) => isBegun)) return 0;
+  const total = sumOf(held, (it) => it.count);
+  const small = Math.min(total, SMALL_BATCH.count);
+  const guessMs = small * SMALL_BATCH.recordMs + (total - small) * LARGE_BATCH_RECORD_MS;
+  if (recordMs === undefined) return Math.min(guessMs, LONG_PAUSE_MS);
+  return Math.min(Math.max(2 * total * recordMs.min, Math.min(guessMs, 2 * total * recordMs.max)), LONG_PAUSE_MS);
+}
+
+function commonDivisor(a: number, b: number): number {
+  return b === 0 ? a : commonDivisor(b, a % b);
+}
+
+/** Judges a reader that goes on fetching and does not commit. */
+function ofFetching(stall: Stall, uncommitted: number, { steps }: Rhythm, evidence: GroupEvidence) {
+  const takesRecords =
+    stall.reading !== undefined &&
+    (evidence.assignor === KAFKAJS_ASSIGNOR || FETCHES_ON_DEMAND.test(stall.reading.software));
+  const isLong = stall.pauseMs >= RARE_COMMIT_MS;
+  if (takesRecords) {
+    const isOverdue = uncommitted > 2 * maxOf(steps, (step) => step) && (steps.length >= 2 || isLong);
+    return isOverdue && steps.length > 0 ? 'standing' : 'reads';
+  }
+  if (steps.length === 0) return isLong ? 'standing' : 'unclear';
+  // It may commit after every so many records.
+  return steps.length >= 2 && steps.reduce(commonDivisor) > uncommitted ? 'unclear' : 'standing';
+}
+
+function causeOf(
+  stall: Stall,
+  stalls: readonly Stall[],
+  reader: GroupReader,
+  rhythm: Rhythm,
+  evidence: GroupEvidence,
+): readonly [Cause, 'standing' | 'unclear' | 'reads'] {
+  const { partition, reading, pauseMs } = stall;
+  const { nowMs, account } = evidence;
+  if (account === null) {
+    const isOld = nowMs - firstArrival(partition, nowMs).toMs >= RARE_COMMIT_MS;
+    const isOverdue = rhythm.steps.length >= 2 && pauseMs >= PAUSE_MS;
+    return ['outside', isOld || isOverdue ? 'standing' : 'unclear'];
+  }
+  if (reading !== undefined && reading.repeatCount >= REPEATS && reading.repeatedOffset >= partition.next)
+    return ['repeats', 'standing'];
+  if (reader.life !== undefined && nowMs - reader.life.heardMs >= HEARTBEAT_PAUSE_MS && !stall.isFetching)
+    return ['silent', 'standing'];
+  if (stall.isFetching) {
+    const uncommitted = sumOf(reader.partitions, ({ lag }) => lag ?? 0);
+    // The commits of the other partitions show that this one is left out.
+    const isLeftOut = rhythm.moves.filter(({ timeMs }) => timeMs > stall.sinceMs + PAUSE_MS / 2).length >= 2;
+    return ['fetches', isLeftOut ? 'standing' : ofFetching(stall, uncommitted, rhythm, evidence)];
+  }
+  const holds = (reading?.sentOffset ?? 0) > partition.next;
+  return [holds ? 'holds' : 'ignores', pauseMs < batchMs(stalls, rhythm) ? 'unclear' : 'standing'];
+}
+
+const CAUSES: Readonly<Record<Cause, string>> = {
+  repeats: 'goes back to that record again and again, as a program does that cannot handle it.',
+  silent: 'is connected, but sends neither fetches nor heartbeats: it hangs in a record, or its process is frozen.',
+  holds:
+    'has got the records from there on, and asks for no more: it hangs in one of them, or has paused the partition.',
+  ignores: 'does not ask for them: it is busy with other records, or has paused the partition.',
+  fetches: 'goes on fetching, which its library may do by itself: it hangs in a record, or does not commit.',
+  outside: 'hangs in a record, is dead, or does not commit. This Kafka does not tell which.',
+};
+
+/** Judges the partitions of one reader in which records wait; undefined when none of them has paused for longer than usual. */
+export function standing(
+  reader: GroupReader,
+  waiting: readonly Waiting[],
+  rhythm: Rhythm,
+  evidence: GroupEvidence,
+  terminal: Terminal,
+): Judgement | undefined {
+  const { groupType, assignor, account } = evidence;
+  const leastMs =
+    groupType === 'streams' || assignor === 'stream' ? STREAMS_PAUSE_MS : account === null ? WATCH_MS : PAUSE_MS;
+  const usualMs = Math.max(leastMs, 2 * rhythm.pauseMs + SLACK_MS, rhythm.maxPauseMs + SLACK_MS);
+  const all = waiting.map((partition) => stallOf(partition, reader, rhythm, evidence));
+  const found = all
+    .filter(({ pauseMs }) => pauseMs >= usualMs)
+    .map((stall) => ({ stall, result: causeOf(stall, all, reader, rhythm, evidence) }))
+    // The record in which a program hangs lies where it has worked last.
+    .sort(
+      (a, b) =>
+        Number(b.result[0] === 'repeats') - Number(a.result[0] === 'repeats') ||
+        lastMoveMs(b.stall.partition) - lastMoveMs(a.stall.partition),
+    );
+  const worst = ['standing', 'unclear', 'reads'].flatMap((it) => found.find(({ result }) => result[1] === it) ?? [])[0];
+  if (worst === undefined) return undefined;
+  const stalled = found.map(({ stall }) => stall.partition);
+  return judgementOf(worst.stall, worst.result, stalled, reader, evidence, terminal);
+}
+
+function judgementOf(
+  { partition, sinceMs, reading }: Stall,
+  [cause, result]: ReturnType<typeof causeOf>,
+  stalled: readonly Waiting[],
+  reader: GroupReader,
+  evidence: GroupEvidence,
+  terminal: Terminal,
+): Judgement {
+  const { nowMs, partitions } = evidence;
+  const place = {
+    ...say.placeOf(partition),
+    ...(cause === 'repeats' && reading && { offset: reading.repeatedOffset }),
+  };
+  const [group, client] = [say.groupText(evidence), say.clientText(reader)];
+  const time = `${cause === 'outside' ? 'at least ' : ''}${durationText(nowMs - sinceMs)}`;
+  const hasCommits = partitions.some(({ committed }) => committed !== null);
+  const base = {
+    sinceMs,
+    place,
+    client: reader.clientId,
+    topics: say.topicsOf(stalled),
+    evidence: [say.waitingText(stalled, nowMs), say.nextText(stalled)],
+    command: say.showRecordCommand(terminal, place),
+  };
+  if (result === 'unclear') {
+    const doubt = cause === 'holds' ? 'works through a long batch' : 'commits rarely';
+    const sentence = `${group} has committed nothing in ${say.partitionText(place)} for ${time}, at offset ${count(place.offset)}. I cannot tell yet whether ${client} ${doubt}, or hangs.`;
+    return { ...base, kind: 'unknown', severity: 'note', rule: 'group-unclear', sentence };
+  }
+  if (result === 'reads') {
+    const isNever = !hasCommits && nowMs - sinceMs >= RARE_COMMIT_MS;
+    const sentence = isNever
+      ? `${group} has never committed an offset, although ${client} has read for ${time}. So it begins again at each start, where auto.offset.reset says.`
+      : `${group} is working: ${client} takes its records, and has not committed for ${time}.`;
+    const rule = isNever ? 'nothing-committed' : 'group-working';
+    return {
+      ...base,
+      kind: 'working',
+      severity: isNever ? 'warning' : 'note',
+      rule,
+      sentence,
+      place: null,
+      command: null,
+    };
+  }
+  return {
+    ...base,
+    kind: 'standing',
+    severity: nowMs - sinceMs > LONG_PAUSE_MS ? 'problem' : 'warning',
+    rule: hasCommits ? 'group-stands-still' : 'nothing-committed',
+    sentence: `${group} has stood at offset ${count(place.offset)} of ${say.partitionText(place)} for ${time}${hasCommits ? '' : ', and has never committed an offset'}. Its client ${client} ${CAUSES[cause]}`,
+    notFetchingSinceMs: reading !== undefined && nowMs - reading.lastMs >= PAUSE_MS ? reading.lastMs : null,
+  };
+}

@@ -1,0 +1,63 @@
+/** The evidence about a group. It is plain JSON; all times are those of the wall clock. */
+import type { CoordinatedGroup, Mark, SeenReading } from '../../broker/steering.ts';
+import type { TopicPartition } from '../../client/index.ts';
+import type { OpenTransaction } from '../transactions.ts';
+import type { Verdict } from './kinds.ts';
+
+export type { Place, Verdict, VerdictKind } from './kinds.ts';
+
+/** The part of a verdict that differs from case to case. */
+export type Judgement = Pick<Verdict, 'kind' | 'severity' | 'rule' | 'sentence'> &
+  Partial<Omit<Verdict, 'group' | 'lag' | 'lagMs'>>;
+
+export interface MemberEvidence {
+  readonly memberId: string;
+  readonly clientId: string;
+  readonly host: string;
+  readonly isStatic: boolean;
+  readonly topics: readonly string[];
+}
+
+/** A partition that the group has, or has had. */
+export interface PartitionEvidence extends TopicPartition {
+  readonly memberId: string | null;
+  readonly committed: number | null;
+  /** null when its leader has not answered. */
+  readonly log: { readonly startOffset: number; readonly endOffset: number } | null;
+  /** The offset at which the group goes on: its commit, or else the offset at which its reader began; null when neither is known. */
+  readonly next: number | null;
+  /** The records from `next` on; null without `next` or `log`. */
+  readonly lag: number | null;
+  /** The timestamp of the record at `next`. It is only read when `ends` do not tell when that record came. */
+  readonly nextRecordMs: number | null;
+  /** The last moves of the commit, oldest first. */
+  readonly moves: readonly Mark[];
+  /** True when there were earlier moves. */
+  readonly isCut: boolean;
+  /** The past ends of the partition, oldest first. */
+  readonly ends: readonly Mark[];
+  /** The fetches of all clients that may read for the group. */
+  readonly readings: readonly SeenReading[];
+  /** The oldest open transaction. */
+  readonly transaction: OpenTransaction | null;
+}
+
+export interface GroupEvidence {
+  readonly nowMs: number;
+  readonly groupId: string;
+  readonly groupType: string;
+  readonly state: string;
+  readonly assignor: string;
+  /** False when its coordinator has not told its members and offsets. */
+  readonly isDescribed: boolean;
+  readonly members: readonly MemberEvidence[];
+  readonly partitions: readonly PartitionEvidence[];
+  /** The open transactions that may hold offsets of the group, the oldest first. */
+  readonly pendingOffsets: readonly OpenTransaction[];
+  /** The coordinator's account; null with another Kafka. */
+  readonly account: Omit<CoordinatedGroup, 'groupId' | 'commits' | 'topics'> | null;
+  /** Without an account: the time of the first look. Nothing is known about the commits before it. */
+  readonly watchedSinceMs: number | null;
+  /** True when a share group has finished records in the last seconds. */
+  readonly hasShareMoved: boolean;
+}

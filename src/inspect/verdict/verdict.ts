@@ -1,0 +1,294 @@
+/** Says what the evidence about a group means. This is the only place that does; docs/verdicts.md has the rules in words. */
+import { count, counted } from '../../base/text/counts.ts';
+import { durationText } from '../../base/text/durations.ts';
+import { listed, nameText, type Terminal } from '../words.ts';
+import { heldOffsets, heldRecords, isHeld } from './held.ts';
+import { firstArrival, isWaiting, lagMsOf, lastMoveMs, maxOf, sumOf, type Waiting } from './marks.ts';
+import { crashing, deadMembers, died, storm } from './membership.ts';
+import { fallingBehind } from './pace.ts';
+import * as say from './phrases.ts';
+import { type GroupReader, readersOf } from './readers.ts';
+import { rhythmOf } from './rhythm.ts';
+import { standing, WATCH_MS } from './standing.ts';
+import type { GroupEvidence, Judgement, Verdict, VerdictKind } from './types.ts';
+
+export const REBALANCING: ReadonlySet<string> = new Set([
+  'PreparingRebalance',
+  'CompletingRebalance',
+  'Assigning',
+  'Reconciling',
+]);
+/** A rebalance, or the discovery of a new partition, takes some seconds. */
+const UNASSIGNED_MS = 30_000;
+const SLACK_MS = 5000;
+
+const LABELS: Readonly<Record<VerdictKind, string>> = {
+  'caught-up': 'caught up',
+  working: 'working',
+  'falling-behind': 'falling behind',
+  standing: 'standing',
+  crashing: 'crashing',
+  rebalancing: 'rebalancing again and again',
+  dead: 'dead but not yet expired',
+  held: 'held by a transaction',
+  stopped: 'stopped',
+  unknown: 'cannot tell',
+};
+
+/** The verdict on a group. It depends on nothing but its arguments. */
+export function verdictOf(evidence: GroupEvidence, terminal: Terminal): Verdict {
+  const waiting = evidence.partitions.filter(isWaiting);
+  const judged = judge(evidence, waiting, terminal);
+  const { kind, place = null } = judged;
+  const hasPlace = place !== null && (kind === 'standing' || kind === 'crashing');
+  return {
+    group: evidence.groupId,
+    label: hasPlace ? `${LABELS[kind]} at ${say.partitionText(place)} offset ${count(place.offset)}` : LABELS[kind],
+    ...{
+      evidence: [],
+      sinceMs: null,
+      client: null,
+      topics: [],
+      transactionalId: null,
+      command: null,
+      notFetchingSinceMs: null,
+    },
+    ...judged,
+    place,
+    lag: sumOf(waiting, ({ lag }) => lag),
+    lagMs: waiting.length === 0 ? null : maxOf(waiting, (partition) => lagMsOf(partition, evidence.nowMs)),
+  };
+}
+
+function cannotTell(evidence: GroupEvidence, reason: string, rule: Verdict['rule'] = 'group-unclear'): Judgement {
+  return {
+    kind: 'unknown',
+    severity: 'note',
+    rule,
+    sentence: `I cannot tell how group ${nameText(evidence.groupId)} does: ${reason}.`,
+  };
+}
+
+/** A first start takes until the next heartbeat. The doctor's rules for streams groups look for the cause. */
+function notReady(evidence: GroupEvidence): Judgement {
+  const sinceMs = evidence.watchedSinceMs ?? evidence.account?.rebalancesMs.at(-1) ?? null;
+  const sentence = `${say.groupText(evidence)} is not ready, so its members have no tasks.`;
+  const base = { label: 'not ready', rule: null, sinceMs, sentence };
+  const isLasting = evidence.nowMs - (sinceMs ?? 0) >= WATCH_MS;
+  return isLasting
+    ? { ...base, kind: 'standing', severity: 'warning' }
+    : { ...base, kind: 'unknown', severity: 'note' };
+}
+
+/** A cause comes before its effects: a crash also leaves a dead member, and that one lets records wait. */
+function judge(evidence: GroupEvidence, waiting: readonly Waiting[], terminal: Terminal): Judgement {
+  const { nowMs, groupType, watchedSinceMs } = evidence;
+  if (!evidence.isDescribed) return cannotTell(evidence, 'its coordinator does not answer');
+  if (evidence.state === 'NotReady') return notReady(evidence);
+  const readers = readersOf(evidence).map((reader) => {
+    const { life, partitions } = reader;
+    const firstFetchMs = Math.min(
+      ...partitions.flatMap(({ readings }) => readings.map(({ firstMs }) => firstMs)),
+      nowMs,
+    );
+    // The first look at another Kafka is no commit.
+    const sinceMs = watchedSinceMs === null ? (life?.joinedMs ?? life?.assignedMs ?? firstFetchMs) : watchedSinceMs + 1;
+    return { reader, rhythm: rhythmOf(reader, sinceMs, nowMs) };
+  });
+  const usualMs = maxOf(readers, ({ rhythm }) => rhythm.pauseMs);
+  const owners = new Map(readers.flatMap(({ reader }) => reader.partitions.map((partition) => [partition, reader])));
+  const held = new Set(waiting.filter((partition) => isHeld(partition, owners.get(partition), evidence)));
+  const transaction = heldOffsets(usualMs, evidence, terminal) ?? heldRecords([...held], usualMs, evidence, terminal);
+  const dead = deadMembers(evidence);
+  const trouble = crashing(evidence, dead, terminal) ?? storm(evidence, terminal) ?? died(evidence, dead, terminal);
+  if (trouble !== undefined) return trouble;
+  if (transaction?.kind === 'held') return transaction;
+  if (readers.length === 0) return withoutReaders(evidence, waiting, terminal);
+  const found = (groupType === 'share' ? [] : readers).flatMap(({ reader, rhythm }) => {
+    const own = reader.partitions.filter(isWaiting).filter((partition) => !held.has(partition));
+    if (own.length === 0) return [];
+    const stall = standing(reader, own, rhythm, evidence, terminal);
+    return [stall, stall?.kind === 'standing' ? undefined : fallingBehind(reader, rhythm, evidence, terminal)].flatMap(
+      (it) => it ?? [],
+    );
+  });
+  const worst = (['standing', 'falling-behind', 'unknown', 'working'] as const).flatMap(
+    (kind) => found.find((it) => it.kind === kind) ?? [],
+  )[0];
+  if (worst?.kind === 'standing') return worst;
+  const unassigned = withoutOwner(
+    evidence,
+    waiting,
+    readers.map(({ reader }) => reader),
+    terminal,
+  );
+  const onlyHeld = held.size === waiting.length ? transaction : undefined;
+  return (
+    unassigned ??
+    worst ??
+    onlyHeld ??
+    healthy(
+      evidence,
+      waiting.filter((it) => owners.has(it) || isWanted(evidence, it)),
+      readers[0]?.reader,
+    )
+  );
+}
+
+/** Commits stay in a topic that no member reads any more. The new protocols do not tell the topics of a pattern. */
+function isWanted({ members, state }: GroupEvidence, { topic }: Waiting): boolean {
+  return members.length === 0 || REBALANCING.has(state) || members.some(({ topics }) => topics.includes(topic));
+}
+
+/** Records that wait for a member, because a rebalance does not end or nobody has noticed a new partition. */
+function withoutOwner(
+  evidence: GroupEvidence,
+  waiting: readonly Waiting[],
+  readers: readonly GroupReader[],
+  terminal: Terminal,
+): Judgement | undefined {
+  const { account, nowMs, state, members, groupType } = evidence;
+  const left = waiting.filter((partition) => partition.memberId === null && isWanted(evidence, partition));
+  const [first] = left;
+  if (account === null || members.length === 0 || first === undefined || groupType === 'share') return undefined;
+  const rebalanceMs = account.rebalancesMs.at(-1) ?? maxOf(readers, ({ life }) => life?.assignedMs ?? nowMs);
+  const sinceMs = Math.max(rebalanceMs, firstArrival(first, nowMs).toMs, lastMoveMs(first));
+  if (nowMs - sinceMs < UNASSIGNED_MS) return undefined;
+  const late =
+    state === 'PreparingRebalance'
+      ? readers.find(({ life }) => (life?.rejoinedMs ?? 0) < rebalanceMs && (life?.joinedMs ?? 0) < rebalanceMs)
+      : undefined;
+  const cause =
+    late !== undefined
+      ? `A rebalance waits for ${say.clientText(late)}, which is still busy with its records.`
+      : REBALANCING.has(state)
+        ? 'A rebalance does not end.'
+        : 'No member has this partition; clients notice a new one after metadata.max.age.ms.';
+  const place = say.placeOf(first);
+  return {
+    kind: 'standing',
+    severity: 'warning',
+    rule: 'group-stands-still',
+    sinceMs,
+    place,
+    client: late?.clientId ?? null,
+    topics: say.topicsOf(left),
+    sentence: `${say.groupText(evidence)} has stood at offset ${count(place.offset)} of ${say.partitionText(place)} for ${durationText(nowMs - sinceMs)}. ${cause}`,
+    evidence: [say.waitingText(left, nowMs), say.nextText(left)],
+    command: say.describeCommand(terminal, evidence, '--members'),
+  };
+}
+
+function withoutReaders(evidence: GroupEvidence, waiting: readonly Waiting[], terminal: Terminal): Judgement {
+  const { nowMs, account, groupType, partitions, watchedSinceMs } = evidence;
+  const group = say.groupText(evidence);
+  const ended = (account?.lives ?? []).filter(({ end }) => end !== null);
+  const last = ended.at(-1);
+  const sinceMs = last === undefined ? null : (last.closedMs ?? last.end?.timeMs ?? null);
+  const base = { sinceMs, client: last?.clientId ?? null };
+  const gone =
+    last === undefined || sinceMs === null
+      ? ''
+      : `: its last member ${say.clientText(last)} ended ${durationText(nowMs - sinceMs)} ago`;
+  const [first] = waiting;
+  if (first === undefined)
+    return {
+      ...base,
+      kind: 'stopped',
+      severity: 'note',
+      rule: null,
+      sentence: `${group} is stopped${gone}. No record is known to wait for it.`,
+    };
+  const records = say.waitingText(waiting, nowMs);
+  // A job joins, commits and leaves at intervals.
+  const gaps = ended.slice(1).map(({ joinedMs }, i) => (joinedMs ?? 0) - (ended[i]?.end?.timeMs ?? 0));
+  const returns = gaps.length > 0 && gaps.slice(-3).every((gapMs) => gapMs >= 0) && last?.end?.kind === 'left';
+  const hasReadAll =
+    waiting.every((it) => firstArrival(it, nowMs).toMs >= (last?.joinedMs ?? 0)) &&
+    maxOf(partitions, lastMoveMs) >= (ended.at(-2)?.joinedMs ?? 0);
+  if (
+    returns &&
+    hasReadAll &&
+    gaps.length >= 2 &&
+    nowMs - (sinceMs ?? 0) < 2 * maxOf(gaps.slice(-3), (gapMs) => gapMs) + SLACK_MS
+  ) {
+    const sentence = `${group} is working: ${say.clientText(last)} joins, reads and leaves at intervals. ${records}.`;
+    return { ...base, kind: 'working', severity: 'note', rule: 'group-working', sentence };
+  }
+  const movesSeen = partitions.flatMap(({ moves }) =>
+    moves.filter(([timeMs]) => timeMs > (watchedSinceMs ?? nowMs) && nowMs - timeMs < 3 * SLACK_MS),
+  );
+  if (movesSeen.length > 0)
+    return cannotTell(
+      evidence,
+      'it has no members, but its offsets move. It reads with assign(), or somebody sets them',
+    );
+  // Only a consumer group can be used without joining it, and only ottla sees such a reader.
+  const mayAssign = account === null && (groupType === 'classic' || groupType === 'consumer');
+  return {
+    ...base,
+    kind: 'stopped',
+    severity: 'warning',
+    rule: 'group-without-members',
+    topics: say.topicsOf(waiting),
+    sentence: mayAssign
+      ? `${group} has no members, and ${records}. Its application is stopped, or it reads with assign() and commits later.`
+      : `${group} has no members, so it is stopped${gone}. ${records}.`,
+    evidence: [`in ${listed(waiting, say.partitionText)}`],
+    command: say.showRecordCommand(terminal, say.placeOf(first)),
+  };
+}
+
+function healthy(evidence: GroupEvidence, waiting: readonly Waiting[], reader: GroupReader | undefined): Judgement {
+  const { nowMs, state, members, partitions, account, groupType } = evidence;
+  const group = say.groupText(evidence);
+  const movedMs = maxOf(partitions, lastMoveMs);
+  const hasMoved = movedMs > (evidence.watchedSinceMs ?? 0);
+  const base = {
+    severity: 'note',
+    client: reader?.clientId ?? null,
+    sinceMs: hasMoved ? movedMs : null,
+    evidence: [counted(members.length, 'member'), counted(partitions.length, 'partition')],
+  } as const;
+  if (REBALANCING.has(state)) {
+    const sentence = `${group} is dividing its partitions among its members. That takes a moment.`;
+    const sinceMs = account?.rebalancesMs.at(-1) ?? null;
+    return {
+      ...base,
+      kind: 'working',
+      rule: 'group-rebalancing',
+      sinceMs,
+      sentence,
+      evidence: [`state ${state}`, counted(members.length, 'member')],
+    };
+  }
+  const assigned = partitions.filter(({ memberId }) => memberId !== null || members.length === 0);
+  const silent = assigned.filter(({ log }) => log === null);
+  if (silent.length > 0) return cannotTell(evidence, `no leader tells the end of ${listed(silent, say.partitionText)}`);
+  const records = say.waitingText(waiting, nowMs);
+  if (members.length === 0 && reader !== undefined && waiting.length > 0) {
+    const sentence = `${group} has no members, but ${say.clientText(reader)} commits for it, as a reader with assign() does. ${records}.`;
+    return { ...base, kind: 'working', rule: 'group-reads-with-assign', sentence };
+  }
+  if (waiting.length > 0) {
+    const isSeen = groupType === 'share' ? evidence.hasShareMoved : account !== null || hasMoved;
+    if (!isSeen) return { ...base, ...cannotTell(evidence, `${records}, and it has not been seen to advance`) };
+    const last = hasMoved && groupType !== 'share' ? ` Its last commit came ${durationText(nowMs - movedMs)} ago.` : '';
+    return { ...base, kind: 'working', rule: 'group-working', sentence: `${group} is working: ${records}.${last}` };
+  }
+  if (assigned.length === 0) return cannotTell(evidence, 'its members have no partitions', null);
+  const unread = assigned.filter(({ next, log }) => next === null && log !== null && log.endOffset > log.startOffset);
+  if (unread.length > 0) {
+    const hasCommits = partitions.some(({ committed }) => committed !== null);
+    const reason = `it has committed nothing in ${listed(unread, say.partitionText)}, and may or may not have read the records there`;
+    return cannotTell(evidence, reason, hasCommits || account !== null ? 'group-unclear' : 'nothing-committed');
+  }
+  const skipped = assigned.filter(
+    ({ committed, next, log }) => committed === null && (next ?? 0) > (log?.startOffset ?? 0),
+  );
+  const sentence =
+    skipped.length === 0
+      ? `${group} has read everything.${hasMoved ? ` Its last commit came ${durationText(nowMs - movedMs)} ago.` : ''}`
+      : `${group} has no new record to read. It began at the end of ${listed(skipped, say.partitionText)}, as auto.offset.reset=latest says, and does not read the older records.`;
+  return { ...base, kind: 'caught-up', rule: 'group-at-the-end', sentence };
+}
