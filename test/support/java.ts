@@ -1,6 +1,6 @@
+import assert from 'node:assert/strict';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { expect } from 'vitest';
 import { apacheKafka, run } from './processes.ts';
 
 const kafkaHome = process.env['KAFKA_REFERENCE_HOME'] ?? join(homedir(), '.cache/ottla-kafka-4.4.0');
@@ -8,7 +8,7 @@ const kafkaHome = process.env['KAFKA_REFERENCE_HOME'] ?? join(homedir(), '.cache
 /** Runs a program that must succeed, and returns the lines that it prints. */
 export async function linesOf(command: string, args: string[]): Promise<string[]> {
   const { stdout, stderr, code } = await run(command, args, { timeoutMs: 100_000 });
-  expect(code, stderr).toBe(0);
+  assert.equal(code, 0, stderr);
   return stdout.trim().split('\n');
 }
 

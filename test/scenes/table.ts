@@ -1,0 +1,11 @@
+import { HEALTHY } from './healthy.ts';
+import type { Scene } from './scene.ts';
+import { TROUBLED } from './troubled.ts';
+
+export const SCENES: readonly Scene[] = [...TROUBLED, ...HEALTHY];
+
+export function sceneNamed(name: string): Scene {
+  const scene = SCENES.find((candidate) => candidate.name === name);
+  if (scene === undefined) throw new Error(`there is no scene ${name}`);
+  return scene;
+}
