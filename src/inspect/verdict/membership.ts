@@ -220,7 +220,9 @@ export function storm(evidence: GroupEvidence, terminal: Terminal): Judgement | 
   const afterChanges = recent.filter((timeMs) => timeMs > lastChangeMs).length - REBALANCES_PER_CHANGE;
   const ownCount = Math.max(recent.length - REBALANCES_PER_CHANGE * changes, afterChanges);
   if (!isOwn || ownCount < OWN_REBALANCES || nowMs - (recent.at(-1) ?? 0) > STORM_OVER_MS) return undefined;
-  const beginner = lives.find(({ rejoinedMs, end }) => end === null && rejoinedMs === recent.at(-1));
+  const [beginner] = lives
+    .filter(({ rejoinedMs, end }) => end === null && rejoinedMs >= (recent.at(-1) ?? 0))
+    .sort((a, b) => a.rejoinedMs - b.rejoinedMs);
   const cause = `${beginner === undefined ? 'a member' : say.clientText(beginner)} asks for it, or its topics change.`;
   return verdict(recent[0] ?? nowMs, beginner?.clientId ?? null, cause, [counted(evidence.members.length, 'member')]);
 }

@@ -1,6 +1,6 @@
 /** Gathers the evidence about groups: what every Kafka tells, the accounts of ottla's brokers, and otherwise its own earlier looks. */
 import { getOrInsert } from '../../base/get-or-insert.ts';
-import type { BrokerAccount, CoordinatedGroup, Mark, SeenReading } from '../../broker/steering.ts';
+import type { BrokerAccount, CoordinatedGroup, Life, Mark, SeenReading } from '../../broker/steering.ts';
 import { comparePartitions, type KafkaClient, partitionName, type TopicPartition } from '../../client/index.ts';
 import { allowedTo } from '../../client/refusals/allowed.ts';
 import { ifAnswered, succeeded } from '../../client/results.ts';
@@ -15,7 +15,7 @@ import type { Terminal } from '../words.ts';
 import { readHolders, readPendingOffsets, sharesCommitted } from './holders.ts';
 import { Looks } from './looks.ts';
 import { firstArrival, isWaiting, maxOf } from './marks.ts';
-import { livesById, readingsOf } from './readers.ts';
+import { isOpenedBy, livesById } from './readers.ts';
 import type { GroupEvidence, PartitionEvidence, Verdict } from './types.ts';
 import { verdictOf } from './verdict.ts';
 
@@ -181,6 +181,7 @@ function evidenceOf(
   const { groupId, groupType, state } = group;
   const { lives = [], rebalancesMs = [], committer = null, reconnections = [], commits = [] } = account ?? {};
   const moves = new Map(commits.map((it) => [nameOf(it), it]));
+  const present = livesById(lives);
   const clientIds = new Set([...lives, ...group.members].map(({ clientId }) => clientId));
   const partitions = group.partitions.toSorted(comparePartitions).map((entry): PartitionEvidence => {
     const { topic, partition, committed, member, log } = entry;
@@ -188,8 +189,10 @@ function evidenceOf(
     const readings = (account === undefined ? [] : (seen.readings.get(name) ?? []))
       .filter(({ clientId }) => group.members.length === 0 || clientIds.has(clientId))
       .map(({ topic: _, partition: __, ...reading }) => reading);
-    const mayBeUnread = seen.ends.has(name) && group.partitions.length <= MAX_READINGS && groupType !== 'share';
-    const start = committed ?? (account && startOf(entry, readings, account, mayBeUnread, nowMs)) ?? null;
+    const life = present.get(member?.memberId ?? '');
+    const hasAllReadings = seen.ends.has(name) && group.partitions.length <= MAX_READINGS && groupType !== 'share';
+    const isUnread = hasAllReadings && life !== undefined && nowMs - life.assignedMs >= NEVER_FETCHED_MS;
+    const start = committed ?? startOf(life, lives, readings) ?? (isUnread ? log?.startOffset : undefined) ?? null;
     return {
       ...{ topic, partition, committed, readings, nextRecordMs: null, transaction: null },
       memberId: member?.memberId ?? null,
@@ -214,22 +217,24 @@ function evidenceOf(
 
 /** The offset at which the group has begun in a partition without a commit: that of its member, or else of the last one. */
 function startOf(
-  { member, log }: GroupPartitionFacts,
+  present: Life | undefined,
+  lives: readonly Life[],
   readings: readonly SeenReading[],
-  { lives }: CoordinatedGroup,
-  mayBeUnread: boolean,
-  nowMs: number,
 ): number | undefined {
-  const present = livesById(lives).get(member?.memberId ?? '');
-  for (const life of [...(present ? [present] : []), ...lives.toReversed()]) {
-    const own = readings
-      .flatMap((it) => readingsOf({ clientId: life.clientId, host: it.host }, life, [it]))
-      .filter(({ firstMs }) => firstMs <= (life.closedMs ?? life.end?.timeMs ?? Number.POSITIVE_INFINITY));
-    if (own.length > 0) return maxOf(own, ({ firstOffset }) => firstOffset);
-  }
-  return mayBeUnread && present !== undefined && nowMs - present.assignedMs >= NEVER_FETCHED_MS
-    ? log?.startOffset
-    : undefined;
+  const isOf = (life: Life, reading: SeenReading): boolean =>
+    life.clientId === reading.clientId &&
+    isOpenedBy(life, reading) &&
+    reading.firstMs <= (life.closedMs ?? life.end?.timeMs ?? Number.POSITIVE_INFINITY);
+  const hasRead = (life: Life): boolean => readings.some((reading) => isOf(life, reading));
+  const life =
+    readings.length === 0 ? undefined : present !== undefined && hasRead(present) ? present : lives.findLast(hasRead);
+  return (
+    life &&
+    maxOf(
+      readings.filter((reading) => isOf(life, reading)),
+      ({ firstOffset }) => firstOffset,
+    )
+  );
 }
 
 /** Sets the lag of the partitions that have a position, but no commit. */

@@ -30,10 +30,14 @@ export function livesById(lives: readonly Life[] = []): Map<string, Life> {
   return new Map(lives.map((life) => [life.memberId, life]));
 }
 
-/** The readings that may be a member's. Those of an older program with the same client id are not. */
+/** False for the reading of an older program, which may have the same client id as the member. */
+export function isOpenedBy(life: Life | undefined, { firstMs }: SeenReading): boolean {
+  return firstMs >= (life?.connectedMs ?? 0) - CONNECTING_MS;
+}
+
+/** The readings that may be a member's. */
 export function readingsOf(client: Client, life: Life | undefined, readings: readonly SeenReading[]): SeenReading[] {
-  const sinceMs = (life?.connectedMs ?? 0) - CONNECTING_MS;
-  return readings.filter((reading) => isSameClient(reading, client) && reading.firstMs >= sinceMs);
+  return readings.filter((reading) => isSameClient(reading, client) && isOpenedBy(life, reading));
 }
 
 /** The open readings that may be a reader's. There are several when programs with one client id have started together. */

@@ -50,9 +50,13 @@ describe('a broker that answers', () => {
     client.close();
     const { code, stdout } = await run(broker.bootstrapServers, ['--group', 'invoices']);
     expect(code).toBe(0);
-    expect(stdout).toBe(
-      'Warning\n  Group invoices has no members, and 2 records wait for it. Its application is stopped, or it reads\n  with assign() and commits later.\n  in orders-0\n\n',
+    expect(stdout.replace(/\s+/g, ' ')).toMatch(
+      /^Warning Group invoices has no members, and 2 records wait.*\. Its application is stopped, or it reads with assign\(\) and commits later\. in orders-0 ottla consume .* --offset 0 --max 1 $/,
     );
+    const told = await run(broker.bootstrapServers, ['--output', 'json'], { env: { ...env, OTTLA_URL: broker.url } });
+    expect(JSON.parse(told.stdout).verdicts).toMatchObject([
+      { group: 'invoices', kind: 'stopped', lag: 2, sentence: expect.stringContaining('so it is stopped') },
+    ]);
     expect((await run(broker.bootstrapServers, ['--topic', 'payments'])).stdout).toMatch(/^All is well/);
     expect((await run(broker.bootstrapServers, ['--topic', 'orders'])).stdout).toContain('invoices');
   });
@@ -70,7 +74,7 @@ describe('a broker that answers', () => {
 
   test('kafka-consumer-groups adds the sentence for a person at a terminal, and nothing in a pipe', async () => {
     const argv = ['--bootstrap-server', broker.bootstrapServers, '--describe', '--group', 'invoices'];
-    const sentence = 'Group invoices has no members, and 2 records wait for it.';
+    const sentence = 'Group invoices has no members, and 2 records wait';
     expect((await runCaptured(consumerGroups, argv, { terminal: true })).stdout).toContain(`  ${sentence}`);
     const { stdout } = await runCaptured(consumerGroups, argv);
     expect(stdout).toContain('orders');

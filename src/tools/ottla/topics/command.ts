@@ -60,7 +60,9 @@ async function show(names: readonly string[], options: Options, io: ToolIo): Pro
   else if (topics.length > 0) draw(io, await overviewTable(topics, io.terminal.stdout ? io.columns : undefined));
   else io.stderr.write(`${none}\n`);
   if (options.output !== 'json')
-    (io.terminal.stdout ? io.stdout : io.stderr).write(transactionsNote(topics) + verdictsNote(topics));
+    (io.terminal.stdout ? io.stdout : io.stderr).write(
+      transactionsNote(topics) + verdictsNote(topics, io.terminal.stdout),
+    );
 }
 
 async function empty(names: readonly string[], options: Options, io: ToolIo): Promise<void> {

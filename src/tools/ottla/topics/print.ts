@@ -24,17 +24,24 @@ export function retentionText({ cleanupPolicy, retentionMs, retentionBytes }: To
   return parts.join(', ');
 }
 
-function readerText({ group, lag, isLagPartial, isLagEstimate, verdict }: TopicReader): string {
+/** @param isForPerson false for a pipe, in which scripts expect only the lag; the verdicts follow the table */
+function readerText({ group, lag, isLagPartial, isLagEstimate, verdict }: TopicReader, isForPerson: boolean): string {
   const lagMs = verdict?.lagMs ?? 0;
   // The time is that of the whole group.
-  const time = lagMs >= MIN_LAG_MS && verdict?.lag === lag ? `, ${durationText(lagMs, 'short')}` : '';
+  const time = isForPerson && lagMs >= MIN_LAG_MS && verdict?.lag === lag ? `, ${durationText(lagMs, 'short')}` : '';
   const behind = isLagPartial ? [`${lag} or more behind`] : lag ? [`${about(isLagEstimate)}${lag} behind${time}`] : [];
-  const facts = [...(verdict === undefined || verdict.severity === 'note' ? [] : [verdict.label]), ...behind];
+  const facts = [
+    ...(isForPerson && verdict !== undefined && verdict.severity !== 'note' ? [verdict.label] : []),
+    ...behind,
+  ];
   return facts.length === 0 ? group : `${group} (${facts.join(', ')})`;
 }
 
-function readersText(readers: readonly TopicReader[]): string {
-  const shown = readers.slice(0, MOST_READERS).map(readerText).join(', ');
+function readersText(readers: readonly TopicReader[], isForPerson: boolean): string {
+  const shown = readers
+    .slice(0, MOST_READERS)
+    .map((reader) => readerText(reader, isForPerson))
+    .join(', ');
   return readers.length <= MOST_READERS ? shown : `${shown} and ${readers.length - MOST_READERS} more`;
 }
 
@@ -55,7 +62,7 @@ export function overviewTable(topics: readonly TopicOverview[], columns?: number
     String(topic.records ?? '-'),
     topic.sizeBytes === null ? '-' : sizeText(topic.sizeBytes, 'down'),
     retentionText(topic),
-    readersText(topic.readBy),
+    readersText(topic.readBy, columns !== undefined),
   ]);
   return terminalTable(COLUMNS, rows, columns);
 }
@@ -79,11 +86,11 @@ export function transactionsNote(topics: readonly TopicOverview[]): string {
 }
 
 /** The sentences of the verdicts that name a trouble, the worst first; empty when there is none. */
-export function verdictsNote(topics: readonly TopicOverview[]): string {
+export function verdictsNote(topics: readonly TopicOverview[], isForPerson: boolean): string {
   const verdicts = [...new Set(topics.flatMap(({ readBy }) => readBy.flatMap(({ verdict }) => verdict ?? [])))];
-  // The table says all about a group that is only stopped.
+  // A person's table says all about a group that is only stopped.
   const troubled = ['problem', 'warning'].flatMap((it) =>
-    verdicts.filter(({ severity, kind }) => severity === it && kind !== 'stopped'),
+    verdicts.filter(({ severity, kind }) => severity === it && !(isForPerson && kind === 'stopped')),
   );
   const lines = troubled.slice(0, MOST_VERDICTS).map(({ sentence }) => `${safeLine(sentence)}\n`);
   return lines.length === 0 ? '' : `${lines.join('')}"ottla doctor" tells more, with the commands that help.\n`;

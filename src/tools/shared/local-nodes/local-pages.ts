@@ -11,9 +11,11 @@ import { EXEC_CLUSTER_VARIABLE, runningNodes } from './running-nodes.ts';
  */
 export async function localBrokers(client: KafkaClient, io: ToolIo, isOttla = false): Promise<HttpTarget[]> {
   const { clusterId, nodes } = await describeCluster(client);
-  // The nodes of `ottla exec` leave no notes, so that the tools of other terminals do not take them.
+  const url = io.env['OTTLA_URL'];
+  const isOfUrl = nodes.some(({ host, port }) => url?.replace(/\/$/, '').endsWith(`//${host}:${port}`));
+  // The nodes of `ottla exec` and of the library leave no notes, so that the tools of other terminals do not take them.
   const running =
-    isOttla || io.env[EXEC_CLUSTER_VARIABLE] === clusterId
+    isOttla || isOfUrl || io.env[EXEC_CLUSTER_VARIABLE] === clusterId
       ? nodes.map(({ id, host, port }) => ({ nodeId: id, bootstrapServers: `${host}:${port}` }))
       : runningNodes(io.env).filter((node) => node.clusterId === clusterId && node.roles.includes('broker'));
   if (running.length === 0) return [];

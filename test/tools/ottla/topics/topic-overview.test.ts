@@ -28,7 +28,11 @@ test('an action of kafka-topics may have one dash, as in that tool', async () =>
 
 describe('the overview', () => {
   test('shows partitions, records, size, retention and readers of every topic', async () => {
-    const { stdout, code } = await bench.run(topics, []);
+    const { stdout, stderr, code } = await bench.run(topics, []);
+    expect(stderr).toMatch(/^Group workers has no members, and 1 record waits/);
+    expect((await bench.run(topics, [], { terminal: true, columns: 120 })).stdout).toContain(
+      'workers (stopped, 1 behind',
+    );
     expect(code).toBe(0);
     expect(stdout).toMatch(/^Topic +Partitions +Records +Size +Kept +Read by$/m);
     expect(stdout).toMatch(/^orders +2 +5 +\d+ B +7 days +workers \(1 behind\)$/m);

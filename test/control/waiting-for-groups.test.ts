@@ -1,0 +1,119 @@
+/** Goal: a wait for a group never succeeds because something went wrong, and a member that asks for nothing does not fail it. */
+import { Kafka, logLevel } from 'kafkajs';
+import { expect, onTestFinished, test } from 'vitest';
+import { alterConsumerGroupOffsets } from '../../src/client/admin/groups/group-offsets.ts';
+import { Fetcher } from '../../src/client/consumer/fetcher.ts';
+import type { Broker } from '../../src/index.ts';
+import { brokers } from '../broker/harness.ts';
+import { answer } from '../support/side-by-side.ts';
+import { until } from '../support/wait.ts';
+
+const { start } = brokers();
+const PATIENT = { timeoutMs: 60_000 };
+const SHORT = { timeoutMs: 300 };
+
+/** Starts a consumer that begins at the end, unless `poison` is given: then it reads from the start and ends at that value. */
+async function consume({ bootstrapServers }: Broker, groupId: string, poison?: string): Promise<string[]> {
+  const kafka = new Kafka({ brokers: [bootstrapServers], logLevel: logLevel.NOTHING });
+  const retry = { retries: 0, restartOnFailure: async () => false };
+  const consumer = kafka.consumer({ groupId, maxWaitTimeInMs: 50, retry });
+  onTestFinished(() => consumer.disconnect());
+  const seen: string[] = [];
+  await consumer.subscribe({ topic: 'orders', fromBeginning: poison !== undefined });
+  void consumer.run({
+    eachMessage: async ({ message }) => {
+      if (String(message.value) === poison) throw new Error('poison');
+      seen.push(String(message.value));
+    },
+  });
+  return seen;
+}
+
+/** Joins with the new protocol, or leaves with the epoch -1. The member never asks for offsets or records. */
+function heartbeat({ bootstrapServers }: Broker, memberEpoch: number, memberId = 'm'): Promise<unknown> {
+  return until('the heartbeat is accepted', async () => {
+    const joining = { rebalanceTimeoutMs: 5000, topicPartitions: [], subscribedTopicNames: ['orders'] };
+    await answer(bootstrapServers, [10, 2, { key: 'idle' }]);
+    const body = { groupId: 'idle', memberId, memberEpoch, ...(memberEpoch === 0 && joining) };
+    return ((await answer(bootstrapServers, [68, 1, body])) as { errorCode: number }).errorCode === 0;
+  });
+}
+
+test('the record after the wait arrives, although the consumer gets its position late', async () => {
+  const broker = await start({ topics: ['orders'] });
+  // The delay is longer than the wait's patience with a member that does not ask.
+  await broker.fault({ api: 'ListOffsets', delayMs: 3000, times: 1 });
+  const seen = await consume(broker, 'billing');
+  await broker.waitForGroup('billing', PATIENT);
+  await broker.produce('orders', ['first']);
+  await until('the record arrives', () => seen.includes('first'));
+});
+
+test('the fetches of another group with the same client id are no position', async () => {
+  const broker = await start({ topics: ['orders'] });
+  await consume(broker, 'audit');
+  await broker.waitForGroup('audit', PATIENT);
+  const fault = await broker.fault({ api: 'ListOffsets', silence: true });
+  await consume(broker, 'billing');
+  await fault.waitForHits(1, PATIENT);
+  await until('the wait names the fault', () =>
+    broker.waitForGroup('billing', SHORT).then(
+      () => Promise.reject(new Error('the wait has succeeded')),
+      ({ message }) => message.includes('a fault keeps the group billing from its position in orders-0'),
+    ),
+  );
+  await fault.remove();
+  await broker.waitForGroup('billing', PATIENT);
+});
+
+test('a member that never asks for a position passes, with a short and with a long time limit', async () => {
+  const broker = await start({ topics: ['orders'] });
+  await heartbeat(broker, 0);
+  await until('the short wait passes', () =>
+    broker.waitForGroup('idle', SHORT).then(
+      () => true,
+      () => false,
+    ),
+  );
+  await expect(broker.waitForGroup('idle', { members: 1, timeoutMs: 3_600_000 })).resolves.toBeUndefined();
+});
+
+test('a crash does not make the lag 0, and the failure shows the verdict', async () => {
+  const records = [{ value: 'good', partition: 0 }];
+  const broker = await start({ topics: [{ name: 'orders', partitions: 2, records }] });
+  await consume(broker, 'sender', 'poison');
+  await broker.waitForGroup('sender', { lag: 0, ...PATIENT });
+  await broker.produce(
+    'orders',
+    ['poison', 'unread'].map((value) => ({ value, partition: 1 })),
+  );
+  await broker.waitForGroup('sender', { members: 0, ...PATIENT });
+  const failure = () =>
+    broker.waitForGroup('sender', { lag: 0, ...SHORT }).then(
+      () => 'passed',
+      ({ message }) => message,
+    );
+  await expect
+    .poll(failure, { timeout: 60_000 })
+    .toMatch(/and lag 2, expected lag 0[\s\S]*Group sender has no members, so it is stopped.* 2 records wait/);
+  await broker.waitForGroup('sender', { lag: 2, ...PATIENT });
+});
+
+test('a topic counts in which the group has had partitions and has no commit, until the broker is cleared', async () => {
+  const broker = await start({ topics: [{ name: 'orders', records: ['a'] }, 'other'] });
+  const { client } = await Fetcher.create(new Map([['bootstrap.servers', broker.bootstrapServers]]), {});
+  onTestFinished(() => client.close());
+  await heartbeat(broker, 0);
+  await heartbeat(broker, -1);
+  await alterConsumerGroupOffsets(client, 'idle', [{ topic: 'other', partition: 0, offset: 0 }]);
+  const failure = () =>
+    broker.waitForGroup('idle', { lag: 0, ...SHORT }).then(
+      () => 'passed',
+      ({ message }) => message,
+    );
+  await expect.poll(failure, { timeout: 60_000 }).toContain('and lag 1, expected lag 0');
+  await broker.clear();
+  await broker.produce('orders', ['b']);
+  await alterConsumerGroupOffsets(client, 'idle', [{ topic: 'other', partition: 0, offset: 0 }]);
+  await broker.waitForGroup('idle', { lag: 0, ...PATIENT });
+});
