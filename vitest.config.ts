@@ -1,6 +1,7 @@
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { isolatedFiles, SLOW, UNIT, WITH_FOREIGN_PROGRAMS } from './test/suites.ts';
+import { compiledSources } from './test/support/compiled-sources.ts';
 
 /** Many tests wait for other processes, so there is one worker more than there are cores. */
 const WORKERS = Math.min(availableParallelism() + 1, 8);
@@ -12,6 +13,7 @@ export default defineConfig(({ mode }) => {
   const shared = { name: 'shared', include: mode === 'unit' ? UNIT : ['test/**/*.test.ts'], exclude };
   const isolated = { name: 'isolated', include: alone, pool: 'threads' };
   return {
+    plugins: [compiledSources()],
     test: {
       projects: (mode === 'unit' ? [shared] : [shared, isolated]).map((test) => ({ extends: true, test })),
       // Loading the broker takes longer than most test files run, so the files of one worker share their modules.

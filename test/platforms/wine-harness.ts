@@ -45,6 +45,7 @@ export class Wine {
     PATH: process.env['PATH'],
     HOME: this.#root,
     LANG: 'C.UTF-8',
+    GOGC: process.env['GOGC'],
     WINEPREFIX: join(this.#root, 'prefix'),
     WINEDEBUG: '-all',
     WINEDLLOVERRIDES: 'mscoree,mshtml=;winemenubuilder.exe=d',

@@ -1,9 +1,11 @@
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitest/config';
+import { compiledSources } from '../../support/compiled-sources.ts';
 import { IS_WHOLE } from '../../support/whole.ts';
 
 // The tests of logs, crashes and clusters, on a disk with the rules of Windows and macOS (strict-disk.cjs).
 export default defineConfig({
+  plugins: [compiledSources()],
   test: {
     root: fileURLToPath(new URL('../../..', import.meta.url)),
     include: [
