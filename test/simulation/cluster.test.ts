@@ -13,6 +13,24 @@ const LIMIT_MS = 600_000;
 const SEEDS = 300;
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
+const HARD_SEEDS: [seed: number, fault: string][] = [
+  [4554, 'a power failure after a truncation and a roll'],
+  [5716, 'a deposed leader beside a new one with a flipped bit'],
+  [4826, 'a power failure after a repair that rewrote a segment'],
+  [9487, 'a repair while the cleaner waits for the disk'],
+  [18324, 'damage below a log start that a restart has lost'],
+  [18886, 'a kill after a repair that left a gap at the end of a segment'],
+  [7071, 'a kill while compacted segments replace others'],
+  [7869, 'a compaction after a restart, before a marker is replicated'],
+  [8037, 'a new leader whose flipped bit is not found yet'],
+  [5240257, 'a repair in the compacted part of a log'],
+  [9002206, 'a torn index of aborted transactions beside an empty segment'],
+  [1679, 'a deposed leader whose log ends where the committed records end'],
+  [2614, 'records that a power failure tore below the stored high watermark'],
+  [2669, 'a new log start on a full disk'],
+  [113709076, 'a coordinator that meets damage while it loads'],
+];
+
 /** Runs the simulation in a process of its own. There it is bundled, which makes it several times faster than under vitest. */
 function simulate(...options: string[]): Promise<{ code: number | null; output: string }> {
   const command = ['scripts/run-ts.mjs', 'test/simulation/main.ts', '--workers', '1', '--json', ...options];
@@ -29,7 +47,7 @@ function simulate(...options: string[]): Promise<{ code: number | null; output: 
   });
 }
 
-function resultOf(output: string): { seeds: number; coverage: Coverage } {
+function resultOf(output: string): { seeds: number; failedSeeds: number[]; coverage: Coverage } {
   return JSON.parse(output.split('\n').find((line) => line.startsWith('{')) ?? '');
 }
 
@@ -46,25 +64,15 @@ describe('faults of network, disks, clocks and processes', () => {
     for (const [name, sum] of Object.entries(coverage)) expect(sum, name).toBeGreaterThan(0);
   });
 
-  test.each([
-    [4554, 'a power failure after a truncation and a roll'],
-    [5716, 'a deposed leader beside a new one with a flipped bit'],
-    [4826, 'a power failure after a repair that rewrote a segment'],
-    [9487, 'a repair while the cleaner waits for the disk'],
-    [18324, 'damage below a log start that a restart has lost'],
-    [18886, 'a kill after a repair that left a gap at the end of a segment'],
-    [7071, 'a kill while compacted segments replace others'],
-    [7869, 'a compaction after a restart, before a marker is replicated'],
-    [8037, 'a new leader whose flipped bit is not found yet'],
-    [5240257, 'a repair in the compacted part of a log'],
-    [9002206, 'a torn index of aborted transactions beside an empty segment'],
-    [1679, 'a deposed leader whose log ends where the committed records end'],
-    [2614, 'records that a power failure tore below the stored high watermark'],
-    [2669, 'a new log start on a full disk'],
-    [113709076, 'a coordinator that meets damage while it loads'],
-  ])('seed %d, which has found a fault: %s', async (seed) => {
-    const { code, output } = await simulate('--from', String(seed), '--seeds', '1');
-    expect(code, output).toBe(0);
+  // One process runs them all: the first seed of a process takes ten times as long as a later one.
+  let hardSeeds: ReturnType<typeof simulate> | undefined;
+  test.each(HARD_SEEDS)('seed %d, which has found a fault: %s', { timeout: LIMIT_MS }, async (seed) => {
+    hardSeeds ??= simulate('--only', HARD_SEEDS.map(([each]) => each).join());
+    const { code, output } = await hardSeeds;
+    expect(output).toMatch(/^\{/m);
+    const { seeds, failedSeeds } = resultOf(output);
+    expect(failedSeeds, output).not.toContain(seed);
+    expect([code, seeds], output).toEqual([failedSeeds.length === 0 ? 0 : 1, HARD_SEEDS.length]);
   });
 
   test('two runs from the same seed are equal', { timeout: LIMIT_MS }, async () => {

@@ -4,6 +4,7 @@
  * often each thing happened. Ends with exit code 1 when a seed failed. --seconds and --stop-after end the run after that
  * time or that many failures; seeds that have begun are finished. `--load transactions` and `--load share` skip the seeds
  * without such clients. Some seeds also run a scenario with schema registries; `--load registry` runs only that, for every seed.
+ * `--only 7,68` runs the seeds of a list in place of --from and --seeds.
  */
 import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
@@ -41,6 +42,10 @@ function loadOption(): Load | 'registry' | undefined {
 
 const load = loadOption();
 const loadArgs = load === 'registry' ? ['--load', load] : [];
+const only = option('only')?.split(',').map(Number);
+if (only?.some((seed) => !Number.isSafeInteger(seed) || seed < 1)) {
+  throw new Error(`--only must be a list of whole numbers from 1 on, received ${JSON.stringify(option('only'))}`);
+}
 const nodeCount = option('nodes') === undefined ? {} : { nodeCount: numberOption('nodes', 3) };
 const isTraced = process.argv.includes('--trace') || process.env.OTTLA_SIM_TRACE === '1';
 
@@ -80,6 +85,10 @@ async function runSeed(seed: number): Promise<SeedReport> {
 }
 
 function* numbers(from: number, count: number, isOver: () => boolean = () => false): Generator<number> {
+  if (only !== undefined) {
+    for (const seed of only) if (!isOver()) yield seed;
+    return;
+  }
   for (let seed = from, left = count; left > 0 && !isOver(); seed++) {
     if (load !== undefined && load !== 'registry' && !loadsOf(seed).includes(load)) continue;
     left--;
@@ -112,8 +121,8 @@ async function runAll(from: number, count: number): Promise<PoolResult> {
 
 async function main(): Promise<void> {
   const single = process.env.OTTLA_SIM_SEED;
-  const from = numberOption('from', Number(single ?? 1));
-  const count = numberOption('seeds', single === undefined ? DEFAULT_SEEDS : 1);
+  const from = only?.[0] ?? numberOption('from', Number(single ?? 1));
+  const count = only?.length ?? numberOption('seeds', single === undefined ? DEFAULT_SEEDS : 1);
   const startedAt = performance.now();
   if (isTraced) {
     for (const seed of numbers(from, count)) {
@@ -125,12 +134,12 @@ async function main(): Promise<void> {
   }
   const { seeds, failed, coverage, cpuMs } = await runAll(from, count);
   const seconds = (performance.now() - startedAt) / 1000;
+  const failedSeeds = failed.map(({ seed }) => seed).sort((a, b) => a - b);
   process.stdout.write(
     process.argv.includes('--json')
-      ? `${JSON.stringify({ seeds, coverage })}\n`
+      ? `${JSON.stringify({ seeds, failedSeeds, coverage })}\n`
       : `${describeCoverage(coverage, seeds)}\n`,
   );
-  const failedSeeds = failed.map(({ seed }) => seed).sort((a, b) => a - b);
   for (const seed of failedSeeds) {
     process.stdout.write(`FAILED: npm run simulate -- ${[...loadArgs, '--from', seed].join(' ')} --seeds 1 --trace\n`);
   }
