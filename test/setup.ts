@@ -2,6 +2,13 @@
 import { setImmediate } from 'node:timers';
 import { afterAll, afterEach } from 'vitest';
 
+// With NODE_EXTRA_CA_CERTS, each start of Node reads all root certificates, which takes longer than most tools do. Only the
+// programs that fetch packages get it back (`forRegistry`).
+if (process.env['NODE_EXTRA_CA_CERTS'] !== undefined) {
+  process.env['REGISTRY_CA_CERTS'] = process.env['NODE_EXTRA_CA_CERTS'];
+  delete process.env['NODE_EXTRA_CA_CERTS'];
+}
+
 // The next file runs in the same process, and must not inherit variables.
 const variables = { ...process.env };
 afterAll(() => {

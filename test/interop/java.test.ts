@@ -19,6 +19,7 @@ import { startBroker } from '../../src/index.ts';
 import {
   BackgroundProcess,
   type Finished,
+  forRegistry,
   isMissing,
   removeFolder,
   repository,
@@ -99,7 +100,11 @@ describe.skipIf(isMissing('javac', 'mvn'))('the jar for Java', { timeout: WAIT_M
   }
 
   beforeAll(async () => {
-    const built = await succeed(process.execPath, ['scripts/build-java.mjs', '--install', '--node', PLATFORM]);
+    const built = await succeed(
+      process.execPath,
+      ['scripts/build-java.mjs', '--install', '--node', PLATFORM],
+      forRegistry(),
+    );
     jar = /\/.*ottla-[\d.]+\.jar/.exec(built)?.[0] ?? '';
     nodeJar = /\/.*ottla-node-.*\.jar/.exec(built)?.[0] ?? '';
     const source = join(samples, 'junit/src/test/java/example/Main.java');

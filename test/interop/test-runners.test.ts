@@ -5,8 +5,8 @@
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { tarball } from '../platforms/installs.ts';
-import { removeFolder, run, temporaryFolder } from '../support/processes.ts';
+import { NPM_OPTIONS, tarball } from '../platforms/installs.ts';
+import { forRegistry, removeFolder, run, temporaryFolder } from '../support/processes.ts';
 
 let project: string;
 const write = (name: string, text: string) => writeFileSync(join(project, name), text);
@@ -16,7 +16,8 @@ beforeAll(async () => {
   project = temporaryFolder();
   // These files pin the runners.
   cpSync(join(import.meta.dirname, 'test-runners'), project, { recursive: true });
-  const installed = await inProject('npm', 'install', '--no-audit', '--no-fund', '--prefer-offline', await tarball());
+  const install = ['install', ...NPM_OPTIONS, await tarball()];
+  const installed = await run('npm', install, { cwd: project, env: forRegistry(), timeoutMs: 400_000 });
   expect(installed.code, installed.stderr).toBe(0);
   write(
     'tsconfig.json',

@@ -2,7 +2,7 @@
 import { cpSync, existsSync, lstatSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { BackgroundProcess, removeFolder, temporaryFolder } from '../support/processes.ts';
+import { BackgroundProcess, forRegistry, removeFolder, temporaryFolder } from '../support/processes.ts';
 import { IS_WHOLE } from '../support/whole.ts';
 import { cleanMainJob, copySources, INSTALL_MS, NPM_OPTIONS, projectOfTest, runAsUser, succeed } from './installs.ts';
 
@@ -77,7 +77,7 @@ if (IS_WHOLE)
     expect(installed).toMatch(/_npx\/\w+\/node_modules\/ottla$/);
     try {
       const args = ['--package', installed, '--tool-command', JSON.stringify([launcher.trim()])];
-      await cleanMainJob(project, { command: [...npx, url], args });
+      await cleanMainJob(project, { command: [...npx, url], args, env: forRegistry() });
     } finally {
       removeFolder(join(installed, '../..'));
     }

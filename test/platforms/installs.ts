@@ -14,6 +14,7 @@ import { expect, onTestFinished } from 'vitest';
 import { cached } from '../support/cached.ts';
 import {
   type Finished,
+  forRegistry,
   type RunOptions,
   removeFolder,
   repository,
@@ -37,7 +38,11 @@ const WITHOUT_NPM = Object.fromEntries(
 /** Runs a command as in a user's terminal. */
 export function runAsUser(words: readonly string[], options: RunOptions): Promise<Finished> {
   const [program = '', ...args] = words;
-  return run(program, args, { timeoutMs: INSTALL_MS, ...options, env: { ...WITHOUT_NPM, ...options.env } });
+  return run(program, args, {
+    timeoutMs: INSTALL_MS,
+    ...options,
+    env: { ...WITHOUT_NPM, ...forRegistry(), ...options.env },
+  });
 }
 
 /** Runs a command that has to succeed, and returns its stdout. */
@@ -137,7 +142,8 @@ export type Step = 'broker' | 'cluster' | 'library' | 'tls';
 export async function mainJob(project: string, options: JobOptions = {}): Promise<Record<Step, string>> {
   const { runtime = [process.execPath], command, args = [], env } = options;
   const words = [...runtime, 'main-job.mjs', ...(command ? ['--command', JSON.stringify(command)] : []), ...args];
-  const stdout = await succeed(words, { cwd: project, env: { XDG_CACHE_HOME: join(project, 'cache'), ...env } });
+  const ofJob = { XDG_CACHE_HOME: join(project, 'cache'), NODE_EXTRA_CA_CERTS: undefined };
+  const stdout = await succeed(words, { cwd: project, env: { ...ofJob, ...env } });
   const steps: { step: Step; stderr: string }[] = stdout
     .trim()
     .split('\n')

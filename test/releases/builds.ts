@@ -2,7 +2,7 @@
 import { cpSync, existsSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { cached } from '../support/cached.ts';
-import { removeFolder, repository, run, temporaryFolder } from '../support/processes.ts';
+import { forRegistry, removeFolder, repository, run, temporaryFolder } from '../support/processes.ts';
 
 /**
  * The released commits, oldest first. Each has a folder here with its programs (`library.ts`, `commands.ts`) and its recorded
@@ -30,7 +30,7 @@ export function releaseFolder(commit: string): string {
 const INSTALL_TIMEOUT_MS = 600_000;
 
 async function mustRun(cwd: string, command: string, ...args: string[]): Promise<void> {
-  const { code, stdout, stderr } = await run(command, args, { cwd, timeoutMs: INSTALL_TIMEOUT_MS });
+  const { code, stdout, stderr } = await run(command, args, { cwd, env: forRegistry(), timeoutMs: INSTALL_TIMEOUT_MS });
   if (code !== 0) throw new Error(`${command} ${args.join(' ')} ended with ${code}: ${stdout}${stderr}`);
 }
 

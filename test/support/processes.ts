@@ -69,6 +69,11 @@ function withoutExtraCertificates(options: RunOptions): RunOptions {
   return { ...options, env: { NODE_EXTRA_CA_CERTS: undefined, ...options.env } };
 }
 
+/** The variables for a program that fetches packages: the machine's NODE_EXTRA_CA_CERTS, which test/setup.ts puts aside. */
+export function forRegistry(): NodeJS.ProcessEnv {
+  return { NODE_EXTRA_CA_CERTS: process.env['REGISTRY_CA_CERTS'] ?? process.env['NODE_EXTRA_CA_CERTS'] };
+}
+
 /** Runs one of ottla's own tools as a process. */
 export function ottla(tool: string, args: readonly string[], options: RunOptions = {}): Promise<Finished> {
   return run(process.execPath, [join(repository, 'bin', tool), ...args], withoutExtraCertificates(options));
