@@ -29,6 +29,8 @@ import { streamsState } from './states/streams.ts';
 import { transactionState } from './states/transactions.ts';
 
 const CODECS = ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
+/** kcat learns of the end from an empty response, for which it would wait half a second. */
+const TO_THE_END = ['-e', '-q', '-X', 'fetch.wait.max.ms=10'];
 const STATES: readonly FolderState[] = [shareGroupState, streamsState, transactionState];
 const CONFIG = [
   'share.coordinator.snapshot.update.records.per.snapshot=1',
@@ -121,7 +123,7 @@ describe.skipIf(isMissing(apacheKafka, 'java', 'kcat'))('the data folder', () =>
     const parts: string[] = [];
     for (const codec of CODECS) {
       for (const partition of ['0', '1']) {
-        const read = ['-C', '-t', `kept-${codec}`, '-p', partition, '-e', '-q', '-f', '%t %p %o %k %s %T\n'];
+        const read = ['-C', '-t', `kept-${codec}`, '-p', partition, ...TO_THE_END, '-f', '%t %p %o %k %s %T\n'];
         parts.push((await run('kcat', ['-b', bootstrap, ...read])).stdout);
       }
     }

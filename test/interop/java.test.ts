@@ -16,6 +16,7 @@ import {
 import { delimiter, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { startBroker } from '../../src/index.ts';
+import { FAST_JVM } from '../support/java.ts';
 import {
   BackgroundProcess,
   type Finished,
@@ -30,8 +31,6 @@ import { until } from '../support/wait.ts';
 import { IS_WHOLE } from '../support/whole.ts';
 
 const WAIT_MS = 600_000;
-/** Short runs need neither the second compiler nor a parallel collector. */
-const FAST_JVM = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-XX:-UsePerfData'];
 const PLATFORM = `${process.platform === 'darwin' ? 'macos' : process.platform}-${process.arch}`;
 const SEED = process.env['OTTLA_JAVA_SEED'] ?? '1';
 const samples = join(repository, 'bindings/java/samples');

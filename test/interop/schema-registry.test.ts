@@ -4,6 +4,7 @@
  */
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { FAST_JVM } from '../support/java.ts';
 import { isMissing, ottla, repository, run, type ServedBroker, serve } from '../support/processes.ts';
 
 const programs = join(repository, 'test/interop/schema-registry');
@@ -71,7 +72,7 @@ describe.skipIf(isMissing(join(nodePackages, kafkajsPackage)))(kafkajsPackage, (
 describe.skipIf(isMissing('javac', flinkPackage))("Confluent's Java client and Flink's Avro serializer", () => {
   test('Avro', async () => {
     const classes = join(packages, 'java/*');
-    expect(await linesOf('java', '-cp', classes, join(programs, 'Flink.java'))).toEqual([
+    expect(await linesOf('java', ...FAST_JVM, '-cp', classes, join(programs, 'Flink.java'))).toEqual([
       'flink [{"name": "Ada", "age": 7}, {"name": "Bob", "age": 40}] [1, 2]',
       'compatible false',
       'refused 409',

@@ -12,11 +12,17 @@ export async function linesOf(command: string, args: string[]): Promise<string[]
   return stdout.trim().split('\n');
 }
 
+/** Short runs need neither the second compiler nor a parallel collector. */
+export const FAST_JVM = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-XX:-UsePerfData'];
+
 /** The options of `java` for a program with the libraries of Apache Kafka. They are there once its script has run. */
-export const WITH_KAFKA_LIBRARIES = ['-XX:TieredStopAtLevel=1', '-Dlog4j2.level=OFF', '-cp', join(kafkaHome, 'libs/*')];
+export const WITH_KAFKA_LIBRARIES = [...FAST_JVM, '-Dlog4j2.level=OFF', '-cp', join(kafkaHome, 'libs/*')];
+
+let libraries: Promise<unknown> | undefined;
 
 /** Runs a Java source file with the libraries of Apache Kafka. */
 export async function runJava(path: string, ...args: string[]): Promise<string[]> {
-  await linesOf(apacheKafka, ['kafka-topics', '--version']);
+  libraries ??= linesOf(apacheKafka, ['kafka-topics', '--version']);
+  await libraries;
   return linesOf('java', [...WITH_KAFKA_LIBRARIES, path, ...args]);
 }
