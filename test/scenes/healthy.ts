@@ -163,4 +163,16 @@ export const HEALTHY: readonly Scene[] = [
       stage.feed(0.2);
     },
   },
+  {
+    // The later runs find nothing to read.
+    name: 'job-comes-and-goes',
+    ...on('librdkafka', 'classic', 1, 2),
+    seconds: 50,
+    async script(stage) {
+      stage.repeat(2500, async () => {
+        if (stage.handledCount < 100) await stage.write(10);
+      });
+      stage.keepStarting({ endsWhenIdle: true }, 3000);
+    },
+  },
 ];

@@ -17,7 +17,7 @@ test.each([
   ['bursts', 'hangs-kafkajs', 'a false alarm'],
   ['hangs-kafkajs', 'bursts', 'not standing'],
   ['hangs-kafkajs', 'killed-java', 'a wrong cause'],
-  ['hangs-kafkajs', 'pauses-a-partition-kafkajs', 'a wrong place'],
+  ['hangs-kafkajs', 'pauses-a-partition-java', 'a wrong place'],
   ['hangs-kafkajs', 'one-of-two-groups-hangs', 'a wrong client'],
 ])('the truth of %s refuses the recording of %s as %s', (truth, recording, complaint) => {
   expect(judge(sceneNamed(truth), readRecording(sceneNamed(recording))).join('\n')).toContain(complaint);

@@ -80,6 +80,15 @@ const STANDING: Scene[] = [
     script: meetsPoison({ onPoison: 'hang', commitEvery: 1, ...LONG_SESSION }),
   },
   {
+    // kafkajs sends no heartbeat while it hangs. So the member expires, but its process and its connections stay.
+    name: 'hangs-past-its-session',
+    ...on('kafkajs', 'classic', 1, 1),
+    poison: LATER,
+    trouble: { kinds: ['standing'], client: CLIENT, place: LATER },
+    seconds: 50,
+    script: meetsPoison({ onPoison: 'hang', commitEvery: 1 }),
+  },
+  {
     // librdkafka goes on with fetches and heartbeats while its application hangs.
     name: 'hangs-librdkafka',
     ...on('librdkafka', 'consumer', 1, 1),
@@ -106,8 +115,25 @@ const STANDING: Scene[] = [
     script: meetsPoison({ onPoison: 'seek' }),
   },
   {
+    // The commits for the other partitions also commit the poison record. Only the fetches show its offset.
+    name: 'seeks-back-in-one-partition',
+    ...on('librdkafka', 'classic', 1, 3),
+    poison: IN_SECOND_PARTITION,
+    trouble: { kinds: ['standing'], client: CLIENT, place: IN_SECOND_PARTITION },
+    seconds: 40,
+    script: meetsPoison({ onPoison: 'seek', commitEvery: 1 }),
+  },
+  {
     name: 'pauses-a-partition-kafkajs',
     ...on('kafkajs', 'classic', 3, 3),
+    poison: IN_SECOND_PARTITION,
+    trouble: { kinds: ['standing'], client: CLIENT, place: IN_SECOND_PARTITION },
+    seconds: 40,
+    script: meetsPoison({ onPoison: 'pause' }),
+  },
+  {
+    name: 'pauses-a-partition-java',
+    ...on('java', 'consumer', 1, 3),
     poison: IN_SECOND_PARTITION,
     trouble: { kinds: ['standing'], client: CLIENT, place: IN_SECOND_PARTITION },
     seconds: 40,
@@ -187,6 +213,32 @@ const CRASHING: Scene[] = [
 ];
 
 const REBALANCING: Scene[] = [
+  {
+    // Each batch takes too long, so its commit fails and it comes again. The Java client tells the broker why it leaves.
+    name: 'exceeds-poll-interval-java',
+    ...on('java', 'classic', 1, 1),
+    trouble: {
+      kinds: ['rebalancing', 'crashing'],
+      passing: ['standing'],
+      client: CLIENT,
+      mentions: 'max.poll.interval.ms',
+    },
+    seconds: 40,
+    script: isTooSlow(50, 1, { workMs: 500, commitEvery: 10, 'max.poll.records': 10, 'max.poll.interval.ms': 3000 }),
+  },
+  {
+    // librdkafka gives no reason, but it leaves and joins again on the same connection.
+    name: 'exceeds-poll-interval-librdkafka',
+    ...on('librdkafka', 'consumer', 1, 1),
+    trouble: {
+      kinds: ['rebalancing', 'crashing'],
+      passing: ['standing'],
+      client: CLIENT,
+      mentions: 'max.poll.interval.ms',
+    },
+    seconds: 45,
+    script: isTooSlow(50, 1, { workMs: 5000, commitEvery: 1, 'max.poll.interval.ms': 3000 }),
+  },
   {
     name: 'storm-classic',
     ...on('librdkafka', 'classic', 1, 4),
