@@ -4,7 +4,6 @@ import type { TopicOverview } from '../../src/inspect/topic-overview.ts';
 import type { Verdict } from '../../src/inspect/verdict/types.ts';
 import type { GroupDetail, GroupsEvent } from '../../src/page/api.ts';
 import type { FlowEdge, FlowEvent } from '../../src/page/flow/api.ts';
-import { EXEC_CLUSTER_VARIABLE } from '../../src/tools/shared/local-nodes/running-nodes.ts';
 import { EventReader } from '../page/event-reader.ts';
 import { ottla } from '../support/processes.ts';
 import { described, falsehoodsIn, falsehoodsOf, gapsOf, verdictAt } from './judge.ts';
@@ -27,22 +26,24 @@ interface Look {
   readonly exitCode: number | null;
 }
 
+/** A screen gets null while it loads. */
 async function firstEvent<T>(url: string, name: string): Promise<T> {
   const reader = await EventReader.open(url);
-  return reader.next<T>(name).finally(() => reader.close());
+  let event: T | null = null;
+  while (event === null) event = await reader.next<T | null>(name);
+  await reader.close();
+  return event;
 }
 
 async function look({ kafka }: Stage, group: string): Promise<Look> {
   const options = ['--bootstrap-server', kafka.bootstrapServers, '--output', 'json'];
-  // The tools ask a broker for its account only when they know that it is ottla's, as they do below `ottla exec`.
-  const env = { [EXEC_CLUSTER_VARIABLE]: kafka.clusterId };
   const [doctor, topics, library, page, groups, detail, flow, waitMessage] = await Promise.all([
-    ottla('ottla', ['doctor', ...options], { env }),
-    ottla('ottla', ['topics', ...options], { env }),
+    ottla('ottla', ['doctor', ...options]),
+    ottla('ottla', ['topics', ...options]),
     kafka.doctor(),
     fetch(`${kafka.url}/_/doctor`).then((response) => response.json() as Promise<Diagnosis>),
     firstEvent<GroupsEvent>(`${kafka.url}/_/groups/live`, 'groups'),
-    firstEvent<GroupDetail | null>(`${kafka.url}/_/groups/${group}/live`, 'group'),
+    firstEvent<GroupDetail>(`${kafka.url}/_/groups/${group}/live`, 'group'),
     firstEvent<FlowEvent>(`${kafka.url}/_/flow/live`, 'flow'),
     kafka.waitForGroup(group, { members: 99, timeoutMs: 500 }).then(() => 'the wait has succeeded', String),
   ]);
@@ -56,7 +57,7 @@ async function look({ kafka }: Stage, group: string): Promise<Look> {
       'ottla doctor': diagnosis.verdicts?.find((verdict) => verdict.group === group),
       'ottla topics': readers.find((reader) => reader.group === group)?.verdict,
       'the screen Groups': groups.groups.find(({ groupId }) => groupId === group)?.verdict,
-      'the screen of the group': detail?.verdict,
+      'the screen of the group': detail.verdict,
     },
     alarms: {
       'ottla doctor': alarmsOf(diagnosis.findings),

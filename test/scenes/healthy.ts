@@ -1,6 +1,6 @@
 /** The scenes in which an application is healthy, but odd. */
 import type { Settings } from './applications.ts';
-import { BYSTANDER, GROUP, on, type Scene, TOPIC } from './scene.ts';
+import { BYSTANDER, CLIENT, GROUP, on, type Scene, TOPIC } from './scene.ts';
 import type { Stage } from './stage.ts';
 
 /** An application works on records that arrive at a steady rate. */
@@ -164,15 +164,114 @@ export const HEALTHY: readonly Scene[] = [
     },
   },
   {
-    // The later runs find nothing to read.
+    // Only the third run shows a habit. Records that wait before it are rightly told as those of a stopped group.
     name: 'job-comes-and-goes',
     ...on('librdkafka', 'classic', 1, 2),
-    seconds: 50,
+    seconds: 40,
     async script(stage) {
-      stage.repeat(2500, async () => {
-        if (stage.handledCount < 100) await stage.write(10);
-      });
+      await stage.write(10);
+      for (let run = 1; run <= 3; run++) {
+        if (run > 1) await stage.pass(3000);
+        await stage.run({ endsWhenIdle: true });
+      }
+      stage.repeat(2500, () => stage.write(10));
+      await stage.pass(3000);
       stage.keepStarting({ endsWhenIdle: true }, 3000);
+    },
+  },
+  {
+    name: 'scales-up-and-down',
+    ...on('librdkafka', 'classic', 1, 6),
+    seconds: 15,
+    async script(stage) {
+      stage.feed(12);
+      const settings = { 'partition.assignment.strategy': 'cooperative-sticky' };
+      const running = [];
+      for (let i = 0; i < 5; i++) running.push(await stage.startWorking(settings));
+      for (const application of running.slice(1)) {
+        await stage.pass(4000);
+        await stage.close(application);
+      }
+    },
+  },
+  {
+    name: 'rolls-twice',
+    ...on('librdkafka', 'classic', 1, 4),
+    seconds: 10,
+    async script(stage) {
+      stage.feed(8);
+      const running = await Promise.all([stage.startWorking(), stage.startWorking()]);
+      for (let i = 0; i < 4; i++) {
+        await stage.pass(3000);
+        // The successor comes before its predecessor goes.
+        running.push(await stage.startWorking());
+        for (const application of running.splice(0, 1)) await stage.close(application);
+      }
+    },
+  },
+  {
+    name: 'more-members-than-partitions',
+    ...on('kafkajs', 'classic', 1, 1),
+    seconds: 30,
+    async script(stage) {
+      stage.start();
+      stage.start();
+      await stage.write(1);
+      await stage.startWorking({ 'group.id': BYSTANDER });
+      stage.feed(4);
+    },
+  },
+  {
+    name: 'coordinator-and-leaders-move',
+    ...on('java', 'classic', 3, 2),
+    seconds: 20,
+    async script(stage) {
+      await keepsUp(5, {})(stage);
+      for (let i = 0; i < 3; i++) {
+        await stage.pass(7000);
+        await stage.kafka.moveCoordinator(GROUP);
+        await stage.kafka.moveLeader(TOPIC, i % 2);
+      }
+    },
+  },
+  {
+    name: 'loses-its-connections',
+    ...on('librdkafka', 'consumer', 1, 2),
+    seconds: 15,
+    async script(stage) {
+      await keepsUp(5, {})(stage);
+      for (let i = 0; i < 3; i++) {
+        await stage.pass(7000);
+        await stage.kafka.fault({ clientId: CLIENT, disconnect: true, times: 2 });
+      }
+    },
+  },
+  {
+    name: 'wakes-after-a-long-rest',
+    ...on('kafkajs', 'classic', 1, 3),
+    seconds: 30,
+    async script(stage) {
+      await drains(3, { workMs: 200 })(stage);
+      await stage.pass(35_000);
+      await stage.write(90);
+    },
+  },
+  {
+    name: 'each-record-takes-12-seconds',
+    ...on('librdkafka', 'classic', 1, 1),
+    seconds: 45,
+    async script(stage) {
+      await stage.write(6);
+      await stage.startWorking({ workMs: 12_000, commitEvery: 1 });
+    },
+  },
+  {
+    name: 'drains-while-records-arrive',
+    ...on('java', 'consumer', 1, 3),
+    seconds: 60,
+    async script(stage) {
+      await drains(450, { workMs: 80, 'max.poll.records': 20 })(stage);
+      stage.feed(4);
     },
   },
 ];

@@ -76,12 +76,15 @@ export class Stage {
 
   /** Starts an application again whenever it has ended, as a supervisor does. */
   keepStarting(settings: Settings, pauseMs: number): void {
-    this.repeat(pauseMs, async () => {
-      const application = this.start(settings);
-      this.#expectedToEnd.add(application);
-      await new Promise((resolve) => application.child.once('close', resolve));
-      if (application.exit?.code === 1) throw new Error(`an application has failed: ${application.stderr}`);
-    });
+    this.repeat(pauseMs, () => this.run(settings));
+  }
+
+  /** Starts an application that ends by itself, and waits for that. */
+  async run(settings: Settings): Promise<void> {
+    const application = this.start(settings);
+    this.#expectedToEnd.add(application);
+    await new Promise((resolve) => application.child.once('close', resolve));
+    if (application.exit?.code === 1) throw new Error(`an application has failed: ${application.stderr}`);
   }
 
   /** Lets an application close its consumer, and waits for its end. */

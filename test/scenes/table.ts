@@ -1,8 +1,9 @@
 import { HEALTHY } from './healthy.ts';
+import { POISONED } from './poisoned.ts';
 import type { Scene } from './scene.ts';
 import { TROUBLED } from './troubled.ts';
 
-export const SCENES: readonly Scene[] = [...TROUBLED, ...HEALTHY];
+export const SCENES: readonly Scene[] = [...POISONED, ...TROUBLED, ...HEALTHY];
 
 export function sceneNamed(name: string): Scene {
   const scene = SCENES.find((candidate) => candidate.name === name);

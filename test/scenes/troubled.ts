@@ -1,216 +1,17 @@
-/** The scenes in which an application has trouble. */
+/** The scenes in which an application has a trouble that no record causes. */
 import { Partitioners } from 'kafkajs';
 import { ottla } from '../support/processes.ts';
-import type { Settings } from './applications.ts';
-import { BYSTANDER, CLIENT, GROUP, on, type Place, type Scene, TOPIC } from './scene.ts';
-import { LONG_SESSION_MS, type Stage } from './stage.ts';
-
-const LONG_SESSION = { 'session.timeout.ms': LONG_SESSION_MS };
-/** A group waits for a killed member until its session ends. Kafka allows no shorter one. */
-const SHORT_SESSION = { 'session.timeout.ms': 6000, 'heartbeat.interval.ms': 1000 };
-const DEFAULT_CLIENT_ID = { 'client.id': undefined };
-
-const FIRST: Place = { partition: 0, offset: 0 };
-const LATER: Place = { partition: 0, offset: 20 };
-const IN_SECOND_PARTITION: Place = { partition: 1, offset: 8 };
-
-/** An application works on arriving records until it meets the poison record. */
-const meetsPoison = (settings: Settings) => async (stage: Stage) => {
-  await stage.write(1);
-  await stage.startWorking(settings);
-  stage.feed(4);
-  await stage.untilTroubled();
-};
-
-/** A supervisor starts the application again after each crash. */
-const crashes = (settings: Settings) => async (stage: Stage) => {
-  await stage.write(30);
-  stage.feed(2);
-  stage.keepStarting({ commitEvery: 1, ...settings }, 2000);
-  await stage.untilTroubled();
-};
-
-/** The application is too slow from its start. */
-const isTooSlow = (backlog: number, perSecond: number, settings: Settings) => async (stage: Stage) => {
-  await stage.write(backlog);
-  stage.feed(perSecond);
-  await stage.start(settings).untilPrinted(/started/);
-  stage.isTroubled = true;
-};
-
-/** One member stays, and a second one comes and goes. */
-const hasVisitor = (stayMs: number) => async (stage: Stage) => {
-  stage.feed(4);
-  await stage.startWorking();
-  stage.repeat(1000, async () => {
-    const visitor = stage.start({ 'client.id': 'visitor' });
-    await visitor.untilPrinted(/started/);
-    await stage.pass(stayMs);
-    stage.isTroubled = true;
-    await stage.close(visitor);
-  });
-  await stage.untilTroubled();
-};
-
-/** The last of the members is killed while all of them work. */
-const losesMember = (members: number, settings: Settings) => async (stage: Stage) => {
-  stage.feed(4);
-  for (let i = 1; i < members; i++) await stage.startWorking(settings);
-  const victim = await stage.startWorking(settings);
-  await stage.pass(6000);
-  stage.isTroubled = true;
-  await stage.kill(victim);
-};
-
-async function stops(stage: Stage): Promise<void> {
-  stage.feed(4);
-  const application = await stage.startWorking();
-  await stage.pass(5000);
-  stage.isTroubled = true;
-  await stage.close(application);
-}
-
-const STANDING: Scene[] = [
-  {
-    name: 'hangs-kafkajs',
-    ...on('kafkajs', 'classic', 1, 1),
-    poison: LATER,
-    trouble: { kinds: ['standing'], client: CLIENT, place: LATER },
-    seconds: 30,
-    script: meetsPoison({ onPoison: 'hang', commitEvery: 1, ...LONG_SESSION }),
-  },
-  {
-    // kafkajs sends no heartbeat while it hangs. So the member expires, but its process and its connections stay.
-    name: 'hangs-past-its-session',
-    ...on('kafkajs', 'classic', 1, 1),
-    poison: LATER,
-    trouble: { kinds: ['standing'], client: CLIENT, place: LATER },
-    seconds: 50,
-    script: meetsPoison({ onPoison: 'hang', commitEvery: 1 }),
-  },
-  {
-    // librdkafka goes on with fetches and heartbeats while its application hangs.
-    name: 'hangs-librdkafka',
-    ...on('librdkafka', 'consumer', 1, 1),
-    poison: LATER,
-    trouble: { kinds: ['standing'], client: CLIENT, place: LATER },
-    seconds: 40,
-    script: meetsPoison({ onPoison: 'hang', commitEvery: 1 }),
-  },
-  {
-    // All partitions stand still, and the automatic commits are older than the record. So the place is not knowable.
-    name: 'hangs-java',
-    ...on('java', 'classic', 3, 3),
-    poison: { partition: 1, offset: 16 },
-    trouble: { kinds: ['standing'], client: CLIENT },
-    seconds: 40,
-    script: meetsPoison({ onPoison: 'hang' }),
-  },
-  {
-    name: 'seeks-back-java',
-    ...on('java', 'consumer', 1, 1),
-    poison: LATER,
-    trouble: { kinds: ['standing'], client: CLIENT, place: LATER },
-    seconds: 30,
-    script: meetsPoison({ onPoison: 'seek' }),
-  },
-  {
-    // The commits for the other partitions also commit the poison record. Only the fetches show its offset.
-    name: 'seeks-back-in-one-partition',
-    ...on('librdkafka', 'classic', 1, 3),
-    poison: IN_SECOND_PARTITION,
-    trouble: { kinds: ['standing'], client: CLIENT, place: IN_SECOND_PARTITION },
-    seconds: 40,
-    script: meetsPoison({ onPoison: 'seek', commitEvery: 1 }),
-  },
-  {
-    name: 'pauses-a-partition-kafkajs',
-    ...on('kafkajs', 'classic', 3, 3),
-    poison: IN_SECOND_PARTITION,
-    trouble: { kinds: ['standing'], client: CLIENT, place: IN_SECOND_PARTITION },
-    seconds: 40,
-    script: meetsPoison({ onPoison: 'pause' }),
-  },
-  {
-    name: 'pauses-a-partition-java',
-    ...on('java', 'consumer', 1, 3),
-    poison: IN_SECOND_PARTITION,
-    trouble: { kinds: ['standing'], client: CLIENT, place: IN_SECOND_PARTITION },
-    seconds: 40,
-    script: meetsPoison({ onPoison: 'pause' }),
-  },
-  {
-    name: 'one-of-two-groups-hangs',
-    ...on('kafkajs', 'classic', 1, 1),
-    poison: LATER,
-    trouble: { kinds: ['standing'], client: 'kafkajs', place: LATER },
-    hasBystander: true,
-    seconds: 30,
-    async script(stage) {
-      stage.start({ 'group.id': BYSTANDER, ...DEFAULT_CLIENT_ID });
-      await meetsPoison({ onPoison: 'hang', commitEvery: 1, ...DEFAULT_CLIENT_ID, ...LONG_SESSION })(stage);
-    },
-  },
-];
-
-const CRASHING: Scene[] = [
-  {
-    name: 'crashes-and-closes',
-    ...on('librdkafka', 'classic', 1, 1),
-    poison: LATER,
-    trouble: { kinds: ['crashing'], passing: ['stopped'], client: CLIENT, place: LATER },
-    seconds: 30,
-    script: crashes({ onPoison: 'close' }),
-  },
-  {
-    name: 'crashes-at-the-first-record',
-    ...on('java', 'consumer', 1, 1),
-    poison: FIRST,
-    trouble: { kinds: ['crashing'], passing: ['stopped'], client: CLIENT, place: FIRST },
-    seconds: 40,
-    script: crashes({ onPoison: 'close' }),
-  },
-  {
-    name: 'crashes-and-is-killed',
-    ...on('kafkajs', 'classic', 1, 1),
-    poison: LATER,
-    trouble: { kinds: ['crashing'], passing: ['dead', 'stopped'], client: CLIENT, place: LATER },
-    seconds: 45,
-    script: crashes({ onPoison: 'kill', ...SHORT_SESSION }),
-  },
-  {
-    name: 'is-killed-at-the-first-record',
-    ...on('librdkafka', 'classic', 3, 1),
-    poison: FIRST,
-    trouble: { kinds: ['crashing'], passing: ['dead', 'stopped'], client: CLIENT, place: FIRST },
-    seconds: 45,
-    script: crashes({ onPoison: 'kill', ...SHORT_SESSION }),
-  },
-  {
-    // A crash may come before the other partitions have their turn. Then they stand still, too, but hold no poison.
-    name: 'crashes-with-three-partitions',
-    ...on('librdkafka', 'consumer', 3, 3),
-    poison: IN_SECOND_PARTITION,
-    trouble: {
-      kinds: ['crashing'],
-      passing: ['stopped'],
-      client: CLIENT,
-      place: IN_SECOND_PARTITION,
-      mayLackPlace: true,
-    },
-    seconds: 40,
-    script: crashes({ onPoison: 'close' }),
-  },
-  {
-    // kafkajs tries the record five more times. Then it leaves the group, and joins again in the same process.
-    name: 'throws-in-kafkajs',
-    ...on('kafkajs', 'classic', 1, 1),
-    poison: LATER,
-    trouble: { kinds: ['crashing', 'standing'], passing: ['stopped'], client: CLIENT, place: LATER },
-    seconds: 60,
-    script: meetsPoison({ onPoison: 'throw' }),
-  },
-];
+import { BYSTANDER, CLIENT, GROUP, on, type Scene, TOPIC } from './scene.ts';
+import {
+  DEFAULT_CLIENT_ID,
+  hasVisitor,
+  isTooSlow,
+  LATER,
+  LONG_SESSION,
+  losesMember,
+  SHORT_SESSION,
+  stops,
+} from './scripts.ts';
 
 const REBALANCING: Scene[] = [
   {
@@ -238,6 +39,21 @@ const REBALANCING: Scene[] = [
     },
     seconds: 45,
     script: isTooSlow(50, 1, { workMs: 5000, commitEvery: 1, 'max.poll.interval.ms': 3000 }),
+  },
+  {
+    // kafkajs sends heartbeats only between two records.
+    name: 'works-longer-than-its-session',
+    ...on('kafkajs', 'classic', 1, 1),
+    trouble: { kinds: ['rebalancing'], passing: ['standing'], client: CLIENT, mentions: 'session' },
+    seconds: 50,
+    script: isTooSlow(50, 1, { workMs: 8000, ...SHORT_SESSION }),
+  },
+  {
+    name: 'storm-kafkajs',
+    ...on('kafkajs', 'classic', 1, 4),
+    trouble: { kinds: ['rebalancing'], client: 'visitor' },
+    seconds: 60,
+    script: hasVisitor(7000),
   },
   {
     name: 'storm-classic',
@@ -308,6 +124,21 @@ const WAITING: Scene[] = [
     script: isTooSlow(600, 20, { workMs: 100, commitEvery: 10, 'max.poll.records': 10 }),
   },
   {
+    name: 'falls-behind-in-one-partition',
+    ...on('librdkafka', 'consumer', 1, 2),
+    trouble: { kinds: ['falling-behind'], client: CLIENT, mentions: 'more members do not help' },
+    seconds: 45,
+    async script(stage) {
+      await stage.write(2);
+      await stage.startWorking({ workMs: 200 });
+      stage.repeat(
+        500,
+        async () => void (await stage.kafka.produce(TOPIC, Array(5).fill({ partition: 1, value: 'order' }))),
+      );
+      stage.isTroubled = true;
+    },
+  },
+  {
     name: 'held-by-a-transaction',
     ...on('librdkafka', 'consumer', 1, 1),
     trouble: { kinds: ['held'], place: LATER, mentions: 'refunds' },
@@ -350,4 +181,4 @@ const WAITING: Scene[] = [
   },
 ];
 
-export const TROUBLED: readonly Scene[] = [...STANDING, ...CRASHING, ...REBALANCING, ...DEAD, ...WAITING];
+export const TROUBLED: readonly Scene[] = [...REBALANCING, ...DEAD, ...WAITING];

@@ -62,6 +62,7 @@ export interface SeenReading extends Client {
   readonly sentOffset: number;
   readonly sentFromOffset: number;
   readonly repeatedOffset: number;
+  readonly repeatedMs: number;
   readonly repeatCount: number;
   readonly awaitedOffset: number;
   readonly awaitedUntilMs: number;
@@ -153,7 +154,12 @@ function readingsOf(
       for (const [partition, reading] of readings.ofTopic(id)) {
         if (found.length === MAX_READINGS) return;
         const lastMs = wall(inLastFetch.get(topic)?.has(partition) ? lastFetchMs : reading.lastMs);
-        const times = { firstMs: wall(reading.firstMs), lastMs, awaitedUntilMs: wall(reading.awaitedUntilMs) };
+        const times = {
+          firstMs: wall(reading.firstMs),
+          lastMs,
+          repeatedMs: wall(reading.repeatedMs),
+          awaitedUntilMs: wall(reading.awaitedUntilMs),
+        };
         found.push({ topic, partition, ...client, ...reading, ...times });
       }
     }

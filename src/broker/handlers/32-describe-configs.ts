@@ -6,6 +6,7 @@
  */
 
 import { KafkaError } from '../../base/kafka-error.ts';
+import { HTTP_SIGN } from '../../base/own-clients.ts';
 import { type ConfigKind, documentationOf } from '../../configs/documentation/documentation.ts';
 import { errorFields } from '../../groups/answers.ts';
 import {
@@ -45,6 +46,11 @@ const KIND_BY_TYPE: ReadonlyMap<number, ConfigKind> = new Map([
   [RESOURCE_GROUP, 'group'],
   [RESOURCE_CLIENT_METRICS, 'clientMetrics'],
 ]);
+
+const SIGN: DescribedConfig = {
+  ...{ name: HTTP_SIGN, value: 'true', readOnly: true, isSensitive: false },
+  ...{ configSource: 0, configType: 0, synonyms: [], documentation: null },
+};
 
 type Resource = DescribeConfigsRequest['resources'][number];
 
@@ -117,6 +123,7 @@ function describe(services: BrokerServices, resource: Resource, includeSynonyms:
       if (resourceName === '') throw invalid('Client metrics subscription name must not be empty');
       return describeClientMetricsConfigs(ownConfigs, names, includeSynonyms);
     case RESOURCE_BROKER:
+      if (names?.has(HTTP_SIGN)) return services.listeners.httpAcceptor === undefined ? [] : [SIGN];
       if (resourceName === '') return describeDefaultBrokerConfigs(config, names, includeSynonyms);
       checkBrokerId(resourceName, services.nodeId, ' or empty string,');
       return describeBrokerConfigs(config, names, includeSynonyms);

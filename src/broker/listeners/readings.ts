@@ -19,8 +19,9 @@ export class Reading {
   /** The offset after the last record that was sent, and the fetch offset of that response. */
   sentOffset: number;
   sentFromOffset: number;
-  /** The offset to which the reader has last gone back, and how often in a row. */
+  /** The offset to which the reader has last gone back, when, and how often in a row. */
   repeatedOffset = -1;
+  repeatedMs = 0;
   repeatCount = 0;
   /** The last offset for which the reader had to wait, and the end of that wait. */
   awaitedOffset = -1;
@@ -41,6 +42,7 @@ export class Reading {
     if (offset < this.sentOffset) {
       this.repeatCount = offset === this.repeatedOffset ? this.repeatCount + 1 : 1;
       this.repeatedOffset = offset;
+      this.repeatedMs = nowMs;
     }
     this.offset = offset;
     this.sentOffset = offset;

@@ -34,7 +34,7 @@ export interface BrokerServices extends FromNode<'nodeId' | 'clusterId' | 'clock
   /** The brokers' addresses from the view of a client. */
   readonly cluster: ClusterView;
   readonly replicaManager: ReplicaManager;
-  readonly listeners: Pick<Listeners, 'memory' | 'turns' | 'problems'>;
+  readonly listeners: Pick<Listeners, 'memory' | 'turns' | 'problems' | 'httpAcceptor'>;
   readonly dispatch: {
     /** The entries of the ApiVersions response on a type of listener. */
     advertisedApis(listenerType: ListenerType): readonly AdvertisedApi[];

@@ -5,85 +5,18 @@ import type { Life } from '../../broker/steering.ts';
 import { commandLine, listed, type Terminal } from '../words.ts';
 import { firstArrival, isWaiting, lastMoveMs, maxOf, type Waiting } from './marks.ts';
 import * as say from './phrases.ts';
-import { isSameClient, livesById, readingsOf } from './readers.ts';
-import type { GroupEvidence, Judgement, MemberEvidence } from './types.ts';
+import { isSameClient } from './readers.ts';
+import { type DeadMember, goesOn, LOOP_OVER_MS, ROUNDS, type Run, rowOf, runsOf, TOGETHER_MS } from './runs.ts';
+import type { GroupEvidence, Judgement } from './types.ts';
 
-/** A program that ends this often in a row does not only restart. Rolling restarts replace every member, so they get more rounds. */
-const ROUNDS = 3;
+/** Rolling restarts replace every member, so they get more rounds. */
 const ROLLING_ROUNDS = 5;
-const LOOP_MS = 600_000;
-/** A loop is over when no round has ended for this long, or for three of its rounds. */
-const CRASHES_OVER_MS = 60_000;
 const STORM_OVER_MS = 15_000;
 const SHORT_LIFE_MS = 60_000;
 /** Rebalances in a minute that no join or leave explains. A cooperative group needs up to three for each of those. */
 const OWN_REBALANCES = 6;
 const REBALANCES_PER_CHANGE = 3;
-/** A client that has only lost its connection is back with its next heartbeat. A static member may restart for a while. */
-const RECONNECT_MS = 7000;
-const STATIC_RESTART_MS = 15_000;
-/** The connections of a process that ends close within this time. */
-const TOGETHER_MS = 500;
 const LIST_LIMITS = { topics: 20, partitions: 50 };
-
-/** A run of a program that has ended. */
-interface Run {
-  readonly clientId: string;
-  readonly startMs: number;
-  readonly endMs: number;
-  /** True when it did not say goodbye. */
-  readonly isLost: boolean;
-  readonly reason: string;
-  readonly life?: Life;
-}
-
-interface DeadMember {
-  readonly member: MemberEvidence;
-  readonly life: Life;
-  readonly sinceMs: number;
-}
-
-/** The members whose processes have ended, although the group still counts them. */
-export function deadMembers({ account, members, partitions, nowMs }: GroupEvidence): DeadMember[] {
-  const lives = livesById(account?.lives);
-  return members.flatMap((member) => {
-    const life = lives.get(member.memberId);
-    const sinceMs = life?.closedMs ?? life?.end?.timeMs;
-    if (life === undefined || sinceMs === undefined) return [];
-    const own = partitions.filter(({ memberId }) => memberId === member.memberId || memberId === null);
-    const hasEnded = (): boolean =>
-      own.some(({ readings }) =>
-        readingsOf(member, life, readings).some(({ closedMs }) => Math.abs((closedMs ?? 0) - sinceMs) < TOGETHER_MS),
-      ) && !account?.reconnections.some((it) => isSameClient(it, member) && it.timeMs >= sinceMs);
-    const patienceMs = member.isStatic ? STATIC_RESTART_MS : hasEnded() ? TOGETHER_MS : RECONNECT_MS;
-    return nowMs - sinceMs >= patienceMs ? { member, life, sinceMs } : [];
-  });
-}
-
-function runsOf({ account, nowMs }: GroupEvidence, dead: readonly DeadMember[]): Run[] {
-  const runs = (account?.lives ?? []).flatMap((life) => {
-    const { clientId, end, closedMs, joinedMs } = life;
-    if (end === null && !dead.some((it) => it.life === life)) return [];
-    const endMs = Math.min(closedMs ?? nowMs, end?.timeMs ?? nowMs);
-    const isLost = end === null || end.kind === 'expired';
-    const reason = closedMs !== null && isLost ? 'ends without leaving the group' : (end?.text ?? '');
-    return { clientId, startMs: joinedMs ?? 0, endMs, isLost, reason, life };
-  });
-  return runs.filter(({ endMs }) => nowMs - endMs < LOOP_MS);
-}
-
-/** The longest row of runs in which each begins after the one before has ended. Members that end side by side are no loop. */
-function rowOf(runs: readonly Run[]): Run[] {
-  const row: Run[] = [];
-  for (const run of runs.toSorted((a, b) => a.endMs - b.endMs))
-    if (run.startMs >= (row.at(-1)?.endMs ?? 0)) row.push(run);
-  return row;
-}
-
-function goesOn(row: readonly Run[], overMs: number, nowMs: number): boolean {
-  const [firstMs = 0, lastMs = 0] = [row[0]?.endMs, row.at(-1)?.endMs];
-  return nowMs - lastMs < Math.max(overMs, (ROUNDS * (lastMs - firstMs)) / Math.max(1, row.length - 1));
-}
 
 function hasHad({ partitions: had }: Life, { topic, partition }: Waiting): boolean {
   const numbers = had.find((it) => it.topic === topic)?.partitions;
@@ -113,14 +46,23 @@ function runsAt(partition: Waiting, runs: readonly Run[], { account, members, no
   return rowOf([...ofMembers, ...ofOthers].filter(({ endMs }) => endMs >= sinceMs));
 }
 
-/** A round takes a whole session when the program is killed, so two such rounds are enough. */
-function isLoop(row: readonly Run[], nowMs: number): boolean {
+/** The number of times that a program which has ended had fetched the next record, if it went back to it again and again. */
+function triesAt({ readings, next }: Waiting, { clientId, endMs }: Run): number {
+  const ended = readings.filter((it) => it.clientId === clientId && Math.abs((it.closedMs ?? 0) - endMs) < TOGETHER_MS);
+  return maxOf(ended, (it) => (it.repeatedOffset === next && it.repeatCount >= ROUNDS ? it.repeatCount + 1 : 0));
+}
+
+/** A round takes a whole session when the program is killed, so two such rounds are enough. One is, when it had many tries. */
+function isLoop(partition: Waiting, row: readonly Run[], nowMs: number): boolean {
   const last = row.at(-1);
   const isKilledAgain =
     row.length === 2 &&
-    row.every(({ isLost }) => isLost) &&
+    row.every(({ isLost, life }) => isLost && life?.closedMs !== null) &&
     (last?.endMs ?? 0) - (last?.life?.assignedMs ?? 0) < STORM_OVER_MS;
-  return (row.length >= ROUNDS || isKilledAgain) && goesOn(row, CRASHES_OVER_MS, nowMs);
+  return (
+    (row.length >= ROUNDS || isKilledAgain || row.some((run) => triesAt(partition, run) > 0)) &&
+    goesOn(row, LOOP_OVER_MS, nowMs)
+  );
 }
 
 export function crashing(
@@ -133,7 +75,7 @@ export function crashing(
   const waiting = partitions.filter(isWaiting);
   const loops = waiting
     .map((partition) => ({ partition, row: runsAt(partition, runs, evidence) }))
-    .filter(({ row }) => isLoop(row, nowMs))
+    .filter(({ partition, row }) => isLoop(partition, row, nowMs))
     // The program has worked its way up to the bad record. It may never have come to the other partitions.
     .sort((a, b) => b.row.length - a.row.length || lastMoveMs(b.partition) - lastMoveMs(a.partition));
   const [loop] = loops;
@@ -151,23 +93,26 @@ export function crashing(
   const facts = [`the last one ${last.reason}`, ...(waiting.length === 0 ? [] : [say.nextText(waiting)])];
   if (loop !== undefined) {
     const place = say.placeOf(loop.partition);
-    const others = loops.slice(1).map(({ partition }) => say.placeOf(partition));
+    const suspects = loops.map(({ partition }) => partition);
+    const deed =
+      row.length === 1
+        ? `has tried that record ${count(triesAt(loop.partition, last))} times, and ended ${say.agoText(nowMs - last.endMs)}`
+        : `starts, reads from there and ends, ${times}`;
     const cause =
       loop.partition.committed === null
         ? 'That record or a later one ends it, or it never commits.'
         : 'That record, or one after it that is not committed, probably ends it.';
-    const elsewhere = others.length === 0 ? '' : ` The record may also be in ${listed(others, say.placeText)}.`;
     return {
       ...base,
       place,
-      topics: say.topicsOf([place, ...others]),
-      sentence: `${say.groupText(evidence)} crashes at offset ${count(place.offset)} of ${say.partitionText(place)}: ${say.clientText(last)} starts, reads from there and ends, ${times}. ${cause}${elsewhere}`,
+      topics: say.topicsOf(suspects),
+      sentence: `${say.groupText(evidence)} crashes at offset ${count(place.offset)} of ${say.partitionText(place)}: ${say.clientText(last)} ${deed}. ${cause}${say.elsewhereText(suspects, loop.partition)}`,
       evidence: [...facts, say.waitingText(waiting, nowMs)],
       command: say.showRecordCommand(terminal, place),
     };
   }
   const isOver = waiting.length === 0 || maxOf(partitions, lastMoveMs) > last.endMs;
-  if (row.length < ROUNDS || (isOver && nowMs - last.endMs > CRASHES_OVER_MS)) return undefined;
+  if (row.length < ROUNDS || (isOver && nowMs - last.endMs > LOOP_OVER_MS)) return undefined;
   const [next] = waiting.map(say.placeOf);
   return {
     ...base,
@@ -175,6 +120,15 @@ export function crashing(
     evidence: facts,
     command: next === undefined ? null : say.showRecordCommand(terminal, next),
   };
+}
+
+/** The partition at whose next record the last member has ended, while the present one has not yet come past it. */
+export function triedAgain(evidence: GroupEvidence, waiting: readonly Waiting[]): Waiting | undefined {
+  const runs = runsOf(evidence, []);
+  const movedMs = maxOf(evidence.partitions, lastMoveMs);
+  return waiting.find((partition) =>
+    runsAt(partition, runs, evidence).some(({ endMs }) => endMs > movedMs + TOGETHER_MS),
+  );
 }
 
 export function storm(evidence: GroupEvidence, terminal: Terminal): Judgement | undefined {
@@ -245,7 +199,7 @@ export function died(evidence: GroupEvidence, dead: readonly DeadMember[], termi
     sinceMs,
     client: member.clientId,
     topics: say.topicsOf(own),
-    sentence: `${say.groupText(evidence)} has a dead member: the connections of ${say.clientText(member)} closed ${durationText(nowMs - sinceMs)} ago. ${effect} until its session expires.`,
+    sentence: `${say.groupText(evidence)} has a dead member: the connections of ${say.clientText(member)} closed ${say.agoText(nowMs - sinceMs)}. ${effect} until its session expires.`,
     evidence: [
       ...(dead.length > 1 ? [`${count(dead.length)} members are dead`] : []),
       ...(own.length === 0 ? [] : [listed(own, say.partitionText)]),

@@ -3,7 +3,7 @@ import { count, counted } from '../../base/text/counts.ts';
 import { durationText } from '../../base/text/durations.ts';
 import { topicPattern } from '../../base/text/offered-command.ts';
 import { commandLine, type Terminal } from '../words.ts';
-import { endAt, firstArrival, isWaiting, maxOf, offsetAt, sumOf } from './marks.ts';
+import { endAt, firstArrival, isWaiting, lagMsOf, lastMoveMs, maxOf, offsetAt, sumOf } from './marks.ts';
 import * as say from './phrases.ts';
 import { type GroupReader, openReadings } from './readers.ts';
 import type { Rhythm } from './rhythm.ts';
@@ -85,6 +85,10 @@ export function fallingBehind(
   const [first, last] = growthOf(reader, rhythm, evidence) ?? [];
   const waiting = reader.partitions.filter(isWaiting);
   if (first === undefined || last === undefined || waiting.length === 0) return undefined;
+  // A partition that stands still lets the lag grow, too, but its reader has time to spare.
+  const served = reader.partitions.filter((partition) => last.timeMs - lastMoveMs(partition) < MARK_MS * 0.8);
+  const keepsUp = served.every((it) => !isWaiting(it) || lagMsOf(it, nowMs) <= nowMs - last.timeMs + MARK_MS);
+  if (keepsUp && waiting.some((partition) => !served.includes(partition))) return undefined;
   // Markers take offsets, too.
   const recordShare = sumOf(waiting, ({ lag }) => lag) / sumOf(waiting, ({ log, next }) => log.endOffset - next);
   const rate = (offsets: number): string => rateText((offsets * recordShare * 1000) / (last.timeMs - first.timeMs));

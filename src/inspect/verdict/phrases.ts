@@ -26,6 +26,20 @@ export function placeText(place: Place): string {
   return `${partitionText(place)} at offset ${count(place.offset)}`;
 }
 
+export function stoodText(evidence: GroupEvidence, place: Place, sinceMs: number, bound = ''): string {
+  return `${groupText(evidence)} has stood at offset ${count(place.offset)} of ${partitionText(place)} for ${bound}${durationText(evidence.nowMs - sinceMs)}`;
+}
+
+/** One program works on all its partitions, so a record in any of them can stop them all. */
+export function elsewhereText(suspects: readonly Waiting[], named: Waiting): string {
+  const others = suspects.filter((partition) => partition !== named).map(placeOf);
+  return others.length === 0 ? '' : ` The record may also be in ${listed(others, placeText)}.`;
+}
+
+export function agoText(ms: number): string {
+  return ms < 1000 ? 'a moment ago' : `${durationText(ms)} ago`;
+}
+
 export function nextText(waiting: readonly Waiting[]): string {
   return `next: ${listed(waiting.map(placeOf), placeText)}`;
 }
@@ -38,7 +52,8 @@ export function topicsOf(partitions: readonly TopicPartition[]): string[] {
 export function waitingText(waiting: readonly Waiting[], nowMs: number): string {
   const lag = sumOf(waiting, (partition) => partition.lag);
   const lagMs = maxOf(waiting, (partition) => lagMsOf(partition, nowMs));
-  const age = lagMs < 1000 ? '' : `${lag === 1 ? '' : ', the oldest'} for ${durationText(lagMs)}`;
+  if (lag === 1 && lagMs >= 1000) return `1 record has waited for ${durationText(lagMs)}`;
+  const age = lagMs < 1000 ? '' : `, the oldest for ${durationText(lagMs)}`;
   return `${counted(lag, 'record')} ${plural(lag, 'waits', 'wait')}${age}`;
 }
 

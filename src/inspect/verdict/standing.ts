@@ -42,9 +42,17 @@ interface Stall {
   /** Undefined when the reader's connection is not known for certain. */
   readonly reading: SeenReading | undefined;
   readonly isFetching: boolean;
+  /** True when a connection that may be the reader's has stopped fetching. */
+  readonly mayRest: boolean;
 }
 
-type Cause = 'repeats' | 'silent' | 'holds' | 'ignores' | 'fetches' | 'outside';
+type Cause = 'repeats' | 'silent' | 'holds' | 'ignores' | 'fetches' | 'unseen' | 'outside';
+
+/** True when the reader goes back to one record again and again. librdkafka may have committed it when it handed it out. */
+function repeats(partition: Waiting, reading: SeenReading | undefined): boolean {
+  if (reading === undefined || reading.repeatCount < REPEATS) return false;
+  return reading.repeatedOffset >= partition.next || reading.repeatedMs > lastMoveMs(partition) + SLACK_MS;
+}
 
 function stallOf(partition: Waiting, reader: GroupReader, rhythm: Rhythm, evidence: GroupEvidence): Stall {
   const { nowMs, watchedSinceMs } = evidence;
@@ -58,7 +66,10 @@ function stallOf(partition: Waiting, reader: GroupReader, rhythm: Rhythm, eviden
       ? it.awaitedUntilMs
       : 0,
   );
-  const sinceMs = Math.max(lastMoveMs(partition), firstArrival(partition, nowMs).toMs, assignedMs, awaitedMs);
+  const reading = readings.length === 1 ? readings[0] : undefined;
+  // A new member that fails at the same record is no new beginning.
+  const beginMs = repeats(partition, reading) ? 0 : assignedMs;
+  const sinceMs = Math.max(lastMoveMs(partition), firstArrival(partition, nowMs).toMs, beginMs, awaitedMs);
   // A program with a backlog works through one partition after the other.
   const busyMs = maxOf(rhythm.moves, ({ timeMs, arrival }) => {
     const isBehind = timeMs - arrival.toMs > rhythm.pauseMs + SLACK_MS || arrival.fromMs <= sinceMs;
@@ -68,8 +79,9 @@ function stallOf(partition: Waiting, reader: GroupReader, rhythm: Rhythm, eviden
     partition,
     sinceMs,
     pauseMs: nowMs - Math.max(sinceMs, busyMs),
-    reading: readings.length === 1 ? readings[0] : undefined,
+    reading,
     isFetching: readings.some(({ lastMs }) => nowMs - lastMs < FETCH_PAUSE_MS),
+    mayRest: readings.length === 0 || readings.some(({ lastMs }) => nowMs - lastMs >= FETCH_PAUSE_MS),
   };
 }
 
@@ -124,15 +136,17 @@ function causeOf(
     const isOverdue = rhythm.steps.length >= 2 && pauseMs >= PAUSE_MS;
     return ['outside', isOld || isOverdue ? 'standing' : 'unclear'];
   }
-  if (reading !== undefined && reading.repeatCount >= REPEATS && reading.repeatedOffset >= partition.next)
-    return ['repeats', 'standing'];
-  if (reader.life !== undefined && nowMs - reader.life.heardMs >= HEARTBEAT_PAUSE_MS && !stall.isFetching)
+  if (repeats(partition, reading)) return ['repeats', 'standing'];
+  if (reader.life !== undefined && nowMs - reader.life.heardMs >= HEARTBEAT_PAUSE_MS && stall.mayRest)
     return ['silent', 'standing'];
   if (stall.isFetching) {
     const uncommitted = sumOf(reader.partitions, ({ lag }) => lag ?? 0);
     // The commits of the other partitions show that this one is left out.
     const isLeftOut = rhythm.moves.filter(({ timeMs }) => timeMs > stall.sinceMs + PAUSE_MS / 2).length >= 2;
-    return ['fetches', isLeftOut ? 'standing' : ofFetching(stall, uncommitted, rhythm, evidence)];
+    return [
+      stall.mayRest ? 'unseen' : 'fetches',
+      isLeftOut ? 'standing' : ofFetching(stall, uncommitted, rhythm, evidence),
+    ];
   }
   const holds = (reading?.sentOffset ?? 0) > partition.next;
   return [holds ? 'holds' : 'ignores', pauseMs < batchMs(stalls, rhythm) ? 'unclear' : 'standing'];
@@ -145,6 +159,8 @@ const CAUSES: Readonly<Record<Cause, string>> = {
     'has got the records from there on, and asks for no more: it hangs in one of them, or has paused the partition.',
   ignores: 'does not ask for them: it is busy with other records, or has paused the partition.',
   fetches: 'goes on fetching, which its library may do by itself: it hangs in a record, or does not commit.',
+  unseen:
+    'hangs in a record, or does not commit. Another program has the same client id, so its fetches do not tell which.',
   outside: 'hangs in a record, is dead, or does not commit. This Kafka does not tell which.',
 };
 
@@ -190,7 +206,9 @@ function judgementOf(
     ...(cause === 'repeats' && reading && { offset: reading.repeatedOffset }),
   };
   const [group, client] = [say.groupText(evidence), say.clientText(reader)];
-  const time = `${cause === 'outside' ? 'at least ' : ''}${durationText(nowMs - sinceMs)}`;
+  const bound = cause === 'outside' ? 'at least ' : '';
+  const time = `${bound}${durationText(nowMs - sinceMs)}`;
+  const elsewhere = cause === 'repeats' || cause === 'ignores' ? '' : say.elsewhereText(stalled, partition);
   const hasCommits = partitions.some(({ committed }) => committed !== null);
   const base = {
     sinceMs,
@@ -226,7 +244,7 @@ function judgementOf(
     kind: 'standing',
     severity: nowMs - sinceMs > LONG_PAUSE_MS ? 'problem' : 'warning',
     rule: hasCommits ? 'group-stands-still' : 'nothing-committed',
-    sentence: `${group} has stood at offset ${count(place.offset)} of ${say.partitionText(place)} for ${time}${hasCommits ? '' : ', and has never committed an offset'}. Its client ${client} ${CAUSES[cause]}`,
+    sentence: `${say.stoodText(evidence, place, sinceMs, bound)}${hasCommits ? '' : ', and has never committed an offset'}. Its client ${client} ${CAUSES[cause]}${elsewhere}`,
     notFetchingSinceMs: reading !== undefined && nowMs - reading.lastMs >= PAUSE_MS ? reading.lastMs : null,
   };
 }

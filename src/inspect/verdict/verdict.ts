@@ -1,14 +1,15 @@
 /** Says what the evidence about a group means. This is the only place that does; docs/verdicts.md has the rules in words. */
 import { count, counted } from '../../base/text/counts.ts';
-import { durationText } from '../../base/text/durations.ts';
 import { listed, nameText, type Terminal } from '../words.ts';
 import { heldOffsets, heldRecords, isHeld } from './held.ts';
 import { firstArrival, isWaiting, lagMsOf, lastMoveMs, maxOf, sumOf, type Waiting } from './marks.ts';
-import { crashing, deadMembers, died, storm } from './membership.ts';
+import { crashing, died, storm, triedAgain } from './membership.ts';
+import { overrunsOften, putOut } from './overruns.ts';
 import { fallingBehind } from './pace.ts';
 import * as say from './phrases.ts';
 import { type GroupReader, readersOf } from './readers.ts';
 import { rhythmOf } from './rhythm.ts';
+import { deadMembers } from './runs.ts';
 import { standing, WATCH_MS } from './standing.ts';
 import type { GroupEvidence, Judgement, Verdict, VerdictKind } from './types.ts';
 
@@ -100,10 +101,16 @@ function judge(evidence: GroupEvidence, waiting: readonly Waiting[], terminal: T
   const held = new Set(waiting.filter((partition) => isHeld(partition, owners.get(partition), evidence)));
   const transaction = heldOffsets(usualMs, evidence, terminal) ?? heldRecords([...held], usualMs, evidence, terminal);
   const dead = deadMembers(evidence);
-  const trouble = crashing(evidence, dead, terminal) ?? storm(evidence, terminal) ?? died(evidence, dead, terminal);
+  const trouble =
+    overrunsOften(evidence, waiting, terminal) ??
+    crashing(evidence, dead, terminal) ??
+    storm(evidence, terminal) ??
+    died(evidence, dead, terminal);
   if (trouble !== undefined) return trouble;
   if (transaction?.kind === 'held') return transaction;
-  if (readers.length === 0) return withoutReaders(evidence, waiting, terminal);
+  const onlyHeld = held.size === waiting.length ? transaction : undefined;
+  if (readers.length === 0 && onlyHeld !== undefined) return { ...onlyHeld, kind: 'held' };
+  if (readers.length === 0) return putOut(evidence, waiting, terminal) ?? withoutReaders(evidence, waiting, terminal);
   const found = (groupType === 'share' ? [] : readers).flatMap(({ reader, rhythm }) => {
     const own = reader.partitions.filter(isWaiting).filter((partition) => !held.has(partition));
     if (own.length === 0) return [];
@@ -122,7 +129,6 @@ function judge(evidence: GroupEvidence, waiting: readonly Waiting[], terminal: T
     readers.map(({ reader }) => reader),
     terminal,
   );
-  const onlyHeld = held.size === waiting.length ? transaction : undefined;
   return (
     unassigned ??
     worst ??
@@ -173,7 +179,7 @@ function withoutOwner(
     place,
     client: late?.clientId ?? null,
     topics: say.topicsOf(left),
-    sentence: `${say.groupText(evidence)} has stood at offset ${count(place.offset)} of ${say.partitionText(place)} for ${durationText(nowMs - sinceMs)}. ${cause}`,
+    sentence: `${say.stoodText(evidence, place, sinceMs)}. ${cause}`,
     evidence: [say.waitingText(left, nowMs), say.nextText(left)],
     command: say.describeCommand(terminal, evidence, '--members'),
   };
@@ -189,7 +195,7 @@ function withoutReaders(evidence: GroupEvidence, waiting: readonly Waiting[], te
   const gone =
     last === undefined || sinceMs === null
       ? ''
-      : `: its last member ${say.clientText(last)} ended ${durationText(nowMs - sinceMs)} ago`;
+      : `: its last member ${say.clientText(last)} ended ${say.agoText(nowMs - sinceMs)}${last.closedMs !== null && last.end?.kind === 'expired' ? ', without leaving the group' : ''}`;
   const [first] = waiting;
   if (first === undefined)
     return {
@@ -203,9 +209,13 @@ function withoutReaders(evidence: GroupEvidence, waiting: readonly Waiting[], te
   // A job joins, commits and leaves at intervals.
   const gaps = ended.slice(1).map(({ joinedMs }, i) => (joinedMs ?? 0) - (ended[i]?.end?.timeMs ?? 0));
   const returns = gaps.length > 0 && gaps.slice(-3).every((gapMs) => gapMs >= 0) && last?.end?.kind === 'left';
+  const joinedMs = last?.joinedMs ?? 0;
+  const hasFoundNothing = waiting.every(({ readings, next }) =>
+    readings.some((it) => it.clientId === last?.clientId && it.firstMs >= joinedMs && it.sentOffset === next),
+  );
   const hasReadAll =
-    waiting.every((it) => firstArrival(it, nowMs).toMs >= (last?.joinedMs ?? 0)) &&
-    maxOf(partitions, lastMoveMs) >= (ended.at(-2)?.joinedMs ?? 0);
+    waiting.every((it) => firstArrival(it, nowMs).toMs >= joinedMs) &&
+    (hasFoundNothing || maxOf(partitions, lastMoveMs) >= (ended.at(-2)?.joinedMs ?? 0));
   if (
     returns &&
     hasReadAll &&
@@ -273,7 +283,12 @@ function healthy(evidence: GroupEvidence, waiting: readonly Waiting[], reader: G
   if (waiting.length > 0) {
     const isSeen = groupType === 'share' ? evidence.hasShareMoved : account !== null || hasMoved;
     if (!isSeen) return { ...base, ...cannotTell(evidence, `${records}, and it has not been seen to advance`) };
-    const last = hasMoved && groupType !== 'share' ? ` Its last commit came ${durationText(nowMs - movedMs)} ago.` : '';
+    const tried = triedAgain(evidence, waiting);
+    if (tried !== undefined) {
+      const reason = `a member has ended in ${say.placeText(say.placeOf(tried))}, and nothing has been committed since. ${records}`;
+      return { ...base, ...cannotTell(evidence, reason) };
+    }
+    const last = hasMoved && groupType !== 'share' ? ` Its last commit came ${say.agoText(nowMs - movedMs)}.` : '';
     return { ...base, kind: 'working', rule: 'group-working', sentence: `${group} is working: ${records}.${last}` };
   }
   if (assigned.length === 0) return cannotTell(evidence, 'its members have no partitions', null);
@@ -288,7 +303,7 @@ function healthy(evidence: GroupEvidence, waiting: readonly Waiting[], reader: G
   );
   const sentence =
     skipped.length === 0
-      ? `${group} has read everything.${hasMoved ? ` Its last commit came ${durationText(nowMs - movedMs)} ago.` : ''}`
+      ? `${group} has read everything.${hasMoved ? ` Its last commit came ${say.agoText(nowMs - movedMs)}.` : ''}`
       : `${group} has no new record to read. It began at the end of ${listed(skipped, say.partitionText)}, as auto.offset.reset=latest says, and does not read the older records.`;
   return { ...base, kind: 'caught-up', rule: 'group-at-the-end', sentence };
 }

@@ -4,8 +4,11 @@ import { type AddressInfo, createServer, type Server } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { Kafka, logLevel } from 'kafkajs';
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { HTTP_SIGN } from '../../../src/base/own-clients.ts';
+import { ConfigResourceType, describeConfigs } from '../../../src/client/admin/configs.ts';
 import { alterConsumerGroupOffsets } from '../../../src/client/admin/groups/group-offsets.ts';
 import { KafkaClient } from '../../../src/client/index.ts';
+import { STEERING_PATH } from '../../../src/control/remote.ts';
 import { type Broker, startBroker } from '../../../src/index.ts';
 import type { Diagnosis } from '../../../src/page/api.ts';
 import { tool as consumerGroups } from '../../../src/tools/kafka/consumer-groups/command.ts';
@@ -35,6 +38,7 @@ describe('a broker that answers', () => {
     });
     // The first request loads the page, which takes seconds while tests compile it.
     await fetch(`${broker.url}/_/hello`);
+    await fetch(`${broker.url}${STEERING_PATH}account`, { method: 'POST', body: '{}' });
   });
   afterAll(() => broker.close());
 
@@ -51,14 +55,30 @@ describe('a broker that answers', () => {
     const { code, stdout } = await run(broker.bootstrapServers, ['--group', 'invoices']);
     expect(code).toBe(0);
     expect(stdout.replace(/\s+/g, ' ')).toMatch(
-      /^Warning Group invoices has no members, and 2 records wait.*\. Its application is stopped, or it reads with assign\(\) and commits later\. in orders-0 ottla consume .* --offset 0 --max 1 $/,
+      /^Warning Group invoices has no members, so it is stopped\. 2 records wait.*\. in orders-0 ottla consume .* --offset 0 --max 1 $/,
     );
-    const told = await run(broker.bootstrapServers, ['--output', 'json'], { env: { ...env, OTTLA_URL: broker.url } });
+    const told = await run(broker.bootstrapServers, ['--output', 'json']);
     expect(JSON.parse(told.stdout).verdicts).toMatchObject([
       { group: 'invoices', kind: 'stopped', lag: 2, sentence: expect.stringContaining('so it is stopped') },
     ]);
     expect((await run(broker.bootstrapServers, ['--topic', 'payments'])).stdout).toMatch(/^All is well/);
     expect((await run(broker.bootstrapServers, ['--topic', 'orders'])).stdout).toContain('invoices');
+  });
+
+  test('a broker without its page does not invite HTTP, and the verdict says less', async () => {
+    const plain = await startBroker({ topics: [{ name: 'orders', records: ['a', 'b'] }] });
+    onTestFinished(() => plain.close());
+    const client = await KafkaClient.create('admin', new Map([['bootstrap.servers', plain.bootstrapServers]]));
+    await alterConsumerGroupOffsets(client, 'invoices', [{ topic: 'orders', partition: 0, offset: 0 }]);
+    const [configs] = await describeConfigs(client, [{ type: ConfigResourceType.BROKER, name: '' }], {
+      names: [HTTP_SIGN],
+    });
+    client.close();
+    expect(configs).toMatchObject({ error: undefined, entries: [] });
+    const { stdout } = await run(plain.bootstrapServers);
+    expect(stdout.replace(/\s+/g, ' ')).toContain(
+      'Its application is stopped, or it reads with assign() and commits later.',
+    );
   });
 
   test.each([
@@ -74,7 +94,7 @@ describe('a broker that answers', () => {
 
   test('kafka-consumer-groups adds the sentence for a person at a terminal, and nothing in a pipe', async () => {
     const argv = ['--bootstrap-server', broker.bootstrapServers, '--describe', '--group', 'invoices'];
-    const sentence = 'Group invoices has no members, and 2 records wait';
+    const sentence = 'Group invoices has no members, so it is stopped. 2 records wait';
     expect((await runCaptured(consumerGroups, argv, { terminal: true })).stdout).toContain(`  ${sentence}`);
     const { stdout } = await runCaptured(consumerGroups, argv);
     expect(stdout).toContain('orders');

@@ -1,0 +1,78 @@
+/** Reads from the members' lives how the runs of a program have ended. */
+import type { Life } from '../../broker/steering.ts';
+import { isSameClient, livesById, readingsOf } from './readers.ts';
+import type { GroupEvidence, MemberEvidence } from './types.ts';
+
+/** A program that ends this often in a row does not only restart. */
+export const ROUNDS = 3;
+const LOOP_MS = 600_000;
+/** A loop is over when no round has ended for this long, or for three of its rounds. */
+export const LOOP_OVER_MS = 60_000;
+/** A client that has only lost its connection is back with its next heartbeat. A static member may restart for a while. */
+const RECONNECT_MS = 7000;
+const STATIC_RESTART_MS = 15_000;
+/** The connections of a process that ends close within this time. */
+export const TOGETHER_MS = 500;
+
+/** A run of a program that has ended. */
+export interface Run {
+  readonly clientId: string;
+  readonly startMs: number;
+  readonly endMs: number;
+  /** True when it did not say goodbye. */
+  readonly isLost: boolean;
+  readonly reason: string;
+  readonly life?: Life;
+}
+
+export interface DeadMember {
+  readonly member: MemberEvidence;
+  readonly life: Life;
+  readonly sinceMs: number;
+}
+
+/** The members whose processes have ended, although the group still counts them. */
+export function deadMembers({ account, members, partitions, nowMs }: GroupEvidence): DeadMember[] {
+  const lives = livesById(account?.lives);
+  return members.flatMap((member) => {
+    const life = lives.get(member.memberId);
+    const sinceMs = life?.closedMs ?? life?.end?.timeMs;
+    if (life === undefined || sinceMs === undefined) return [];
+    const own = partitions.filter(({ memberId }) => memberId === member.memberId || memberId === null);
+    // A new connection with its client id is its own, unless a successor has come.
+    const mayBeBack = (): boolean =>
+      (account?.reconnections ?? []).some((it) => isSameClient(it, member) && it.timeMs >= sinceMs) &&
+      !account?.lives.some(({ clientId, connectedMs }) => clientId === member.clientId && connectedMs >= sinceMs);
+    const hasEnded = (): boolean =>
+      own.some(({ readings }) =>
+        readingsOf(member, life, readings).some(({ closedMs }) => Math.abs((closedMs ?? 0) - sinceMs) < TOGETHER_MS),
+      ) && !mayBeBack();
+    const patienceMs = member.isStatic ? STATIC_RESTART_MS : hasEnded() ? TOGETHER_MS : RECONNECT_MS;
+    return nowMs - sinceMs >= patienceMs ? { member, life, sinceMs } : [];
+  });
+}
+
+export function runsOf({ account, nowMs }: GroupEvidence, dead: readonly DeadMember[]): Run[] {
+  const runs = (account?.lives ?? []).flatMap((life) => {
+    const { clientId, end, closedMs, joinedMs } = life;
+    if (end === null && !dead.some((it) => it.life === life)) return [];
+    const endMs = Math.min(closedMs ?? nowMs, end?.timeMs ?? nowMs);
+    const isLost = end === null || end.kind === 'expired';
+    const reason = closedMs !== null && isLost ? 'ends without leaving the group' : (end?.text ?? '');
+    return { clientId, startMs: joinedMs ?? 0, endMs, isLost, reason, life };
+  });
+  return runs.filter(({ endMs }) => nowMs - endMs < LOOP_MS);
+}
+
+/** The longest row of runs in which each begins after the one before has ended. Members that end side by side are no loop. */
+export function rowOf<R extends Run>(runs: readonly R[]): R[] {
+  const row: R[] = [];
+  for (const run of runs.toSorted((a, b) => a.endMs - b.endMs))
+    if (run.startMs >= (row.at(-1)?.endMs ?? 0)) row.push(run);
+  return row;
+}
+
+export function goesOn(row: readonly Run[], overMs: number, nowMs: number): boolean {
+  const [firstMs = 0, lastMs = 0] = [row[0]?.endMs, row.at(-1)?.endMs];
+  return nowMs - lastMs < Math.max(overMs, (ROUNDS * (lastMs - firstMs)) / Math.max(1, row.length - 1));
+}

@@ -1,0 +1,50 @@
+/** Goal: the accounts of groups and readers stay within their limits, and forget the oldest first. */
+import { expect, test } from 'vitest';
+import { systemClock } from '../../src/base/clock.ts';
+import type { Uuid } from '../../src/base/uuid.ts';
+import { ClosedReaders, MAX_REMEMBERED_PARTITIONS, Readings } from '../../src/broker/listeners/readings.ts';
+import { GroupAccounts } from '../../src/groups/group-accounts.ts';
+import type { GroupEventKind } from '../../src/groups/group-events.ts';
+
+function enter(accounts: GroupAccounts, groupId: string, kind: GroupEventKind, timeMs: number): void {
+  const event = { number: timeMs, timeMs, groupId, kind, memberId: `member-${timeMs}`, clientId: 'worker' };
+  const partitions = [{ topic: `topic-${timeMs}`, partitions: [0] }];
+  accounts.enter({ ...event, generation: null, text: '', partitions }, partitions, null);
+}
+
+test('a group whose members come and go keeps the last 24 of them', () => {
+  const accounts = new GroupAccounts(systemClock);
+  for (let timeMs = 1; timeMs <= 3000; timeMs++)
+    for (const kind of ['joined', 'rebalance', 'assigned', 'left'] as const) enter(accounts, 'billing', kind, timeMs);
+  const { lives, rebalancesMs, topics } = accounts.of('billing');
+  const last = Array.from({ length: 24 }, (_, i) => 2977 + i);
+  expect(lives.map(({ joinedMs }) => joinedMs)).toEqual(last);
+  expect(rebalancesMs).toEqual(last);
+  expect(topics).toHaveLength(1000);
+});
+
+test('a large group keeps 2,000 members', () => {
+  const accounts = new GroupAccounts(systemClock);
+  for (let timeMs = 1; timeMs <= 3000; timeMs++) enter(accounts, 'billing', 'joined', timeMs);
+  expect(accounts.of('billing').lives).toHaveLength(2000);
+});
+
+test('of more than 5,000 groups, the one that was not heard of for the longest time is forgotten', () => {
+  const accounts = new GroupAccounts(systemClock);
+  for (let i = 0; i < 5000; i++) enter(accounts, `group-${i}`, 'joined', i);
+  enter(accounts, 'group-0', 'rebalance', 5000);
+  enter(accounts, 'newcomer', 'joined', 5001);
+  const sizes = ['group-0', 'group-1', 'group-2', 'newcomer'].map((groupId) => accounts.of(groupId).lives.length);
+  expect(sizes).toEqual([1, 0, 1, 1]);
+});
+
+test('a connection keeps its first partitions, and the last 100 closed connections are kept', () => {
+  const topicId = 'orders' as Uuid;
+  const readings = new Readings();
+  for (let partition = 0; partition < 3000; partition++) readings.asked(topicId, partition, 0, 0);
+  expect([...readings.ofTopic(topicId)]).toHaveLength(MAX_REMEMBERED_PARTITIONS);
+  const closed = new ClosedReaders();
+  for (let closedMs = 1; closedMs <= 300; closedMs++)
+    closed.add({ clientId: 'worker', remoteAddress: '127.0.0.1', clientSoftwareName: '', closedMs, readings });
+  expect([closed.all.length, closed.all[0]?.closedMs]).toEqual([100, 201]);
+});
