@@ -9,7 +9,7 @@ import type { RequestHeader } from '../../src/protocol/header.ts';
 import { metadataRequest, metadataResponse } from '../../src/protocol/messages/03-metadata.ts';
 import { listGroupsRequest, listGroupsResponse } from '../../src/protocol/messages/16-list-groups.ts';
 import { ManualClock } from '../support/clock.ts';
-import { untilTrue } from '../support/wait.ts';
+import { PATIENT, untilTrue } from '../support/wait.ts';
 import { FakeBroker } from './fake-broker.ts';
 import { FakeCluster, LogLines, quickSettings } from './fake-cluster.ts';
 
@@ -26,6 +26,27 @@ afterEach(async () => {
 
 async function clientOf(bootstrap: string, more: Record<string, string> = {}, logger = new LogLines()) {
   return keep(await KafkaClient.create('admin', quickSettings(bootstrap, more), { logger }));
+}
+
+/** A client whose time limits do not depend on the speed of the machine. */
+async function clientWithClock(bootstrap: string, more: Record<string, string> = {}) {
+  const [clock, logger] = [new ManualClock(), new LogLines()];
+  const client = keep(await KafkaClient.create('admin', quickSettings(bootstrap, more), { logger, clock }));
+  return { client, clock, logger };
+}
+
+/** Moves the clock in steps until the call has ended. The fake brokers share the event loop, so they work between any two steps. */
+async function whileTimePasses<T>(clock: ManualClock, stepMs: number, call: Promise<T>): Promise<T> {
+  let hasEnded = false;
+  const end = (): void => {
+    hasEnded = true;
+  };
+  call.then(end, end);
+  await untilTrue(() => {
+    clock.advance(stepMs);
+    return hasEnded;
+  });
+  return call;
 }
 
 /** A port at which nothing listens. */
@@ -91,10 +112,15 @@ describe('a cluster that cannot be reached', () => {
   // Goal: users see the same messages as with Kafka's tools.
   test('warns about each attempt and gives up with the name of the call', async () => {
     const port = await deadPort();
-    const logger = new LogLines();
     const settings = { 'default.api.timeout.ms': '300', 'request.timeout.ms': '300' };
-    const client = await clientOf(`localhost:${port}`, settings, logger);
-    const error = await listTopics(client).catch((reason: unknown) => reason);
+    const { client, clock, logger } = await clientWithClock(`localhost:${port}`, settings);
+    const failed = listTopics(client).catch((reason: unknown) => reason);
+    // Time passes only after an attempt has failed, by more than the longest backoff.
+    for (let attempts = 1; attempts <= 6; attempts++) {
+      await untilTrue(() => logger.warnings.length === attempts);
+      clock.advance(50);
+    }
+    const error = await whileTimePasses(clock, 0, failed);
     expect(error).toMatchObject({ message: 'Timed out waiting for a node assignment. Call: listTopics' });
     expect(exceptionName(error)).toBe('org.apache.kafka.common.errors.TimeoutException');
     expect(logger.warnings.length).toBeGreaterThan(2);
@@ -216,8 +242,10 @@ describe('a server that is not a working Kafka broker', () => {
   test('is reported at the end of a call that is shorter than the request timeout', async () => {
     const broker = keep(await FakeBroker.start());
     broker.script(ApiKey.ApiVersions, () => 'silence');
-    const client = await clientOf(broker.address);
-    await expect(client.assign('any', Date.now() + PATIENCE_MS, 'test')).rejects.toThrow(
+    const { client, clock } = await clientWithClock(broker.address);
+    const assigned = client.assign('any', clock.nowMs() + PATIENCE_MS, 'test');
+    await untilTrue(() => broker.seen.length > 0);
+    await expect(whileTimePasses(clock, PATIENCE_MS, assigned)).rejects.toThrow(
       `${broker.address} accepts connections but does not answer in time`,
     );
   });
@@ -227,8 +255,8 @@ describe('a server that is not a working Kafka broker', () => {
     broker.script(ApiKey.ApiVersions, () => 'close');
     const cluster = keep(await FakeCluster.start(1));
     for (let i = 0; i < 4; i++) {
-      const client = await clientOf(`${broker.address},${cluster.bootstrap}`, settings);
-      await expect(listTopics(client)).resolves.toEqual([]);
+      const { client, clock } = await clientWithClock(`${broker.address},${cluster.bootstrap}`, settings);
+      await expect(whileTimePasses(clock, 1, listTopics(client))).resolves.toEqual([]);
     }
   });
 
@@ -274,21 +302,37 @@ describe('a call', () => {
   test('without a response fails with the number of attempts', async () => {
     const cluster = keep(await FakeCluster.start(1));
     cluster.broker(1).on(listGroupsRequest, listGroupsResponse, () => 'silence');
-    const client = await clientOf(cluster.bootstrap, { 'request.timeout.ms': '500', 'default.api.timeout.ms': '1200' });
-    // The client knows the broker before the call. Otherwise a slow machine spends the call's time on the connection.
-    await listTopics(client);
+    const { client, clock } = await clientWithClock(cluster.bootstrap, {
+      'request.timeout.ms': '500',
+      'default.api.timeout.ms': '1200',
+      'retry.backoff.ms': '0',
+      'retry.backoff.max.ms': '0',
+      'reconnect.backoff.ms': '0',
+      'reconnect.backoff.max.ms': '0',
+    });
+    const endMs = clock.nowMs() + 1200;
     const { listGroups } = await import('../../src/client/admin/groups/list-groups.ts');
-    const { errors } = await listGroups(client);
-    expect(errors[0]?.message).toMatch(
-      /^Call\(callName=listGroups, deadlineMs=\d+, tries=\d, nextAllowedTryMs=\d+\) timed out at \d+ after \d attempt\(s\)$/,
-    );
+    const listed = listGroups(client);
+    // Time passes only while the broker has a request. A limit that is reached between two attempts has another text.
+    for (const [i, attemptMs] of [500, 500, 200].entries()) {
+      await untilTrue(() => {
+        clock.turn();
+        return cluster.broker(1).bodies(listGroupsRequest).length > i;
+      });
+      clock.advance(attemptMs);
+    }
+    expect((await listed).errors.map(({ message }) => message)).toEqual([
+      `Call(callName=listGroups, deadlineMs=${endMs}, tries=3, nextAllowedTryMs=${endMs}) timed out at ${endMs} after 3 attempt(s)`,
+    ]);
   });
 
   test('to an unknown broker waits for it until the timeout', async () => {
     const cluster = keep(await FakeCluster.start(1));
-    const client = await clientOf(cluster.bootstrap);
+    const { client, clock } = await clientWithClock(cluster.bootstrap);
+    // A client that has not reached any broker in time would blame the address.
+    await client.refreshNodes();
     const { describeLogDirs } = await import('../../src/client/admin/cluster/log-dirs.ts');
-    const results = await describeLogDirs(client, [9], { timeoutMs: 120 });
+    const results = await whileTimePasses(clock, 5, describeLogDirs(client, [9], { timeoutMs: 120 }));
     expect(results.get(9)).toMatchObject({ message: 'Timed out waiting for a node assignment. Call: describeLogDirs' });
   });
 
@@ -317,7 +361,7 @@ describe('connections', () => {
     const cluster = keep(await FakeCluster.start(1));
     const client = await clientOf(cluster.bootstrap);
     await client.refreshNodes();
-    await client.assign(1, Date.now() + 1000, 'test');
+    await client.assign(1, Date.now() + PATIENT.timeoutMs, 'test');
     expect(cluster.broker(1).connections).toBe(1);
   });
 
@@ -328,12 +372,10 @@ describe('connections', () => {
       topics: (body.topics ?? []).map((topic) => ({ name: topic.name ?? '' })),
     }));
     const client = await clientOf(cluster.bootstrap);
-    const connection = await client.assign('any', Date.now() + 1000, 'test');
+    const connection = await client.assign('any', Date.now() + PATIENT.timeoutMs, 'test');
     const names = Array.from({ length: 200 }, (_, i) => `topic-${i}`);
     const answers = await Promise.all(
-      names.map((name) =>
-        connection.send(metadataRequest, metadataResponse, { topics: [{ name }] }, { timeoutMs: 1000 }),
-      ),
+      names.map((name) => connection.send(metadataRequest, metadataResponse, { topics: [{ name }] }, PATIENT)),
     );
     expect(answers.map((answer) => answer.topics[0]?.name)).toEqual(names);
     expect(connection.inFlightCount).toBe(0);
@@ -342,11 +384,11 @@ describe('connections', () => {
   test('a request that is not answered in time closes the connection and fails all other requests on it', async () => {
     const cluster = keep(await FakeCluster.start(1));
     const client = await clientOf(cluster.bootstrap);
-    const connection = await client.assign('any', Date.now() + 1000, 'test');
+    const connection = await client.assign('any', Date.now() + PATIENT.timeoutMs, 'test');
     cluster.broker(1).on(metadataRequest, metadataResponse, () => 'silence');
     const send = (timeoutMs: number): Promise<unknown> =>
       connection.send(metadataRequest, metadataResponse, { topics: [] }, { timeoutMs });
-    const results = await Promise.allSettled([send(50), send(5000)]);
+    const results = await Promise.allSettled([send(50), send(PATIENT.timeoutMs)]);
     expect(results.map((result) => result.status)).toEqual(['rejected', 'rejected']);
     expect(connection.isOpen).toBe(false);
     await expect(send(50)).rejects.toMatchObject({ errorName: 'NETWORK_EXCEPTION' });
@@ -355,13 +397,13 @@ describe('connections', () => {
   test('a response with a wrong correlation id closes the connection', async () => {
     const cluster = keep(await FakeCluster.start(1));
     const client = await clientOf(cluster.bootstrap);
-    const connection = await client.assign('any', Date.now() + 1000, 'test');
+    const connection = await client.assign('any', Date.now() + PATIENT.timeoutMs, 'test');
     cluster.broker(1).on(metadataRequest, metadataResponse, () => {
       const wrong = Buffer.from('0000000a00007fff000000000000', 'hex');
       for (const socket of cluster.broker(1).sockets) socket.write(wrong);
       return 'silence';
     });
-    const answer = connection.send(metadataRequest, metadataResponse, { topics: [] }, { timeoutMs: 1000 });
+    const answer = connection.send(metadataRequest, metadataResponse, { topics: [] }, PATIENT);
     await expect(answer).rejects.toThrow(/Correlation id for response \(32767\) does not match request/);
   });
 });
