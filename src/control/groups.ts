@@ -1,4 +1,5 @@
 import { KafkaError } from '../base/kafka-error.ts';
+import { counted } from '../base/text/counts.ts';
 import type { KafkaClient } from '../client/index.ts';
 import { succeeded } from '../client/results.ts';
 import {
@@ -182,9 +183,9 @@ function statusText(groupId: string, status: GroupStatus, expected: GroupExpecta
   const { state, members, lag } = status;
   const lagText = expected.lag === undefined ? '' : ` and lag ${lag ?? 'unknown'}`;
   const wanted = [
-    ...(expected.members === undefined ? [] : [`${expected.members} members`]),
+    ...(expected.members === undefined ? [] : [counted(expected.members, 'member', String)]),
     ...(expected.lag === undefined ? [] : [`lag ${expected.lag}`]),
   ];
   const expectation = wanted.length === 0 ? 'a member' : wanted.join(' and ');
-  return `the group ${groupId} has ${members} members (${state})${lagText}, expected ${expectation},`;
+  return `the group ${groupId} has ${counted(members, 'member', String)} (${state})${lagText}, expected ${expectation},`;
 }

@@ -88,7 +88,7 @@ describe('records', () => {
     ['{"records":["ok",{"value":"a","valueBytes":"YQ=="}]}', 'records[1] must be a record with only one of'],
     ['{"records":["ok",{"timestamp":9007199254740993}]}', 'records[1].timestamp must be a whole number from 0 to'],
     ['{"records":["ok",{"partition":"0"}]}', 'records[1].partition must be a whole number, 0 or more, received "0"'],
-    ['{"records":["ok",{"partition":1}]}', 'has 1 partitions, received 1'],
+    ['{"records":["ok",{"partition":1}]}', 'has 1 partition, received 1'],
     ['{"records":["ok",{"headers":[["a","b"]]}]}', 'records[1].headers must be an object'],
     ['{"records":["ok","\\ud800"]}', 'half a surrogate pair'],
     ['{"records":["ok",[]]}', 'records[1] must be an object'],

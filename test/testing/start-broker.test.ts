@@ -125,6 +125,10 @@ describe('records', () => {
     await expect(broker.waitForRecords('later', 3, { timeoutMs: 50 })).rejects.toThrow(
       'later has 2 records, the last ones "a", "b", after 50 ms, expected 3',
     );
+    await broker.produce('single', ['a']);
+    await expect(broker.waitForRecords('single', 2, { timeoutMs: 50 })).rejects.toThrow(
+      'single has 1 record, the last one "a", after 50 ms, expected 2',
+    );
     await expect(broker.waitForRecords('other', 1, { timeoutMs: 50 })).rejects.toThrow('there is no topic other');
     await expect(broker.records('other')).rejects.toThrow('there is no topic other');
   });
@@ -145,11 +149,14 @@ describe('consumers', () => {
   test('waitForGroup waits for members and for committed offsets', async () => {
     const broker = await start({ topics: [{ name: 'orders', records: ['a', 'b'] }] });
     await expect(broker.waitForGroup('readers', { members: 1, timeoutMs: 20 })).rejects.toThrow(
-      'the group readers has 0 members (Dead), expected 1 members, after 20 ms',
+      'the group readers has 0 members (Dead), expected 1 member, after 20 ms',
     );
     const { consumer, values } = await consume(broker, 'orders');
     await broker.waitForGroup('readers', { members: 1, lag: 0, ...PATIENT });
     expect(values).toEqual(['a', 'b']);
+    await expect(broker.waitForGroup('readers', { members: 2, timeoutMs: 20 })).rejects.toThrow(
+      'the group readers has 1 member (Stable), expected 2 members, after 20 ms',
+    );
     await consumer.disconnect();
     await broker.waitForGroup('readers', { members: 0, ...PATIENT });
   });

@@ -1,4 +1,5 @@
 import { KafkaError } from '../../base/kafka-error.ts';
+import { counted } from '../../base/text/counts.ts';
 import { Producer, type ProducerRecord } from '../../client/producer/producer.ts';
 import type { Session } from '../session.ts';
 import type { Target } from '../target.ts';
@@ -78,7 +79,10 @@ export async function writeRecords(
     const partitions = await producer.connectTopic(topic);
     const astray = records.find(({ partition = 0 }) => partition >= partitions);
     if (astray !== undefined)
-      throw new KafkaError('INVALID_RECORD', `${topic} has ${partitions} partitions, received ${astray.partition}`);
+      throw new KafkaError(
+        'INVALID_RECORD',
+        `${topic} has ${counted(partitions, 'partition', String)}, received ${astray.partition}`,
+      );
   };
   const send = async (): Promise<void> => {
     await Promise.all(Array.from(byTopic, ([topic, records]) => checkPartitions(topic, records)));

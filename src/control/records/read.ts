@@ -1,4 +1,5 @@
 import { KafkaError } from '../../base/kafka-error.ts';
+import { counted, plural } from '../../base/text/counts.ts';
 import type { Session } from '../session.ts';
 import { waitUntil, withSimilarTopic } from '../waiting.ts';
 import type { ReadRecord } from './records.ts';
@@ -61,6 +62,6 @@ export function noneWithoutTopic(error: unknown): undefined {
 function describe(topic: string, records: readonly ReadRecord[] | undefined): string {
   if (records === undefined) return `there is no topic ${topic}`;
   const shown = records.slice(-SHOWN_RECORDS).map(({ value }) => JSON.stringify(value));
-  const last = shown.length === 0 ? '' : `, the last ones ${shown.join(', ')},`;
-  return `${topic} has ${records.length} records${last}`;
+  const last = shown.length === 0 ? '' : `, the last ${plural(shown.length, 'one')} ${shown.join(', ')},`;
+  return `${topic} has ${counted(records.length, 'record', String)}${last}`;
 }
