@@ -34,13 +34,14 @@ describe.skipIf(isMissing(apacheKafka))('Apache Kafka', () => {
     const { client, doctor, skip } = await call(address);
     await createTopics(client, [{ name: 'payments', numPartitions: 1 }]);
     await untilTopicsKnown(address, 'payments');
+    // The first commit takes seconds, and the doctor must see the transaction while it is young.
+    await alterConsumerGroupOffsets(client, 'audit', [{ topic: 'payments', partition: 0, offset: 0 }]);
     const load = ['--topic', 'payments', '--num-records', '100000', '--record-size', '10', '--throughput', '20'];
     const transaction = ['--transactional-id', 'shop', '--transaction-duration-ms', '600000'];
     const server = ['--bootstrap-server', address, '--command-property', 'transaction.timeout.ms=600000'];
     const args = ['kafka-producer-perf-test', ...load, ...transaction, ...server];
     const producer = new BackgroundProcess(apacheKafka, args, { env: { HEAP: '-Xmx128m' } });
     cleanUp.push(() => producer.stop('SIGKILL'));
-    await alterConsumerGroupOffsets(client, 'audit', [{ topic: 'payments', partition: 0, offset: 0 }]);
 
     const rule = 'held-by-transaction';
     expect(await findingOf(rule, () => doctor.examineGroup('audit'))).toMatchObject({

@@ -85,7 +85,7 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
       await page.getByLabel('Offset', { exact: true }).fill('1');
       await page.getByRole('row', { name: 'orders 0 3 1 coffee' }).waitFor();
       await set.click();
-      await see(page, /^No members, 2 records behind/);
+      await see(page, /^Stopped, 2 records behind/);
       expect(await page.getByRole('link', { name: '1', exact: true }).getAttribute('href')).toBe('/topics/orders/0/1');
 
       await press('Delete');

@@ -5,6 +5,7 @@
 import { symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { deleteGroups } from '../../src/client/admin/groups/group-changes.ts';
 import { alterConsumerGroupOffsets } from '../../src/client/admin/groups/group-offsets.ts';
 import { listGroups } from '../../src/client/admin/groups/list-groups.ts';
 import { listTopics } from '../../src/client/admin/topics/list-topics.ts';
@@ -126,11 +127,13 @@ describe.skipIf(isMissing(apacheKafka))('Apache Kafka', () => {
         '0',
       ]);
       onTestFinished(async () => void (await ui.stop('SIGKILL')));
+      // The group belongs to no run. After a failure it would stay, and fail the next tests.
+      onTestFinished(async () => void (await withAdmin(kafka, (client) => deleteGroups(client, ['audit']))));
       const reader = new BackgroundProcess(process.execPath, [
         ...[join(repository, 'bin/kafka-console-consumer'), '--bootstrap-server', kafka.bootstrapServers],
         ...['--topic', 'users', '--group', 'audit', '--command-property', 'enable.auto.commit=false'],
       ]);
-      onTestFinished(async () => void (await reader.stop('SIGKILL')));
+      onTestFinished(async () => void (await reader.stop('SIGTERM')));
       const browser = await startBrowser();
       onTestFinished(() => browser.close());
       const [url] = await ui.untilPrinted(/http:\S+/);
@@ -138,10 +141,14 @@ describe.skipIf(isMissing(apacheKafka))('Apache Kafka', () => {
       page.setDefaultTimeout(60_000);
       await page.getByRole('link', { name: 'audit reads users: unknown' }).waitFor();
       await reader.stop('SIGTERM');
-      await page.getByRole('link', { name: 'billing reads orders: stuck, lag 1; its group has no members' }).click();
+      await page.getByRole('link', { name: 'billing reads orders: stuck, lag 1; stopped' }).click();
       await page.getByText('lag 1, at most 1').waitFor();
       await broker.produce('orders', ['c']);
-      for (const text of ['billing no member 2 behind', 'lag 2, at most 2', '2 records wait for it'])
+      for (const text of [
+        'billing no member 2 behind',
+        'lag 2, at most 2',
+        'Group billing has no members, and 2 records wait',
+      ])
         await page.getByText(text).waitFor();
       await page.getByRole('link', { name: 'orders', exact: true }).click();
       await page.getByRole('slider', { name: 'Records per second' }).waitFor();

@@ -55,7 +55,11 @@ describe('groups of several kinds', () => {
   });
 
   test('ottla topics counts share groups among the readers', async () => {
-    expect((await json(topics, 'jobs'))[0].readBy).toContainEqual({ group: 'idle', lag: 3 });
+    expect((await json(topics, 'jobs'))[0].readBy).toContainEqual({
+      group: 'idle',
+      lag: 3,
+      verdict: expect.objectContaining({ group: 'idle', kind: 'stopped', rule: 'group-without-members', lag: 3 }),
+    });
   });
 
   test('the share tools find their broker without an address', async () => {
