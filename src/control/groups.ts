@@ -158,10 +158,8 @@ async function readLag(client: KafkaClient, found: GroupFacts, acceptedLag: numb
   // A test must not go on before the group has read a partition in which it has no commit yet.
   const group = { ...found, partitions: found.partitions.map((at) => ({ ...at, committed: at.committed ?? 0 })) };
   const results = await readLogOffsets(client, group.partitions);
-  // Records may wait in a partition whose leader does not answer.
-  const isSilent = (result: unknown): boolean =>
-    result instanceof KafkaError && result.errorName === 'REQUEST_TIMED_OUT';
-  if ([...results.values()].some(isSilent)) return undefined;
+  // Records may wait in a partition whose leader has not told its end. A wait also closes the client when its time is over.
+  if ([...results.values()].some((result) => result instanceof KafkaError)) return undefined;
   const logs = succeeded(results);
   const highestLag = totalLag(withLag(group, logs));
   return highestLag <= acceptedLag

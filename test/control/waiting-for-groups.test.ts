@@ -1,8 +1,9 @@
 /** Goal: a wait for a group never succeeds because something went wrong, and a member that asks for nothing does not fail it. */
 import { Kafka, logLevel } from 'kafkajs';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { alterConsumerGroupOffsets } from '../../src/client/admin/groups/group-offsets.ts';
 import { Fetcher } from '../../src/client/consumer/fetcher.ts';
+import { readGroupStatus } from '../../src/control/groups.ts';
 import type { Broker } from '../../src/index.ts';
 import { brokers } from '../broker/harness.ts';
 import { answer } from '../support/side-by-side.ts';
@@ -116,4 +117,19 @@ test('a topic counts in which the group has had partitions and has no commit, un
   await broker.produce('orders', ['b']);
   await alterConsumerGroupOffsets(client, 'idle', [{ topic: 'other', partition: 0, offset: 0 }]);
   await broker.waitForGroup('idle', { lag: 0, ...PATIENT });
+});
+
+// A wait closes its client when its time is over, also in the middle of a look.
+test('the lag is unknown, and not 0, when the client is closed before a leader has told its end', async () => {
+  const broker = await start({ topics: [{ name: 'orders', records: ['a'] }] });
+  const { client } = await Fetcher.create(new Map([['bootstrap.servers', broker.bootstrapServers]]), {});
+  onTestFinished(() => client.close());
+  await alterConsumerGroupOffsets(client, 'idle', [{ topic: 'orders', partition: 0, offset: 0 }]);
+  expect(await readGroupStatus(client, 'idle', { lag: 0 })).toMatchObject({ lag: 1 });
+  const assign = client.assign.bind(client);
+  vi.spyOn(client, 'assign').mockImplementation((choice, deadlineMs, callName, lastError) => {
+    if (callName.startsWith('listOffsets')) client.close();
+    return assign(choice, deadlineMs, callName, lastError);
+  });
+  expect(await readGroupStatus(client, 'idle', { lag: 0 })).toEqual({ state: 'Empty', members: 0, lag: undefined });
 });
