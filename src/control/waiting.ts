@@ -93,7 +93,14 @@ async function explanation(session: Session, { timeoutMs, about, verdict }: Wait
     (topic !== undefined && topic === about.topic) || (group !== undefined && group === about.group);
   const others = found.filter((finding) => !isAbout(finding) && finding.severity !== 'note');
   const sentencesOf = (some: readonly Finding[]): string[] => some.flatMap((it) => (isRefusal(it) ? [] : it.sentence));
-  const sentences = [...sentencesOf(found.filter(isAbout)), ...own, ...sentencesOf(others)];
+  // The notes on healthy groups that read the topic must not take the room of trouble.
+  const isHarmless = (finding: Finding): boolean => isVerdict(finding) && finding.severity === 'note';
+  const near = found.filter(isAbout);
+  const sentences = [
+    ...sentencesOf(near.filter((it) => !isHarmless(it))),
+    ...own,
+    ...sentencesOf([...others, ...near.filter(isHarmless)]),
+  ];
   return (
     listed(`; the ${session.target.kind} has refused clients:`, refusals.slice(-SHOWN_REFUSALS)) +
     listed('\nThe doctor finds:', sentences.slice(0, SHOWN_FINDINGS))

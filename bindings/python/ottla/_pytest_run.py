@@ -12,12 +12,14 @@ from typing import Any
 import pytest
 
 from ._broker import LOGIN_VARIABLES, Broker, Cluster, Seed, Topics, start_broker, start_cluster
-from ._results import KafkaError
+from ._results import Finding, KafkaError
 
 __tracebackhide__ = True
 
 TOPIC_IN_A_LIST = re.compile(r"[^\s,:]+(?::[^\s,:]*){0,2}(?::\S*[^\s,]|:)?|:\S*")
 """A comma separates topics, except among the configs behind the third colon."""
+
+SHOWN_GROUP_NOTES = 3
 
 
 @dataclass(eq=False)
@@ -194,11 +196,25 @@ class Run:
             # The doctor runs in the brokers, so it says nothing when all are down.
             nodes = self._broker.nodes if isinstance(self._broker, Cluster) else []
             lines = [f"Node {node.id} is {node.state}." for node in nodes if node.state != "running"]
-            for finding in self._broker.doctor():
-                lines += [f"{finding.severity}: {finding.sentence}", *(f"  {fact}" for fact in finding.evidence)]
-            return lines or [f"The doctor finds nothing wrong with the {self.kind}."] * (self._borrower is item)
+            findings = self._broker.doctor()
+            for finding in findings:
+                if finding.severity != "note":
+                    lines += [f"{finding.severity}: {finding.sentence}", *(f"  {fact}" for fact in finding.evidence)]
+            notes = _note_lines([finding for finding in findings if finding.severity == "note"])
+            if not lines and (notes or self._borrower is item):
+                lines = [f"The doctor finds nothing wrong with the {self.kind}."]
+            return lines + notes
         except KafkaError as error:
             return [error.message]
+
+
+def _note_lines(notes: list[Finding]) -> list[str]:
+    """Each healthy group has a note, and many of them would hide the rest."""
+    of_groups = [note for note in notes if note.rule.startswith("group-")]
+    of_groups.sort(key=lambda note: note.rule == "group-at-the-end")
+    shown = [note for note in notes if note not in of_groups] + of_groups[:SHOWN_GROUP_NOTES]
+    more = ["doctor() has the notes on more groups."] * (len(of_groups) > SHOWN_GROUP_NOTES)
+    return [f"note: {sentence}" for sentence in [note.sentence for note in shown] + more]
 
 
 def _add_section(report: pytest.TestReport, title: str, lines: list[str]) -> None:

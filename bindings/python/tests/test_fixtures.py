@@ -145,6 +145,43 @@ def test_suffers(kafka_broker):
     assert False
 """
 
+HEALTHY_GROUPS = """
+import pytest
+from confluent_kafka import Consumer
+
+@pytest.fixture
+def readers(kafka_broker):
+    kafka_broker.create_topic("quiet")
+    consumers = [Consumer({"bootstrap.servers": kafka_broker.bootstrap_servers, "group.id": f"g{n}"}) for n in range(4)]
+    for consumer in consumers:
+        consumer.subscribe(["quiet"])
+    for n, consumer in enumerate(consumers):
+        while not consumer.assignment():
+            consumer.poll(0.01)
+        kafka_broker.wait_for_group(f"g{n}", timeout_ms=60_000)
+    yield
+    for consumer in consumers:
+        consumer.close()
+
+def test_alone(readers):
+    assert False
+
+def test_with_trouble(kafka_broker, readers):
+    kafka_broker.seed({"topics": [{"name": "t", "records": ["a"]}], "groups": [{"id": "billing", "offsets": {"t": 0}}]})
+    assert False
+"""
+
+
+def test_trouble_comes_before_a_few_notes_on_healthy_groups(pytester: pytest.Pytester) -> None:
+    pytester.makepyfile(HEALTHY_GROUPS)
+    result = pytester.runpytest_subprocess()
+    result.assert_outcomes(failed=2)
+    notes = [*["note: Group g? has read everything."] * 3, "note: doctor() has the notes on more groups."]
+    trouble = ["warning: Group billing has no members, so it is stopped. 1 record waits*", "  in t-0"]
+    for first in (["The doctor finds nothing wrong with the broker."], trouble):
+        lines = result.outlines[next(i for i, line in enumerate(result.outlines) if line.startswith(first[0][:20])) :]
+        pytest.LineMatcher(lines).fnmatch_lines([*first, *notes], consecutive=True)
+
 
 def test_neighbours(pytester: pytest.Pytester) -> None:
     pytester.makeini("[pytest]\nottla_topics = of-the-run:2\nottla_seed = run.yaml")

@@ -8,9 +8,14 @@ import dev.ottla.OttlaBroker;
 import dev.ottla.OttlaException;
 import dev.ottla.StoredRecord;
 import dev.ottla.junit.Ottla;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.*;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
@@ -95,6 +100,41 @@ class ExtensionTest {
         String words = failure.getSuppressed()[0].toString();
         assertTrue(words.startsWith("ottla doctor: ") && words.contains("NOT_ENOUGH_REPLICAS"), words);
         assertEquals("the broker is closed", assertThrows(OttlaException.class, Base.inherited::topics).getMessage());
+    }
+
+    @Ottla(topics = "quiet")
+    static class FailingAmongGroups {
+        private final List<KafkaConsumer<String, String>> consumers = new ArrayList<>();
+
+        @Test
+        void fails(OttlaBroker kafka) {
+            for (int n = 0; n < 4; n++) {
+                Map<String, Object> settings = Map.of("bootstrap.servers", kafka.bootstrapServers(), "group.id", "g" + n);
+                var consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer());
+                consumers.add(consumer);
+                consumer.subscribe(List.of("quiet"));
+                while (consumer.assignment().isEmpty()) consumer.poll(Duration.ofMillis(10));
+            }
+            kafka.produce("orders", "tea");
+            kafka.seed(Map.of("groups", List.of(Map.of("id", "billing", "offsets", Map.of("orders", 0)))));
+            fail("no bill");
+        }
+
+        @AfterEach
+        void close() {
+            consumers.forEach(KafkaConsumer::close);
+        }
+    }
+
+    @Test
+    void troubleComesBeforeAFewNotesOnHealthyGroups() {
+        Throwable failure = run(FailingAmongGroups.class).getFailures().get(0).getException();
+        assertEquals("no bill", failure.getMessage());
+        String healthy = "note: Group g\\d has read everything\\.";
+        assertLinesMatch(
+                List.of("ottla doctor: warning: Group billing has no members, so it is stopped\\. 1 record waits.*",
+                        healthy, healthy, healthy, "note: doctor() has the notes on more groups."),
+                failure.getSuppressed()[0].toString().lines().toList());
     }
 
     private static TestExecutionSummary run(Class<?> testClass) {

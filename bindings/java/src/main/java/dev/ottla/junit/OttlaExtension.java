@@ -9,6 +9,7 @@ import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -30,6 +31,8 @@ import org.opentest4j.TestAbortedException;
 final class OttlaExtension implements ExecutionCondition, BeforeAllCallback, TestInstancePostProcessor, BeforeEachCallback,
         BeforeTestExecutionCallback, AfterTestExecutionCallback, TestInstancePreDestroyCallback, InvocationInterceptor, ParameterResolver {
     private static final String SPRING_EXTENSION = "org.springframework.test.context.junit.jupiter.SpringExtension";
+    /** Each healthy group has a note, and many of them would hide the rest of a report. */
+    private static final int SHOWN_GROUP_NOTES = 3;
     /** A real Kafka has no doctor. */
     private static final boolean IS_OTTLA = System.getenv().getOrDefault("OTTLA_USE", "").isEmpty();
     private static final ClassValue<Boolean> IS_ANNOTATED = perClass(type -> AnnotationSupport.isAnnotated(type, Ottla.class));
@@ -197,12 +200,27 @@ final class OttlaExtension implements ExecutionCondition, BeforeAllCallback, Tes
         if (failure instanceof TestAbortedException || !(store(context).get("test") instanceof SharedBroker shared)) return;
         List<String> lines = new ArrayList<>(shared.scopes.lastNotes());
         try {
-            if (IS_OTTLA) for (Finding finding : shared.broker.doctor()) lines.add(finding.sentence());
+            if (IS_OTTLA) lines.addAll(linesOf(shared.broker.doctor()));
             if (IS_OTTLA) lines.addAll(shared.broker.refusals());
         } catch (OttlaException e) {
             lines.add(e.getMessage());
         }
         if (!lines.isEmpty()) failure.addSuppressed(new Doctor(String.join("\n", lines)));
+    }
+
+    /** Trouble first, then the notes. */
+    private static List<String> linesOf(List<Finding> findings) {
+        List<Finding> shown = new ArrayList<>(), notes = new ArrayList<>(), ofGroups = new ArrayList<>();
+        for (Finding finding : findings)
+            (!finding.severity().equals("note") ? shown : finding.rule().startsWith("group-") ? ofGroups : notes).add(finding);
+        List<String> lines = new ArrayList<>();
+        if (shown.isEmpty() && !findings.isEmpty()) lines.add("The doctor finds nothing wrong.");
+        shown.addAll(notes);
+        ofGroups.sort(Comparator.comparing(note -> note.rule().equals("group-at-the-end")));
+        ofGroups.stream().limit(SHOWN_GROUP_NOTES).forEach(shown::add);
+        for (Finding finding : shown) lines.add(finding.severity() + ": " + finding.sentence());
+        if (ofGroups.size() > SHOWN_GROUP_NOTES) lines.add("note: doctor() has the notes on more groups.");
+        return lines;
     }
 
     /** Sets the fields of a test, or the static ones of its class when the test is null. Returns true when there are any. */
