@@ -63,21 +63,6 @@ const SETUP_FILES = {
   'run-end.js': "module.exports = () => require('./suite.js').endLastRun();",
   'jest-file.js': "module.exports = () => require('./suite.js').prepareFile();",
   'vitest-file.mjs': "import { prepareFile } from './suite.js';\nawait prepareFile();",
-  // The doctor must look before the project's afterEach closes its consumers or clears the broker. Jest 30 has this list, and awaits it.
-  'jest-report.js': "globalThis[Symbol.for('EVENT_HANDLERS')]?.push(require('./suite.js').explain.jest);",
-  // The last afterEach of a test's own suite runs first. Newer versions have moved getHooks.
-  'vitest-report.mjs': `import * as vitest from 'vitest';
-import { explain } from './suite.js';
-const older = 'vitest/suite';
-const hooksOf = vitest.TestRunner?.getSuiteHooks ?? (await import(/* @vite-ignore */ older).catch(() => ({}))).getHooks;
-const suiteOf = (task) => task.suite ?? task.file;
-const known = new WeakSet();
-vitest.beforeEach(({ task }) => {
-  const suite = suiteOf(task);
-  if (known.has(suite)) return;
-  known.add(suite);
-  hooksOf?.(suite)?.afterEach.push(({ task: ended }) => (suiteOf(ended) === suite ? explain.vitest(ended) : undefined));
-});`,
   'jest-restore.js': `const hooks = require('@jest/globals');
 const currentTest = () => ({ name: hooks.expect.getState().currentTestName });
 require('./suite.js').restoreEachTest({ ...hooks, currentTest });`,

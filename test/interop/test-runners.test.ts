@@ -141,42 +141,6 @@ test('with the option restore, each test and each file of jest and vitest starts
   expect([jest.code, vitest.code]).toEqual([0, 0]);
 });
 
-/** A group is in trouble when two tests fail. The hook removes the trouble, so the doctor must look before it. */
-const FAILING = `
-describe('outer', () => describe('inner', () => {
-  beforeEach(() => broker.seed({ topics: [{ name: 't', records: ['a'] }], groups: [{ id: 'billing', offsets: { t: 0 } }] }));
-  afterEach(() => broker.clear());
-  test('passes', () => {});
-  test('asserts', () => expect(1).toBe(2));
-  test('waits', () => broker.waitForGroup('billing', { lag: 0, timeoutMs: 100 }));
-}));
-`;
-
-test('the report of a failed test of jest and vitest has the verdict on a group in trouble, once', async () => {
-  mkdirSync(join(project, 'failing'));
-  write('failing/a.jest.js', `const { broker } = require('ottla/jest');${FAILING}`);
-  write('failing/a.test.mjs', `import { broker } from 'ottla/vitest';${FAILING}`);
-  write(
-    'failing.jest.cjs',
-    "module.exports = require('ottla/jest').ottla({}, { testRegex: 'failing/.*jest.js', testTimeout: 60000, transform: {} });",
-  );
-  write(
-    'failing.vitest.mjs',
-    `import { ottla } from 'ottla/vitest';
-    export default { plugins: [ottla()], test: { dir: 'failing', globals: true, testTimeout: 60000, hookTimeout: 60000 } };`,
-  );
-  const verdict = 'Group billing has no members, so it is stopped\\. 1 record waits';
-  for (const runner of [
-    ['jest', '--config', 'failing.jest.cjs'],
-    ['vitest', 'run', '--config', 'failing.vitest.mjs'],
-  ]) {
-    const { stdout, stderr } = await inProject('npx', ...runner);
-    expect(stdout + stderr).toMatch(/2 failed.*1 passed/);
-    expect(stderr.match(/ottla doctor:\s+.*/g), stderr).toEqual([expect.stringMatching(`warning: ${verdict}`)]);
-    expect(stderr).toMatch(new RegExp(`The doctor finds:\\s+${verdict}`));
-  }
-});
-
 test('a suite in node:test can use a broker', async () => {
   write(
     'node.test.mjs',

@@ -52,7 +52,7 @@ export function topicsOf(partitions: readonly TopicPartition[]): string[] {
 export function waitingText(waiting: readonly Waiting[], nowMs: number): string {
   const lag = sumOf(waiting, (partition) => partition.lag);
   const lagMs = maxOf(waiting, (partition) => lagMsOf(partition, nowMs));
-  if (lag === 1 && lagMs >= 1000) return `1 record has waited for ${durationText(lagMs)}`;
+  if (lag === 1 && lagMs >= 1000) return `1 record waits, which came ${durationText(lagMs)} ago`;
   const age = lagMs < 1000 ? '' : `, the oldest for ${durationText(lagMs)}`;
   return `${counted(lag, 'record')} ${plural(lag, 'waits', 'wait')}${age}`;
 }

@@ -29,13 +29,12 @@ export function ottla<S extends OwnSettings>(options: RunOptions = {}, settings?
     );
   }
   rememberOptions(options);
-  const afterEnv = ['jest-report.js', ...(options.restore ? ['jest-restore.js'] : [])].map((name) =>
-    join(__dirname, name),
-  );
   return {
     ...(settings as S),
     ...(needsTurns(options) ? { maxWorkers: 1 } : {}),
-    ...{ setupFilesAfterEnv: [afterEnv, settings?.['setupFilesAfterEnv'] ?? []].flat() },
+    ...(options.restore && {
+      setupFilesAfterEnv: [join(__dirname, 'jest-restore.js'), settings?.['setupFilesAfterEnv'] ?? []].flat(),
+    }),
     globalSetup: join(__dirname, 'run-start.js'),
     globalTeardown: join(__dirname, 'run-end.js'),
     setupFiles: [join(__dirname, 'jest-file.js'), ...(settings?.setupFiles ?? [])],

@@ -22,7 +22,6 @@ import { choiceOf } from '../security-options.ts';
 import type { Broker, StartBrokerOptions } from '../start-broker.ts';
 import { type SuiteHelpers, suiteHelpers } from '../suite-helpers.ts';
 import { addReturns, type Runner } from './each-test.ts';
-import { explainToJest, explainToVitest, type JestEvent, type VitestTask } from './failure-report.ts';
 
 /** The broker options of a test run. */
 export interface RunOptions extends Omit<StartBrokerOptions, 'logger' | 'onFatal' | 'keepAlive'> {
@@ -308,12 +307,6 @@ export const broker: FileBroker = {
     String((await requestBroker({ what: 'remember', worker: worker(), options })).output),
   restore: async (state, options = {}) =>
     (await requestBroker({ what: 'restore', worker: worker(), state, options })).output as Restored,
-};
-
-/** Adds the doctor's words to the failure of a test. */
-export const explain = {
-  vitest: (task: VitestTask): Promise<void> => explainToVitest(session, task),
-  jest: (event: JestEvent): Promise<void> | undefined => explainToJest(session, event),
 };
 
 /** Adds the hooks of the option `restore` to the next test file. */

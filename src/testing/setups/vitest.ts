@@ -20,12 +20,12 @@ export function ottla(options: RunOptions = {}): VitestPlugin {
     config: () => ({
       test: {
         globalSetup: [join(__dirname, 'run-start.js')],
-        setupFiles: ['vitest-file.mjs', 'vitest-report.mjs', ...(options.restore ? ['vitest-restore.mjs'] : [])].map(
-          (name) => join(__dirname, name),
+        setupFiles: ['vitest-file.mjs', ...(options.restore ? ['vitest-restore.mjs'] : [])].map((name) =>
+          join(__dirname, name),
         ),
         ...(needsTurns(options) ? { fileParallelism: false } : {}),
         // An inlined setup file runs for each test file, even when files share a process.
-        server: { deps: { inline: [/vitest-(?:file|report|restore)\.mjs$/] } },
+        server: { deps: { inline: [/vitest-(?:file|restore)\.mjs$/] } },
       },
     }),
   };

@@ -29,7 +29,7 @@ test('an action of kafka-topics may have one dash, as in that tool', async () =>
 describe('the overview', () => {
   test('shows partitions, records, size, retention and readers of every topic', async () => {
     const { stdout, stderr, code } = await bench.run(topics, []);
-    expect(stderr).toMatch(/^Group workers has no members, and 1 record has waited/);
+    expect(stderr).toMatch(/^Group workers has no members, and 1 record waits/);
     expect((await bench.run(topics, [], { terminal: true, columns: 120 })).stdout).toContain(
       'workers (stopped, 1 behind',
     );
