@@ -62,7 +62,7 @@ export function waitForGroup(
       const status = await statusOf(client, group, expected, source);
       if (!isExpected(status, expected)) {
         reached = undefined;
-        found = statusText(groupId, status, expected);
+        found = statusText(groupId, status, expected, group?.partitions.some((it) => it.committed === null) ?? false);
         return undefined;
       }
       const { sinceMs } = reached ?? { sinceMs: clock.nowMs() };
@@ -177,7 +177,7 @@ function isExpected({ state, members, lag }: GroupStatus, expected: GroupExpecta
 }
 
 /** Describes a group that is not in the expected state. */
-function statusText(groupId: string, status: GroupStatus, expected: GroupExpectation): string {
+function statusText(groupId: string, status: GroupStatus, expected: GroupExpectation, lacksCommit: boolean): string {
   const { state, members, lag } = status;
   const lagText = expected.lag === undefined ? '' : ` and lag ${lag ?? 'unknown'}`;
   const wanted = [
@@ -185,5 +185,7 @@ function statusText(groupId: string, status: GroupStatus, expected: GroupExpecta
     ...(expected.lag === undefined ? [] : [`lag ${expected.lag}`]),
   ];
   const expectation = wanted.length === 0 ? 'a member' : wanted.join(' and ');
-  return `the group ${groupId} has ${counted(members, 'member', String)} (${state})${lagText}, expected ${expectation},`;
+  const settled = state === 'Stable' || members === 0 ? '' : ' in the state Stable';
+  const reason = lacksCommit && (lag ?? 0) > 0 ? ' (a partition without a commit counts with all its records)' : '';
+  return `the group ${groupId} has ${counted(members, 'member', String)} (${state})${lagText}, expected ${expectation}${settled}${reason},`;
 }

@@ -87,7 +87,8 @@ async function explanation(session: Session, { timeoutMs, about, verdict }: Wait
   ]);
   const own = judged === undefined ? [] : [judged];
   if (!hasDoctor) return listed('\nThe doctor finds:', own);
-  const found = all.filter((it) => judged === undefined || it.about.group !== about.group || !isVerdict(it));
+  // A wait for a group has its own verdict, and those on other groups do not explain it.
+  const found = all.filter((it) => judged === undefined || !isVerdict(it));
   const refusals = await refusalsAmong(session, found).catch(() => []);
   const isAbout = ({ about: { topic, group } }: Finding): boolean =>
     (topic !== undefined && topic === about.topic) || (group !== undefined && group === about.group);

@@ -133,3 +133,16 @@ test('the lag is unknown, and not 0, when the client is closed before a leader h
   });
   expect(await readGroupStatus(client, 'idle', { lag: 0 })).toEqual({ state: 'Empty', members: 0, lag: undefined });
 });
+
+test('a failure tells why old records count, and has no verdict on another group', async () => {
+  const broker = await start({ topics: [{ name: 'orders', records: ['old'] }] });
+  await broker.seed({ groups: [{ id: 'stopped', offsets: { orders: 0 } }] });
+  await heartbeat(broker, 0);
+  const failure = () => broker.waitForGroup('idle', { lag: 0, ...SHORT }).then(String, String);
+  const message = await until('the wait tells the lag and a verdict', async () => {
+    const text = await failure();
+    return text.includes('and lag 1') && text.includes('The doctor finds') && text;
+  });
+  expect(message).toContain('expected lag 0 (a partition without a commit counts with all its records)');
+  expect(message).not.toContain('Group stopped');
+});

@@ -18,8 +18,9 @@ export interface Settings {
   readonly workMs?: number;
   /** The number of records between two commits. Without it, the library commits by itself. */
   readonly commitEvery?: number;
-  /** The reaction to a poison record. `kill` ends the process without a word to the broker. Only kafkajs has `throw`. */
-  readonly onPoison?: 'hang' | 'seek' | 'pause' | 'close' | 'kill' | 'throw';
+  /** The reaction to a poison record. `kill` ends the process without a word to the broker. Only kafkajs has `throw`.
+   * Only librdkafka has `replay`, which goes back to the start once, and is no trouble. */
+  readonly onPoison?: 'hang' | 'seek' | 'pause' | 'close' | 'kill' | 'throw' | 'replay';
   /** The number of partitions to read with `assign()`. kafkajs cannot do that. */
   readonly assign?: number;
   /** The topic to which librdkafka copies the records in transactions. */

@@ -3,6 +3,8 @@ import type { Settings } from './applications.ts';
 import { BYSTANDER, CLIENT, GROUP, on, type Scene, TOPIC } from './scene.ts';
 import type { Stage } from './stage.ts';
 
+const NO_COMMITS = { commitEvery: 1_000_000 };
+
 /** An application works on records that arrive at a steady rate. */
 const keepsUp = (perSecond: number, settings: Settings, total?: number) => async (stage: Stage) => {
   await stage.write(1);
@@ -89,6 +91,13 @@ export const HEALTHY: readonly Scene[] = [
     seconds: 75,
     script: keepsUp(5, { commitEvery: 100 }, 229),
   },
+  {
+    name: 'never-commits-librdkafka',
+    ...on('librdkafka', 'classic', 1, 2),
+    seconds: 80,
+    script: keepsUp(2, NO_COMMITS),
+  },
+  { name: 'never-commits-java', ...on('java', 'consumer', 1, 2), seconds: 80, script: keepsUp(2, NO_COMMITS) },
   {
     name: 'rolling-restart-kafkajs',
     ...on('kafkajs', 'classic', 1, 6),
@@ -244,6 +253,16 @@ export const HEALTHY: readonly Scene[] = [
         await stage.pass(7000);
         await stage.kafka.fault({ clientId: CLIENT, disconnect: true, times: 2 });
       }
+    },
+  },
+  {
+    name: 'replays-from-the-start',
+    ...on('librdkafka', 'classic', 1, 1),
+    poison: { partition: 0, offset: 212 },
+    seconds: 55,
+    async script(stage) {
+      await drains(200, { onPoison: 'replay' })(stage);
+      stage.feed(1);
     },
   },
   {

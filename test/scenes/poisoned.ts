@@ -39,6 +39,15 @@ const STANDING: Scene[] = [
     script: meetsPoison({ onPoison: 'hang', commitEvery: 1 }),
   },
   {
+    // The automatic commit of librdkafka includes the record in which the application hangs.
+    name: 'hangs-with-automatic-commits',
+    ...on('librdkafka', 'classic', 1, 1),
+    poison: LATER,
+    trouble: { kinds: ['standing'], client: CLIENT, mentions: `look at offset ${LATER.offset} first` },
+    seconds: 30,
+    script: meetsPoison({ onPoison: 'hang' }),
+  },
+  {
     // All partitions stand still, and the automatic commits are older than the record. So the place is not knowable.
     name: 'hangs-java',
     ...on('java', 'classic', 3, 3),

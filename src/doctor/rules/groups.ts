@@ -142,7 +142,7 @@ export function* offsetsOutOfRange(group: GroupFacts, { terminal }: Facts): Gene
       rule: 'offset-out-of-range',
       severity: members.length > 0 ? 'problem' : 'warning',
       about: { group: groupId, topic },
-      sentence: `Group ${nameText(groupId)} ${reason}. Its consumers then follow auto.offset.reset: earliest reads all that is left, latest waits for new records, none stops with an error.`,
+      sentence: `Group ${nameText(groupId)} ${reason}. Its consumers then follow auto.offset.reset: with "earliest" they read all that is left, with "latest" they wait for new records, and with "none" they stop with an error.`,
       evidence: partitions.slice(0, 5).map((entry) => {
         const { committed, log } = entry;
         return `${partitionText(entry)}: committed ${count(committed ?? 0)}, records from ${count(log?.startOffset ?? 0)} to ${count(log?.endOffset ?? 0)}`;

@@ -57,8 +57,17 @@ export function waitingText(waiting: readonly Waiting[], nowMs: number): string 
   return `${counted(lag, 'record')} ${plural(lag, 'waits', 'wait')}${age}`;
 }
 
-export function showRecordCommand(terminal: Terminal, { topic, partition, offset }: Place): string {
-  return consumeLine(terminal, topic, '--partition', String(partition), '--offset', String(offset), '--max', '1');
+export function showRecordCommand(terminal: Terminal, { topic, partition, offset }: Place, max = 1): string {
+  return consumeLine(
+    terminal,
+    topic,
+    '--partition',
+    String(partition),
+    '--offset',
+    String(offset),
+    '--max',
+    String(max),
+  );
 }
 
 export function describeCommand(

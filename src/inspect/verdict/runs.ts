@@ -58,7 +58,10 @@ export function runsOf({ account, nowMs }: GroupEvidence, dead: readonly DeadMem
     if (end === null && !dead.some((it) => it.life === life)) return [];
     const endMs = Math.min(closedMs ?? nowMs, end?.timeMs ?? nowMs);
     const isLost = end === null || end.kind === 'expired';
-    const reason = closedMs !== null && isLost ? 'ends without leaving the group' : (end?.text ?? '');
+    const reason =
+      closedMs !== null && isLost
+        ? 'ends without leaving the group'
+        : (end?.text ?? '').replace('; client reason: not provided', ' the group');
     return { clientId, startMs: joinedMs ?? 0, endMs, isLost, reason, life };
   });
   return runs.filter(({ endMs }) => nowMs - endMs < LOOP_MS);

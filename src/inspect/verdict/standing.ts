@@ -5,12 +5,13 @@
 import { count } from '../../base/text/counts.ts';
 import { durationText } from '../../base/text/durations.ts';
 import type { SeenReading } from '../../broker/steering.ts';
-import type { Terminal } from '../words.ts';
-import { firstArrival, lastMoveMs, maxOf, sumOf, type Waiting } from './marks.ts';
+import { listed, type Terminal } from '../words.ts';
+import { commitsAhead, fetchesOnDemand, repeats, replays } from './libraries.ts';
+import { firstArrival, isWaiting, lastMoveMs, maxOf, sumOf, type Waiting } from './marks.ts';
 import * as say from './phrases.ts';
 import { type GroupReader, openReadings } from './readers.ts';
 import type { Rhythm } from './rhythm.ts';
-import type { GroupEvidence, Judgement } from './types.ts';
+import type { GroupEvidence, Judgement, PartitionEvidence } from './types.ts';
 
 /** Consumers commit every five seconds by default, and Kafka Streams every 30 seconds. */
 const PAUSE_MS = 10_000;
@@ -28,10 +29,6 @@ const HEARTBEAT_PAUSE_MS = 10_000;
 /** The time that a program may take for a record when nothing is known about it. Large batches have quick records. */
 const SMALL_BATCH = { count: 30, recordMs: 1200 };
 const LARGE_BATCH_RECORD_MS = 300;
-const REPEATS = 3;
-/** These libraries fetch only when the program has taken the records before. Others, above all librdkafka, fetch far ahead. */
-const FETCHES_ON_DEMAND = /^(?:apache-kafka-java|kgo|kafka-python|aiokafka)/;
-const KAFKAJS_ASSIGNOR = 'RoundRobinAssigner';
 
 /** A partition whose commit has not moved for longer than usual. */
 interface Stall {
@@ -46,13 +43,7 @@ interface Stall {
   readonly mayRest: boolean;
 }
 
-type Cause = 'repeats' | 'silent' | 'holds' | 'ignores' | 'fetches' | 'unseen' | 'outside';
-
-/** True when the reader goes back to one record again and again. librdkafka may have committed it when it handed it out. */
-function repeats(partition: Waiting, reading: SeenReading | undefined): boolean {
-  if (reading === undefined || reading.repeatCount < REPEATS) return false;
-  return reading.repeatedOffset >= partition.next || reading.repeatedMs > lastMoveMs(partition) + SLACK_MS;
-}
+type Cause = 'repeats' | 'replays' | 'silent' | 'holds' | 'ignores' | 'fetches' | 'unseen' | 'outside';
 
 function stallOf(partition: Waiting, reader: GroupReader, rhythm: Rhythm, evidence: GroupEvidence): Stall {
   const { nowMs, watchedSinceMs } = evidence;
@@ -103,21 +94,24 @@ function batchMs(stalls: readonly Stall[], { recordMs }: Rhythm): number {
   return Math.min(Math.max(2 * total * recordMs.min, Math.min(guessMs, 2 * total * recordMs.max)), LONG_PAUSE_MS);
 }
 
+function hasCommit({ committed }: PartitionEvidence): boolean {
+  return committed !== null;
+}
+
 function commonDivisor(a: number, b: number): number {
   return b === 0 ? a : commonDivisor(b, a % b);
 }
 
 /** Judges a reader that goes on fetching and does not commit. */
 function ofFetching(stall: Stall, uncommitted: number, { steps }: Rhythm, evidence: GroupEvidence) {
-  const takesRecords =
-    stall.reading !== undefined &&
-    (evidence.assignor === KAFKAJS_ASSIGNOR || FETCHES_ON_DEMAND.test(stall.reading.software));
+  const takesRecords = stall.reading !== undefined && fetchesOnDemand(stall.reading, evidence);
   const isLong = stall.pauseMs >= RARE_COMMIT_MS;
   if (takesRecords) {
     const isOverdue = uncommitted > 2 * maxOf(steps, (step) => step) && (steps.length >= 2 || isLong);
     return isOverdue && steps.length > 0 ? 'standing' : 'reads';
   }
-  if (steps.length === 0) return isLong ? 'standing' : 'unclear';
+  // A cache reads from the start each time, and never commits.
+  if (steps.length === 0) return isLong && evidence.partitions.some(hasCommit) ? 'standing' : 'unclear';
   // It may commit after every so many records.
   return steps.length >= 2 && steps.reduce(commonDivisor) > uncommitted ? 'unclear' : 'standing';
 }
@@ -139,6 +133,7 @@ function causeOf(
   if (repeats(partition, reading)) return ['repeats', 'standing'];
   if (reader.life !== undefined && nowMs - reader.life.heardMs >= HEARTBEAT_PAUSE_MS && stall.mayRest)
     return ['silent', 'standing'];
+  if (pauseMs < LONG_PAUSE_MS && replays(partition, reading)) return ['replays', 'unclear'];
   if (stall.isFetching) {
     const uncommitted = sumOf(reader.partitions, ({ lag }) => lag ?? 0);
     // The commits of the other partitions show that this one is left out.
@@ -152,7 +147,7 @@ function causeOf(
   return [holds ? 'holds' : 'ignores', pauseMs < batchMs(stalls, rhythm) ? 'unclear' : 'standing'];
 }
 
-const CAUSES: Readonly<Record<Cause, string>> = {
+const CAUSES: Readonly<Record<Exclude<Cause, 'replays'>, string>> = {
   repeats: 'goes back to that record again and again, as a program does that cannot handle it.',
   silent: 'is connected, but sends neither fetches nor heartbeats: it hangs in a record, or its process is frozen.',
   holds:
@@ -209,42 +204,56 @@ function judgementOf(
   const bound = cause === 'outside' ? 'at least ' : '';
   const time = `${bound}${durationText(nowMs - sinceMs)}`;
   const elsewhere = cause === 'repeats' || cause === 'ignores' ? '' : say.elsewhereText(stalled, partition);
-  const hasCommits = partitions.some(({ committed }) => committed !== null);
+  const isAll = partitions.filter(isWaiting).length === stalled.length;
+  const scope = isAll ? '' : `in ${listed(stalled, say.partitionText)}, `;
+  const hasCommits = partitions.some(hasCommit);
   const base = {
     sinceMs,
     place,
     client: reader.clientId,
     topics: say.topicsOf(stalled),
-    evidence: [say.waitingText(stalled, nowMs), say.nextText(stalled)],
+    evidence: [`${scope}${say.waitingText(stalled, nowMs)}`, say.nextText(stalled)],
     command: say.showRecordCommand(terminal, place),
   };
-  if (result === 'unclear') {
-    const doubt = cause === 'holds' ? 'works through a long batch' : 'commits rarely';
+  if (result !== 'standing' && cause === 'fetches' && !hasCommits && nowMs - sinceMs >= RARE_COMMIT_MS) {
+    const meaning =
+      result === 'reads'
+        ? 'So it begins again at each start, where auto.offset.reset says.'
+        : 'I cannot tell whether it does so on purpose, or hangs in its first record.';
+    const sentence = `${group} has never committed an offset, although ${client} has fetched for ${time}. ${meaning}`;
+    const kind = result === 'reads' ? 'working' : 'unknown';
+    return { kind, severity: 'note', rule: 'nothing-committed', sentence, sinceMs, client: reader.clientId };
+  }
+  if (result === 'unclear' || cause === 'replays') {
+    const doubt =
+      cause === 'replays'
+        ? 'reads older records again'
+        : cause === 'holds'
+          ? 'works through a long batch'
+          : 'commits rarely';
     const sentence = `${group} has committed nothing in ${say.partitionText(place)} for ${time}, at offset ${count(place.offset)}. I cannot tell yet whether ${client} ${doubt}, or hangs.`;
     return { ...base, kind: 'unknown', severity: 'note', rule: 'group-unclear', sentence };
   }
+  const isOneBehind = cause === 'fetches' && hasCommits && isAll && stalled.every(({ lag }) => lag === 1);
+  const offByOne = isOneBehind
+    ? ' A program that commits the offset of a record, and not the next one, also stays one behind.'
+    : '';
   if (result === 'reads') {
-    const isNever = !hasCommits && nowMs - sinceMs >= RARE_COMMIT_MS;
-    const sentence = isNever
-      ? `${group} has never committed an offset, although ${client} has read for ${time}. So it begins again at each start, where auto.offset.reset says.`
-      : `${group} is working: ${client} takes its records, and has not committed for ${time}.`;
-    const rule = isNever ? 'nothing-committed' : 'group-working';
-    return {
-      ...base,
-      kind: 'working',
-      severity: isNever ? 'warning' : 'note',
-      rule,
-      sentence,
-      place: null,
-      command: null,
-    };
+    const sentence = `${group} is working: ${client} takes its records, and has not committed for ${time}.${offByOne}`;
+    return { kind: 'working', severity: 'note', rule: 'group-working', sentence, sinceMs, client: reader.clientId };
   }
+  const fetchedMs = maxOf(reader.partitions, (it) => maxOf(openReadings(reader, it), ({ lastMs }) => lastMs));
+  const isAhead = cause === 'fetches' && commitsAhead(reader, partition, reading);
+  const before = isAhead
+    ? ` librdkafka by default commits a record as it hands it out, so look at offset ${count(place.offset - 1)} first.`
+    : '';
   return {
     ...base,
+    ...(isAhead && { command: say.showRecordCommand(terminal, { ...place, offset: place.offset - 1 }, 2) }),
     kind: 'standing',
     severity: nowMs - sinceMs > LONG_PAUSE_MS ? 'problem' : 'warning',
     rule: hasCommits ? 'group-stands-still' : 'nothing-committed',
-    sentence: `${say.stoodText(evidence, place, sinceMs, bound)}${hasCommits ? '' : ', and has never committed an offset'}. Its client ${client} ${CAUSES[cause]}${elsewhere}`,
-    notFetchingSinceMs: reading !== undefined && nowMs - reading.lastMs >= PAUSE_MS ? reading.lastMs : null,
+    sentence: `${say.stoodText(evidence, place, sinceMs, bound)}${hasCommits ? '' : ', and has never committed an offset'}. Its client ${client} ${CAUSES[cause]}${before}${offByOne || elsewhere}`,
+    notFetchingSinceMs: reading !== undefined && nowMs - fetchedMs >= PAUSE_MS ? fetchedMs : null,
   };
 }

@@ -38,8 +38,10 @@ const LABELS: Readonly<Record<VerdictKind, string>> = {
 
 /** The verdict on a group. It depends on nothing but its arguments. */
 export function verdictOf(evidence: GroupEvidence, terminal: Terminal): Verdict {
-  const waiting = evidence.partitions.filter(isWaiting);
-  const judged = judge(evidence, waiting, terminal);
+  const uncommitted = evidence.partitions.filter(isWaiting);
+  const judged = judge(evidence, uncommitted, terminal);
+  // The records of a program that reads without commits do not wait.
+  const waiting = judged.rule === 'nothing-committed' && judged.severity === 'note' ? [] : uncommitted;
   const { kind, place = null } = judged;
   const hasPlace = place !== null && (kind === 'standing' || kind === 'crashing');
   return {

@@ -22,9 +22,14 @@ def close_at_end_of_input() -> None:
 
 
 def meet_poison(consumer: Consumer, message: Message) -> None:
+    reaction = arguments["onPoison"]
+    if reaction == "replay":
+        del arguments["onPoison"]
+        arguments["workMs"] = "150"
+        consumer.seek(TopicPartition(topic, message.partition(), 0))
+        return
     print("poison", flush=True)
     place = TopicPartition(topic, message.partition(), message.offset())
-    reaction = arguments["onPoison"]
     if reaction == "hang":
         threading.Event().wait()
     elif reaction == "seek":

@@ -24,23 +24,29 @@ export function retentionText({ cleanupPolicy, retentionMs, retentionBytes }: To
   return parts.join(', ');
 }
 
+/** The place of the trouble is in the sentence below the table. */
+function troubleIn(topic: string, verdict: TopicReader['verdict']): string[] {
+  if (verdict === undefined || verdict.severity === 'note') return [];
+  const { kind, label, place, topics } = verdict;
+  if (topics.length > 0 && !topics.includes(topic)) return [];
+  return [place !== null && kind !== 'held' ? kind : label];
+}
+
 /** @param isForPerson false for a pipe, in which scripts expect only the lag; the verdicts follow the table */
-function readerText({ group, lag, isLagPartial, isLagEstimate, verdict }: TopicReader, isForPerson: boolean): string {
+function readerText(reader: TopicReader, topic: string, isForPerson: boolean): string {
+  const { group, lag, isLagPartial, isLagEstimate, verdict } = reader;
   const lagMs = verdict?.lagMs ?? 0;
   // The time is that of the whole group.
   const time = isForPerson && lagMs >= MIN_LAG_MS && verdict?.lag === lag ? `, ${durationText(lagMs, 'short')}` : '';
   const behind = isLagPartial ? [`${lag} or more behind`] : lag ? [`${about(isLagEstimate)}${lag} behind${time}`] : [];
-  const facts = [
-    ...(isForPerson && verdict !== undefined && verdict.severity !== 'note' ? [verdict.label] : []),
-    ...behind,
-  ];
+  const facts = [...(isForPerson ? troubleIn(topic, verdict) : []), ...behind];
   return facts.length === 0 ? group : `${group} (${facts.join(', ')})`;
 }
 
-function readersText(readers: readonly TopicReader[], isForPerson: boolean): string {
+function readersText({ topic, readBy: readers }: TopicOverview, isForPerson: boolean): string {
   const shown = readers
     .slice(0, MOST_READERS)
-    .map((reader) => readerText(reader, isForPerson))
+    .map((reader) => readerText(reader, topic, isForPerson))
     .join(', ');
   return readers.length <= MOST_READERS ? shown : `${shown} and ${readers.length - MOST_READERS} more`;
 }
@@ -62,7 +68,7 @@ export function overviewTable(topics: readonly TopicOverview[], columns?: number
     String(topic.records ?? '-'),
     topic.sizeBytes === null ? '-' : sizeText(topic.sizeBytes, 'down'),
     retentionText(topic),
-    readersText(topic.readBy, columns !== undefined),
+    readersText(topic, columns !== undefined),
   ]);
   return terminalTable(COLUMNS, rows, columns);
 }

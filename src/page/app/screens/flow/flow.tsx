@@ -91,9 +91,10 @@ function Content({
 
 /** One line that names the trouble. Its height is fixed, so that the picture stays where it is. */
 function Status({ flow }: { readonly flow: FlowEvent }): JSX.Element {
+  const isStopped = ({ verdict }: FlowEvent['edges'][number]): number => Number(verdict?.kind === 'stopped');
   const stuck = flow.edges
     .filter((edge) => edge.stuck !== null)
-    .sort((a, b) => a.recordsPerSecond - b.recordsPerSecond);
+    .sort((a, b) => isStopped(a) - isStopped(b) || a.recordsPerSecond - b.recordsPerSecond);
   const slow = flow.edges.filter(({ verdict }) => verdict?.kind === 'falling-behind');
   const offline = flow.topics.filter((topic) => topic.offline > 0);
   const [first] = stuck;
