@@ -1,4 +1,4 @@
-/** Divides the test files among the commands. docs/development.md describes them. */
+/** Divides the test files among the commands. docs/internals/development.md describes them. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 

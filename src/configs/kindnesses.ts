@@ -1,6 +1,6 @@
 /**
  * The places where ottla is friendlier than Apache Kafka, so that a program can pass here and fail there. `--like-kafka` turns all
- * of them off. docs/like-kafka.md shows this table.
+ * of them off. docs/reference/compatibility.md shows this table.
  */
 
 interface Kindness {

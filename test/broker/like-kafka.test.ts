@@ -3,8 +3,6 @@
  * test/interop/answers/kindnesses.ts compares the first answers with Apache Kafka's.
  */
 
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { Kafka, logLevel, Partitioners } from 'kafkajs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { KINDNESSES } from '../../src/configs/kindnesses.ts';
@@ -16,11 +14,12 @@ import { addOffsetsToTxnRequest, addOffsetsToTxnResponse } from '../../src/proto
 import { endTxnRequest, endTxnResponse } from '../../src/protocol/messages/26-end-txn.ts';
 import type { DescribeConfigsResponse } from '../../src/protocol/messages/32-describe-configs.ts';
 import type { ShareGroupHeartbeatResponse } from '../../src/protocol/messages/76-share-group-heartbeat.ts';
-import { freePort, ottla, repository } from '../support/processes.ts';
+import { freePort, ottla } from '../support/processes.ts';
 import { connectTo } from '../support/raw-client.ts';
 import { coordinatorOf, RawProducer, readCommitted, stableOffset } from '../support/raw-transactions.ts';
 import { answer, type Case, untilAnswered } from '../support/side-by-side.ts';
 import { until } from '../support/wait.ts';
+import { tableOf } from '../tidy/harness.ts';
 
 const [BROKER, LOGGER] = [4, 8];
 const AUTHORIZER = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer';
@@ -79,11 +78,14 @@ beforeAll(async () => {
 afterAll(() => Promise.all([kind.close(), strict.close()]));
 
 test('the page shows the table of the code', () => {
-  const page = readFileSync(join(repository, 'docs/like-kafka.md'), 'utf8');
-  const rows = Object.entries(KINDNESSES).map(
-    ([id, { here, kafka, noticedBy }]) => `| \`${id}\` | ${here} | ${kafka} | ${noticedBy} |`,
-  );
-  expect(page.split(/\r?\n/).filter((line) => line.startsWith('| `'))).toEqual(rows);
+  const rows = Object.entries(KINDNESSES).map(([id, { here, kafka, noticedBy }]) => [
+    `\`${id}\``,
+    here,
+    kafka,
+    noticedBy,
+  ]);
+  const head = '| id | ottla | Kafka, and ottla with the option | who notices |';
+  expect(tableOf('reference/compatibility.md', head)).toEqual(rows);
 });
 
 describe('likeKafka', () => {

@@ -256,7 +256,9 @@ describe.skipIf(isMissing('javac', 'mvn'))('the jar for Java', { timeout: WAIT_M
       .filter((path) => /\.java$|pom\.xml$/.test(path))
       .map((path) => lines(readFileSync(join(samples, path), 'utf8')))
       .join('');
-    const pages = ['docs/java.md', 'README.md'].map((page) => readFileSync(join(repository, page), 'utf8')).join('');
+    const pages = ['docs/guides/java.md', 'README.md']
+      .map((page) => readFileSync(join(repository, page), 'utf8'))
+      .join('');
     const examples = pages.match(/(?<=^```(?:java|xml)\n)[^`]+/gm) ?? [];
     expect(examples.length).toBeGreaterThan(4);
     // An example may leave out the tests at the end of its class.

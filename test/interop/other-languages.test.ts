@@ -1,4 +1,4 @@
-/** Goal: the Go recipe of docs/other-languages.md passes under `ottla exec` as it stands there, and fails when the record is another. */
+/** Goal: the Go recipe of docs/guides/other-languages.md passes under `ottla exec` as it stands there, and fails when the record is another. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -13,7 +13,7 @@ test.skipIf(isMissing('go'))(
   async () => {
     const folder = temporaryFolder();
     onTestFinished(() => removeFolder(folder));
-    const [recipe = ''] = codeBlocks('other-languages.md', 'go');
+    const [recipe = ''] = codeBlocks('guides/other-languages.md', 'go');
     const wrong = recipe
       .slice(recipe.indexOf('func Test'))
       .replace('TestOrderArrives', 'TestCoffee')

@@ -18,7 +18,7 @@ describe.skipIf(isMissing(PYTHON))('the package for Python', { timeout: LIMIT_MS
     // In the repository, Python would find the sources beside the tests.
     cpSync(join(repository, 'bindings/python/tests'), join(folder, 'tests'), { recursive: true });
     cpSync(SCENARIOS, join(folder, 'tests/scenarios.json'));
-    const page = readFileSync(join(repository, 'docs/python.md'), 'utf8');
+    const page = readFileSync(join(repository, 'docs/guides/python.md'), 'utf8');
     const examples = [...page.matchAll(/^```\w+\n# (\S+)\n(.*?)^```/gms)];
     expect(examples.length * 2).toBe(page.match(/^```/gm)?.length);
     for (const [, name = '', text = ''] of examples) {

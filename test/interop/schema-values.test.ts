@@ -46,31 +46,34 @@ test.skipIf(isMissing(python, 'jq'))('ottla and the serializers agree', { timeou
   }
 });
 
-test.skipIf(isMissing('jq', 'sh'))('the recipes of docs/records.md change what they say and nothing else', async () => {
-  const broker = await serve();
-  onTestFinished(async () => void (await broker.stop()));
-  const shell = async (script: string, input = ''): Promise<string> => {
-    const env = { OTTLA_BOOTSTRAP_SERVERS: broker.bootstrap, NODE: process.execPath };
-    const { stdout, stderr, code } = await run('sh', ['-c', `ottla() { "$NODE" bin/ottla "$@"; }\n${script}`], {
-      env,
-      input,
-    });
-    expect(code, stderr).toBe(0);
-    return stdout;
-  };
-  const body = JSON.stringify({ schemaType: 'JSON', schema: '{"type":"object"}' });
-  await fetch(`http://${broker.bootstrap}/subjects/orders-value/versions`, { method: 'POST', body });
-  const order = (total: number): string => `{"id":202601180000000014,"price":1.10,"total":${total}}`;
-  await shell(
-    'ottla produce orders --create 1 --input json --schema',
-    `{"value":${order(7)}}\n{"key":"gone","value":null}`,
-  );
-  const recipe = /^ {4}ottla consume orders --exit --output json \|\n.*\n.*--schema.*$/m;
-  await shell(recipe.exec(readFileSync(join(repository, 'docs/records.md'), 'utf8'))?.[0] ?? 'false');
-  expect(await shell('ottla consume copy --exit')).toBe(`${order(0)}\nnull\n`);
-  await shell('ottla produce orders --input json', '{"value":"tea"}\n{"value":"/2E=","valueEncoding":"base64"}');
-  const loud = /^ {4}ottla consume .*\n.*ascii_upcase.*\n.*$/m;
-  await shell(loud.exec(readFileSync(join(repository, 'docs/records.md'), 'utf8'))?.[0] ?? 'false');
-  const values = (topic: string) => shell(`ottla consume ${topic} --exit --output json | jq -c .value`);
-  expect(await values('loud')).toBe((await values('orders')).replace('tea', 'TEA'));
-});
+test.skipIf(isMissing('jq', 'sh'))(
+  'the recipes of docs/guides/records.md change what they say and nothing else',
+  async () => {
+    const broker = await serve();
+    onTestFinished(async () => void (await broker.stop()));
+    const shell = async (script: string, input = ''): Promise<string> => {
+      const env = { OTTLA_BOOTSTRAP_SERVERS: broker.bootstrap, NODE: process.execPath };
+      const { stdout, stderr, code } = await run('sh', ['-c', `ottla() { "$NODE" bin/ottla "$@"; }\n${script}`], {
+        env,
+        input,
+      });
+      expect(code, stderr).toBe(0);
+      return stdout;
+    };
+    const body = JSON.stringify({ schemaType: 'JSON', schema: '{"type":"object"}' });
+    await fetch(`http://${broker.bootstrap}/subjects/orders-value/versions`, { method: 'POST', body });
+    const order = (total: number): string => `{"id":202601180000000014,"price":1.10,"total":${total}}`;
+    await shell(
+      'ottla produce orders --create 1 --input json --schema',
+      `{"value":${order(7)}}\n{"key":"gone","value":null}`,
+    );
+    const recipe = /^ {4}ottla consume orders --exit --output json \|\n.*\n.*--schema.*$/m;
+    await shell(recipe.exec(readFileSync(join(repository, 'docs/guides/records.md'), 'utf8'))?.[0] ?? 'false');
+    expect(await shell('ottla consume copy --exit')).toBe(`${order(0)}\nnull\n`);
+    await shell('ottla produce orders --input json', '{"value":"tea"}\n{"value":"/2E=","valueEncoding":"base64"}');
+    const loud = /^ {4}ottla consume .*\n.*ascii_upcase.*\n.*$/m;
+    await shell(loud.exec(readFileSync(join(repository, 'docs/guides/records.md'), 'utf8'))?.[0] ?? 'false');
+    const values = (topic: string) => shell(`ottla consume ${topic} --exit --output json | jq -c .value`);
+    expect(await values('loud')).toBe((await values('orders')).replace('tea', 'TEA'));
+  },
+);

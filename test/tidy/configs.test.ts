@@ -67,7 +67,7 @@ test.each(KINDS)('each $kind config has documentation', ({ kind, table }) => {
   expect([...table.keys()].filter((name) => documentationOf(kind, name)?.endsWith('.') !== true)).toEqual([]);
 });
 
-test('serve.md lists the configs without effect', () => {
+test('broker.md lists the configs without effect', () => {
   const rows = WITHOUT_EFFECT.map(([patterns, reason]) => `| \`${patterns.replaceAll(' ', '`, `')}\` | ${reason} |\n`);
-  expect(readFileSync(join(repository, 'docs/serve.md'), 'utf8')).toContain(`|---|---|\n${rows.join('')}\n`);
+  expect(readFileSync(join(repository, 'docs/reference/broker.md'), 'utf8')).toContain(`|---|---|\n${rows.join('')}\n`);
 });

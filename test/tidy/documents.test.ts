@@ -20,15 +20,17 @@ test('compatibility.md lists all served APIs with their versions', () => {
     listeners.join(', '),
     forwarded ? 'yes' : '',
   ]);
-  expect(tableOf('compatibility.md', '| key | API | versions | listeners | done by the active controller |')).toEqual(
-    served.sort((a, b) => Number(a[0]) - Number(b[0])),
-  );
+  expect(
+    tableOf('reference/compatibility.md', '| key | API | versions | listeners | done by the active controller |'),
+  ).toEqual(served.sort((a, b) => Number(a[0]) - Number(b[0])));
 });
 
-test("serve.md lists every default that differs from Kafka's, with both values", () => {
-  const documented = tableOf('serve.md', '| property | here | Kafka |').map(([name = '', here = '', kafka = '']) => {
-    return [name.replaceAll('`', ''), here.replaceAll('`', ''), kafka.replaceAll('`', '')];
-  });
+test("broker.md lists every default that differs from Kafka's, with both values", () => {
+  const documented = tableOf('reference/broker.md', '| property | here | Kafka |').map(
+    ([name = '', here = '', kafka = '']) => {
+      return [name.replaceAll('`', ''), here.replaceAll('`', ''), kafka.replaceAll('`', '')];
+    },
+  );
   const shown = new Map(documented.map(([name = '', ...values]) => [name, values]));
   for (const [name, here] of LOCAL_BROKER_PROPERTIES) {
     const kafka = BROKER_TABLE.get(name)?.defaultValue ?? 'none';
@@ -37,15 +39,15 @@ test("serve.md lists every default that differs from Kafka's, with both values",
 });
 
 test.each([
-  ['serve', 'serve.md', '## Options'],
-  ['ui', 'page.md', '## Any other Kafka'],
-  ['ready', 'scripts.md', '## ottla ready'],
-  ['exec', 'scripts.md', '## ottla exec'],
-  ['wait', 'control.md', '### ottla wait'],
-  ['clear', 'control.md', '### ottla clear'],
-  ['fault add', 'faults.md', '## ottla fault'],
-  ['requests', 'faults.md', '## ottla requests'],
-  ['cluster start', 'cluster.md', '### Options of start'],
+  ['serve', 'reference/broker.md', '## Options'],
+  ['ui', 'reference/page.md', '## Any other Kafka'],
+  ['ready', 'guides/other-languages.md', '## ottla ready'],
+  ['exec', 'guides/other-languages.md', '## ottla exec'],
+  ['wait', 'reference/http.md', '### ottla wait'],
+  ['clear', 'reference/http.md', '### ottla clear'],
+  ['fault add', 'reference/faults.md', '## ottla fault'],
+  ['requests', 'reference/faults.md', '## ottla requests'],
+  ['cluster start', 'guides/cluster.md', '### Options of start'],
 ])('the options of ottla %s are those in %s', async (command, document, heading) => {
   const [name = '', ...verbs] = command.split(' ');
   const module = await loadTool(name);
@@ -54,7 +56,7 @@ test.each([
   const names = tableOf(document, '| option | meaning | default |', heading).flatMap(
     ([cell = '']) => cell.match(/(?<=`)--[\w-]+/g) ?? [],
   );
-  // The commands for tests share these, and control.md lists them once.
+  // The commands for tests share these, and tools.md lists them once.
   const shared = stdout.includes('those of OTTLA_URL') ? ['--bootstrap-server', '--command-config', '--output'] : [];
   expect([...names, ...shared].sort()).toEqual(stdout.match(/(?<=^ {2})--[\w-]+/gm)?.sort());
 });

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 /** Returns the rows of the first table with this head after `heading`, as lists of cells. */
 export function tableOf(document: string, head: string, heading = ''): string[][] {
   const text = readFileSync(join(import.meta.dirname, '../../docs', document), 'utf8');
+  if (!text.includes(heading)) throw new Error(`${document} has no heading "${heading}"`);
   const lines = text.slice(text.indexOf(heading)).split('\n');
   const at = lines.indexOf(head);
   if (at < 0) throw new Error(`${document} has no table with the head "${head}"`);

@@ -1,4 +1,4 @@
-/** Goal: docs/library.md and docs/calls.md have every export of the library with its members, parameters and options, and nothing else. */
+/** Goal: the reference has every export of the library with its members, parameters and options, and nothing else. */
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
@@ -55,9 +55,12 @@ function membersOf(symbol: TypeScript.Symbol): TypeScript.Symbol[] {
   return checker.getPropertiesOfType(checker.getDeclaredTypeOfSymbol(symbol)).filter(isOwn);
 }
 
-const PAGE = ['library.md', 'calls.md', 'seeds.md', 'faults.md', 'force.md']
-  .map((name) => readFileSync(join(root, 'docs', name), 'utf8'))
-  .join('\n');
+const reference = (name: string): string => readFileSync(join(root, 'docs/reference', name), 'utf8');
+/** The pages about seeds and faults describe their own types, in their last section. */
+const PAGE = [
+  reference('library.md'),
+  ...['seeds.md', 'faults.md'].map((name) => reference(name).split(/^## Reference$/m)[1]),
+].join('\n');
 const SECTIONS = new Map(PAGE.split(/^#+ /m).map((section) => [section.slice(0, section.indexOf('\n')), section]));
 const codeIn = (text = ''): string[] => Array.from(text.matchAll(/`([^`]+)`/g), ([, code = '']) => code);
 

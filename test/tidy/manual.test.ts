@@ -28,8 +28,16 @@ function linksOf(page: string, text = read(page)): { path: string; anchor: strin
   }));
 }
 
-test('no page has more than 300 lines, and no heading is a date', () => {
-  expect(PAGES.filter((page) => read(page).trimEnd().split('\n').length > 300)).toEqual([]);
+test('the manual has at most 35 pages, each in one of its four groups', () => {
+  const pages = PAGES.filter((page) => page.startsWith('docs')).map((page) => page.replaceAll('\\', '/'));
+  expect(pages.length).toBeLessThanOrEqual(35);
+  const inGroup = /^docs\/(?:tutorial|tools|ARCHITECTURE|BENCHMARKS|(?:guides|reference|internals)\/[\w-]+)\.md$/;
+  expect(pages.filter((page) => !inGroup.test(page))).toEqual([]);
+});
+
+test('a page for reading has at most 350 lines, a page for look-up at most 700, and no heading is a date', () => {
+  const limitOf = (page: string): number => (/reference|internals|tools|CHANGELOG/.test(page) ? 700 : 350);
+  expect(PAGES.filter((page) => read(page).trimEnd().split('\n').length > limitOf(page))).toEqual([]);
   expect(PAGES.flatMap(headingsOf).filter((heading) => /\d{4}-\d\d-\d\d/.test(heading))).toEqual([]);
 });
 
@@ -50,9 +58,9 @@ test('each link leads to a file and a heading', () => {
   expect(broken).toEqual([]);
 });
 
-test("variables.md has all of ottla's variables, and no others", () => {
+test("tools.md has all of ottla's variables, and no others", () => {
   const namesIn = (text: string): string[] => [...new Set(text.match(/\bOTTLA_[A-Z_]+/g))].sort();
-  expect(namesIn(read('docs/variables.md'))).toEqual(
+  expect(namesIn(read('docs/tools.md'))).toEqual(
     namesIn([...below('src', /\.tsx?$/), ...below('bindings/python/ottla', /\.py$/)].map(read).join('\n')),
   );
 });

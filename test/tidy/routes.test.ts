@@ -1,4 +1,4 @@
-/** Goal: docs/http.md and docs/control.md list exactly the routes of the code, and only the routes below /_/ as private. */
+/** Goal: docs/reference/http.md lists exactly the routes of the code, and only the routes below /_/ as private. */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { systemClock } from '../../src/base/clock.ts';
@@ -9,9 +9,7 @@ import { CONTENT_TYPES, SCREENS } from '../../src/page/assets.ts';
 import type { PageContext } from '../../src/page/context.ts';
 import { CONTEXT_ROUTES, ROUTES } from '../../src/registry/rest/routes.ts';
 
-const sections = ['http.md', 'control.md'].flatMap((name) =>
-  readFileSync(new URL(`../../docs/${name}`, import.meta.url), 'utf8').split(/^## /m),
-);
+const sections = readFileSync(new URL('../../docs/reference/http.md', import.meta.url), 'utf8').split(/^## /m);
 
 /** The routes in the tables of the sections whose headings pass a test, as `GET /path/{name}`. */
 function documented(isWanted: (heading: string) => boolean): string[] {

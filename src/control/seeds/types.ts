@@ -1,4 +1,4 @@
-/** A seed as the library takes it. docs/seeds.md describes the same content as a file. */
+/** A seed as the library takes it. docs/reference/seeds.md describes the same content as a file. */
 import type { Content } from '../records/records.ts';
 
 /** The state with which tests begin. */

@@ -1,4 +1,4 @@
-/** Says what the evidence about a group means. This is the only place that does; docs/verdicts.md has the rules in words. */
+/** Says what the evidence about a group means. This is the only place that does; docs/reference/doctor.md has the rules in words. */
 import { count, counted } from '../../base/text/counts.ts';
 import { listed, nameText, type Terminal } from '../words.ts';
 import { heldOffsets, heldRecords, isHeld } from './held.ts';
