@@ -61,7 +61,7 @@ test('the loss of TLS alone is a warning', async () => {
   expect(await served()).toEqual([]);
 });
 
-test('the state file of 854bda8 protects its folder', async () => {
+test('the state file of 0.2.0 protects its folder', async () => {
   await served();
   writeFileSync(join(dataDir, 'ottla-security.json'), '{"nodePassword":"p","userNames":["alice"],"acls":false}\n');
   await expect(served()).rejects.toThrow('was served with users');

@@ -54,7 +54,7 @@ describe.skipIf(IS_WINDOWS).each([
   beforeAll(() => void mkdirSync(temporary));
   afterAll(() => cluster('purge', '--yes'));
 
-  /** Starts the node, and makes its notes look like those of version 0.1.0 on macOS and Windows. */
+  /** Starts the node, and makes its notes look like those of releases before 0.3.0 on macOS and Windows. */
   async function startWithOldNotes(): Promise<{ pid: number; noteFile: string }> {
     expect(await cluster('start', '--detach', '--brokers', '1', '--port', '0')).toMatchObject({ code: 0 });
     const pid = Number(readJson(processFile)['pid']);

@@ -138,7 +138,7 @@ describe.skipIf(isMissing(...WINE_PROGRAMS))('under Wine', () => {
       expect([hasStoppedCleanly('cluster/node-1/data'), leftovers()]).toEqual([true, []]);
     });
 
-    test('of version 0.1.0 is stopped, and a process that gets its id afterwards is left alone', async () => {
+    test('of a release before 0.3.0 is stopped, and a process that gets its id afterwards is left alone', async () => {
       await start();
       const noted = readJson(pathOf('process.json'));
       const notes = join(wine.temporary, 'ottla-running-brokers');

@@ -1,18 +1,24 @@
-/** The released commits, and their packages. */
+/** The earlier releases, and their packages. */
 import { cpSync, existsSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { cached } from '../support/cached.ts';
 import { forRegistry, removeFolder, repository, run, temporaryFolder } from '../support/processes.ts';
+import { tableOf } from '../tidy/harness.ts';
+
+/** The commit of each release, from the table in the changelog. */
+const COMMITS = new Map(
+  tableOf('../CHANGELOG.md', '| release | commit |').map(([version = '', commit = '']) => [version, commit]),
+);
 
 /**
- * The released commits, oldest first. Each has a folder here with its programs (`library.ts`, `commands.ts`) and its recorded
+ * The released versions, oldest first. Each has a folder here with its programs (`library.ts`, `commands.ts`) and its recorded
  * surface (`surface.txt`, written by record.ts).
  */
-export const RELEASES: readonly string[] = ['58032be', '854bda8', 'a4945e2b'];
+export const RELEASES: readonly string[] = [...COMMITS.keys()];
 
 /** An installed package of ottla. */
 export interface Build {
-  /** The commit of a release, or `today`. */
+  /** The version of a release, or `today`. */
   readonly name: string;
   /** The folder with its package.json. */
   readonly root: string;
@@ -23,8 +29,8 @@ export function releasesUpTo({ name }: Pick<Build, 'name'>): readonly string[] {
   return RELEASES.includes(name) ? RELEASES.slice(0, RELEASES.indexOf(name) + 1) : RELEASES;
 }
 
-export function releaseFolder(commit: string): string {
-  return join(repository, 'test/releases', commit);
+export function releaseFolder(version: string): string {
+  return join(repository, 'test/releases', version);
 }
 
 const INSTALL_TIMEOUT_MS = 600_000;
@@ -35,17 +41,19 @@ async function mustRun(cwd: string, command: string, ...args: string[]): Promise
 }
 
 /** Builds a release from the history, with the packages of its own lock file. The result is kept in node_modules/.cache. */
-export async function buildRelease(commit: string, { hasTypes = true } = {}): Promise<Build> {
+export async function buildRelease(version: string, { hasTypes = true } = {}): Promise<Build> {
+  const commit = COMMITS.get(version);
+  if (commit === undefined) throw new Error(`CHANGELOG.md has no commit for the release ${version}`);
   const name = `ottla-${commit}${hasTypes ? '' : '-without-types'}`;
   return {
-    name: commit,
+    name: version,
     root: await cached(name, ['package-lock.json'], (folder) => buildInto(folder, commit, hasTypes)),
   };
 }
 
 async function buildInto(folder: string, commit: string, hasTypes: boolean): Promise<void> {
   if ((await run('git', ['cat-file', '-e', `${commit}^{commit}`])).code !== 0) {
-    throw new Error(`the release ${commit} is not in the history of this clone; get it with: git fetch --unshallow`);
+    throw new Error(`the commit ${commit} is not in the history of this clone; get it with: git fetch --unshallow`);
   }
   // TypeScript writes no declarations for sources below node_modules, so the build runs elsewhere.
   const source = temporaryFolder();

@@ -21,7 +21,9 @@ const folder = temporaryFolder();
 let today: Build;
 const builds = new Map<string, Build>();
 beforeAll(async () => {
-  const releases = RELEASES.map(async (commit) => builds.set(commit, await buildRelease(commit, { hasTypes: false })));
+  const releases = RELEASES.map(async (version) =>
+    builds.set(version, await buildRelease(version, { hasTypes: false })),
+  );
   [today] = await Promise.all([installToday(folder), ...releases]);
 }, 1_200_000);
 afterAll(() => removeFolder(folder));
@@ -33,9 +35,9 @@ function scramLogin(machine: Machine, user: string, password: string, others: st
   return `--command-config ${user}.properties`;
 }
 
-describe.each(RELEASES)('data of %s', (commit) => {
+describe.each(RELEASES)('data of %s', (version) => {
   const upgrade = (name: string, use: (machine: Machine) => Promise<void>): void => {
-    test.concurrent(name, SLOW, () => onMachine(builds.get(commit) as Build, use));
+    test.concurrent(name, SLOW, () => onMachine(builds.get(version) as Build, use));
   };
 
   for (const [how, signal] of [
@@ -50,7 +52,7 @@ describe.each(RELEASES)('data of %s', (commit) => {
       ];
       // A killed broker knows only the start offset of its last checkpoint, which is up to a minute old.
       if (how === 'stopped') checks.push(await writeCutTopic(machine));
-      if (machine.isAtLeast('854bda8'))
+      if (machine.isAtLeast('0.2.0'))
         for (const write of [writeTransactions, writeShareGroup, writeSchema]) checks.push(await write(machine));
       await broker.stop(signal);
       machine.build = today;
@@ -69,7 +71,7 @@ describe.each(RELEASES)('data of %s', (commit) => {
     await check();
   });
 
-  if (commit === '854bda8') {
+  if (version === '0.2.0') {
     upgrade('schemas in a topic that is not compacted', async (machine) => {
       const broker = await machine.serve('--topic _schemas');
       await writeSchema(machine);
@@ -83,7 +85,7 @@ describe.each(RELEASES)('data of %s', (commit) => {
     });
   }
 
-  if (releasesUpTo({ name: commit }).includes('a4945e2b')) {
+  if (releasesUpTo({ name: version }).includes('0.3.0')) {
     upgrade('a seeded broker with a context, and with partitions that have no folder yet', async (machine) => {
       const seed = {
         schemas: [{ subject: ':.shop:a', schema: '"string"' }],
@@ -105,8 +107,8 @@ describe.each(RELEASES)('data of %s', (commit) => {
   }
 
   upgrade('a secured broker', async (machine) => {
-    // 58032be stores users and quotas, but has no logins, TLS or ACLs.
-    const isSecured = machine.isAtLeast('854bda8');
+    // 0.1.0 stores users and quotas, but has no logins, TLS or ACLs.
+    const isSecured = machine.isAtLeast('0.2.0');
     const options = '--user admin:secret --tls --acls --override delegation.token.secret.key=key';
     const useAdmin = (): string => {
       machine.env['OTTLA_COMMAND_CONFIG'] = machine.expand('$DATA/client.properties');
@@ -142,8 +144,8 @@ describe.each(RELEASES)('data of %s', (commit) => {
   upgrade('a cluster of three', async (machine) => {
     type Started = { clusterId: string; bootstrapServers: string; containers?: object };
     const start = 'ottla cluster start --detach --output json';
-    const security = machine.isAtLeast('854bda8') ? '--user admin:secret --tls' : '';
-    const kept = machine.isAtLeast('a4945e2b') ? '--containers-port 0' : '';
+    const security = machine.isAtLeast('0.2.0') ? '--user admin:secret --tls' : '';
+    const kept = machine.isAtLeast('0.3.0') ? '--containers-port 0' : '';
     const started = await machine.json<Started>(`${start} --port ${await freePort()} ${security} ${kept}`);
     const { clusterId, bootstrapServers, containers } = started;
     machine.values['BROKER'] = bootstrapServers;

@@ -48,8 +48,8 @@ export class Machine {
   }
 
   /** True when the installed build is this release or a later one. */
-  isAtLeast(commit: string): boolean {
-    return releasesUpTo(this.build).includes(commit);
+  isAtLeast(version: string): boolean {
+    return releasesUpTo(this.build).includes(version);
   }
 
   /** Replaces each `$NAME` with its value. */

@@ -14,9 +14,9 @@ import { installToday } from './today.ts';
 
 /** The entries that a later release has replaced. CHANGELOG.md has the upgrade step of each. */
 const CONTRADICTIONS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
-  '58032be': {
+  '0.1.0': {
     'json ottla compose -f own.yml --file volume.yml --data-dir projects --output json ps':
-      'with all options before the verb, 854bda8 prints a list of services in place of the status of a cluster',
+      'with all options before the verb, 0.2.0 prints a list of services in place of the status of a cluster',
   },
 };
 
@@ -29,31 +29,31 @@ beforeAll(async () => {
 }, 1_200_000);
 afterAll(() => removeFolder(folder));
 
-describe.each(RELEASES)('%s', (commit) => {
-  const recorded = (): Surface => Surface.parse(readFileSync(join(releaseFolder(commit), 'surface.txt'), 'utf8'));
+describe.each(RELEASES)('%s', (version) => {
+  const recorded = (): Surface => Surface.parse(readFileSync(join(releaseFolder(version), 'surface.txt'), 'utf8'));
 
   test.concurrent("its surface is part of today's, but for the known contradictions", SLOW, async () => {
     todaysSurface ??= surfaceOf(today);
     const missing = recorded().missingIn(await todaysSurface);
-    const known = Object.keys(CONTRADICTIONS[commit] ?? {});
+    const known = Object.keys(CONTRADICTIONS[version] ?? {});
     const isOf = (part: string, name: string): boolean => part === name || part.startsWith(`${name}: `);
     expect(missing.filter((part) => !known.some((name) => isOf(part, name)))).toEqual([]);
     expect(known.filter((name) => !missing.some((part) => isOf(part, name)))).toEqual([]);
   });
 
   test.concurrent("its library program runs with today's package", SLOW, async () => {
-    expect(await runLibraryProgram(commit, today)).toBe('done\n');
+    expect(await runLibraryProgram(version, today)).toBe('done\n');
   });
 
   if (!IS_WHOLE) return;
 
   test.concurrent('runs its command lines, and each of them is recorded', SLOW, async () => {
-    const seen = await runCommands(commit, await buildRelease(commit));
+    const seen = await runCommands(version, await buildRelease(version));
     const { names } = recorded();
     expect(seen.names.filter((name) => !names.includes(name))).toEqual([]);
   });
 
   test.concurrent('runs its library program', SLOW, async () => {
-    expect(await runLibraryProgram(commit, await buildRelease(commit))).toBe('done\n');
+    expect(await runLibraryProgram(version, await buildRelease(version))).toBe('done\n');
   });
 });

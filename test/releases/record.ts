@@ -1,14 +1,14 @@
-/** Records the surface of releases from their own builds: `node scripts/run-ts.mjs test/releases/record.ts COMMIT...` */
+/** Records the surface of releases from their own builds: `node scripts/run-ts.mjs test/releases/record.ts VERSION...` */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildRelease, RELEASES, releaseFolder } from './builds.ts';
 import { surfaceOf } from './programs.ts';
 
-const commits = process.argv.slice(2);
-if (commits.length === 0 || !commits.every((commit) => RELEASES.includes(commit)))
-  throw new Error(`name some of the releases in builds.ts: ${RELEASES.join(', ')}`);
-for (const commit of commits) {
-  const path = join(releaseFolder(commit), 'surface.txt');
-  writeFileSync(path, String(await surfaceOf(await buildRelease(commit))));
+const versions = process.argv.slice(2);
+if (versions.length === 0 || !versions.every((version) => RELEASES.includes(version)))
+  throw new Error(`name some of the releases in CHANGELOG.md: ${RELEASES.join(', ')}`);
+for (const version of versions) {
+  const path = join(releaseFolder(version), 'surface.txt');
+  writeFileSync(path, String(await surfaceOf(await buildRelease(version))));
   console.log(`recorded ${path}`);
 }

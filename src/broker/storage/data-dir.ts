@@ -168,7 +168,7 @@ export function openDataDirs(options: OpenDataDirsOptions): DataDirs {
 
 /**
  * Returns the folder for the metadata log. This is `metadataLogDir`, unless only the first of `logDirs` has a log: the release
- * 58032be wrote it there, whatever `metadata.log.dir` said.
+ * 0.1.0 wrote it there, whatever `metadata.log.dir` said.
  */
 export function findMetadataLogDir(
   { fileSystem, logger }: Pick<OpenDataDirsOptions, 'fileSystem' | 'logger'>,

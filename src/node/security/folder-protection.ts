@@ -68,7 +68,7 @@ export function readState(fileSystem: FileSystem, directory: string): SecuritySt
     const stored = JSON.parse(text) as Partial<SecurityState>;
     const { nodePassword, userNames, acls = false, isByProperties = false } = stored;
     if (nodePassword && Array.isArray(userNames)) {
-      // The files of 854bda8 have neither `login` nor `tls`.
+      // The files of 0.2.0 have neither `login` nor `tls`.
       const { login = userNames.length > 0, tls = fileSystem.exists(join(directory, SECURITY_FILE_NAMES.ca)) } = stored;
       return {
         nodePassword,

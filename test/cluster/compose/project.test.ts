@@ -145,7 +145,7 @@ test('two folders of the same name are two projects, unless the user gives a pro
 
 const WITH_VOLUME = ', volumes: ["data:/var/lib/kafka/data"]';
 
-/** Stores a project with the topic `old` in the way of the release 58032be: under its name alone, without its folder. */
+/** Stores a project with the topic `old` in the way of the release 0.1.0: under its name alone, without its folder. */
 async function storeUnderPlainName(): Promise<void> {
   write('shop/compose.yml', broker('kafka', port, WITH_VOLUME));
   await output('up', '-d');

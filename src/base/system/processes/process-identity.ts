@@ -10,7 +10,7 @@ import { isMarkHeld, markSelf, markText, parseMark } from './process-mark.ts';
  * - `mark PID PATH`: the file that the process keeps open, on Windows;
  * - `seen MS`: a time at which the process ran, on other systems. A later process has started after that time.
  *
- * Any other text proves nothing. Version 0.1.0 wrote an empty one on macOS and Windows.
+ * Any other text proves nothing. Releases before 0.3.0 wrote an empty one on macOS and Windows.
  */
 export interface ProcessIdentity {
   readonly pid: number;

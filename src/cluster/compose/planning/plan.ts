@@ -46,7 +46,7 @@ export interface FormerCluster {
   readonly keepsData: boolean | 'always';
   /** The keys of the quorum while the cluster runs; brokers of other files may then join it. Empty when it does not run. */
   readonly openQuorum: readonly string[];
-  /** True for data of the releases up to 854bda8, which formed clusters without looking into a mounted server.properties. */
+  /** True for data of the releases up to 0.2.0, which formed clusters without looking into a mounted server.properties. */
   readonly hasQuorumOfVariables?: boolean;
 }
 

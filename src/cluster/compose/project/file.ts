@@ -17,7 +17,7 @@ export interface ComposeFile {
   readonly project: string;
   /** True when the user gave the name (-p, COMPOSE_PROJECT_NAME). The name then means the same project in every folder. */
   readonly isNamedByUser: boolean;
-  /** The name under which the release 854bda8 stored the project, when it took the name of an included file. */
+  /** The name under which the release 0.2.0 stored the project, when it took the name of an included file. */
   readonly formerProject: string | undefined;
   /** The path of the first file. */
   readonly path: string;

@@ -10,7 +10,7 @@ import { type ComposeProject, findClusters, type ProjectCluster } from './projec
 export interface ComposeContext {
   readonly io: ToolIo;
   readonly output: 'text' | 'json';
-  /** True when -f, --data-dir or --output follows the verb. `ps` and `down` then print the JSON of the release 58032be. */
+  /** True when -f, --data-dir or --output follows the verb. `ps` and `down` then print the JSON of the release 0.1.0. */
   readonly hasLateOptions: boolean;
   readonly environment: ClusterEnvironment;
   readonly project: ComposeProject;

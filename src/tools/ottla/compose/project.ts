@@ -16,7 +16,7 @@ export interface ClusterNotes {
   readonly keepsData: boolean | 'always';
   /** The name of each service, by node ID. */
   readonly serviceNames: Readonly<Record<string, string>>;
-  /** The name and the folder of the project. The release 58032be stored the services instead. */
+  /** The name and the folder of the project. The release 0.1.0 stored the services instead. */
   readonly project?: string;
   readonly folder?: string;
   readonly services?: unknown;
@@ -24,7 +24,7 @@ export interface ClusterNotes {
   readonly addresses?: Readonly<Record<string, ServiceAddress>>;
   /** The SCRAM users that `up` has stored. */
   readonly users?: readonly UserOfFile[];
-  /** True when the ids and roles in a mounted server.properties count. The releases up to 854bda8 did not write this. */
+  /** True when the ids and roles in a mounted server.properties count. The releases up to 0.2.0 did not write this. */
   readonly hasMountedQuorum?: boolean;
 }
 
@@ -129,7 +129,7 @@ export class ComposeProject {
     ].filter(({ directory }) => !used.includes(directory));
   }
 
-  /** The clusters whose folder has a name without a key. The release 58032be stored every project in that way. */
+  /** The clusters whose folder has a name without a key. The release 0.1.0 stored every project in that way. */
   #withPlainName(): ProjectCluster[] {
     const names = [this.name, this.#file && plainProjectName(this.#file)];
     const isWanted = (name: string): boolean => names.includes(name) && name !== basename(this.#base);

@@ -81,7 +81,7 @@ function httpOptions(options: ServeOptions, io: ToolIo): NodeOptions['http'] {
     isForEverybody: options.page === true,
     allowedHosts: otherHostsOf(options),
     command: () => commandName(io.env, io.cwd),
-    // A launcher of 58032be or 854bda8 that still runs after an upgrade passes only --faults CLUSTER/node-N/faults.json.
+    // A launcher of 0.1.0 or 0.2.0 that still runs after an upgrade passes only --faults CLUSTER/node-N/faults.json.
     clusterDirectory: clusterDir ?? (faults && dirname(dirname(faults))),
     registryPorts: [
       ...schemaRegistry.map((port) => ({ host, port, isOpen: false })),

@@ -81,7 +81,7 @@ function readNote(path: string): RunningNode | undefined {
 /** The command line of a broker. */
 const BROKER_COMMAND = /ottla\S* serve(?: |$)|server-start/;
 
-/** The data folders that the node of a note may have. The notes of version 0.1.0 do not name it. */
+/** The data folders that the node of a note may have. The notes of releases before 0.3.0 do not name it. */
 function dataDirsOf({ dataDir, commandConfig, nodeId }: RunningNode, env: Environment): string[] {
   if (dataDir !== undefined) return [dataDir];
   if (commandConfig === undefined) return [defaultFolder('broker', env) ?? []].flat();

@@ -37,11 +37,7 @@ describe('--initial-controllers', () => {
 
 test.each([
   ['--cluster-dir', { clusterDir: 'cluster', faults: join('else', 'where', 'faults.json') }, 'cluster'],
-  [
-    '--faults alone, as launchers of 58032be and 854bda8 pass it',
-    { faults: join('old', 'node-1', 'faults.json') },
-    'old',
-  ],
+  ['--faults alone, as launchers of 0.1.0 and 0.2.0 pass it', { faults: join('old', 'node-1', 'faults.json') }, 'old'],
   ['neither', {}, undefined],
 ])('a node learns the folder of its cluster from %s', async (_, given, expected) => {
   const defaults = { ephemeral: true, override: {}, topic: [], user: [], allowedHost: [], schemaRegistry: [] };

@@ -1,4 +1,4 @@
-/** A program for the library of a4945e2b. */
+/** A program for the library of 0.3.0. */
 import assert from 'node:assert/strict';
 import { Kafka, logLevel } from 'kafkajs';
 import {

@@ -1,4 +1,4 @@
-/** Command lines of 58032be. Each must succeed; the fields of their JSON are part of the recorded surface. */
+/** Command lines of 0.1.0. Each must succeed; the fields of their JSON are part of the recorded surface. */
 import assert from 'node:assert/strict';
 import { freePort } from '../../support/processes.ts';
 import type { Machine } from '../harness.ts';
@@ -9,8 +9,8 @@ export async function commands(machine: Machine): Promise<void> {
   await compose(machine);
 }
 
-/** Only 854bda8 refuses options after a compose verb, and an action of `ottla topics` with one dash. */
-const lacksOldForms = ({ build }: Machine): boolean => build.name === '854bda8';
+/** Only 0.2.0 refuses options after a compose verb, and an action of `ottla topics` with one dash. */
+const lacksOldForms = ({ build }: Machine): boolean => build.name === '0.2.0';
 
 async function tools(machine: Machine): Promise<void> {
   machine.write('server.properties', 'num.partitions=2\n');

@@ -1,4 +1,4 @@
-/** A program for the library of 854bda8. Its argument is a free port. */
+/** A program for the library of 0.2.0. Its argument is a free port. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { createRequire } from 'node:module';

@@ -1,4 +1,4 @@
-/** A program for the library of 58032be. Its argument is a free port. */
+/** A program for the library of 0.1.0. Its argument is a free port. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

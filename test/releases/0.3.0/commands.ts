@@ -1,4 +1,4 @@
-/** Command lines and HTTP calls that a4945e2b added. Each must succeed; the fields of their JSON are part of the recorded surface. */
+/** Command lines and HTTP calls that 0.3.0 added. Each must succeed; the fields of their JSON are part of the recorded surface. */
 import assert from 'node:assert/strict';
 import { Kafka, logLevel } from 'kafkajs';
 import type { Machine } from '../harness.ts';
