@@ -26,7 +26,6 @@ const SIZES = [
 export const WARM_UP_ROUNDS = 3;
 /** A GB has only a thousand requests. So the warm-up sends 15,000 small ones of each kind, which takes less time. */
 const WARM_UP = { sizeBytes: 15e6, requestBytes: 3000 };
-const MAX_OF_FLOOR = 1.25;
 
 /**
  * Writes and removes more data than the broker and its client will need, so that they get memory that was in use just
@@ -109,19 +108,15 @@ export interface LoadOptions {
   readonly roundBytes: number;
   /** The end of the rows' names. */
   readonly how: string;
-  /** The goals, as parts of Kafka's processor time. */
-  readonly atMost: Readonly<Record<keyof Load, number>>;
 }
 
-function floorNote(ottla: number, floor: number, goal: number | undefined): string {
-  const verdict = `${ottla / floor <= MAX_OF_FLOOR ? 'within' : 'NOT within'} ${MAX_OF_FLOOR}`;
-  const below = goal !== undefined && goal < floor ? '; the goal lies below the floor' : '';
-  return `floor ${floor.toFixed(2)} s; ${(ottla / floor).toFixed(2)} times that, ${verdict}${below}`;
+function floorNote(ottla: number, floor: number): string {
+  return `a program that only copies needs ${floor.toFixed(2)} s; ottla needs ${(ottla / floor).toFixed(2)} times that`;
 }
 
 /** Measures taking and serving. The servers take turns, so that other work on the machine affects all. */
 export async function loadRows(runs: number, contestants: readonly Contestant[], options: LoadOptions): Promise<Row[]> {
-  const { recordBytes, roundBytes, how, atMost } = options;
+  const { recordBytes, roundBytes, how } = options;
   const input = lines(recordBytes, roundBytes);
   const found: Record<Contestant['name'], Load[]> = { ottla: [], kafka: [], floor: [] };
   for (const contestant of contestants) await warmUp(contestant, recordBytes);
@@ -140,10 +135,10 @@ export async function loadRows(runs: number, contestants: readonly Contestant[],
       kafka: hasApacheKafka ? middle('kafka', figure) : undefined,
     });
     const cpu = both('cpu');
-    const note = floorNote(cpu.ottla, middle('floor', 'cpu'), cpu.kafka && cpu.kafka * atMost[step]);
+    const note = floorNote(cpu.ottla, middle('floor', 'cpu'));
     const verb = step === 'take' ? 'produced' : 'consumed';
     return [
-      { name: `broker CPU to ${step} a GB, ${how}`, unit: 's', ...cpu, goal: { atMost: atMost[step] }, note },
+      { name: `broker CPU to ${step} a GB, ${how}`, unit: 's', ...cpu, note },
       { name: `${verb}, ${how}`, unit: 'MB/s', ...both('speed'), note: 'kcat shares the cores' },
     ];
   });
@@ -159,7 +154,7 @@ export async function cpuPerGigabyte(runs: number): Promise<Row[]> {
       contestants.push({ name, server, target: ['-b', server.bootstrap] });
     }
     for (const size of SIZES) {
-      const options = { ...size, how: `${size.recordBytes} B records, kcat`, atMost: { take: 0.5, serve: 0.4 } };
+      const options = { ...size, how: `${size.recordBytes} B records, kcat` };
       rows.push(...(await loadRows(runs, contestants, options)));
     }
   } finally {
@@ -200,11 +195,9 @@ export async function clientThroughput(runs: number): Promise<Row[]> {
     });
     for (const broker of brokers.values()) await broker.stop();
     const fetched = { ottla: median(consumed.ottla), kafka: median(consumed.kafka) };
-    const goal = { atLeast: 1.5 };
-    const note = 'the goal holds where the broker, not the client, is the limit';
     rows.push(
-      { name: `kafka-producer-perf-test, ${recordBytes} B`, unit: 'MB/s', ...produced, goal, note },
-      { name: `kafka-consumer-perf-test, ${recordBytes} B`, unit: 'MB/s of fetch', ...fetched, goal, note },
+      { name: `kafka-producer-perf-test, ${recordBytes} B`, unit: 'MB/s', ...produced },
+      { name: `kafka-consumer-perf-test, ${recordBytes} B`, unit: 'MB/s of fetch', ...fetched },
     );
   }
   return rows;

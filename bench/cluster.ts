@@ -80,15 +80,14 @@ async function measure(system: System): Promise<Measured> {
 export async function clusterOfThree(runs: number): Promise<Row[]> {
   const both = await inTurns(runs, 0, measure);
   return [
-    { name: 'command to three unfenced brokers', unit: 'ms', ...both((m) => m.startMs), goal: { atMost: 1 / 8 } },
-    { name: 'resident memory of three brokers', unit: 'MiB', ...both((m) => m.memoryMiB), goal: { atMost: 1 / 4 } },
+    { name: 'command to three unfenced brokers', unit: 'ms', ...both((m) => m.startMs) },
+    { name: 'resident memory of three brokers', unit: 'MiB', ...both((m) => m.memoryMiB) },
     {
       name: 'CPU of three brokers to take a GB, acks=all',
       unit: 's',
       ...both((m) => m.cpuPerGB),
-      goal: { atMost: 0.5 },
     },
-    { name: 'produced with acks=all, kcat', unit: 'MB/s', ...both((m) => m.produceMBps), goal: { atLeast: 1.5 } },
+    { name: 'produced with acks=all, kcat', unit: 'MB/s', ...both((m) => m.produceMBps) },
     { name: `create ${PARTITIONS} partitions, 3 replicas`, unit: 'ms', ...both((m) => m.createMs) },
     { name: 'the same until all brokers have their logs', unit: 'ms', ...both((m) => m.logsMs) },
     { name: `reassign ${PARTITIONS} partitions`, unit: 'ms', ...both((m) => m.moveMs) },

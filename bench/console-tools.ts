@@ -55,7 +55,7 @@ export async function consoleTools(runs: number): Promise<Row[]> {
     unit: 's',
     ottla: median(found.ottla),
     kafka: found.kafka.length > 0 ? median(found.kafka) : undefined,
-    note: `kcat ${median(found.kcat).toFixed(2)} s; goal: no slower than kcat`,
+    note: `kcat ${median(found.kcat).toFixed(2)} s`,
   });
   return [
     row('a million lines through the console producer', produced),

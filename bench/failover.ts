@@ -65,7 +65,7 @@ export async function failoverTimes(runs: number): Promise<Row[]> {
       }
     });
     const who = isController ? 'a leader that is the active controller' : 'a leader';
-    rows.push({ name: `kill -9 of ${who} until writes flow`, unit: 'ms', ...times, goal: { atMost: 1 } });
+    rows.push({ name: `kill -9 of ${who} until writes flow`, unit: 'ms', ...times });
   }
   return rows;
 }

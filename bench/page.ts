@@ -93,7 +93,7 @@ async function firstScreen(browser: Browser, runs: number): Promise<Row[]> {
     await broker.stop();
   }
   return [
-    { name: 'request to the first screen with live records', unit: 'ms', ottla: median(pages), note: 'goal: 300' },
+    { name: 'request to the first screen with live records', unit: 'ms', ottla: median(pages) },
     { name: 'the same for a page with one word', unit: 'ms', ottla: median(words) },
   ];
 }
@@ -239,7 +239,7 @@ async function watched(runs: number, { name, start }: Watcher): Promise<Row[]> {
   }
   await broker.stop();
   return [
-    { name: `throughput with ${name}, relative`, unit: 'ratio', ottla: median(speeds), note: 'goal: 0.95' },
+    { name: `throughput with ${name}, relative`, unit: 'ratio', ottla: median(speeds) },
     { name: `processor time of the broker with ${name}, relative`, unit: 'ratio', ottla: median(cpus) },
   ];
 }

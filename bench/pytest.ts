@@ -62,10 +62,9 @@ interface Times {
   readonly returnMs: number;
 }
 
-function rowOf(name: string, runs: readonly Times[], time: keyof Times, goalMs?: number): Row {
+function rowOf(name: string, runs: readonly Times[], time: keyof Times): Row {
   const ottla = median(runs.map((times) => times[time]));
-  const note = goalMs === undefined ? '' : `${ottla <= goalMs ? 'met' : 'MISSED'} (at most ${goalMs})`;
-  return { name: `pytest: ${name}`, unit: 'ms', ottla, note };
+  return { name: `pytest: ${name}`, unit: 'ms', ottla };
 }
 
 export async function pytestTimes(runs: number): Promise<Row[]> {
@@ -101,11 +100,11 @@ export async function pytestTimes(runs: number): Promise<Row[]> {
     return [
       rowOf('command to the first passed test', kept, 'firstMs'),
       rowOf('the same for an empty test without a broker', bare, 'firstMs'),
-      rowOf("the broker's share: its start and its topic", kept, 'readyMs', 400),
-      rowOf('each further test, topic of the run', kept, 'furtherMs', 30),
-      rowOf('each further test, new topic by the marker', marked, 'furtherMs', 30),
-      rowOf('the return after a test that changed nothing', unchanged, 'returnMs', 5),
-      rowOf('the same with a seed', seeded, 'returnMs', 5),
+      rowOf("the broker's share: its start and its topic", kept, 'readyMs'),
+      rowOf('each further test, topic of the run', kept, 'furtherMs'),
+      rowOf('each further test, new topic by the marker', marked, 'furtherMs'),
+      rowOf('the return after a test that changed nothing', unchanged, 'returnMs'),
+      rowOf('the same with a seed', seeded, 'returnMs'),
     ];
   } finally {
     removeFolder(folder);

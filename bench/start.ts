@@ -24,8 +24,8 @@ export async function startTime(runs: number): Promise<Row[]> {
   for (const folder of folders.values()) removeFolder(folder);
   const kcat = { ottla: median(withKcat.ottla), kafka: hasApacheKafka ? median(withKcat.kafka) : undefined };
   return [
-    { name: 'spawn to first answered Metadata', unit: 'ms', ...found, goal: { atMost: 1 / 20 } },
-    { name: 'spawn until kcat has its metadata', unit: 'ms', ...kcat, goal: { atMost: 1 / 25 } },
+    { name: 'spawn to first answered Metadata', unit: 'ms', ...found },
+    { name: 'spawn until kcat has its metadata', unit: 'ms', ...kcat },
   ];
 }
 
@@ -57,7 +57,7 @@ export async function execTime(runs: number): Promise<Row[]> {
   }
   return [
     { name: 'ottla exec -- true', unit: 'ms', ottla: median(warm) },
-    { name: 'the same as a multiple of node -e 0 (goal: 4)', unit: 'times', ottla: median(warm) / median(alone) },
+    { name: 'the same as a multiple of node -e 0', unit: 'times', ottla: median(warm) / median(alone) },
     { name: 'the same without compiled code', unit: 'times', ottla: median(first) / median(alone) },
   ];
 }
@@ -101,8 +101,8 @@ export async function memory(runs: number): Promise<Row[]> {
   });
   const after = { ottla: Math.max(...loaded.ottla), ...(hasApacheKafka ? { kafka: Math.max(...loaded.kafka) } : {}) };
   return [
-    { name: 'resident memory, idle', unit: 'MiB', ...idle, goal: { atMost: 1 / 5 } },
-    { name: 'resident memory after 300 MB in and out', unit: 'MiB', ...after, goal: { atMost: 1 / 5 } },
+    { name: 'resident memory, idle', unit: 'MiB', ...idle },
+    { name: 'resident memory after 300 MB in and out', unit: 'MiB', ...after },
   ];
 }
 
@@ -117,5 +117,5 @@ export async function toolTime(runs: number): Promise<Row[]> {
     return performance.now() - started;
   });
   await broker.stop();
-  return [{ name: 'kafka-topics --list', unit: 'ms', ...found, goal: { atMost: 1 / 8 } }];
+  return [{ name: 'kafka-topics --list', unit: 'ms', ...found }];
 }

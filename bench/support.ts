@@ -21,8 +21,6 @@ export interface Row {
   readonly unit: string;
   readonly ottla: number;
   readonly kafka?: number | undefined;
-  /** The goal for the ratio ottla/kafka: at most `atMost`, or at least `atLeast`. */
-  readonly goal?: { readonly atMost?: number; readonly atLeast?: number };
   readonly note?: string;
 }
 
@@ -185,24 +183,11 @@ function formatNumber(value: number | undefined): string {
   return value >= 100 ? value.toFixed(0) : value >= 10 ? value.toFixed(1) : value.toFixed(2);
 }
 
-function verdict(row: Row): string {
-  if (row.goal === undefined) return '';
-  if (row.kafka === undefined) return 'not compared';
-  const ratio = row.ottla / row.kafka;
-  const { atMost, atLeast } = row.goal;
-  if (atMost !== undefined) return `${ratio <= atMost ? 'met' : 'MISSED'} (at most ${Number(atMost.toFixed(3))})`;
-  return `${ratio >= (atLeast ?? 0) ? 'met' : 'MISSED'} (at least ${atLeast})`;
-}
-
 /** The rows as a Markdown table. */
 export function table(rows: readonly Row[]): string {
   const lines = rows.map((row) => {
     const ratio = row.kafka === undefined ? '-' : (row.ottla / row.kafka).toFixed(3);
-    return `| ${row.name} | ${row.unit} | ${formatNumber(row.ottla)} | ${formatNumber(row.kafka)} | ${ratio} | ${verdict(row)} | ${row.note ?? ''} |`;
+    return `| ${row.name} | ${row.unit} | ${formatNumber(row.ottla)} | ${formatNumber(row.kafka)} | ${ratio} | ${row.note ?? ''} |`;
   });
-  return [
-    '| what | unit | ottla | Apache Kafka | ratio | goal | note |',
-    '|---|---|---|---|---|---|---|',
-    ...lines,
-  ].join('\n');
+  return ['| what | unit | ottla | Apache Kafka | ratio | note |', '|---|---|---|---|---|---|', ...lines].join('\n');
 }

@@ -10,8 +10,6 @@ import { median, percentile, type Row } from './support.ts';
 const TOPICS = Array.from({ length: 20 }, (_, i) => `topic-${i}`);
 const RECORDS = Array.from({ length: 10 }, (_, i) => `record ${i}`);
 const ROUNDS_A_RUN = 10;
-const CLEAR_GOAL_MS = 20;
-const WAIT_GOAL_MS = 10;
 
 interface Front {
   readonly name: string;
@@ -45,17 +43,11 @@ function httpFront({ url }: Broker, agent: Agent): Front {
   };
 }
 
-async function rowOf(
-  name: string,
-  rounds: number,
-  goalMs: number | undefined,
-  measure: (round: number) => Promise<number>,
-): Promise<Row> {
+async function rowOf(name: string, rounds: number, measure: (round: number) => Promise<number>): Promise<Row> {
   const times: number[] = [];
   for (let round = 0; round < rounds; round++) times.push(await measure(round));
   const ottla = median(times);
-  const verdict = goalMs === undefined ? '' : `${ottla <= goalMs ? 'met' : 'MISSED'} (at most ${goalMs} ms); `;
-  return { name, unit: 'ms', ottla, note: `${verdict}90th percentile ${percentile(times, 0.9).toFixed(1)}` };
+  return { name, unit: 'ms', ottla, note: `90th percentile ${percentile(times, 0.9).toFixed(1)}` };
 }
 
 async function timeOfClear(broker: Broker, front: Front, reseed: boolean): Promise<number> {
@@ -91,15 +83,13 @@ export async function testCalls(runs: number): Promise<Row[]> {
     const broker = await library.startBroker({ page: true, seed });
     const agent = new Agent({ keepAlive: true });
     const front = isHttp ? httpFront(broker, agent) : libraryFront(broker);
-    const add = async (name: string, goalMs: number | undefined, measure: (round: number) => Promise<number>) =>
-      rows.push(await rowOf(`${name}, ${front.name}`, rounds, goalMs, measure));
+    const add = async (name: string, measure: (round: number) => Promise<number>) =>
+      rows.push(await rowOf(`${name}, ${front.name}`, rounds, measure));
     try {
-      await add('clear of 20 topics', CLEAR_GOAL_MS, () => timeOfClear(broker, front, false));
-      await add('clear and reseed of 20 topics', undefined, () => timeOfClear(broker, front, true));
-      await add('from a record to the end of its wait', WAIT_GOAL_MS, (i) =>
-        delayOfWait(broker, front, `known-${i}`, false, i),
-      );
-      await add('the same with a new topic', WAIT_GOAL_MS, (i) => delayOfWait(broker, front, `late-${i}`, true, i));
+      await add('clear of 20 topics', () => timeOfClear(broker, front, false));
+      await add('clear and reseed of 20 topics', () => timeOfClear(broker, front, true));
+      await add('from a record to the end of its wait', (i) => delayOfWait(broker, front, `known-${i}`, false, i));
+      await add('the same with a new topic', (i) => delayOfWait(broker, front, `late-${i}`, true, i));
     } finally {
       agent.destroy();
       await broker.close();

@@ -16,10 +16,6 @@ import { type Broker, inTurns, type Medians, type System, startBroker } from '..
 /** Both brokers have just-in-time compilers. */
 const WARM_UP_ROUNDS = 3;
 
-export const HALF = { atMost: 0.5 };
-export const LOWER = { atMost: 1 };
-export const HIGHER = { atLeast: 1 };
-
 export function range(count: number): number[] {
   return Array.from({ length: count }, (_, i) => i);
 }

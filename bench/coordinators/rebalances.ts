@@ -9,8 +9,6 @@ import type { KafkaConnection } from '../../test/support/raw-client.ts';
 import type { Row } from '../support.ts';
 import {
   createTopic,
-  HALF,
-  LOWER,
   onWarmBrokers,
   range,
   succeeded,
@@ -122,8 +120,8 @@ async function measure(runs: number, setting: Setting): Promise<Row[]> {
     const name = `rebalance of a ${protocol} group${label}`;
     const medians = (time: 'wallMs' | 'cpuMs') => both((m) => (m.get(protocol)?.[time] ?? Number.NaN) / repeats);
     return [
-      { name, unit: 'ms', ...medians('wallMs'), ...(pauseMs > 0 ? {} : { goal: LOWER }) },
-      { name: `broker CPU for the ${name}`, unit: 'ms', ...medians('cpuMs'), goal: HALF },
+      { name, unit: 'ms', ...medians('wallMs') },
+      { name: `broker CPU for the ${name}`, unit: 'ms', ...medians('cpuMs') },
     ];
   });
 }

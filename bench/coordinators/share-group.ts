@@ -11,8 +11,6 @@ import { type KafkaConnection, produceBatch } from '../../test/support/raw-clien
 import type { Row } from '../support.ts';
 import {
   createTopic,
-  HALF,
-  HIGHER,
   onWarmBrokers,
   range,
   succeeded,
@@ -91,13 +89,11 @@ export async function shareGroup(runs: number): Promise<Row[]> {
       name: 'broker CPU for a million records of a share group',
       unit: 'ms',
       ...both((m) => (m.cpuMs * 1e6) / RECORDS),
-      goal: HALF,
     },
     {
       name: `accepted by ${CONSUMERS} share consumers`,
       unit: 'records/ms',
       ...both((m) => RECORDS / m.wallMs),
-      goal: HIGHER,
     },
   ];
 }

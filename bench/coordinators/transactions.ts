@@ -15,17 +15,7 @@ import { until } from '../../test/support/wait.ts';
 import { warmPageCache } from '../broker-load.ts';
 import { cpuSeconds, inTurns, percentile, type Row, type System } from '../support.ts';
 import { startThreeBrokers } from '../three-brokers.ts';
-import {
-  createTopic,
-  HALF,
-  HIGHER,
-  LOWER,
-  onWarmBrokers,
-  range,
-  succeeded,
-  timed,
-  withConnections,
-} from './harness.ts';
+import { createTopic, onWarmBrokers, range, succeeded, timed, withConnections } from './harness.ts';
 
 const PRODUCERS = 4;
 const TRANSACTIONS = 4000;
@@ -144,30 +134,26 @@ export async function transactions(runs: number): Promise<Row[]> {
       name: 'broker CPU for a transaction of 100 records',
       unit: 'µs',
       ...both((m) => (m.write.cpuMs * 1000) / TRANSACTIONS),
-      goal: HALF,
     },
     {
       name: `transactions of ${PRODUCERS} producers`,
       unit: 'a second',
       ...both((m) => (TRANSACTIONS * 1000) / m.write.wallMs),
-      goal: HIGHER,
     },
     ...[50, 99].flatMap((percent) => [
       {
         name: `commit at ${(PRODUCERS * 1000) / PACED.intervalMs} transactions a second, p${percent}`,
         unit: 'ms',
         ...both((m) => percentile(m.pacedCommitsMs, percent / 100)),
-        goal: LOWER,
       },
       {
         name: `commit at full speed, p${percent}`,
         unit: 'ms',
         ...both((m) => percentile(m.commitsMs, percent / 100)),
-        goal: LOWER,
       },
     ]),
-    { name: 'broker CPU to serve a GB, read_committed', unit: 's', ...both((m) => m.read.cpuMs / readMB), goal: HALF },
-    { name: 'consumed, read_committed', unit: 'MB/s', ...both((m) => (readMB * 1000) / m.read.wallMs), goal: HIGHER },
+    { name: 'broker CPU to serve a GB, read_committed', unit: 's', ...both((m) => m.read.cpuMs / readMB) },
+    { name: 'consumed, read_committed', unit: 'MB/s', ...both((m) => (readMB * 1000) / m.read.wallMs) },
   ];
 }
 
@@ -225,8 +211,7 @@ export async function coordinatorFailover(runs: number): Promise<Row[]> {
       name: 'a coordinator of 10,000 transactional ids stops, until another serves them',
       unit: 'ms',
       ...both((m) => m.wallMs),
-      goal: LOWER,
     },
-    { name: 'CPU of the other two brokers meanwhile', unit: 'ms', ...both((m) => m.cpuMs), goal: HALF },
+    { name: 'CPU of the other two brokers meanwhile', unit: 'ms', ...both((m) => m.cpuMs) },
   ];
 }

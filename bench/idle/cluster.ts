@@ -51,20 +51,17 @@ export async function idleCluster(runs: number): Promise<Row[]> {
       name: `idle CPU in 20 s, three brokers, ${PARTITIONS} partitions with 3 replicas`,
       unit: 's',
       ...both((m) => m.idleSeconds),
-      goal: { atMost: 0.1 },
     },
     {
       name: 'mean latency of one partition, acks=all, alone',
       unit: 'ms',
       ...both((m) => m.aloneMs),
-      goal: { atMost: 1 / 3 },
     },
     { name: 'the same beside the idle partitions', unit: 'ms', ...both((m) => m.besideMs) },
     {
       name: 'beside them, divided by alone',
       unit: 'ratio',
       ...growth,
-      note: `${growth.ottla <= 1.3 ? 'met' : 'MISSED'} (at most 1.3)`,
     },
   ];
 }

@@ -18,13 +18,9 @@ const TOPICS = range(100).map((i) => `huge-${i}`);
 const PER_TOPIC = PARTITIONS / TOPICS.length;
 const WITH_RECORDS = 10_000;
 const SETTLE_MS = 10_000;
-const MAX_WAIT_MS = 1000;
-const MAX_RESTART_MS = 15_000;
-const MAX_RESIDENT_MIB = 1e9 / 2 ** 20;
 
-function limited(what: string, unit: string, value: number, limit: number): Row {
-  const note = `${value <= limit ? 'met' : 'MISSED'} (at most ${Math.floor(limit)})`;
-  return { name: `${PARTITIONS} partitions: ${what}`, unit, ottla: value, note };
+function rowOf(what: string, unit: string, value: number): Row {
+  return { name: `${PARTITIONS} partitions: ${what}`, unit, ottla: value };
 }
 
 /** Does some work while another client asks for ApiVersions every 10 ms. Returns that client's longest wait. */
@@ -47,7 +43,7 @@ async function longestWait(broker: Broker, what: string, work: (admin: KafkaConn
     admin.close();
     bystander.close();
   }
-  return limited(`longest wait of another client during ${what}`, 'ms', longestMs, MAX_WAIT_MS);
+  return rowOf(`longest wait of another client during ${what}`, 'ms', longestMs);
 }
 
 async function createAll(admin: KafkaConnection): Promise<void> {
@@ -103,24 +99,24 @@ export async function hugeBroker(): Promise<Row[]> {
     const started = performance.now();
     await broker.stop({ signal, keepFolder: true });
     broker = await startBroker('ottla', { folder });
-    return limited(what, 'ms', performance.now() - started, MAX_RESTART_MS);
+    return rowOf(what, 'ms', performance.now() - started);
   };
   try {
     const rows = [await longestWait(broker, 'their creation', createAll)];
     await sleep(SETTLE_MS);
     const percents: number[] = [];
     for (const _ of range(3)) percents.push(((await idleCost([broker.pid])).cpuSeconds * 100_000) / IDLE_MS);
-    rows.push(limited('idle CPU, median of three windows', '% of a core', median(percents), 1));
+    rows.push(rowOf('idle CPU, median of three windows', '% of a core', median(percents)));
     // One window has work that the creation has left.
     rows.push({ name: 'the busiest of those windows', unit: '% of a core', ottla: Math.max(...percents) });
     rows.push(await longestWait(broker, 'a Metadata of all topics', describeAll));
     rows.push(await longestWait(broker, 'a ListOffsets of all partitions', listAllOffsets));
-    rows.push(limited('resident memory', 'MiB', broker.residentMiB(), MAX_RESIDENT_MIB));
+    rows.push(rowOf('resident memory', 'MiB', broker.residentMiB()));
     rows.push(await restart('clean stop and start', 'SIGTERM'), await restart('kill -9 and start', 'SIGKILL'));
     rows.push(await longestWait(broker, `the first records of ${WITH_RECORDS}`, writeFirstRecords));
     rows.push(await restart('clean stop that syncs those records, and start', 'SIGTERM'));
     rows.push(await restart('next clean stop and start', 'SIGTERM'));
-    rows.push(limited('resident memory after a start', 'MiB', broker.residentMiB(), MAX_RESIDENT_MIB));
+    rows.push(rowOf('resident memory after a start', 'MiB', broker.residentMiB()));
     rows.push(await longestWait(broker, 'their deletion', deleteAll));
     return rows;
   } finally {

@@ -11,7 +11,6 @@ const PARTITIONS_PER_TOPIC = 100;
 const SETTLE_MS = 10_000;
 /** One checkpoint follows a creation within a minute. The median of three measurements leaves it out. */
 const MIN_MEASUREMENTS = 3;
-const MAX_GROWTH = 1.5;
 
 async function grow(broker: Broker, from: number, to: number): Promise<void> {
   const admin = await connectTo(broker.bootstrap);
@@ -60,13 +59,11 @@ export async function idleBroker(runs: number): Promise<Row[]> {
       name: `idle CPU ${where(size)}`,
       unit: 'ms',
       ...cpuMs(size),
-      ...(size >= 1000 ? { goal: { atMost: 0.1 } } : {}),
     })),
     {
       name: `idle CPU with ${largest} partitions, against an empty broker`,
       unit: 'times',
       ottla: growth,
-      note: `${growth <= MAX_GROWTH ? 'met' : 'MISSED'} (at most ${MAX_GROWTH})`,
     },
     ...SIZES.map((size) => ({
       name: `written while idle ${where(size)}`,

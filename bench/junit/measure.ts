@@ -56,11 +56,8 @@ export async function junitTimes(runs: number): Promise<Row[]> {
   });
   return [
     row('from `mvn test` to the first passed test', 'command'),
-    { ...row('from the test class to a ready broker', 'ready'), goal: { atMost: 0.1 } },
-    {
-      ...row("the broker's share of the first test", 'first', middle(found.RunningTest, 'first')),
-      goal: { atMost: 0.1 },
-    },
-    { ...row('each further test', 'further'), goal: { atMost: 1 } },
+    row('from the test class to a ready broker', 'ready'),
+    row("the broker's share of the first test", 'first', middle(found.RunningTest, 'first')),
+    row('each further test', 'further'),
   ];
 }

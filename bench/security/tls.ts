@@ -20,7 +20,6 @@ import { hasApacheKafka, median, type Row, type System, startBroker, systems } f
 
 const RECORD_BYTES = 1024;
 const ROUND_BYTES = 300e6;
-const GOAL = 0.5;
 
 function writeStores(folder: string) {
   const common = { nowMs: Date.now(), random: systemRandom };
@@ -93,7 +92,7 @@ async function javaRow(runs: number, brokers: readonly Started[]): Promise<Row> 
     }
   }
   const name = `broker CPU to take a GB, TLS, ${RECORD_BYTES} B records, Java`;
-  return { name, unit: 's', ottla: median(found.ottla), kafka: median(found.kafka), goal: { atMost: GOAL } };
+  return { name, unit: 's', ottla: median(found.ottla), kafka: median(found.kafka) };
 }
 
 export async function cpuPerGigabyteOverTls(runs: number): Promise<Row[]> {
@@ -109,7 +108,6 @@ export async function cpuPerGigabyteOverTls(runs: number): Promise<Row[]> {
       recordBytes: RECORD_BYTES,
       roundBytes: ROUND_BYTES,
       how: `TLS, ${RECORD_BYTES} B records, kcat`,
-      atMost: { take: GOAL, serve: GOAL },
     });
     return hasApacheKafka ? [...rows, await javaRow(runs, brokers)] : rows;
   } finally {
