@@ -58,8 +58,11 @@ export function readInt64(buffer: Buffer, at: number): number {
   return value;
 }
 
-/** Writes a safe integer as an int64. */
+/** Writes a safe integer as an int64. Throws INVALID_REQUEST for other values, which could not be read again. */
 export function writeInt64(buffer: Buffer, value: number, at: number): void {
+  if (!Number.isSafeInteger(value)) {
+    throw new KafkaError('INVALID_REQUEST', `the int64 ${value} is out of the supported range`);
+  }
   const high = Math.floor(value / TWO_POW_32);
   buffer.writeInt32BE(high, at);
   buffer.writeUInt32BE(value - high * TWO_POW_32, at + 4);

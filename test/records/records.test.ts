@@ -191,6 +191,16 @@ describe('control batches', () => {
     expect(bytes.subarray(61)).toEqual(hex('20 00 00 00 08 00 00 00 01 0c 00 00 00 00 00 00 00'));
   });
 
+  test.each([Infinity, -Infinity, 2 ** 53])(
+    'the producer id %d is refused, because it could not be read again',
+    (producerId) => {
+      const marker = { producerId, producerEpoch: 1, isCommit: true, coordinatorEpoch: 0 };
+      expect(() => buildEndTransactionMarker(1, marker)).toThrowError(
+        expect.objectContaining({ errorName: 'INVALID_REQUEST' }),
+      );
+    },
+  );
+
   test('control records of the metadata log have Kafka’s type numbers', () => {
     const bytes = buildControlBatch(1, [
       { type: 'snapshotHeader', value: Buffer.from('abc') },
