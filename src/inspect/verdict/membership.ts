@@ -204,9 +204,11 @@ export function died(evidence: GroupEvidence, dead: readonly DeadMember[], termi
       ...(dead.length > 1 ? [`${count(dead.length)} members are dead`] : []),
       ...(own.length === 0 ? [] : [listed(own, say.partitionText)]),
       ...(waiting.length === 0 ? [] : [say.waitingText(waiting, nowMs)]),
+      'the command needs --allow-control on a broker that keeps its data',
     ],
     command: commandLine(
       terminal,
+      'force',
       'expire-member',
       '--member-id',
       member.memberId,
