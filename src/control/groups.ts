@@ -52,13 +52,15 @@ export function waitForGroup(
   timeoutMs: number,
 ): Promise<GroupStatus> {
   const { clock } = session;
-  let found = `no broker answered about the group ${groupId}`;
+  let found: string | undefined;
   /** The expected state, while only members that have not asked for their position are missing. */
   let reached: { readonly status: GroupStatus; readonly sinceMs: number } | undefined;
   return session.withClient((client) => {
     const source = accountSource(session, client, clock.monotonicMs() + timeoutMs);
     const look = async (): Promise<GroupStatus | undefined> => {
       const group = await readGroup(client, groupId);
+      if (expected.lag !== undefined)
+        found ??= `the lag of the group ${groupId} is unknown, because not every leader has told the end of its partition,`;
       const status = await statusOf(client, group, expected, source);
       if (!isExpected(status, expected)) {
         reached = undefined;
@@ -86,7 +88,7 @@ export function waitForGroup(
       client,
       timeoutMs,
       about: { group: groupId },
-      missing: () => `${found} after ${timeoutMs} ms`,
+      missing: () => `${found ?? `no broker answered about the group ${groupId}`} after ${timeoutMs} ms`,
       atTheLimit: () => reached?.status,
       verdict: () => session.withClient((other) => verdictSentence(session, other, groupId)),
       attempt: async () => (await look()) ?? client.sleep(POLL_MS).then(() => undefined),

@@ -12,6 +12,7 @@ import { isLagPartial, type Logs, totalLag } from './lag.ts';
 import { RecordCounter } from './record-counter.ts';
 import { readAllTopics, readLogOffsets, readReplicaSizes } from './topics.ts';
 import { openTransactions, transactionalProducers } from './transactions.ts';
+import { troubledTopics } from './verdict/kinds.ts';
 import type { GroupObserver } from './verdict/observer.ts';
 import type { Verdict } from './verdict/types.ts';
 
@@ -64,7 +65,7 @@ async function configsOf(admin: KafkaClient, topics: readonly string[]): Promise
   );
 }
 
-/** Returns the groups of each topic that have members or committed offsets. */
+/** Returns the groups of each topic that have members, committed offsets or trouble there. */
 async function readersOf(
   admin: KafkaClient,
   logs: Logs,
@@ -80,11 +81,13 @@ async function readersOf(
   ]);
   const readers = new Map<string, TopicReader[]>();
   const all = groups.flat().map((found) => counter.withLag(found, logs));
-  const shown = all.filter(({ partitions }) => partitions.some(({ log }) => log));
+  const shown = all.filter(({ partitions }) => partitions.length === 0 || partitions.some(({ log }) => log));
   const verdicts = await observer?.verdicts(admin, shown);
   for (const group of all) {
     const verdict = verdicts?.get(group.groupId);
-    for (const [topic, partitions] of byTopic(group.partitions)) {
+    const read = byTopic(group.partitions);
+    for (const topic of new Set([...read.keys(), ...troubledTopics(verdict)])) {
+      const partitions = read.get(topic) ?? [];
       const lag = partitions.some(({ committed }) => committed !== null) ? totalLag({ partitions }) : null;
       const partial = lag !== null && isLagPartial(partitions) && { isLagPartial: true as const };
       const estimate = counter.isLagEstimate(partitions) && { isLagEstimate: true as const };

@@ -5,7 +5,10 @@ import { alterConsumerGroupOffsets } from '../../src/client/admin/groups/group-o
 import { Fetcher } from '../../src/client/consumer/fetcher.ts';
 import { readGroupStatus } from '../../src/control/groups.ts';
 import type { Broker } from '../../src/index.ts';
+import type { FlowEvent } from '../../src/page/flow/api.ts';
 import { brokers } from '../broker/harness.ts';
+import { EventReader } from '../page/event-reader.ts';
+import { ottla } from '../support/processes.ts';
 import { answer } from '../support/side-by-side.ts';
 import { until } from '../support/wait.ts';
 
@@ -98,6 +101,23 @@ test('a crash does not make the lag 0, and the failure shows the verdict', async
     .poll(failure, { timeout: 60_000 })
     .toMatch(/and lag 2, expected lag 0[\s\S]*Group sender has no members, so it is stopped.* 2 records wait/);
   await broker.waitForGroup('sender', { lag: 2, ...PATIENT });
+});
+
+test('ottla topics and the flow link a group to the topic in which it has ended before its first commit', async () => {
+  const broker = await start({ page: true, topics: [{ name: 'orders', records: ['poison'] }] });
+  await consume(broker, 'sender', 'poison');
+  const readers = async () => {
+    const { stdout } = await ottla('ottla', ['topics', '--bootstrap-server', broker.bootstrapServers, '--output=json']);
+    return JSON.parse(stdout)[0].readBy;
+  };
+  const verdict = { kind: 'stopped', topics: ['orders'] };
+  await expect.poll(readers, { timeout: 60_000 }).toMatchObject([{ group: 'sender', lag: null, verdict }]);
+  const events = await EventReader.open(`${broker.url}/_/flow/live`);
+  const edges = async () => (await events.next<FlowEvent | null>('flow'))?.edges;
+  await expect
+    .poll(edges, { timeout: 60_000 })
+    .toMatchObject([{ topic: 'orders', group: 'sender', verdict: { kind: 'stopped' } }]);
+  await events.close();
 });
 
 test('a topic counts in which the group has had partitions and has no commit, until the broker is cleared', async () => {

@@ -27,7 +27,9 @@ test('a healthy group has only notes, and the note tells when the last commit ca
   const { broker, doctor } = await scene(ORDERS);
   await consume(broker, 'invoices', 'orders');
   const note = await findingOf('group-at-the-end', () => doctor.examineGroup('invoices'));
-  expect(note.sentence).toMatch(/^Group invoices has read everything\. Its last commit came (?:a moment|\d+ seconds?) ago\.$/);
+  expect(note.sentence).toMatch(
+    /^Group invoices has read everything\. Its last commit came (?:a moment|\d+ seconds?) ago\.$/,
+  );
   const { findings, checked } = await doctor.examine();
   expect(findings.map(({ severity }) => severity)).toEqual(['note']);
   expect(checked).toContain('every partition has a leader');

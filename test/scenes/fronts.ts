@@ -73,7 +73,7 @@ async function look({ kafka }: Stage, group: string): Promise<Look> {
 /** The fronts answer at different moments, so their times and counts differ. */
 const wordsOf = (text: string): string => text.replace(/\d[\d,.]*\d|\d/g, 'N').toLowerCase();
 
-function falsehoodsAt({ verdicts, alarms, edge }: Look, trouble: Trouble | undefined): string[] {
+function falsehoodsAt({ verdicts, alarms, edge }: Look, trouble: Trouble | undefined, finds?: string): string[] {
   const untrue = Object.entries(verdicts).flatMap(([front, verdict]) =>
     verdict ? falsehoodsOf(verdict, trouble).map((falsehood) => `${front}: ${falsehood}: ${described(verdict)}`) : [],
   );
@@ -82,7 +82,7 @@ function falsehoodsAt({ verdicts, alarms, edge }: Look, trouble: Trouble | undef
   return [
     ...untrue,
     ...Object.entries(alarms).flatMap(([front, found]) =>
-      found.map(({ sentence }) => `${front}: a false alarm: ${sentence}`),
+      found.filter(({ rule }) => rule !== finds).map(({ sentence }) => `${front}: a false alarm: ${sentence}`),
     ),
     ...(isAlarmed ? [`the screen Flow: a false alarm: ${edge?.stuck ?? edge?.verdict?.sentence}`] : []),
   ];
@@ -125,10 +125,19 @@ function disagreementsAt(
   return found.length === 0 ? [] : [...found, `ottla doctor says: ${model.sentence}`];
 }
 
+/** Runs the command of a verdict. No name in a scene needs quotes. */
+async function failuresOf(command: string | null | undefined): Promise<string[]> {
+  if (!command) return ['the verdict offers no command'];
+  const { code, stderr } = await ottla('ottla', command.split(' ').slice(1));
+  return code === 0 ? [] : [`${command} ends with ${code}: ${stderr}`];
+}
+
 /** Watches a healthy scene for its whole time, and a troubled one until all fronts name the trouble. Returns the complaints. */
 export async function playLive(scene: Scene): Promise<string[]> {
   const complaints = new Set<string>();
   let disagreements: string[] = [];
+  let offered: string | null | undefined;
+  let storyLength = 0;
 
   async function watch(stage: Stage, moments: readonly Moment[]): Promise<void> {
     const startMs = performance.now();
@@ -144,7 +153,9 @@ export async function playLive(scene: Scene): Promise<string[]> {
       for (const group of groupsOf(scene)) {
         const trouble = group === GROUP ? scene.trouble : undefined;
         const answers = await look(stage, group);
-        for (const falsehood of falsehoodsAt(answers, trouble)) complaints.add(falsehood);
+        if (trouble !== undefined) offered = answers.verdicts['ottla doctor']?.command;
+        for (const falsehood of falsehoodsAt(answers, trouble, group === GROUP ? scene.finds : undefined))
+          complaints.add(falsehood);
         disagreements.push(...disagreementsAt(answers, trouble));
       }
       stage.check();
@@ -154,6 +165,11 @@ export async function playLive(scene: Scene): Promise<string[]> {
     }
   }
 
-  const moments = await play(scene, watch);
-  return [...falsehoodsIn(scene, moments), ...complaints, ...disagreements];
+  const moments = await play(scene, async (stage, sofar) => {
+    await watch(stage, sofar);
+    // The command may end the trouble.
+    storyLength = sofar.length;
+    if (scene.trouble !== undefined) for (const failure of await failuresOf(offered)) complaints.add(failure);
+  });
+  return [...falsehoodsIn(scene, moments.slice(0, storyLength)), ...complaints, ...disagreements];
 }

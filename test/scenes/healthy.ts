@@ -220,6 +220,7 @@ export const HEALTHY: readonly Scene[] = [
   },
   {
     name: 'more-members-than-partitions',
+    finds: 'more-members-than-partitions',
     ...on('kafkajs', 'classic', 1, 1),
     seconds: 30,
     async script(stage) {

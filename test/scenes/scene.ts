@@ -43,6 +43,8 @@ export interface Scene {
   /** Undefined for a healthy scene. */
   readonly trouble?: Trouble;
   readonly hasBystander?: true;
+  /** A rule of the doctor that is right to warn about this scene, although its group works. */
+  readonly finds?: string;
   /** The time for which the scene is recorded after its script has returned. */
   readonly seconds: number;
   /** Sets the scene up. The script of a troubled scene returns when the trouble has begun. */

@@ -160,7 +160,7 @@ export function* replicasOutOfSync({ cluster, terminal }: Facts): Generator<Find
       rule: 'replica-out-of-sync',
       severity: 'warning',
       about: { ...about(partitions), node: id },
-      sentence: `Broker ${id} ${state}, so ${counted(partitions.length, 'partition')} ${has} one copy less than planned. Clients go on working.`,
+      sentence: `Broker ${id} ${state}, so ${counted(partitions.length, 'partition')} ${has} one copy less than planned.${hasNoLeader(cluster) ? '' : ' Clients go on working.'}`,
       evidence: [names(partitions)],
       command: commandLine(terminal, 'topics', '--describe', '--under-replicated-partitions'),
     };

@@ -42,6 +42,11 @@ export interface Verdict {
   readonly notFetchingSinceMs: number | null;
 }
 
+/** The topics in which a group has trouble. A group that crashes before its first commit is linked to them in no other way. */
+export function troubledTopics(verdict: Verdict | undefined): readonly string[] {
+  return verdict === undefined || verdict.severity === 'note' ? [] : verdict.topics;
+}
+
 export interface Place {
   readonly topic: string;
   readonly partition: number;

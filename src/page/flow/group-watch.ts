@@ -1,6 +1,7 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import type { GroupFacts, GroupPartitionFacts } from '../../inspect/groups.ts';
 import { RecordCounter } from '../../inspect/record-counter.ts';
+import { troubledTopics } from '../../inspect/verdict/kinds.ts';
 import type { Verdict } from '../../inspect/verdict/types.ts';
 import type { TopicSummary } from '../api.ts';
 import type { KnownMember } from '../clients/applications.ts';
@@ -111,17 +112,20 @@ export class GroupWatch {
     const facts = found.map((group) => counterOf(this.#context).withLag(group, logs));
     const progress = new Map<string, Progress>();
     const verdicts = await verdictsOf(this.#context, facts);
-    const groups = facts.map((group) => ({
-      ...this.#watch(group, progress, nowMs),
-      verdict: verdicts.get(group.groupId),
-    }));
+    const groups = facts.map((group) => this.#watch(group, verdicts.get(group.groupId), progress, nowMs));
     this.#progress = progress;
     return { topics, groups };
   }
 
-  #watch(group: GroupFacts, progress: Map<string, Progress>, nowMs: number): Omit<WatchedGroup, 'verdict'> {
+  #watch(
+    group: GroupFacts,
+    verdict: Verdict | undefined,
+    progress: Map<string, Progress>,
+    nowMs: number,
+  ): WatchedGroup {
     const { groupId, groupType, partitionAssignor, members } = group;
-    const names = [...topicsOf(group), ...members.flatMap(({ subscribedTopics }) => subscribedTopics)];
+    const subscribed = members.flatMap(({ subscribedTopics }) => subscribedTopics);
+    const names = [...topicsOf(group), ...subscribed, ...troubledTopics(verdict)];
     const byTopic = new Map<string, GroupPartitionFacts[]>(names.map((topic) => [topic, []]));
     for (const entry of group.partitions) byTopic.get(entry.topic)?.push(entry);
     const reads = [...byTopic].map(([topic, partitions]) => {
@@ -131,6 +135,7 @@ export class GroupWatch {
     });
     return {
       groupId,
+      verdict,
       isStreams: groupType === 'streams' || partitionAssignor === 'stream',
       members: members.map(({ clientId, host, assignment }) => ({
         groupId,
