@@ -74,8 +74,8 @@ const FILES = execFileSync('git', ['ls-files', '--cached', '--others', '--exclud
   encoding: 'utf8',
 }).split('\n');
 const SOURCE_FOLDERS = new Set(FILES.flatMap((path) => (path.startsWith('src/') ? path.split('/').slice(1, -1) : [])));
-/** Entry points of the package, folders of the user's data, and media types. */
-const OTHER_NAME = /^(?:ottla|text)\/[\w-]+$/;
+/** Entry points of the package, folders of the user's data, media types, and the files that a reader of a guide writes. */
+const OTHER_NAME = /^(?:(?:ottla|text)\/[\w-]+|orders\.test\.ts|recipes\.test\.mjs|billing\.mjs)$/;
 
 /** The words in backticks that are paths of the repository: files of code, and paths that begin with one of its folders. */
 function pathsIn(text: string): string[] {

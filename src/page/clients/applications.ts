@@ -1,4 +1,4 @@
-/** Folds connections into applications. docs/reference/page.md states the rule. */
+/** Folds connections into applications. docs/internals/design-notes.md states the rule. */
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import type { SeenConnection } from './api.ts';
 import { chosenName, withoutRole } from './names.ts';
