@@ -54,7 +54,7 @@ export class Cluster {
   /** True when {@link change} was given users. The next start then undoes what kafka-configs did to their passwords. */
   #resetsPasswords = false;
   /** `--no-users` and `--no-acls` of `compose up`: they let nodes start with less protection than their data had. */
-  consents: readonly string[] = [];
+  weakeningFlags: readonly string[] = [];
   /** True when the next start allows calls by HTTP that destroy data or disturb clients. */
   allowsControl = false;
   /** The fault rules that the next {@link start} adds. */
@@ -268,7 +268,7 @@ export class Cluster {
     fileSystem.writeFileAtomically(this.layout.propertiesPath(node.id), propertiesText(properties), OWNER_ONLY);
     const controllers = initialControllers(this.#spec);
     const voters = node.isInitialVoter ? ['--initial-controllers', controllers] : [];
-    const { clusterId, hasPage = true, allowedHosts = [] } = this.#spec;
+    const { clusterId, hasPage = true, allowedHosts = [], nodeFlags = {} } = this.#spec;
     const args = [
       // The real path, because some systems identify the process only by its command line.
       ...['serve', '--output', 'json', '--config', realpathSync(this.layout.propertiesPath(node.id))],
@@ -282,9 +282,11 @@ export class Cluster {
       ...(node.containerPort === undefined ? [] : ['--containers']),
       ...(skipsSyncs ? ['--unsynced'] : []),
       ...(hasPage ? [] : ['--no-page']),
-      ...(this.#spec.isLikeKafka === true ? ['--like-kafka'] : []),
+      ...Object.entries(nodeFlags).map(([flag, value]) => (value === true ? flag : `${flag}=${value}`)),
       // Outside of compose the launcher guards the protection itself, so its nodes need not refuse a weaker start.
-      ...(fileSystem.exists(this.layout.composeNotesPath) ? this.consents : ['--no-users', '--no-acls', '--no-tls']),
+      ...(fileSystem.exists(this.layout.composeNotesPath)
+        ? this.weakeningFlags
+        : ['--no-users', '--no-acls', '--no-tls']),
     ];
     return this.process(node.id).start(command, args, endsWithUs, userChanges);
   }

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { ErrorCause } from '../base/kafka-error.ts';
+import { type ErrorCause, KafkaError } from '../base/kafka-error.ts';
 import { FileInUseError } from '../base/system/files/file-lock.ts';
 import type { FileSystem } from '../base/system/files/file-system.ts';
 import {
@@ -85,6 +85,9 @@ export function portsOf({
   return [...new Set(ports.filter((candidate) => candidate !== undefined))];
 }
 
+/** Options of `ottla serve` by their flag, such as `{ '--like-kafka': true }`. */
+export type NodeFlags = Readonly<Record<string, boolean | number | string>>;
+
 /** The content of cluster.json: the cluster's description, which does not change while the cluster runs. */
 export interface ClusterSpec {
   readonly version: 1;
@@ -95,8 +98,8 @@ export interface ClusterSpec {
   readonly overrides: Readonly<Record<string, string>>;
   /** False when the brokers serve no page; default true. */
   readonly hasPage?: boolean;
-  /** True when the nodes have none of ottla's kindnesses. */
-  readonly isLikeKafka?: boolean | undefined;
+  /** The user's options that each node gets. */
+  readonly nodeFlags?: NodeFlags | undefined;
   /** True for a cluster of tests, whose groups get short heartbeats by default. */
   readonly isForTests?: boolean | undefined;
   /** Host names that browsers may use for the brokers, beside those of this machine. */
@@ -110,6 +113,11 @@ export class ClusterError extends Error {
     super(message, options);
     this.name = 'ClusterError';
   }
+}
+
+/** Throws an error again, a KafkaError as a ClusterError. */
+export function asClusterError(error: unknown): never {
+  throw error instanceof KafkaError ? new ClusterError(error.message, { cause: error }) : error;
 }
 
 /** A port that another process uses, or that this user may not use. */
@@ -237,7 +245,7 @@ export class ClusterLayout {
       this.checkIsOwn();
       throw new ClusterError(`${this.specPath} is not valid JSON; ottla cluster purge removes the cluster`);
     }
-    if (isClusterSpec(value)) return value;
+    if (isClusterSpec(value)) return upgraded(value);
     this.checkIsOwn();
     throw new ClusterError(
       `${this.specPath} was not written by this version of ottla; ottla cluster purge removes the cluster`,
@@ -293,6 +301,11 @@ export class ClusterLayout {
     if (isNew && spec.security?.users.length) this.fileSystem.restrictToOwner?.(this.directory);
     this.fileSystem.writeFileAtomically(this.specPath, `${JSON.stringify(spec, null, 2)}\n`, OWNER_ONLY);
   }
+}
+
+/** Release 0.3.0 stored `--like-kafka` in a field of its own. */
+function upgraded({ isLikeKafka, ...spec }: ClusterSpec & { readonly isLikeKafka?: boolean }): ClusterSpec {
+  return isLikeKafka === true ? { ...spec, nodeFlags: { '--like-kafka': true } } : spec;
 }
 
 function isClusterSpec(value: unknown): value is ClusterSpec {

@@ -133,7 +133,7 @@ export class ClusterNodes implements NodeControl {
   }
 
   /** Ends the guards of all frozen nodes, before the cluster is stopped. */
-  endGuards(): void {
+  protected endGuards(): void {
     for (const id of [...this.#guards.keys()]) this.#endGuard(id);
   }
 }

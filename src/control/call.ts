@@ -35,22 +35,27 @@ export function defineCall<F extends Fields, Output>(call: Call<F, Output>): Cal
  * Checks the fields that a user gave. Throws KafkaError INVALID_REQUEST with the name of the first wrong one. The message of a
  * schema continues the words "FIELD must be"; `fields.ts` has such schemas.
  */
-export function checkFields<F extends Fields>(what: string, fields: F, input: unknown): InputOf<F> {
+export function checkFields<F extends Fields>(what: string, fields: F, input: unknown, show = shown): InputOf<F> {
   const { issues, output } = v.safeParse(objectOf(fields), input);
   if (issues === undefined) return output;
   // A misspelled field is also a missing one, and its spelling is the better hint.
   const issue: v.GenericIssue =
     issues.find(({ type, expected }) => type === 'strict_object' && expected === 'never') ?? issues[0];
-  throw new KafkaError('INVALID_REQUEST', issueText(what, fields, issue));
+  throw new KafkaError('INVALID_REQUEST', issueText(what, fields, issue, show));
 }
 
-function issueText(what: string, fields: Fields, { path, message, expected, input }: v.GenericIssue): string {
+function issueText(
+  what: string,
+  fields: Fields,
+  { path, message, expected, input }: v.GenericIssue,
+  show: typeof shown,
+): string {
   const keys = (path ?? []).map(({ key }) => key);
   const nameOf = (parts: readonly unknown[]): string =>
     parts.map((key, i) => (typeof key === 'number' ? `[${key}]` : `${i === 0 ? '' : '.'}${key}`)).join('');
   const owner = nameOf(keys.slice(0, -1)) || what;
   if (path?.at(-1)?.origin !== 'key')
-    return `${nameOf(keys) || `the argument of ${what}`} must be ${message}, received ${shown(input)}`;
+    return `${nameOf(keys) || `the argument of ${what}`} must be ${message}, received ${show(input)}`;
   if (expected !== 'never') return `${owner} needs the field ${keys.at(-1)}`;
   const known = Object.keys(entriesAt({ entries: fields }, keys.slice(0, -1)));
   return unknownOption(owner, { [String(keys.at(-1))]: true }, known) ?? '';

@@ -1,49 +1,18 @@
+/** Checks the options of `startBroker` and `startCluster` against the table of start options. */
+import * as v from 'valibot';
 import { messageOf } from '../base/errors.ts';
+import { KafkaError } from '../base/kafka-error.ts';
 import { closest } from '../base/text/closest.ts';
 import { BROKER_TABLE, isBrokerProperty } from '../configs/config-tables.ts';
-import { unknownOptions } from '../control/options.ts';
-import { withShortForm } from '../control/topic-form.ts';
-
-/** A text for each property that Kafka's brokers do not have. */
-function unknownProperties(config: object): string[] {
-  return Object.keys(config)
-    .filter((name) => !isBrokerProperty(name))
-    .map((name) => {
-      const [similar] = closest(name, [...BROKER_TABLE.keys()]);
-      return `Kafka's brokers have no property "${name}"${similar === undefined ? '' : `; did you mean ${similar}?`}`;
-    });
-}
-
-const TOPIC_OPTIONS = ['name', 'partitions', 'replicationFactor', 'configs', 'records'];
-
-/** An error text for the first mistake in a list of topics; undefined when there is none. */
-function wrongTopic(topics: unknown): string | undefined {
-  if (!Array.isArray(topics)) {
-    return `topics must be a list of names or of { name, partitions, … }, received ${JSON.stringify(topics)}`;
-  }
-  for (const topic of topics) {
-    try {
-      withShortForm(typeof topic === 'string' ? { name: topic } : (topic ?? {}));
-    } catch (error) {
-      return messageOf(error);
-    }
-    if (typeof topic === 'string') continue;
-    if (typeof topic !== 'object' || topic === null) {
-      return `a topic must be a name or { name, partitions, … }, received ${JSON.stringify(topic)}`;
-    }
-    if (typeof topic.name !== 'string') return `a topic needs a name, received ${JSON.stringify(topic)}`;
-    for (const name of ['partitions', 'replicationFactor'] as const) {
-      const value = topic[name];
-      // In Kafka's protocol -1 asks for the default.
-      if (value === undefined || value === -1 || (Number.isInteger(value) && value > 0)) continue;
-      return `${name} of the topic ${topic.name} must be a whole number, 1 or more; received ${JSON.stringify(value)}`;
-    }
-    if (topic.records !== undefined && !Array.isArray(topic.records)) {
-      return `records of the topic ${topic.name} must be a list, received ${JSON.stringify(topic.records)}`;
-    }
-  }
-  return undefined;
-}
+import { checkFields } from '../control/call.ts';
+import { flag, mapOf, wholeNumber } from '../control/fields.ts';
+import { shown, unknownOptions } from '../control/options.ts';
+import { loadSeed } from '../control/seeds/front.ts';
+import { optionsTakenBy, type StartFunction, type StartOptions, type ValueType } from '../node/options/table.ts';
+import type { User } from '../security/setup/choice.ts';
+import { aclsOfRule } from './acl-rules.ts';
+import type { AclRule } from './security-options.ts';
+import { type TopicDefinition, topicSpecOf } from './topics.ts';
 
 /** Options of an injected fault. */
 export interface FaultOptions {
@@ -51,31 +20,120 @@ export interface FaultOptions {
   readonly times?: number;
 }
 
-/** The common options of startBroker and startCluster. */
-interface CommonOptions {
-  readonly config?: Readonly<Record<string, unknown>>;
-  readonly topics?: unknown;
-}
-
-/**
- * Checks the options of a start. Returns an error text for the first mistake, or undefined. An unknown option or property is no
- * mistake: it gets a warning and is ignored, as in Kafka.
- */
-export function reviewOptions(what: string, options: CommonOptions, known: readonly string[]): string | undefined {
-  if (typeof options !== 'object' || options === null)
-    return `${what} takes an object, received ${JSON.stringify(options)}`;
-  const topics = options.topics ?? [];
-  const definitions = Array.isArray(topics) ? topics.filter((topic) => typeof topic === 'object' && topic) : [];
-  const unknown = new Set([
-    ...unknownOptions(what, options, known),
-    ...unknownProperties(options.config ?? {}),
-    ...definitions.flatMap((topic) => unknownOptions('a topic', topic, TOPIC_OPTIONS)),
-  ]);
-  for (const text of unknown) warnProcess(`ignored: ${text}`);
-  return wrongTopic(topics);
-}
-
 /** Emits a warning of the process, which Node.js prints. */
 export function warnProcess(text: string): void {
   process.emitWarning(text, 'OttlaWarning');
+}
+
+const isFunction = (value: unknown): boolean => typeof value === 'function';
+const isPlainObject = (value: unknown): boolean => Object.prototype.toString.call(value) === '[object Object]';
+const USERS = "an object with the passwords by name, such as { alice: 'secret' }";
+
+function usersOf(passwords: object): User[] {
+  const users = Object.entries(passwords).map(([name, password]) => ({ name, password }));
+  if (users.length === 0) refuse('users is empty; name a user, or leave the option out to let everybody in');
+  const wrong = users.find(({ password }) => typeof password !== 'string');
+  if (wrong === undefined) return users;
+  return refuse(`the password of ${wrong.name} must be a text, received a value of the type ${typeof wrong.password}`);
+}
+
+/** A list of rules turns the checks on. The rules are read now, so that a wrong one starts nothing. */
+function checksAcls(acls: boolean | unknown[]): boolean {
+  if (Array.isArray(acls)) for (const rule of acls) aclsOfRule(rule as AclRule);
+  return acls !== false;
+}
+
+/** In Kafka's protocol, -1 asks for the default. */
+const countOrDefault = v.optional(v.lazy((value) => (value === -1 ? v.number() : wholeNumber('', 1))));
+const TOPIC_FIELDS = {
+  name: v.string('a text'),
+  partitions: countOrDefault,
+  replicationFactor: countOrDefault,
+  configs: v.optional(v.unknown()),
+  records: v.optional(v.array(v.unknown(), 'a list')),
+};
+const topic = v.pipe(
+  v.lazy((value) =>
+    typeof value === 'string' ? v.string() : v.object(TOPIC_FIELDS, 'a name or { name, partitions, … }'),
+  ),
+  v.transform((given) => topicSpecOf(given as TopicDefinition | string)),
+);
+
+/** The schemas of the types that the library has. Each gives the value that `StartOptions` has. */
+const SCHEMAS: Partial<Record<ValueType, v.GenericSchema>> = {
+  switch: flag(''),
+  text: v.string('a text'),
+  // A program may take its port from an environment variable.
+  port: v.pipe(
+    v.unknown(),
+    v.transform((value) => (typeof value === 'string' && /^\d+$/.test(value) ? Number(value) : value)),
+    wholeNumber('', 0, 65_535) as v.GenericSchema,
+  ),
+  count: wholeNumber('', 1, 100),
+  countFromZero: wholeNumber('', 0, 100),
+  properties: mapOf('', v.pipe(v.unknown(), v.transform(String))),
+  topics: v.array(topic, 'a list of names or of { name, partitions, … }'),
+  seed: v.unknown(),
+  users: v.pipe(v.custom<object>(isPlainObject, USERS), v.transform(usersOf)),
+  acls: v.pipe(v.union([v.boolean(), v.array(v.unknown())], 'true, false or a list'), v.transform(checksAcls)),
+  logger: v.custom(
+    (value) => ['info', 'warn', 'error'].every((name) => isFunction(Object(value)[name])),
+    'an object with the functions info, warn and error',
+  ),
+  callback: v.function('a function'),
+};
+
+/** An unknown option or property is no mistake: it gets a warning and is ignored, as in Kafka. */
+function warnOfUnknownNames(starter: StartFunction, given: Readonly<Record<string, unknown>>): void {
+  const { config, topics } = given;
+  const properties = Object.keys(config ?? {}).filter((name) => !isBrokerProperty(name));
+  const definitions = Array.isArray(topics) ? topics.filter((it) => typeof it === 'object' && it) : [];
+  const texts = [
+    ...unknownOptions(
+      starter,
+      given,
+      optionsTakenBy(starter).map(([name]) => name),
+    ),
+    ...properties.map((name) => {
+      const [similar] = closest(name, [...BROKER_TABLE.keys()]);
+      return `Kafka's brokers have no property "${name}"${similar === undefined ? '' : `; did you mean ${similar}?`}`;
+    }),
+    ...definitions.flatMap((it) => unknownOptions('a topic', it, Object.keys(TOPIC_FIELDS))),
+  ];
+  for (const text of new Set(texts)) warnProcess(`ignored: ${text}`);
+}
+
+function refuse(problem: string): never {
+  throw new KafkaError('INVALID_CONFIG', problem);
+}
+
+/** A mistake in the seed is one in the options. */
+export function asWrongOption(error: unknown): never {
+  if (error instanceof KafkaError && error.errorName === 'INVALID_REQUEST') refuse(error.message);
+  throw error;
+}
+
+/** Checks the options, and reads the seed, before anything starts. Throws KafkaError INVALID_CONFIG. */
+export async function readOptions(starter: StartFunction, object: unknown): Promise<StartOptions> {
+  if (typeof object !== 'object' || object === null) refuse(`${starter} takes an object, received ${shown(object)}`);
+  const given = object as Readonly<Record<string, unknown>>;
+  const values: Record<string, unknown> = {};
+  for (const [name, { type, mayBeSecret, advice }] of optionsTakenBy(starter)) {
+    if (given[name] === undefined) continue;
+    const show = mayBeSecret ? (value: unknown) => `a value of the type ${typeof value}` : shown;
+    try {
+      Object.assign(
+        values,
+        checkFields(starter, { [name]: SCHEMAS[type] ?? v.never() }, { [name]: given[name] }, show),
+      );
+    } catch (error) {
+      refuse(advice === undefined ? messageOf(error) : `${messageOf(error)}; ${advice}`);
+    }
+  }
+  warnOfUnknownNames(starter, given);
+  const { users, noUsers, brokers = 3, replicationFactor = 1, seed }: StartOptions = values;
+  if (noUsers === true && users !== undefined) refuse('noUsers cannot be used with users');
+  if (replicationFactor > brokers)
+    refuse(`replicationFactor must be at most ${brokers}, the number of brokers, received ${replicationFactor}`);
+  return seed === undefined ? values : { ...values, seed: await loadSeed(seed, process.cwd()).catch(asWrongOption) };
 }

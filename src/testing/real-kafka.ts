@@ -1,38 +1,29 @@
 /** The library with OTTLA_USE: `startBroker` and `startCluster` start nothing, and their calls go to a real Kafka. */
 import { KafkaError } from '../base/kafka-error.ts';
 import { parseHostPort } from '../client/connections/bootstrap.ts';
-import type { SeedSource } from '../control/seeds/memory.ts';
 import { joinRealKafka, settingsOf } from '../control/use/real-kafka.ts';
 import { notWithRealKafka, RUN_MARK } from '../control/use/refusal.ts';
+import { type StartOptions, unfitForRealKafka } from '../node/options/table.ts';
 import { writeFirstState } from './first-state.ts';
 import { warnProcess } from './options.ts';
 import { suiteHelpers } from './suite-helpers.ts';
-import { type TopicDefinition, topicDefinitions } from './topics.ts';
+import type { TopicDefinition } from './topics.ts';
 
-/** A test that gives one of these relies on it. */
-const IMPOSSIBLE = ['config', 'users', 'tls', 'acls', 'schemaRegistry', 'dataDir', 'clusterId', 'port'];
-/** A test passes or fails the same without these. */
-const WITHOUT_EFFECT = ['brokers', 'controllers', 'replicationFactor', 'host', 'page', 'keepAlive'];
 const NODE_CALLS = ['kill', 'stop', 'start', 'restart', 'pause', 'resume', 'partition', 'heal'];
-
-function isSet(options: object, name: string): boolean {
-  const value: unknown = Reflect.get(options, name);
-  return typeof value === 'object' && name === 'config' ? Object.keys(value ?? {}).length > 0 : Boolean(value);
-}
 
 /** Returns an object with the members of a `Broker` or a `RunningCluster`. Throws KafkaError. */
 export async function useRealKafka(
   kind: 'broker' | 'cluster',
-  options: { readonly topics?: readonly (TopicDefinition | string)[] },
-  seed: SeedSource | undefined,
+  options: StartOptions,
+  givenTopics: readonly (TopicDefinition | string)[] | undefined,
 ): Promise<unknown> {
   const settings = settingsOf(process.env, process.cwd());
   const refusal = (what: string): KafkaError => notWithRealKafka(settings, what);
-  const impossible = IMPOSSIBLE.find((name) => isSet(options, name));
-  if (impossible !== undefined) throw new KafkaError('INVALID_CONFIG', refusal(`the option ${impossible}`).message);
-  const ignored = WITHOUT_EFFECT.filter((name) => isSet(options, name));
+  const [refused] = unfitForRealKafka(options, 'refused');
+  if (refused !== undefined) throw new KafkaError('INVALID_CONFIG', refusal(`the option ${refused[0]}`).message);
+  const ignored = unfitForRealKafka(options, 'ignored').map(([name]) => name);
   if (ignored.length > 0) warnProcess(`ignored, because OTTLA_USE names a running Kafka: ${ignored.join(', ')}`);
-  const topics = topicDefinitions(options.topics);
+  const { topics = [], seed } = options;
   const { use, session, clusterId, nodeId, close } = await joinRealKafka(
     settings,
     topics.map(({ name }) => name),
@@ -45,7 +36,7 @@ export async function useRealKafka(
         helpers.createTopic({ name, partitions, replicationFactor, configs }),
       ),
     );
-    await writeFirstState(session, options.topics, seed);
+    await writeFirstState(session, givenTopics, seed);
   } catch (error) {
     await close().catch(() => {});
     throw error;

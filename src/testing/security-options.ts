@@ -1,6 +1,4 @@
-import { KafkaError } from '../base/kafka-error.ts';
-import type { SecurityChoice } from '../security/setup/choice.ts';
-import { aclsOfRule } from './acl-rules.ts';
+/** The public types of the options that protect a start. */
 
 /** ACLs in the words of `kafka-acls --add`: a principal, operations, and one or more resources. The name `*` means all. */
 export interface AclRule {
@@ -38,46 +36,4 @@ export interface SecurityOptions {
    * `[{ principal: 'User:bob', operation: 'Write', topic: 'orders' }]`. The default is false.
    */
   readonly acls?: boolean | readonly AclRule[];
-}
-
-/** An error text for the first option of a wrong type; undefined when there is none. It never has a password. */
-export function wrongSecurity({ users, noUsers, tls, acls }: SecurityOptions): string | undefined {
-  if (noUsers !== undefined && typeof noUsers !== 'boolean')
-    return `noUsers must be true or false, received a value of the type ${typeof noUsers}`;
-  if (noUsers === true && users !== undefined) return 'noUsers cannot be used with users';
-  if (tls !== undefined && typeof tls !== 'boolean')
-    return `tls must be true or false, received a value of the type ${typeof tls}`;
-  return wrongAcls(acls) ?? wrongUsers(users);
-}
-
-function wrongAcls(acls: SecurityOptions['acls'] = false): string | undefined {
-  if (typeof acls === 'boolean') return undefined;
-  if (!Array.isArray(acls)) return `acls must be true, false or a list, received a value of the type ${typeof acls}`;
-  try {
-    for (const rule of acls) aclsOfRule(rule);
-    return undefined;
-  } catch (error) {
-    if (!(error instanceof KafkaError)) throw error;
-    return error.message;
-  }
-}
-
-function wrongUsers(users: SecurityOptions['users']): string | undefined {
-  if (users === undefined) return undefined;
-  const isPlain = Object.prototype.toString.call(users) === '[object Object]';
-  if (!isPlain) return "users must be an object with the passwords by name, such as { alice: 'secret' }";
-  if (Object.keys(users).length === 0)
-    return 'users is empty; name a user, or leave the option out to let everybody in';
-  const [name] = Object.entries(users).find(([, password]) => typeof password !== 'string') ?? [];
-  return name && `the password of ${name} must be a text, received a value of the type ${typeof users[name]}`;
-}
-
-/** The options that are set. */
-export function choiceOf({ users, noUsers, tls, acls }: SecurityOptions): Partial<SecurityChoice> {
-  return {
-    ...(noUsers === true && { users: [] }),
-    ...(users && { users: Object.entries(users).map(([name, password]) => ({ name, password })) }),
-    ...(tls === undefined ? {} : { tls }),
-    ...(acls === undefined ? {} : { acls: acls !== false }),
-  };
 }

@@ -11,19 +11,20 @@ import { checkOptions } from '../control/options.ts';
 import { localSteering, STEERED } from '../control/remote.ts';
 import { Session } from '../control/session.ts';
 import type { SteeredBroker } from '../control/target.ts';
+import { nodeOptionsOf } from '../node/options/node-options.ts';
+import type { CommonOptions, StartOptions } from '../node/options/table.ts';
 import { dataDirsOf } from '../node/security/prepare.ts';
 import { type NodeOptions, type StartedNode, startNode } from '../node/start-node.ts';
-import { NO_SECURITY } from '../security/setup/choice.ts';
 import { clientProperties, OPEN_ACCESS } from '../security/setup/client-settings.ts';
 import { createRules } from './acl-rules.ts';
-import { type SeedOptions, seedOf, writeFirstState } from './first-state.ts';
-import { type FaultOptions, reviewOptions, warnProcess } from './options.ts';
-import { choiceOf, type SecurityOptions, wrongSecurity } from './security-options.ts';
+import { type SeedOptions, writeFirstState } from './first-state.ts';
+import { type FaultOptions, readOptions, warnProcess } from './options.ts';
+import type { SecurityOptions } from './security-options.ts';
 import { type SuiteHelpers, suiteHelpers } from './suite-helpers.ts';
-import { type TopicDefinition, topicDefinitions } from './topics.ts';
+import type { TopicDefinition } from './topics.ts';
 
 /** Options of {@link startBroker}. All of them have a default. */
-export interface StartBrokerOptions extends SecurityOptions, SeedOptions {
+export interface StartBrokerOptions extends CommonOptions, SecurityOptions, SeedOptions {
   /** The port to listen on; the default 0 takes a free one. */
   readonly port?: number;
   /**
@@ -41,8 +42,6 @@ export interface StartBrokerOptions extends SecurityOptions, SeedOptions {
    * data already. Only the broker's own files are removed; a folder that holds other files is kept.
    */
   readonly ephemeral?: boolean;
-  /** True to allow calls by HTTP that destroy data or disturb clients, although the broker is not ephemeral. */
-  readonly allowControl?: boolean;
   /** The cluster id for a new folder; an existing folder must have the same id. The default is a random id. */
   readonly clusterId?: string;
   /**
@@ -59,11 +58,6 @@ export interface StartBrokerOptions extends SecurityOptions, SeedOptions {
   readonly page?: boolean;
   /** True for a schema registry at {@link Broker.url}; the same as `page`. */
   readonly schemaRegistry?: boolean;
-  /**
-   * True to answer as Apache Kafka does where ottla is friendlier, so that a program that passes here also passes there: the first
-   * request for a new topic fails, a new group waits 3 s, and more. `config` wins over it. The default is false.
-   */
-  readonly likeKafka?: boolean;
   /** The receiver of the broker's log messages. By default there is none. */
   readonly logger?: Logger;
   /**
@@ -79,28 +73,6 @@ export interface StartBrokerOptions extends SecurityOptions, SeedOptions {
    */
   readonly onFatal?: (error: unknown) => void;
 }
-
-const OPTION_NAMES: readonly (keyof StartBrokerOptions)[] = [
-  'port',
-  'host',
-  'dataDir',
-  'ephemeral',
-  'allowControl',
-  'clusterId',
-  'config',
-  'topics',
-  'seed',
-  'users',
-  'noUsers',
-  'tls',
-  'acls',
-  'page',
-  'schemaRegistry',
-  'logger',
-  'keepAlive',
-  'likeKafka',
-  'onFatal',
-];
 
 /** A broker that is running in this process. */
 export interface Broker extends SuiteHelpers {
@@ -145,20 +117,18 @@ export function startBroker(options: StartBrokerOptions = {}): Promise<Broker> {
   return keepingProcess(start(options));
 }
 
-async function start(options: StartBrokerOptions): Promise<Broker> {
-  const wrong = reviewOptions('startBroker', options, OPTION_NAMES) ?? wrongType(options) ?? wrongSecurity(options);
-  if (wrong !== undefined) throw new KafkaError('INVALID_CONFIG', wrong);
-  const seed = await seedOf(options);
+async function start(given: StartBrokerOptions): Promise<Broker> {
+  const options = await readOptions('startBroker', given);
   if (process.env['OTTLA_USE'])
-    return (await (await import('./real-kafka.ts')).useRealKafka('broker', options, seed)) as Broker;
+    return (await (await import('./real-kafka.ts')).useRealKafka('broker', options, given.topics)) as Broker;
   if (options.logger !== undefined) warnOfMissingNatives(options.logger);
   const properties = brokerProperties(options);
   const node = await startNode(nodeOptions(options, properties));
   try {
     const hold = new ProcessHold();
     const { broker, session } = embeddedBroker(node, hold);
-    await createRules(broker, options.acls);
-    await writeFirstState(session, options.topics, seed);
+    await createRules(broker, given.acls);
+    await writeFirstState(session, given.topics, options.seed);
     if (options.keepAlive === undefined && hasFixedPort(properties) && !isInTestRunner()) hold.start();
     return broker;
   } catch (error) {
@@ -167,30 +137,22 @@ async function start(options: StartBrokerOptions): Promise<Broker> {
   }
 }
 
-function nodeOptions(options: StartBrokerOptions, properties: ReadonlyMap<string, string>): NodeOptions {
-  const { dataDir, noUsers = false, tls, acls, config = {}, keepAlive = false, logger = silentLogger } = options;
+function nodeOptions(options: StartOptions, properties: ReadonlyMap<string, string>): NodeOptions {
+  const { dataDir, config = {}, keepAlive = false, logger = silentLogger } = options;
   const hasHttp = options.page === true || options.schemaRegistry === true;
   const command = (): string => commandName(process.env, process.cwd());
-  const kindnesses = kindnessesOf(options.likeKafka);
-  const hasShortFetch = !keepAlive && kindnesses.has('short-fetch');
-  const namesListeners = 'listeners' in config;
+  const hasShortFetch = !keepAlive && kindnessesOf(options.likeKafka).has('short-fetch');
   const hasData = dataDirsOf(properties).some((directory) => existsSync(join(directory, 'meta.properties')));
-  return {
+  return nodeOptionsOf(options, {
     properties,
     folder: { path: dataDir, isEphemeral: options.ephemeral ?? (dataDir === undefined && !hasData) },
-    allowsControl: options.allowControl === true,
-    clusterId: options.clusterId,
-    topics: topicDefinitions(options.topics),
-    security: {
-      choice: { ...NO_SECURITY, ...choiceOf(options) },
-      waiver: { noUsers, noTls: tls === false, noAcls: acls === false, namesListeners, front: 'library' },
-    },
+    security: { namesListeners: 'listeners' in config, front: 'library' },
     http: hasHttp ? { isForEverybody: true, allowedHosts: [], command } : undefined,
     isForTests: !keepAlive,
     isInBackground: !keepAlive,
-    environment: { logger, kindnesses, ...(hasShortFetch && { maxFetchWaitMs: MAX_FETCH_WAIT_MS }) },
+    environment: { logger, ...(hasShortFetch && { maxFetchWaitMs: MAX_FETCH_WAIT_MS }) },
     onFatal: options.onFatal ?? ((error) => warnProcess(`the broker cannot go on: ${messageOf(error)}`)),
-  };
+  });
 }
 
 /** True when other programs can know the port of a listener. */
@@ -202,22 +164,6 @@ function hasFixedPort(properties: ReadonlyMap<string, string>): boolean {
 /** Recognizes jest and mocha by their globals. Their variables would also reach the scripts that a test starts. */
 function isInTestRunner(): boolean {
   return ['describe', 'it'].every((name) => typeof Reflect.get(globalThis, name) === 'function');
-}
-
-/** An error text for the first option with a value of a wrong type; undefined when there is none. */
-function wrongType(options: StartBrokerOptions): string | undefined {
-  const { dataDir, logger } = options;
-  for (const name of ['ephemeral', 'allowControl', 'page', 'schemaRegistry', 'likeKafka', 'keepAlive'] as const) {
-    const value: unknown = options[name];
-    if (value === undefined || typeof value === 'boolean') continue;
-    const advice = name === 'schemaRegistry' ? '; the registry answers at the port of the broker' : '';
-    return `${name} must be true or false, received ${JSON.stringify(value)}${advice}`;
-  }
-  if (dataDir !== undefined && typeof dataDir !== 'string')
-    return `dataDir must be a text, received ${String(dataDir)}`;
-  const isLogger = (['info', 'warn', 'error'] as const).every((name) => typeof logger?.[name] === 'function');
-  if (logger === undefined || isLogger) return undefined;
-  return `logger must have the functions info, warn and error, received ${JSON.stringify(logger)}`;
 }
 
 /** Keeps the process alive during `work`. The timers and sockets of a background broker do not keep it alive. */
@@ -297,7 +243,7 @@ function embeddedBroker(started: StartedNode, hold: ProcessHold): { broker: Brok
   return { broker: Object.defineProperties(broker, hidden) as Broker, session };
 }
 
-function brokerProperties(options: StartBrokerOptions): Map<string, string> {
+function brokerProperties(options: StartOptions): Map<string, string> {
   const { host = 'localhost', port = 0, config = {} } = options;
   const properties = new Map([['listeners', `PLAINTEXT://${host.includes(':') ? `[${host}]` : host}:${port}`]]);
   // The first group or transaction waits until these partitions exist, so a temporary broker has only one. A permanent folder needs
@@ -306,6 +252,5 @@ function brokerProperties(options: StartBrokerOptions): Map<string, string> {
     for (const prefix of ['offsets.topic', 'transaction.state.log', 'share.coordinator.state.topic'])
       properties.set(`${prefix}.num.partitions`, '1');
   }
-  const own = Object.entries(config).map(([name, value]) => [name, String(value)] as const);
-  return new Map([...defaultsWith(kindnessesOf(options.likeKafka), properties), ...own]);
+  return new Map([...defaultsWith(kindnessesOf(options.likeKafka), properties), ...Object.entries(config)]);
 }

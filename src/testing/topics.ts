@@ -1,6 +1,6 @@
+import type { TopicSpec } from '../configs/topic-spec.ts';
 import type { RecordToWrite } from '../control/records/records.ts';
 import { withShortForm } from '../control/topic-form.ts';
-import type { NodeOptions } from '../node/start-node.ts';
 import type { SuiteHelpers } from './suite-helpers.ts';
 
 /** A topic that exists when the broker or cluster is ready. */
@@ -23,15 +23,11 @@ export function definitionOf(topic: TopicDefinition | string): TopicDefinition {
   return withShortForm(typeof topic === 'object' && topic !== null ? topic : { name: topic });
 }
 
-/** Converts topics to the broker's form. */
-export function topicDefinitions(topics: Topics = []): NonNullable<NodeOptions['topics']> {
-  return topics.map(definitionOf).map((topic) => {
-    const { records: _, configs = {}, ...definition } = topic;
-    return {
-      ...definition,
-      configs: Object.fromEntries(Object.entries(configs).map(([name, value]) => [name, String(value)])),
-    };
-  });
+/** Converts a topic to the broker's form. */
+export function topicSpecOf(topic: TopicDefinition | string): TopicSpec {
+  const { records: _, configs = {}, ...definition } = definitionOf(topic);
+  const texts = Object.entries(configs).map(([name, value]) => [name, String(value)]);
+  return { ...definition, configs: Object.fromEntries(texts) };
 }
 
 /** Writes the first records of the topics. */

@@ -157,7 +157,7 @@ test('a record that is written while a dead follower is still in sync is stored 
 });
 
 test('errors name the wrong option', async () => {
-  await expect(startCluster({ brokers: 0 })).rejects.toThrow('brokers must be a whole number, 1 or more; received 0');
+  await expect(startCluster({ brokers: 0 })).rejects.toThrow('brokers must be a whole number, 1 or more, received 0');
   await expect(startCluster({ brokers: 1, replicationFactor: 3 })).rejects.toThrow('replicationFactor must be');
 });
 

@@ -37,9 +37,9 @@ const valuesOf = (records: readonly { readonly value: string | null }[]) => reco
 describe('options', () => {
   const mistakes: [object, string][] = [
     [{ topics: 'orders' }, 'topics must be a list of names or of { name, partitions, … }, received "orders"'],
-    [{ topics: [{ partitions: 3 }] }, 'a topic needs a name, received {"partitions":3}'],
-    [{ topics: [{ name: 'a', partitions: 1.5 }] }, 'partitions of the topic a must be a whole number, 1 or more'],
-    [{ logger: true }, 'logger must have the functions info, warn and error, received true'],
+    [{ topics: [{ partitions: 3 }] }, 'topics[0] needs the field name'],
+    [{ topics: [{ name: 'a', partitions: 1.5 }] }, 'topics[0].partitions must be a whole number, 1 or more'],
+    [{ logger: true }, 'logger must be an object with the functions info, warn and error, received true'],
     [{ dataDir: 7 }, 'dataDir must be a text, received 7'],
     [{ schemaRegistry: 8099 }, 'schemaRegistry must be true or false, received 8099; the registry answers at the port'],
     [{ topics: [{ name: 'a', records: [{ text: 'x' }] }] }, 'a record takes no option "text"; it takes key, value'],

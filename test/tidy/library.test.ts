@@ -4,6 +4,7 @@ import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import type TypeScript from '../../node_modules/dts-bundle-generator/node_modules/typescript/lib/typescript.js';
+import { optionsTakenBy } from '../../src/node/options/table.ts';
 
 const root = join(import.meta.dirname, '../..');
 // The project's own TypeScript has no compiler API; the bundler of its declarations brings one.
@@ -116,6 +117,18 @@ test.each(TYPES)('%s has the members of its section', (type, symbol) => {
       : signatureOf(member);
   });
   expect(inPage.sort()).toEqual(inCode.sort());
+});
+
+test.each([
+  ['StartBrokerOptions', 'startBroker'],
+  ['StartClusterOptions', 'startCluster'],
+] as const)('%s has the options that the table of start options gives to %s', (type, starter) => {
+  const members = TYPES.flatMap(([name, symbol]) => (name === type ? membersOf(symbol) : []));
+  expect(members.map(({ name }) => name).sort()).toEqual(
+    optionsTakenBy(starter)
+      .map(([name]) => name)
+      .sort(),
+  );
 });
 
 test.each(['NodeRole', 'NodeState'])('%s has the values of its row', (type) => {

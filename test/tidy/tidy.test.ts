@@ -73,6 +73,7 @@ const ALLOWED_PACKAGES: Record<string, readonly string[]> = {
   security: ['re2js'],
   page: ['preact', '@preact/signals', 're2js', 'uplot', '@dagrejs/dagre'],
   cluster: ['yaml'],
+  testing: ['valibot'],
   control: ['valibot', '@valibot/to-json-schema', 'yaml'],
   tools: ['commander', 'inquirer', 'chalk', 'cli-table3', 'cli-progress', 're2js'],
 };
@@ -119,6 +120,8 @@ describe('imports', () => {
     for (const file of sourceFiles) {
       for (const { specifier, line, isType } of importsOf(file)) {
         if (!specifier.startsWith('.')) continue;
+        // The table of start options has no code of the broker.
+        if (file.folder === 'tools' && specifier.includes('/node/options/')) continue;
         const target = relative(source, resolve(source, dirname(file.path), specifier)).split(/[\\/]/)[0] ?? '';
         if (!mayImportFolder(file, target, isType)) offenders.push(`${file.path}:${line} imports ${specifier}`);
       }

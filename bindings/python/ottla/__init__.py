@@ -1,6 +1,15 @@
 """A Kafka broker for tests, without a JVM and without Docker. PYTEST_DONT_REWRITE"""
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Annotated, TypedDict
+
+
+class _Switches(TypedDict, total=False):
+    """The flags of a start, each with its help. They stand here, because pytest reads them at each start."""
+
+    like_kafka: Annotated[bool, "answer as Apache Kafka does where ottla is friendlier"]
+    tls: Annotated[bool, "encrypt"]
+    acls: Annotated[bool, "check ACLs"]
+
 
 if TYPE_CHECKING:
     from ._api import *  # noqa: F403

@@ -7,10 +7,11 @@ import re
 import ssl
 from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
-from typing import Any, Literal, TypeAlias, TypeVar
+from typing import TYPE_CHECKING, Any, Literal, TypeAlias, TypeVar
 from warnings import warn
 
 from . import _results as results
+from . import _Switches
 from ._process import Calls, Process, run_command
 from ._records import (
     Config,
@@ -25,6 +26,9 @@ from ._records import (
     topics_of,
 )
 from ._results import ClusterNode, FaultState, KafkaError, from_json
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
 
 __tracebackhide__ = True  # pytest then shows the line of the test.
 
@@ -340,8 +344,8 @@ class Cluster(Broker):
 
 
 def start_broker(
-    *, topics: Topics = (), seed: Seed | None = None, config: Config | None = None, like_kafka: bool = False,
-    users: Mapping[str, str] | None = None, tls: bool = False, acls: bool = False, port: int = 0,
+    *, topics: Topics = (), seed: Seed | None = None, config: Config | None = None,
+    users: Mapping[str, str] | None = None, port: int = 0, **switches: "Unpack[_Switches]",
 ) -> Broker:  # fmt: skip
     """Starts a broker with temporary data. It ends with `close`, with its `with`, or with this process."""
     arguments = ["exec"]
@@ -353,29 +357,31 @@ def start_broker(
         if port and "listeners" in config:
             warn(f"port={port} has no effect, because the property listeners names the ports", stacklevel=2)
         # With one partition in place of 50, the first group or transaction does not wait for its internal topic.
-        config = {**{f"{topic}.num.partitions": 1 for topic in INTERNAL_TOPICS if not like_kafka}, **config}
-    return _start(Broker, arguments, topics, seed, config, users, {"like-kafka": like_kafka, "tls": tls, "acls": acls})
+        if not switches.get("like_kafka"):
+            config = {**{f"{topic}.num.partitions": 1 for topic in INTERNAL_TOPICS}, **config}
+    return _start(Broker, arguments, topics, seed, config, users, switches)
 
 
 def start_cluster(
     *, brokers: int = 3, topics: Topics = (), seed: Seed | None = None, config: Config | None = None,
-    like_kafka: bool = False, users: Mapping[str, str] | None = None, tls: bool = False, acls: bool = False,
+    users: Mapping[str, str] | None = None, **switches: "Unpack[_Switches]",
 ) -> Cluster:  # fmt: skip
     """Starts a cluster with temporary data. It ends with `close`, with its `with`, or with this process."""
-    flags = {"like-kafka": like_kafka, "tls": tls, "acls": acls}
-    return _start(Cluster, ["exec", f"--brokers={brokers}"], topics, seed, config, users, flags)
+    return _start(Cluster, ["exec", f"--brokers={brokers}"], topics, seed, config, users, switches)
 
 
 def _start(
     kind: type[B], arguments: list[str], topics: Topics, seed: Seed | None, config: Config | None,
-    users: Mapping[str, str] | None, flags: dict[str, bool],
+    users: Mapping[str, str] | None, switches: _Switches,
 ) -> B:  # fmt: skip
+    if unknown := [name for name in switches if name not in _Switches.__annotations__]:
+        raise TypeError(f"start_{kind.__name__.lower()}() got an unexpected keyword argument {unknown[0]!r}")
     topics, users = topics_of(topics), users or {}
     if any(":" in name for name in users):
         raise KafkaError("INVALID_CONFIG", "the name of a user cannot have a colon")
     arguments += [f"--override={name}={value}" for name, value in config_texts(config).items()]
     arguments += [f"--user={name}:{password}" for name, password in users.items()]
-    arguments += [f"--{flag}" for flag, is_set in flags.items() if is_set]
+    arguments += ["--" + name.replace("_", "-") for name, is_set in switches.items() if is_set]
     # Only a start takes a seed of any size, but the topics must come first.
     if isinstance(seed, str | os.PathLike) and not topics:
         arguments, seed = [*arguments, f"--seed={os.path.abspath(seed)}"], None

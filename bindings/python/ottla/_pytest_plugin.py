@@ -11,6 +11,7 @@ from types import ModuleType
 import pytest
 
 from . import _pytest_fixtures as fixtures
+from . import _Switches
 
 LISTS = {
     "topics": "topics for all tests, each as name[:partitions[:replication-factor[:key=value,...]]]",
@@ -23,7 +24,6 @@ TEXTS = {
     "brokers": "the number of brokers of kafka_cluster (default: 3)",
     "start_early": "broker or cluster: start it before conftest.py is imported, and set its variables for the run",
 }
-FLAGS = {"like_kafka": "answer as Apache Kafka does where ottla is friendlier", "tls": "encrypt", "acls": "check ACLs"}
 
 
 def pytest_addoption(parser: pytest.Parser, pluginmanager: pytest.PytestPluginManager) -> None:
@@ -31,8 +31,8 @@ def pytest_addoption(parser: pytest.Parser, pluginmanager: pytest.PytestPluginMa
         parser.addini(f"ottla_{name}", text, type="linelist")
     for name, text in TEXTS.items():
         parser.addini(f"ottla_{name}", text)
-    for name, text in FLAGS.items():
-        parser.addini(f"ottla_{name}", text, type="bool", default=False)
+    for name, switch in _Switches.__annotations__.items():
+        parser.addini(f"ottla_{name}", switch.__metadata__[0], type="bool", default=False)
     pluginmanager.register(_fixtures_with_free_names(pluginmanager), "ottla-fixtures")
 
 

@@ -11,6 +11,7 @@ from typing import Any
 
 import pytest
 
+from . import _Switches
 from ._broker import LOGIN_VARIABLES, Broker, Cluster, Seed, Topics, start_broker, start_cluster
 from ._results import Finding, KafkaError
 
@@ -57,7 +58,7 @@ class Run:
         if self._broker is None or not self._broker._process.is_running():
             option = self._config.getini
             folder = self._config.inipath.parent if self._config.inipath else self._config.rootpath
-            options = {name: option(f"ottla_{name}") for name in ("like_kafka", "tls", "acls")}
+            options = {name: option(f"ottla_{name}") for name in _Switches.__annotations__}
             options |= {"config": self._pairs("ottla_config", "="), "users": self._pairs("ottla_users", ":")}
             options["topics"] = TOPIC_IN_A_LIST.findall(" ".join(option("ottla_topics")))
             options["seed"] = folder / option("ottla_seed") if option("ottla_seed") else None

@@ -110,3 +110,8 @@ def test_a_port_is_obeyed_and_a_folder_is_not(tmp_path: Path) -> None:
         broker = ottla.start_broker(port=port, config={"log.dirs": str(tmp_path)})
     with broker:
         assert (broker.bootstrap_servers, list(tmp_path.iterdir())) == (f"127.0.0.1:{port}", [])
+
+
+def test_a_misspelled_switch_is_refused() -> None:
+    with pytest.raises(TypeError, match=r"start_broker\(\) got an unexpected keyword argument 'tsl'"):
+        ottla.start_broker(tsl=True)  # type: ignore[call-arg]

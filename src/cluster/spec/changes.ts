@@ -5,7 +5,7 @@ import type { ClusterSpec, NodeSpec } from '../layout.ts';
 import { ClusterError } from '../layout.ts';
 import { changedSecurity } from '../security/access.ts';
 import { containerPortsOf, withContainerPorts } from './container-ports.ts';
-import { type ClusterPlan, checkOverrides, choosePorts } from './plan.ts';
+import { type ClusterPlan, checkOverrides, choosePorts, withFlags } from './plan.ts';
 
 /** A cluster's new description, with a text for each change. */
 export interface ChangedSpec {
@@ -20,7 +20,7 @@ export interface ChangedSpec {
 export async function changeSpec(spec: ClusterSpec, plan: ClusterPlan, random: Random): Promise<ChangedSpec> {
   checkNodeCounts(spec, plan);
   const { security, changes } = changedSecurity(spec.security, plan.security ?? {}, random);
-  const { replicationFactor = spec.replicationFactor, overrides = {} } = plan;
+  const { replicationFactor = spec.replicationFactor, config: overrides = {} } = plan;
   const brokerCount = spec.nodes.filter(isBroker).length;
   if (replicationFactor > brokerCount) {
     throw new ClusterError(`--rf must be at most ${brokerCount}, the number of brokers, received ${replicationFactor}`);
@@ -39,11 +39,12 @@ export async function changeSpec(spec: ClusterSpec, plan: ClusterPlan, random: R
     else changes.push(`${name} is ${value === '' ? 'not set' : value} (before: ${before ?? 'not set'})`);
   }
   const { hasPage: hadPage = true } = spec;
-  const { hasPage = hadPage } = plan;
+  const { page: hasPage = hadPage } = plan;
   if (hasPage !== hadPage) changes.push(`the brokers serve ${hasPage ? 'the page again' : 'no page any more'}`);
-  const { isLikeKafka = spec.isLikeKafka } = plan;
-  if ((isLikeKafka === true) !== (spec.isLikeKafka === true))
-    changes.push(`--like-kafka is ${isLikeKafka ? 'on' : 'off'}`);
+  for (const [flag, value] of Object.entries(plan.nodeFlags ?? {})) {
+    if (value === (spec.nodeFlags?.[flag] ?? false)) continue;
+    changes.push(`${flag} is ${value === true ? 'on' : value === false ? 'off' : value}`);
+  }
   const moved = await movedNodes(spec, plan.port);
   if (moved !== spec.nodes) changes.push(`the brokers are on ${portsOf(moved)} (before: ${portsOf(spec.nodes)})`);
   const nodes = await withContainerPorts(moved, plan, movedPort(spec, plan.port));
@@ -58,7 +59,7 @@ export async function changeSpec(spec: ClusterSpec, plan: ClusterPlan, random: R
       overrides: Object.fromEntries(properties),
       hasPage,
       security,
-      isLikeKafka,
+      nodeFlags: withFlags(spec.nodeFlags, plan.nodeFlags),
     },
     changes,
   };

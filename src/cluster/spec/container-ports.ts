@@ -5,9 +5,9 @@ import { claimPorts, nextFreePort } from './ports.ts';
 
 export interface ContainerPlan {
   /** True gives each broker a port for containers, and false takes it away. Undefined changes nothing. */
-  readonly hasContainers?: boolean | undefined;
-  /** That port of the first broker; the other brokers get the next ports. 0 takes free ports. It implies `hasContainers`. */
-  readonly containerPort?: number | undefined;
+  readonly containers?: boolean | undefined;
+  /** That port of the first broker; the other brokers get the next ports. 0 takes free ports. It implies `containers`. */
+  readonly containersPort?: number | undefined;
 }
 
 export function containerPortsOf(nodes: readonly NodeSpec[]): number[] {
@@ -24,7 +24,7 @@ export function withoutContainerPort({ containerPort: _, ...node }: NodeSpec): N
  */
 export async function withContainerPorts(
   nodes: readonly NodeSpec[],
-  { hasContainers, containerPort }: ContainerPlan,
+  { containers: hasContainers, containersPort: containerPort }: ContainerPlan,
   brokerPort: number | undefined,
 ): Promise<readonly NodeSpec[]> {
   if (hasContainers === false && containerPort !== undefined)

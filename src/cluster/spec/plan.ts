@@ -1,12 +1,12 @@
 import type { Random } from '../../base/random.ts';
 import { randomUuid } from '../../base/random.ts';
 import type { SecurityChoice } from '../../security/setup/choice.ts';
-import { ClusterError, type ClusterSpec, type NodeRole, type NodeSpec } from '../layout.ts';
+import { ClusterError, type ClusterSpec, type NodeFlags, type NodeRole, type NodeSpec } from '../layout.ts';
 import { changedSecurity } from '../security/access.ts';
 import { type ContainerPlan, withContainerPorts } from './container-ports.ts';
 import { claimPorts, isFree } from './ports.ts';
 
-/** The user's settings for a new cluster. */
+/** The user's settings for a cluster. They have the names of the start options. */
 export interface ClusterPlan extends ContainerPlan {
   /** The default is 3. */
   readonly brokers?: number | undefined;
@@ -16,11 +16,12 @@ export interface ClusterPlan extends ContainerPlan {
   readonly port?: number;
   /** The default is 3, or the number of brokers when there are fewer. */
   readonly replicationFactor?: number | undefined;
-  readonly overrides?: Readonly<Record<string, string>>;
+  /** The properties of every node. */
+  readonly config?: Readonly<Record<string, string>>;
   /** False when the brokers serve no page; default true. */
-  readonly hasPage?: boolean;
-  /** True when the nodes have none of ottla's kindnesses. */
-  readonly isLikeKafka?: boolean | undefined;
+  readonly page?: boolean;
+  /** The options for each node. The value false takes one away. */
+  readonly nodeFlags?: NodeFlags;
   /** True for a cluster of tests, whose groups get short heartbeats by default. */
   readonly isForTests?: boolean;
   /** Parts that are not named stay as they are; a new cluster is open. */
@@ -33,7 +34,6 @@ export const DEFAULT_PORT = 9092;
 const MAX_COMBINED_CONTROLLERS = 3;
 /** The distance between a broker's port and its controller's port, when the user chose the first port. */
 const CONTROLLER_PORT_DISTANCE = 10_000;
-const MAX_NODES = 100;
 
 function checkCount(name: string, value: number, min: number, max: number): void {
   if (!Number.isInteger(value) || value < min || value > max) {
@@ -64,11 +64,9 @@ export function checkOverrides(
  */
 export async function planCluster(plan: ClusterPlan, random: Random): Promise<ClusterSpec> {
   const brokers = plan.brokers ?? DEFAULT_BROKERS;
-  checkCount('--brokers', brokers, 1, MAX_NODES);
-  if (plan.controllers !== undefined) checkCount('--controllers', plan.controllers, 1, MAX_NODES);
   const replicationFactor = plan.replicationFactor ?? Math.min(3, brokers);
   checkCount('--rf', replicationFactor, 1, brokers);
-  checkOverrides(plan.overrides ?? {});
+  checkOverrides(plan.config ?? {});
   const { security } = changedSecurity(undefined, plan.security ?? {}, random);
   const dedicated = plan.controllers ?? 0;
   const combined = dedicated > 0 ? 0 : brokers >= MAX_COMBINED_CONTROLLERS ? MAX_COMBINED_CONTROLLERS : 1;
@@ -82,7 +80,7 @@ export async function planCluster(plan: ClusterPlan, random: Random): Promise<Cl
       makeNode(i + 1, isBroker ? ports.brokers[i] : undefined, ports.controllers[controllerIndex], random, true),
     );
   }
-  const { overrides = {}, hasPage = true, isLikeKafka, isForTests } = plan;
+  const { config: overrides = {}, page: hasPage = true, isForTests } = plan;
   return {
     version: 1,
     clusterId: randomUuid(random),
@@ -91,9 +89,15 @@ export async function planCluster(plan: ClusterPlan, random: Random): Promise<Cl
     overrides,
     hasPage,
     security,
-    isLikeKafka,
+    nodeFlags: withFlags({}, plan.nodeFlags),
     isForTests,
   };
+}
+
+/** Applies the flags of a plan to those that a cluster has. Returns undefined when none remains. */
+export function withFlags(before: NodeFlags | undefined, given: NodeFlags | undefined): NodeFlags | undefined {
+  const remaining = Object.entries({ ...before, ...given }).filter(([, value]) => value !== false);
+  return remaining.length === 0 ? undefined : Object.fromEntries(remaining);
 }
 
 /** Describes a node; its roles follow from its ports. */
@@ -123,7 +127,6 @@ export function makeNode(
  * ports. Throws ClusterError when a broker's port is in use.
  */
 export async function choosePorts(first: number, brokers: number, controllers: number) {
-  checkCount('--port', first, 0, 65_535);
   if (first === 0) {
     const free = await claimPorts(Array<number>(brokers + controllers).fill(0));
     return { brokers: free.slice(0, brokers), controllers: free.slice(brokers) };

@@ -51,7 +51,8 @@ export function nodeProperties(spec: ClusterSpec, node: NodeSpec, dataDir: strin
   const listeners = listenersOf(spec, node);
   const bound = listeners.filter(({ port }) => port !== undefined);
   const own = { ...spec.overrides, ...node.overrides };
-  const hasQuickGroups = spec.isForTests === true && kindnessesOf(spec.isLikeKafka).has('quick-groups');
+  const kindnesses = kindnessesOf(spec.nodeFlags?.['--like-kafka'] === true);
+  const hasQuickGroups = spec.isForTests === true && kindnesses.has('quick-groups');
 
   return withContainers(node, {
     'process.roles': node.roles.join(','),
@@ -66,7 +67,7 @@ export function nodeProperties(spec: ClusterSpec, node: NodeSpec, dataDir: strin
       .map(({ name, securityProtocol }) => `${name}:${securityProtocol}`)
       .join(','),
     'controller.quorum.bootstrap.servers': voterAddresses(spec).join(','),
-    ...Object.fromEntries(defaultsWith(kindnessesOf(spec.isLikeKafka), Object.entries(QUICK))),
+    ...Object.fromEntries(defaultsWith(kindnesses, Object.entries(QUICK))),
     'log.dirs': dataDir,
     ...(node.rack === undefined ? {} : { 'broker.rack': node.rack }),
     'replica.selector.class': 'org.apache.kafka.common.replica.RackAwareReplicaSelector',

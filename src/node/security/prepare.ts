@@ -15,7 +15,7 @@ export interface SecurityRequest {
   /** More names for the certificate than those of the listeners. */
   readonly otherHosts?: readonly string[];
   /** A listener that only the launcher of a cluster uses. */
-  readonly ownListener?: string;
+  readonly ownListener?: string | undefined;
 }
 
 export type SecurityEnvironment = Pick<BrokerEnvironment, 'fileSystem' | 'clock' | 'random'>;

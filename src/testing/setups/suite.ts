@@ -18,7 +18,6 @@ import { notWithRealKafka, RUN_MARK } from '../../control/use/refusal.ts';
 import type { Finding } from '../../doctor/types.ts';
 import { type Access, clientProperties, clientVariables } from '../../security/setup/client-settings.ts';
 import { type FaultOptions, warnProcess } from '../options.ts';
-import { choiceOf } from '../security-options.ts';
 import type { Broker, StartBrokerOptions } from '../start-broker.ts';
 import { type SuiteHelpers, suiteHelpers } from '../suite-helpers.ts';
 import { addReturns, type Runner } from './each-test.ts';
@@ -243,8 +242,12 @@ function variableOfRun(name: string): string {
 }
 
 function accessOfRun(): Access {
-  const { users = [], tls = false } = choiceOf(JSON.parse(process.env[OPTIONS] ?? '{}'));
-  return { users, tls, caFile: process.env[CA_FILE] || undefined };
+  const { users = {}, tls = false }: RunOptions = JSON.parse(process.env[OPTIONS] ?? '{}');
+  return {
+    users: Object.entries(users).map(([name, password]) => ({ name, password })),
+    tls,
+    caFile: process.env[CA_FILE] || undefined,
+  };
 }
 
 const steered: SteeredBroker = {

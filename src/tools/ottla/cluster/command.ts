@@ -2,10 +2,7 @@ import type { Command } from 'commander';
 import { nodeFileSystem } from '../../../base/system/files/file-system.ts';
 import type { Cluster, ClusterEnvironment } from '../../../cluster/cluster.ts';
 import { ClusterError, PortError } from '../../../cluster/layout.ts';
-import { addContainerOptions } from '../../shared/options/container-options.ts';
-import { faultOption } from '../../shared/options/fault-option.ts';
 import {
-  collectPairs,
   type Example,
   notEmpty,
   ottlaProgram,
@@ -13,9 +10,10 @@ import {
   runProgram,
   wholeNumber,
 } from '../../shared/options/ottla-command.ts';
-import { addOpeningOptions, addSecurityOptions } from '../../shared/options/security-options.ts';
+import { addStartOptions, type StartFlags } from '../../shared/options/start-options.ts';
 import { systemFailureOf } from '../../shared/system-failure.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
+import { checkOptionsOfOneNode } from './one-node.ts';
 
 const EXAMPLES: readonly Example[] = [
   { does: 'three brokers on 9092, 9093, 9094; Ctrl-C stops them', line: 'ottla cluster start' },
@@ -135,47 +133,15 @@ class ClusterProgram {
 
   #addLifeVerbs(): void {
     const start = this.#verb('start [node]', 'start the cluster, or one node again; harmless when it runs already');
-    start
-      .option('--brokers <n>', 'number of brokers (default: 3)', wholeNumber(1, 100))
-      .option(
-        '--controllers <n>',
-        'number of processes that are only controllers (default: 0, the brokers are controllers too)',
-        wholeNumber(1, 100),
-      )
-      .option('--port <port>', 'port of the first broker, 0 for free ones (default: 9092)', wholeNumber(0, 65_535))
-      .option(
-        '--rf <n>',
-        'replication factor of new topics (default: 3, or the number of brokers)',
-        wholeNumber(1, 100),
-      )
-      .option('--override <key=value>', 'a broker property for every node; repeatable', collectPairs, {})
-      .option('--seed <file>', 'a YAML or JSON file with topics, schemas, records and offsets to write once', notEmpty);
-    addSecurityOptions(start);
-    addOpeningOptions(start);
-    addContainerOptions(start, '20000 above --port');
-    start
-      .option('--no-containers', 'end --containers')
-      .option('--page', 'serve the page again after --no-page')
-      .option('--no-page', 'serve no page, no schema registry and no metrics')
-      .option('--like-kafka', 'answer as Apache Kafka does where ottla is friendlier')
-      .option('--no-like-kafka', 'end --like-kafka')
-      .addOption(faultOption())
-      .option('--allow-control', 'let tests clear the data, add faults and force actions, although the data is kept')
+    addStartOptions(start, 'cluster')
       .option('--detach', 'leave the cluster running in the background')
-      .action((node: string | undefined, options: CommonOptions) =>
+      .action((node: string | undefined, options: CommonOptions & StartFlags) =>
         this.#runVerb(
           options,
           (context, verbs) => {
-            if (node === undefined) return verbs.start(context, start.opts());
-            // The word is not repeated: it may be the password in `--user alice secret`.
-            if (['user', 'users', 'tls', 'acls'].some((name) => start.getOptionValueSource(name) === 'cli'))
-              throw new ClusterError('--user name:password, --tls and --acls are for the whole cluster; name no node');
-            if (start.getOptionValueSource('fault') === 'cli')
-              throw new ClusterError('--fault is for the whole cluster; name no node, or use ottla fault add');
-            if (start.getOptionValue('seed') !== undefined)
-              throw new ClusterError('--seed is for the whole cluster; name no node');
-            if (start.opts()['containers'] !== undefined)
-              throw new ClusterError('--containers is for the whole cluster; name no node');
+            if (node === undefined) return verbs.start(context, options);
+            // This comes before the node is read, because that word may be the password in `--user alice secret`.
+            checkOptionsOfOneNode(options, context.io);
             return verbs.startNode(context, nodeId(node));
           },
           node === undefined ? 'cluster' : 'nodes',

@@ -1,26 +1,24 @@
 /** The verbs of `ottla cluster`. Each returns its exit code and throws ClusterError when it fails. */
 
 import { sleep } from '../../../base/clock.ts';
-import { KafkaError } from '../../../base/kafka-error.ts';
 import { leftAlone } from '../../../base/system/files/safe-removal.ts';
 import { Cluster } from '../../../cluster/cluster.ts';
 import { recoveryAdvice } from '../../../cluster/faults/unavailable-nodes.ts';
-import { ClusterError, ClusterLayout } from '../../../cluster/layout.ts';
+import { asClusterError, ClusterError, ClusterLayout } from '../../../cluster/layout.ts';
 import { ClusterNodes } from '../../../cluster/node-control.ts';
 import { withLauncherLock } from '../../../cluster/processes/launcher-lock.ts';
 import { launcherProperties, launcherServers } from '../../../cluster/security/access.ts';
-import type { ClusterPlan } from '../../../cluster/spec/plan.ts';
 import { clusterStatus } from '../../../cluster/status.ts';
 import { CONTAINER_HOST } from '../../../configs/container-listener.ts';
 import { clusterTarget } from '../../../control/cluster-target.ts';
-import { loadSeed } from '../../../control/seeds/front.ts';
 import type { SeedSource } from '../../../control/seeds/memory.ts';
-import { passwordResetText, type SecurityChoice } from '../../../security/setup/choice.ts';
+import { planOf } from '../../../node/options/cluster-plan.ts';
+import type { StartOptions } from '../../../node/options/table.ts';
+import { passwordResetText } from '../../../security/setup/choice.ts';
 import { writeStartSeed } from '../../shared/control/start-seed.ts';
 import { noteSeeding } from '../../shared/local-nodes/seeding-note.ts';
-import type { ContainerOptions } from '../../shared/options/container-options.ts';
-import { faultRulesOf } from '../../shared/options/fault-option.ts';
-import { type SecurityOptions, usersOf } from '../../shared/options/security-options.ts';
+import type { StartFlags } from '../../shared/options/start-options.ts';
+import { readStartValues } from '../../shared/options/start-values.ts';
 import { LiveView } from '../../shared/terminal/live-view.ts';
 import { askBeforeDeletion, canAsk, draw } from '../../shared/terminal/terminal.ts';
 import type { ToolIo } from '../../shared/tool.ts';
@@ -31,36 +29,22 @@ import { LiveStatus, VIEW_POLL_MS } from './live-status.ts';
 import { clientsText, startedJson, startedText, statusJson, statusTable } from './print.ts';
 import { NODES_TO_STOP, superviseInForeground } from './supervise.ts';
 
-interface StartOptions extends SecurityOptions, ContainerOptions {
-  readonly brokers?: number;
-  readonly controllers?: number;
-  readonly port?: number;
-  readonly rf?: number;
-  readonly override: Record<string, string>;
-  readonly page?: boolean;
-  readonly likeKafka?: boolean;
-  readonly detach?: boolean;
-  readonly allowControl?: boolean;
-  readonly seed?: string;
-  readonly fault?: readonly string[];
-}
-
-export async function start(context: VerbContext, options: StartOptions): Promise<number> {
+export async function start(context: VerbContext, flags: StartFlags & { readonly detach?: boolean }): Promise<number> {
   const { io, directory } = context;
-  const plan = { ...planOf(options), security: await securityOf(options, io) };
+  const options = await readStartValues(flags, io).catch(asClusterError);
   let interrupted = false;
   const unhook = io.onInterrupt(() => {
     interrupted = true;
   }, NODES_TO_STOP);
   const isCancelled = (): boolean => interrupted;
   const { cluster, runningBefore } = await withLauncherLock(directory, io.clock, isCancelled, () =>
-    findOrCreate(context, plan, options, isCancelled),
+    findOrCreate(context, options, isCancelled),
   ).finally(unhook);
   const wasRunning = runningBefore === cluster.nodes.length;
   io.stdout.write(context.output === 'json' ? startedJson(cluster) : startedText(cluster, wasRunning));
   if (context.output === 'text') io.stderr.write(clientsText(cluster));
   // Nodes that ran before belong to another command, which stops them.
-  if (options.detach === true || runningBefore > 0) return 0;
+  if (flags.detach === true || runningBefore > 0) return 0;
   if (interrupted) {
     await cluster.stop();
     return 0;
@@ -71,18 +55,17 @@ export async function start(context: VerbContext, options: StartOptions): Promis
 /** Returns the cluster in the folder with all its nodes running. A missing cluster is created. */
 async function findOrCreate(
   { io, directory, environment }: VerbContext,
-  plan: ClusterPlan,
-  { allowControl, fault, seed: seedFile }: StartOptions,
+  options: StartOptions,
   isCancelled: () => boolean,
 ): Promise<{ cluster: Cluster; runningBefore: number }> {
-  const rules = await faultRulesOf(fault).catch(asClusterError);
-  const seed = seedFile === undefined ? undefined : await loadSeed(seedFile, io.cwd).catch(asClusterError);
+  const { allowControl, faults = [], seed } = options;
+  const plan = planOf(options);
   const found = Cluster.find(directory, environment);
   for (const change of (await found?.change(plan)) ?? []) io.stderr.write(`ottla cluster: ${change}\n`);
   const cluster = found ?? (await Cluster.create(directory, plan, environment));
   const runningBefore = cluster.runningIds().length;
   cluster.allowsControl = allowControl === true;
-  cluster.firstRules.push(...rules);
+  cluster.firstRules.push(...faults);
   const endSeeding = seed && noteSeeding(cluster.spec.clusterId, io.env);
   try {
     for (const name of await cluster.start(isCancelled)) io.stderr.write(`ottla cluster: ${passwordResetText(name)}\n`);
@@ -103,10 +86,6 @@ async function findOrCreate(
   return { cluster, runningBefore };
 }
 
-function asClusterError(error: unknown): never {
-  throw error instanceof KafkaError ? new ClusterError(error.message) : error;
-}
-
 /** A seed that fails stops the nodes, unless they belong to another command. */
 async function seedCluster(cluster: Cluster, seed: SeedSource, wasRunning: boolean, io: ToolIo): Promise<void> {
   const target = {
@@ -123,36 +102,6 @@ async function seedCluster(cluster: Cluster, seed: SeedSource, wasRunning: boole
     if (!wasRunning) await cluster.stop();
     asClusterError(error);
   }
-}
-
-/** The parts of the protection that the user has named. */
-async function securityOf(options: StartOptions, io: ToolIo): Promise<Partial<SecurityChoice>> {
-  const { tls, acls } = options;
-  const isOpen = options.users === false;
-  try {
-    const users = await usersOf(options, io);
-    return {
-      ...(isOpen || users.length > 0 ? { users } : {}),
-      ...(tls === undefined ? {} : { tls }),
-      ...(acls === undefined ? {} : { acls }),
-    };
-  } catch (error) {
-    return asClusterError(error);
-  }
-}
-
-function planOf(options: StartOptions): ClusterPlan {
-  return {
-    ...(options.brokers === undefined ? {} : { brokers: options.brokers }),
-    ...(options.controllers === undefined ? {} : { controllers: options.controllers }),
-    ...(options.port === undefined ? {} : { port: options.port }),
-    ...(options.rf === undefined ? {} : { replicationFactor: options.rf }),
-    ...(Object.keys(options.override).length === 0 ? {} : { overrides: options.override }),
-    ...(options.page === undefined ? {} : { hasPage: options.page }),
-    isLikeKafka: options.likeKafka,
-    hasContainers: options.containers,
-    containerPort: options.containersPort,
-  };
 }
 
 export async function status(context: VerbContext, isWatching: boolean): Promise<number> {

@@ -4,7 +4,6 @@ import { nodeFileSystem } from '../../../base/system/files/file-system.ts';
 import { safeLine, safeText } from '../../../base/text/escape.ts';
 import type { ComposeError } from '../../../cluster/compose/project/problems.ts';
 import { ClusterError } from '../../../cluster/layout.ts';
-import { CONTAINERS_HELP } from '../../shared/options/container-options.ts';
 import {
   collect,
   type Example,
@@ -13,6 +12,7 @@ import {
   outputFormat,
   runProgram,
 } from '../../shared/options/ottla-command.ts';
+import { addStartOptions } from '../../shared/options/start-options.ts';
 import { systemFailureOf } from '../../shared/system-failure.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
 import type { ComposeContext } from './context.ts';
@@ -156,18 +156,12 @@ class ComposeProgram {
   }
 
   #addLifeVerbs(): void {
-    this.#verb('up [services...]', 'start the brokers on the ports that the file publishes')
+    const up = this.#verb('up [services...]', 'start the brokers on the ports that the file publishes')
       .option('-d, --detach', 'leave them running in the background')
       .option('--wait', 'the same; up always waits until they are ready')
       .option('--force-recreate', 'restart running ones too')
-      .option('--remove-orphans', 'stop and remove services that are no longer in the file')
-      .option('--no-users', 'start although the data had logins, and the file has none or fewer')
-      .option('--allow-control', 'let tests clear the data, add faults and force actions')
-      .option('--no-acls', 'start although the data had ACLs, and the file has no authorizer')
-      .option('--like-kafka', 'answer as Apache Kafka does where ottla is friendlier')
-      .option('--no-like-kafka', 'end --like-kafka')
-      .option('--containers', CONTAINERS_HELP)
-      .option('--no-containers', 'end --containers')
+      .option('--remove-orphans', 'stop and remove services that are no longer in the file');
+    addStartOptions(up, 'compose')
       .addOption(new Option('--no-start').hideHelp())
       .action((services: string[], options: object) =>
         this.#runVerb(async (context) => (await import('./up.ts')).up(context, services, options)),

@@ -15,8 +15,11 @@ import { selectServices } from '../../../cluster/compose/project/selection.ts';
 import { ClusterError, type ClusterSpec } from '../../../cluster/layout.ts';
 import { withLauncherLock } from '../../../cluster/processes/launcher-lock.ts';
 import { waitForMetadata } from '../../../cluster/readiness.ts';
+import { withFlags } from '../../../cluster/spec/plan.ts';
 import { unknownPropertyIn } from '../../../configs/unknown-property.ts';
+import { nodeFlagsOf } from '../../../node/options/cluster-plan.ts';
 import type { UserChanges } from '../../../security/setup/user-changes.ts';
+import type { StartFlags } from '../../shared/options/start-options.ts';
 import { startedJson } from '../cluster/print.ts';
 import { NODES_TO_STOP } from '../cluster/supervise.ts';
 import { setCompatibilityLevels } from './compatibility-levels.ts';
@@ -38,19 +41,12 @@ import type { ProjectCluster } from './project.ts';
 import { createMissingTopics } from './topics.ts';
 import { removeClusters } from './verbs.ts';
 
-export interface UpOptions {
+export interface UpOptions extends StartFlags {
   readonly detach?: boolean;
   readonly wait?: boolean;
   readonly start?: boolean;
   readonly forceRecreate?: boolean;
   readonly removeOrphans?: boolean;
-  readonly allowControl?: boolean;
-  /** False after `--no-users` and `--no-acls`. */
-  readonly users?: boolean;
-  readonly acls?: boolean;
-  /** Undefined to keep what the clusters had. */
-  readonly likeKafka?: boolean;
-  readonly containers?: boolean;
   /** True when it is an error that a named service is not run. */
   readonly mustRun?: boolean;
 }
@@ -228,14 +224,14 @@ async function startOne(
   usersOf: (found: ProjectCluster) => UserChanges | undefined,
 ): Promise<Started> {
   const { former } = planned;
-  const spec = { ...planned.spec, isLikeKafka: (options.likeKafka ?? former?.spec.isLikeKafka) || undefined };
+  const spec = { ...planned.spec, nodeFlags: withFlags(former?.spec.nodeFlags, nodeFlagsOf(options)) };
   const isNew = former === undefined || JSON.stringify(former.spec) !== JSON.stringify(spec);
   const running = former?.cluster.runningIds() ?? [];
   const isChanged = (id: number): boolean => {
     const [before, after] = [former?.spec, spec].map((version) => version?.nodes.find((node) => node.id === id));
     return (
-      JSON.stringify([before, former?.spec.security, former?.spec.isLikeKafka]) !==
-      JSON.stringify([after, spec.security, spec.isLikeKafka])
+      JSON.stringify([before, former?.spec.security, former?.spec.nodeFlags]) !==
+      JSON.stringify([after, spec.security, spec.nodeFlags])
     );
   };
   const restarting = options.forceRecreate === true ? running : running.filter(isChanged);
@@ -258,9 +254,10 @@ async function startOne(
   const wasRunning = running.length === spec.nodes.length && restarting.length === 0;
   if (options.start === false) return { found, isNew, wasRunning };
   found.cluster.allowsControl = options.allowControl === true;
-  found.cluster.consents = (['users', 'acls'] as const).flatMap((name) =>
-    options[name] === false ? `--no-${name}` : [],
-  );
+  found.cluster.weakeningFlags = [
+    ...(options.noUsers === true ? ['--no-users'] : []),
+    ...(options.acls === false ? ['--no-acls'] : []),
+  ];
   try {
     await found.cluster.start(isCancelled, usersOf(found));
   } catch (error) {

@@ -1,15 +1,5 @@
-import { addContainerOptions, type ContainerOptions } from '../../shared/options/container-options.ts';
-import { faultOption } from '../../shared/options/fault-option.ts';
-import {
-  collect,
-  collectPairs,
-  type Example,
-  notEmpty,
-  ottlaProgram,
-  runAction,
-  wholeNumber,
-} from '../../shared/options/ottla-command.ts';
-import { addSecurityOptions, type SecurityOptions } from '../../shared/options/security-options.ts';
+import { type Example, ottlaProgram, runAction } from '../../shared/options/ottla-command.ts';
+import { addStartOptions, type StartFlags } from '../../shared/options/start-options.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
 
 const EXAMPLES: readonly Example[] = [
@@ -19,32 +9,12 @@ const EXAMPLES: readonly Example[] = [
   { does: 'with a login and TLS', line: 'ottla exec --user alice:secret --tls -- pytest' },
 ];
 
-/** The options of `ottla exec`. */
-export interface ExecOptions extends SecurityOptions, ContainerOptions {
-  readonly brokers: number;
-  readonly likeKafka?: boolean;
-  readonly fault?: readonly string[];
-  readonly untilStdinEnds?: boolean;
-  readonly seed?: string;
-  readonly topic: readonly string[];
-  readonly override: Readonly<Record<string, string>>;
-}
-
 async function run(argv: readonly string[], io: ToolIo): Promise<number> {
   const program = ottlaProgram('ottla exec', 'Runs a command with a fresh broker, which ends with it.', EXAMPLES, io);
-  program
+  addStartOptions(program, 'exec')
     .usage('[options] -- <command> [arguments]')
     .argument('[command...]', 'the command to run')
-    .option('--topic <name[:partitions[:rf[:key=value,...]]]>', 'a topic to create; repeatable', collect, [])
-    .option('--seed <file>', 'a YAML or JSON file with topics, schemas, records and offsets to write first', notEmpty)
-    .option('--brokers <n>', 'number of brokers', wholeNumber(1, 100), 1)
-    .option('--override <key=value>', 'a broker property; repeatable', collectPairs, {})
-    .addOption(faultOption())
-    .option('--like-kafka', 'answer as Apache Kafka does where ottla is friendlier')
-    .option('--until-stdin-ends', 'run no command: print the variables as a line of JSON, and end when stdin ends')
     .passThroughOptions();
-  addSecurityOptions(program);
-  addContainerOptions(program, '0');
   const { ADDRESS_VARIABLES, REGISTRY_VARIABLES } = await import('./variables.ts');
   program.addHelpText(
     'after',
@@ -60,7 +30,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
   OTTLA_SECURITY_PROTOCOL, OTTLA_SASL_MECHANISM, OTTLA_SASL_USERNAME,
   OTTLA_SASL_PASSWORD, OTTLA_CA_FILE\n`,
   );
-  return runAction(program, argv, io, async (command: string[], options: ExecOptions) => {
+  return runAction(program, argv, io, async (command: string[], options: StartFlags) => {
     if (command.length === 0 && options.untilStdinEnds !== true)
       program.error("error: missing required argument 'command'");
     if (command.length > 0 && options.untilStdinEnds === true)

@@ -3,7 +3,7 @@ import { listenOn } from '../../../base/system/listen.ts';
 import type { OwnerServer, OwnerServerOptions } from '../../../control/http/owner-server.ts';
 
 /** The port of OTTLA_URL. */
-export interface ControlPort {
+interface ControlPort {
   readonly url: string;
   close(): void;
 }

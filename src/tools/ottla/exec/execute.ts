@@ -1,12 +1,9 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { startCommand } from '../../../base/system/processes/user-command.ts';
 import { ClusterError } from '../../../cluster/layout.ts';
-import { parseTopicSpec } from '../../../configs/topic-spec.ts';
-import { loadSeed } from '../../../control/seeds/front.ts';
-import { faultRulesOf } from '../../shared/options/fault-option.ts';
-import { usersOf } from '../../shared/options/security-options.ts';
+import type { StartFlags } from '../../shared/options/start-options.ts';
+import { readStartValues } from '../../shared/options/start-values.ts';
 import { EXIT_CODE_OF, type Interrupt, type ToolIo } from '../../shared/tool.ts';
-import type { ExecOptions } from './command.ts';
 import { type PrivateCluster, startPrivateCluster } from './private-cluster.ts';
 
 const NOT_FOUND = 127;
@@ -53,19 +50,15 @@ async function serveUntilStdinEnds({ variables, containers }: PrivateCluster, io
 }
 
 /** Runs a command with fresh brokers and returns the command's exit code. The brokers and their data are removed afterwards. */
-export async function execute(command: readonly string[], options: ExecOptions, io: ToolIo): Promise<number> {
+export async function execute(command: readonly string[], options: StartFlags, io: ToolIo): Promise<number> {
   let interrupted: Interrupt | undefined;
   // From the first broker to the last: a signal without a hook would end this process and leave the command alone.
   const unhook = io.onInterrupt((signal) => {
     interrupted = signal;
   }, 'the brokers to stop cleanly');
   try {
-    const topics = options.topic.map((text) => parseTopicSpec(text));
-    const faults = await faultRulesOf(options.fault);
-    const security = { users: await usersOf(options, io), tls: options.tls === true, acls: options.acls === true };
-    const seed = options.seed === undefined ? undefined : await loadSeed(options.seed, io.cwd);
     const start = io.env['OTTLA_USE'] ? (await import('./real-kafka.ts')).useRealKafka : startPrivateCluster;
-    const cluster = await start({ ...options, topics, faults, security, seed }, io, () => interrupted !== undefined);
+    const cluster = await start(await readStartValues(options, io), io, () => interrupted !== undefined);
     try {
       if (interrupted !== undefined) return EXIT_CODE_OF[interrupted];
       if (options.untilStdinEnds === true) return await serveUntilStdinEnds(cluster, io);

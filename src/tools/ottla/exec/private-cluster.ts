@@ -2,17 +2,13 @@ import { join } from 'node:path';
 import { silentLogger } from '../../../base/logger.ts';
 import { nodeFileSystem, unsyncedFileSystem } from '../../../base/system/files/file-system.ts';
 import { SECURITY_FILE_NAMES } from '../../../base/system/files/safe-removal.ts';
-import { Cluster } from '../../../cluster/cluster.ts';
-import type { FirstRule } from '../../../cluster/faults/first-rules.ts';
-import { ClusterNodes } from '../../../cluster/node-control.ts';
-import { ottlaCommand } from '../../../cluster/processes/ottla-command.ts';
-import { brokerUrl, createMissingTopics, makeClusterFolder } from '../../../cluster/running-cluster.ts';
+import { launchCluster } from '../../../cluster/running-cluster.ts';
 import { userAccess } from '../../../cluster/security/access.ts';
 import { checkOverrides } from '../../../cluster/spec/plan.ts';
-import type { TopicSpec } from '../../../configs/topic-spec.ts';
 import { clusterTarget } from '../../../control/cluster-target.ts';
-import type { SeedSource } from '../../../control/seeds/memory.ts';
-import type { SecurityChoice } from '../../../security/setup/choice.ts';
+import { planOf } from '../../../node/options/cluster-plan.ts';
+import type { StartOptions } from '../../../node/options/table.ts';
+import { NO_SECURITY } from '../../../security/setup/choice.ts';
 import { clientVariables } from '../../../security/setup/client-settings.ts';
 import { writeStartSeed } from '../../shared/control/start-seed.ts';
 import {
@@ -21,21 +17,9 @@ import {
   missingBridgeText,
 } from '../../shared/local-nodes/container-access.ts';
 import { EXEC_CLUSTER_VARIABLE, EXEC_FOLDER_VARIABLE } from '../../shared/local-nodes/running-nodes.ts';
-import type { ContainerOptions } from '../../shared/options/container-options.ts';
 import type { ToolIo } from '../../shared/tool.ts';
-import { type ControlPort, openControlPort } from './control-port.ts';
+import { openControlPort } from './control-port.ts';
 import { addressVariables } from './variables.ts';
-
-export interface PrivateClusterOptions extends ContainerOptions {
-  readonly brokers: number;
-  readonly likeKafka?: boolean;
-  /** The properties of every broker. */
-  readonly override: Readonly<Record<string, string>>;
-  readonly topics: readonly TopicSpec[];
-  readonly faults: readonly FirstRule[];
-  readonly security: SecurityChoice;
-  readonly seed: SeedSource | undefined;
-}
 
 /** Brokers on free ports with a temporary data folder. */
 export interface PrivateCluster {
@@ -51,51 +35,29 @@ export interface PrivateCluster {
  * they cannot start or when `isCancelled` returns true; nothing remains then.
  */
 export async function startPrivateCluster(
-  { brokers, likeKafka, override, topics, faults, security, seed, ...options }: PrivateClusterOptions,
+  options: StartOptions,
   io: ToolIo,
   isCancelled: () => boolean,
 ): Promise<PrivateCluster> {
   const { clock, random, stderr } = io;
-  checkOverrides(override, 'ottla exec chooses ports and folders; for logins and TLS see --user and --tls');
-  const command = ottlaCommand();
-  const environment = { fileSystem: unsyncedFileSystem, clock, random, command, endsWithUs: true, skipsSyncs: true };
-  const folder = await makeClusterFolder(environment);
+  const { config = {}, seed } = options;
+  checkOverrides(config, 'ottla exec chooses ports and folders; for logins and TLS see --user and --tls');
+  const plan = planOf({ brokers: 1, ...options });
+  const security = { ...NO_SECURITY, ...plan.security };
+  const environment = { fileSystem: unsyncedFileSystem, clock, random, skipsSyncs: true };
+  const { running, cluster } = await launchCluster(plan, { ...options, environment, isCancelled });
+  const folder = running.dataDir;
   try {
-    const cluster = await Cluster.create(
-      folder,
-      {
-        brokers,
-        port: 0,
-        overrides: override,
-        isLikeKafka: likeKafka,
-        isForTests: true,
-        security,
-        hasContainers: options.containers,
-        containerPort: options.containersPort,
-      },
-      environment,
-    );
-    cluster.allowsControl = true;
-    cluster.firstRules.push(...faults);
-    const nodes = new ClusterNodes(cluster, true);
-    let control: ControlPort;
-    try {
-      await cluster.start(isCancelled);
-      await createMissingTopics(cluster, topics);
-      const target = clusterTarget(cluster, nodes);
-      if (seed !== undefined && !isCancelled()) await writeStartSeed('ottla exec', target, seed, io);
-      control = await openControlPort({
-        clock,
-        logger: { ...silentLogger, error: (message, cause) => stderr.write(`ottla exec: ${message}: ${cause}\n`) },
-        target,
-        security,
-        keyStore: security.tls ? nodeFileSystem.readFile(join(folder, SECURITY_FILE_NAMES.keyStore)) : undefined,
-        brokerUrl: () => brokerUrl(nodes, security.tls),
-      });
-    } catch (error) {
-      await cluster.purge();
-      throw error;
-    }
+    const target = clusterTarget(cluster, running);
+    if (seed !== undefined && !isCancelled()) await writeStartSeed('ottla exec', target, seed, io);
+    const control = await openControlPort({
+      clock,
+      logger: { ...silentLogger, error: (message, cause) => stderr.write(`ottla exec: ${message}: ${cause}\n`) },
+      target,
+      security,
+      keyStore: security.tls ? nodeFileSystem.readFile(join(folder, SECURITY_FILE_NAMES.keyStore)) : undefined,
+      brokerUrl: () => running.url,
+    });
     for (const warning of cluster.startWarnings()) stderr.write(`ottla exec: ${warning}\n`);
     const access = userAccess(cluster);
     const containers = containerAddressesOf(cluster.spec);
@@ -111,14 +73,13 @@ export async function startPrivateCluster(
       [EXEC_CLUSTER_VARIABLE]: cluster.spec.clusterId,
       [EXEC_FOLDER_VARIABLE]: folder,
     };
-    const close = async (): Promise<void> => {
+    const close = (): Promise<void> => {
       control.close();
-      nodes.endGuards();
-      await cluster.purge();
+      return running.close();
     };
     return { variables, containers, close };
   } catch (error) {
-    if (nodeFileSystem.exists(folder)) nodeFileSystem.removeDirectory(folder);
+    await running.close();
     throw error;
   }
 }

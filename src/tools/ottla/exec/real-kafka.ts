@@ -5,29 +5,26 @@ import { safeLine } from '../../../base/text/escape.ts';
 import { runCall } from '../../../control/calls.ts';
 import { joinRealKafka, settingsOf } from '../../../control/use/real-kafka.ts';
 import { notWithRealKafka } from '../../../control/use/refusal.ts';
+import { flagOf, type StartOptions, unfitForRealKafka } from '../../../node/options/table.ts';
 import { clientVariables } from '../../../security/setup/client-settings.ts';
 import { writeStartSeed } from '../../shared/control/start-seed.ts';
 import { EXEC_CLUSTER_VARIABLE, EXEC_FOLDER_VARIABLE } from '../../shared/local-nodes/running-nodes.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import { openControlPort } from './control-port.ts';
-import type { PrivateCluster, PrivateClusterOptions } from './private-cluster.ts';
+import type { PrivateCluster } from './private-cluster.ts';
 import { addressVariables, REGISTRY_VARIABLES } from './variables.ts';
 
 /** Throws KafkaError. Closing removes the topics and groups of the run. */
-export async function useRealKafka(options: PrivateClusterOptions, io: ToolIo): Promise<PrivateCluster> {
-  const { topics, seed, security } = options;
+export async function useRealKafka(options: StartOptions, io: ToolIo): Promise<PrivateCluster> {
+  const { topics = [], seed } = options;
   const settings = settingsOf(io.env, io.cwd);
-  const [impossible] = Object.entries({
-    '--override': Object.keys(options.override).length > 0,
-    '--fault': options.faults.length > 0,
-    '--user': security.users.length > 0,
-    '--tls': security.tls,
-    '--acls': security.acls,
-    '--containers': Boolean(options.containers) || options.containersPort !== undefined,
-  }).filter(([, isGiven]) => isGiven);
-  if (impossible !== undefined) throw notWithRealKafka(settings, impossible[0]);
+  const [refused] = unfitForRealKafka(options, 'refused');
+  if (refused !== undefined) throw notWithRealKafka(settings, flagOf(refused[1]));
   const report = (text: string): void => io.stderr.write(`ottla exec: ${safeLine(text)}\n`);
-  if (options.brokers !== 1) report('--brokers is ignored, because OTTLA_USE names a running Kafka');
+  // One broker is the default, and the Java package names it.
+  const { brokers, ...withoutBrokers } = options;
+  for (const [, option] of unfitForRealKafka(brokers === 1 ? withoutBrokers : options, 'ignored'))
+    report(`${flagOf(option)} is ignored, because OTTLA_USE names a running Kafka`);
   let unhook = (): void => {};
   const names = topics.map(({ name }) => name);
   const run = await joinRealKafka(settings, names, report, (end) => {

@@ -1,20 +1,7 @@
-import { Option } from 'commander';
 import { defaultFolder } from '../../../base/system/files/user-folders.ts';
-import { addContainerOptions } from '../../shared/options/container-options.ts';
-import { faultOption } from '../../shared/options/fault-option.ts';
-import {
-  collect,
-  collectPairs,
-  type Example,
-  notEmpty,
-  ottlaProgram,
-  outputFormat,
-  runAction,
-  wholeNumber,
-} from '../../shared/options/ottla-command.ts';
-import { addOpeningOptions, addSecurityOptions } from '../../shared/options/security-options.ts';
+import { type Example, ottlaProgram, outputFormat, runAction } from '../../shared/options/ottla-command.ts';
+import { addStartOptions } from '../../shared/options/start-options.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
-import { initialControllers } from './initial-controllers.ts';
 import type { ServeOptions } from './properties.ts';
 
 const EXAMPLES: readonly Example[] = [
@@ -33,66 +20,7 @@ const EXAMPLES: readonly Example[] = [
 async function run(argv: readonly string[], io: ToolIo): Promise<number> {
   const dataDir = defaultFolder('broker', io.env) ?? 'ottla/broker in your data folder';
   const program = ottlaProgram('ottla serve', 'Runs a Kafka broker.', EXAMPLES, io);
-  program
-    .option('--port <port>', 'port to listen on, 0 for a free one (default: 9092)', wholeNumber(0, 65_535))
-    .option('--host <host>', 'address to listen on; 0.0.0.0 for all (default: 127.0.0.1)', notEmpty)
-    .option('--data-dir <dir>', `folder of the data (default: ${dataDir})`, notEmpty)
-    .option('--ephemeral', 'keep the data in a temporary folder and remove it at the end')
-    .addOption(faultOption())
-    .option('--allow-control', 'let tests clear the data, add faults and force actions, although the data is kept')
-    .option('--config <file>', "Kafka's server.properties", notEmpty)
-    .option('--override <key=value>', 'a broker property; repeatable', collectPairs, {})
-    .option(
-      '--topic <name[:partitions[:rf[:key=value,...]]]>',
-      'a topic to create before ready; repeatable',
-      collect,
-      [],
-    )
-    .option('--seed <file>', 'a YAML or JSON file with topics, schemas, records and offsets to write once', notEmpty);
-  addSecurityOptions(program);
-  addOpeningOptions(program);
-  addContainerOptions(program, '20000 above --port');
-  program
-    .option('--cluster-id <id>', 'cluster id of a new folder (default: random)', notEmpty)
-    .option(
-      '--directory-id <id>',
-      'directory id of a new folder; it identifies a voter of the quorum (default: random)',
-    )
-    .option(
-      '--initial-controllers <id@host:port:directory-id,...>',
-      'the first voters of a new cluster (default: only this node)',
-      initialControllers,
-    )
-    .option('--page', 'show the page also to other machines that reach the port')
-    .option('--no-page', 'serve no page, no schema registry and no metrics')
-    .option('--allowed-host <name>', 'a host name that browsers may use for the page; repeatable', collect, [])
-    .addOption(
-      new Option(
-        '--schema-registry [port]',
-        'serve the schema registry also on its usual port, 8081, or on another one; repeatable',
-      )
-        .preset('8081')
-        .default([])
-        .argParser((text, previous: readonly number[]) => [...previous, wholeNumber(0, 65_535)(text)]),
-    )
-    .option('--like-kafka', 'answer as Apache Kafka does where ottla is friendlier')
-    .option('--verbose', 'report clients, topics, rebalances and refused requests on stderr')
-    .option('--exit-with-parent', 'stop when the process that started it ends for any reason')
-    .option('--until-stdin-ends', 'stop when stdin ends')
-    .addOption(
-      new Option('--open-schema-registry <port>', 'a port for the registry that is as open as the PLAINTEXT listener')
-        .argParser((text, previous: readonly number[] = []) => [...previous, wholeNumber(0, 65_535)(text)])
-        .hideHelp(),
-    )
-    .addOption(new Option('--cluster-dir <dir>', 'the folder of the cluster that this node belongs to').hideHelp())
-    .addOption(new Option('--faults <file>', 'a file with the nodes from which this one is cut off').hideHelp())
-    .addOption(
-      new Option('--controllers-at <id@host:port:directory-id,...>', 'the present addresses of the controllers')
-        .argParser(initialControllers)
-        .hideHelp(),
-    )
-    .addOption(new Option('--unsynced', 'never sync, because the launcher removes the data').hideHelp())
-    .addOption(new Option('--log-times', 'begin each message with its time').hideHelp())
+  addStartOptions(program, 'serve', { dataDir: `folder of the data (default: ${dataDir})` })
     .option('--output <format>', 'text or json', outputFormat, 'text')
     .addHelpText(
       'after',

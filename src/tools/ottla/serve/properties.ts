@@ -1,53 +1,14 @@
 import { resolve } from 'node:path';
 import { defaultFolder, NO_HOME_TEXT } from '../../../base/system/files/user-folders.ts';
 import { listOf } from '../../../configs/properties.ts';
-import type { NodeOptions } from '../../../node/start-node.ts';
+import type { StartOptions } from '../../../node/options/table.ts';
 import { readSettingsFile } from '../../shared/options/command-config.ts';
-import type { ContainerOptions } from '../../shared/options/container-options.ts';
-import type { SecurityOptions } from '../../shared/options/security-options.ts';
+import type { StartFlags } from '../../shared/options/start-options.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import { propertiesFromEnvironment } from './environment.ts';
 
 /** The command line of `ottla serve`. */
-export interface ServeOptions extends SecurityOptions, ContainerOptions {
-  readonly port?: number;
-  readonly host?: string;
-  readonly dataDir?: string;
-  readonly ephemeral?: boolean;
-  readonly allowControl?: boolean;
-  readonly fault?: readonly string[];
-  /** True to stop the broker when the process that started it ends. */
-  readonly exitWithParent?: boolean;
-  /** True to report clients, topics, rebalances and refused requests. */
-  readonly verbose?: boolean;
-  readonly likeKafka?: boolean;
-  readonly config?: string;
-  readonly override: Readonly<Record<string, string>>;
-  readonly seed?: string;
-  readonly topic: readonly string[];
-  readonly clusterId?: string;
-  readonly directoryId?: string;
-  readonly initialControllers?: NodeOptions['initialControllers'];
-  /** The present addresses of the controllers; they replace those in the metadata log. */
-  readonly controllersAt?: NodeOptions['initialControllers'];
-  /** True to serve the page to everybody who reaches the port, false for no page. By default only this machine gets it. */
-  readonly page?: boolean;
-  /** Host names that browsers may use for this broker. */
-  readonly allowedHost: readonly string[];
-  /** More ports for the schema registry. */
-  readonly schemaRegistry: readonly number[];
-  /** Ports of the registry that are as open as the broker's PLAINTEXT listener. */
-  readonly openSchemaRegistry?: readonly number[];
-  /** The folder of the cluster whose launcher has started this node. */
-  readonly clusterDir?: string;
-  /** See `watchFaultFile`. */
-  readonly faults?: string;
-  /** True to stop the broker when its stdin ends, which shows that the process that started it has ended. */
-  readonly untilStdinEnds?: boolean;
-  /** True to begin messages with the time instead of "ottla: ", because they are written to a log file. */
-  readonly logTimes?: boolean;
-  /** True when the data need not outlast a power failure. */
-  readonly unsynced?: boolean;
+export interface ServeOptions extends StartFlags {
   readonly output: 'text' | 'json';
 }
 
@@ -59,14 +20,14 @@ const DEFAULT_PORT = 9092;
  * sources win. Throws an error with a readable message when the file cannot be read.
  */
 export function brokerProperties(
-  options: ServeOptions,
+  options: StartOptions,
   io: ToolIo,
 ): { properties: Map<string, string>; hasListeners: boolean; warnings: string[] } {
   const properties = new Map<string, string>();
   const sources = [
-    options.config === undefined ? new Map<string, string>() : readSettingsFile(options.config, io),
+    options.configFile === undefined ? new Map<string, string>() : readSettingsFile(options.configFile, io),
     propertiesFromEnvironment(io.env),
-    new Map(Object.entries(options.override)),
+    new Map(Object.entries(options.config ?? {})),
   ];
   for (const source of sources) for (const [name, value] of source) properties.set(name, value);
   const given = new Map(properties);
@@ -95,11 +56,11 @@ export function brokerProperties(
 }
 
 /** `--data-dir` and `--ephemeral` are meant to replace the folders of a file. A folder on the same command line contradicts them. */
-function lostFolders(properties: ReadonlyMap<string, string>, options: ServeOptions, io: ToolIo): string[] {
+function lostFolders(properties: ReadonlyMap<string, string>, options: StartOptions, io: ToolIo): string[] {
   if (options.ephemeral !== true && options.dataDir === undefined) return [];
   const winner = options.ephemeral === true ? '--ephemeral' : '--data-dir';
   return ['log.dirs', 'log.dir', 'metadata.log.dir'].flatMap((name) => {
-    const folder = options.override[name];
+    const folder = options.config?.[name];
     if (folder === undefined || resolve(io.cwd, folder) === properties.get('log.dirs')) return [];
     return `--override ${name} has no effect, because ${winner} chooses the folder`;
   });
@@ -109,14 +70,14 @@ function lostFolders(properties: ReadonlyMap<string, string>, options: ServeOpti
 function lostListeners(
   given: ReadonlyMap<string, string>,
   properties: ReadonlyMap<string, string>,
-  { port, override }: ServeOptions,
+  { port, config = {} }: StartOptions,
 ): string[] {
   const kept = listOf(properties.get('listeners'));
   const lost = listOf(given.get('listeners')).filter((listener) => !kept.includes(listener));
   const [first] = lost;
   if (first === undefined) return [];
   const isMeant = lost.length === 1 && (port !== undefined || first.endsWith(`:${DEFAULT_PORT}`));
-  if (isMeant && override['listeners'] === undefined) return [];
+  if (isMeant && config['listeners'] === undefined) return [];
   return [
     `${port === undefined ? '--host' : '--port'} replaces ${lost.join(',')} of the property listeners by ${kept[0]}`,
   ];

@@ -8,11 +8,11 @@ import { TEMPORARY_FOLDER_VARIABLE } from '../../../base/system/files/temporary-
 import { acceptStopRequests, stopWithParent } from '../../../base/system/processes/signals.ts';
 import { isTextError } from '../../../base/text/decode.ts';
 import { safeLine, safeText } from '../../../base/text/escape.ts';
-import { loadSeed } from '../../../control/seeds/front.ts';
 import { type NodeOptions, startNode } from '../../../node/start-node.ts';
 import { announceFlagsChange, announceLikelyKill } from '../../keep-code.ts';
 import { writeStartSeed } from '../../shared/control/start-seed.ts';
 import { noteSeeding } from '../../shared/local-nodes/seeding-note.ts';
+import { readStartValues } from '../../shared/options/start-values.ts';
 import { systemFailure, systemFailureOf } from '../../shared/system-failure.ts';
 import { ToolExit, type ToolIo } from '../../shared/tool.ts';
 import { announce } from './announcement.ts';
@@ -76,8 +76,9 @@ export async function serve(options: ServeOptions, io: ToolIo): Promise<number> 
 }
 
 async function runBroker(options: ServeOptions, io: ToolIo): Promise<number> {
-  const translated = await nodeOptions(options, brokerLogger(options, io), io);
-  const seed = options.seed === undefined ? undefined : await loadSeed(options.seed, io.cwd);
+  const values = await readStartValues(options, io);
+  const { seed } = values;
+  const translated = nodeOptions(values, brokerLogger(options, io), io);
   if (seed !== undefined && translated.properties.get('process.roles')?.includes('broker') === false)
     throw new KafkaError('INVALID_CONFIG', '--seed needs a broker, and this node is only a controller');
   if (options.exitWithParent === true) stopWithParent(io.clock);
@@ -108,7 +109,7 @@ async function runBroker(options: ServeOptions, io: ToolIo): Promise<number> {
   const onOpened: NodeOptions['onOpened'] = (node) => {
     opened = node;
     if (seed !== undefined) endSeeding = noteSeeding(node.clusterId, io.env);
-    const { faults: path } = options;
+    const { cutsFile: path } = options;
     if (path !== undefined) faults = watchFaultFile(path, io.clock, (nodeIds) => node.cutOffFrom(nodeIds));
   };
   try {

@@ -7,8 +7,8 @@ import { systemClock } from '../../../../src/base/clock.ts';
 import { silentLogger } from '../../../../src/base/logger.ts';
 import { nodeFileSystem } from '../../../../src/base/system/files/file-system.ts';
 import { watchFaultFile } from '../../../../src/tools/ottla/serve/fault-file.ts';
-import { initialControllers } from '../../../../src/tools/ottla/serve/initial-controllers.ts';
 import { nodeOptions } from '../../../../src/tools/ottla/serve/node-options.ts';
+import { parseVoters } from '../../../../src/tools/shared/options/start-options.ts';
 import { ManualClock } from '../../../support/clock.ts';
 import { removeFolder, temporaryFolder } from '../../../support/processes.ts';
 import { TestIo } from '../../../support/tool-io.ts';
@@ -19,7 +19,7 @@ const DIRECTORY_ID = 'mEYyVNs6Sc2VU2JDGAiiew';
 describe('--initial-controllers', () => {
   test('names voters with their address and directory id', () => {
     const text = `1@localhost:9093:${DIRECTORY_ID}, 2@[::1]:9094:${DIRECTORY_ID}`;
-    expect(initialControllers(text)).toEqual([
+    expect(parseVoters(text)).toEqual([
       { id: 1, host: 'localhost', port: 9093, directoryId: DIRECTORY_ID },
       { id: 2, host: '::1', port: 9094, directoryId: DIRECTORY_ID },
     ]);
@@ -31,17 +31,20 @@ describe('--initial-controllers', () => {
     ['1@localhost:9093', 'must be ID@HOST:PORT:DIRECTORY_ID'],
     ['1@localhost:9093:short', 'the directory id of controller 1 must be a UUID in base64, received "short"'],
   ])('refuses %j', (text, message) => {
-    expect(() => initialControllers(text)).toThrow(message);
+    expect(() => parseVoters(text)).toThrow(message);
   });
 });
 
 test.each([
-  ['--cluster-dir', { clusterDir: 'cluster', faults: join('else', 'where', 'faults.json') }, 'cluster'],
-  ['--faults alone, as launchers of 0.1.0 and 0.2.0 pass it', { faults: join('old', 'node-1', 'faults.json') }, 'old'],
+  ['--cluster-dir', { clusterDir: 'cluster', cutsFile: join('else', 'where', 'faults.json') }, 'cluster'],
+  [
+    '--faults alone, as launchers of 0.1.0 and 0.2.0 pass it',
+    { cutsFile: join('old', 'node-1', 'faults.json') },
+    'old',
+  ],
   ['neither', {}, undefined],
-])('a node learns the folder of its cluster from %s', async (_, given, expected) => {
-  const defaults = { ephemeral: true, override: {}, topic: [], user: [], allowedHost: [], schemaRegistry: [] };
-  const { http } = await nodeOptions({ ...defaults, ...given, output: 'json' }, silentLogger, new TestIo());
+])('a node learns the folder of its cluster from %s', (_, given, expected) => {
+  const { http } = nodeOptions({ ephemeral: true, ...given }, silentLogger, new TestIo());
   expect(http).toMatchObject({ clusterDirectory: expected });
 });
 

@@ -4,8 +4,9 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { defaultFolder } from '../../../../src/base/system/files/user-folders.ts';
 import { parseTopicSpec } from '../../../../src/configs/topic-spec.ts';
+import type { StartOptions } from '../../../../src/node/options/table.ts';
 import { propertiesFromEnvironment } from '../../../../src/tools/ottla/serve/environment.ts';
-import { brokerProperties, type ServeOptions } from '../../../../src/tools/ottla/serve/properties.ts';
+import { brokerProperties } from '../../../../src/tools/ottla/serve/properties.ts';
 import { TestIo } from '../../../support/tool-io.ts';
 
 describe('KAFKA_* variables', () => {
@@ -28,19 +29,18 @@ describe('KAFKA_* variables', () => {
 
 describe('a listener or folder that an option replaces', () => {
   const ONE = 'PLAINTEXT://localhost:9095';
-  const warningsFor = (options: Partial<ServeOptions>, listenersOfVariable?: string): string[] => {
+  const warningsFor = (options: StartOptions, listenersOfVariable?: string): string[] => {
     const io = Object.assign(new TestIo(), { env: { HOME: '/h', KAFKA_LISTENERS: listenersOfVariable } });
-    const usual = { override: {}, topic: [], allowedHost: [], schemaRegistry: [], output: 'text' } as const;
-    return brokerProperties({ ...usual, ...options }, io).warnings;
+    return brokerProperties(options, io).warnings;
   };
 
   test('is named in a warning', () => {
     expect([
-      ...warningsFor({ port: 0, override: { listeners: ONE } }),
+      ...warningsFor({ port: 0, config: { listeners: ONE } }),
       ...warningsFor({ host: '0.0.0.0' }, ONE),
       ...warningsFor({ port: 1 }, `${ONE},OTHER://:9096`),
-      ...warningsFor({ ephemeral: true, override: { 'log.dir': 'a' } }),
-      ...warningsFor({ dataDir: 'a', override: { 'log.dirs': 'a,b', 'metadata.log.dir': 'm' } }),
+      ...warningsFor({ ephemeral: true, config: { 'log.dir': 'a' } }),
+      ...warningsFor({ dataDir: 'a', config: { 'log.dirs': 'a,b', 'metadata.log.dir': 'm' } }),
     ]).toEqual([
       `--port replaces ${ONE} of the property listeners by PLAINTEXT://127.0.0.1:0`,
       `--host replaces ${ONE} of the property listeners by PLAINTEXT://0.0.0.0:9092`,
@@ -53,10 +53,10 @@ describe('a listener or folder that an option replaces', () => {
 
   test('needs no warning when that is the purpose of the option, or when nothing is lost', () => {
     expect([
-      ...warningsFor({ port: 0, override: { 'controller.listener.names': 'C' } }, `${ONE},C://:9093`),
+      ...warningsFor({ port: 0, config: { 'controller.listener.names': 'C' } }, `${ONE},C://:9093`),
       ...warningsFor({ host: '0.0.0.0' }, 'PLAINTEXT://:9092'),
-      ...warningsFor({ override: { listeners: ONE, 'log.dirs': 'a' } }),
-      ...warningsFor({ dataDir: 'a', override: { 'log.dirs': './a' } }),
+      ...warningsFor({ config: { listeners: ONE, 'log.dirs': 'a' } }),
+      ...warningsFor({ dataDir: 'a', config: { 'log.dirs': './a' } }),
     ]).toEqual([]);
   });
 });

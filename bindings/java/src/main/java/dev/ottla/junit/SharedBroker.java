@@ -1,8 +1,10 @@
 package dev.ottla.junit;
 
 import dev.ottla.OttlaBroker;
+import java.lang.reflect.Method;
 import java.nio.file.Path;
 import java.util.Collections;
+import java.util.Locale;
 import java.util.Set;
 import java.util.WeakHashMap;
 
@@ -24,13 +26,22 @@ final class SharedBroker {
             builder.user(parts[0], parts[1]);
         }
         if (!options.seed().isEmpty()) builder.seed(Path.of(options.seed()));
-        if (options.tls()) builder.tls();
-        if (options.acls()) builder.acls();
-        if (options.likeKafka()) builder.likeKafka();
+        for (Method member : Ottla.class.getDeclaredMethods()) {
+            if (isFlag(member, options)) builder.arguments("--" + member.getName().replaceAll("[A-Z]", "-$0").toLowerCase(Locale.ROOT));
+        }
         this.options = options;
         broker = builder.start();
         scopes = new Scopes(broker);
         STARTED.add(broker);
+    }
+
+    /** True for a boolean member that is set. Each is a flag of ottla, such as {@code --like-kafka}; only {@code clear} is not. */
+    private static boolean isFlag(Method member, Ottla options) {
+        try {
+            return !member.getName().equals("clear") && Boolean.TRUE.equals(member.invoke(options));
+        } catch (ReflectiveOperationException error) {
+            throw new IllegalStateException(error);
+        }
     }
 
     /** Ends the start of an application that lives as long as the broker. Only the first call that succeeds does this work. */

@@ -1,0 +1,25 @@
+/** Translates the options of a start for the launcher of a cluster. */
+import type { NodeFlags } from '../../cluster/layout.ts';
+import type { ClusterPlan } from '../../cluster/spec/plan.ts';
+import type { SecurityChoice } from '../../security/setup/choice.ts';
+import { flagOf, START_OPTIONS, type StartOptions } from './table.ts';
+
+/** The parts of the protection that the user has named. */
+export function securityOf({ users, noUsers, tls, acls }: StartOptions): Partial<SecurityChoice> {
+  return {
+    ...(noUsers === true && { users: [] }),
+    ...(users !== undefined && { users }),
+    ...(tls !== undefined && { tls }),
+    ...(acls !== undefined && { acls }),
+  };
+}
+
+/** The given options that the cluster passes on to its nodes. */
+export function nodeFlagsOf(options: Readonly<Partial<Record<keyof StartOptions, unknown>>>): NodeFlags {
+  const given = START_OPTIONS.filter(([name, { isForNodes }]) => isForNodes && options[name] !== undefined);
+  return Object.fromEntries(given.map(([name, option]) => [flagOf(option), options[name] as NodeFlags[string]]));
+}
+
+export function planOf(options: StartOptions): ClusterPlan {
+  return { ...options, security: securityOf(options), nodeFlags: nodeFlagsOf(options) };
+}

@@ -1,0 +1,48 @@
+import { unsyncedFileSystem } from '../../base/system/files/file-system.ts';
+import { CONTAINER_HOSTS } from '../../configs/container-listener.ts';
+import { kindnessesOf } from '../../configs/kindnesses.ts';
+import { NO_SECURITY } from '../../security/setup/choice.ts';
+import type { Waiver } from '../security/folder-protection.ts';
+import type { SecurityRequest } from '../security/prepare.ts';
+import type { NodeOptions } from '../start-node.ts';
+import { securityOf } from './cluster-plan.ts';
+import type { StartOptions } from './table.ts';
+
+/** The choices in which `ottla serve` and `startBroker` differ. */
+interface OwnChoices extends Omit<NodeOptions, 'security'> {
+  readonly security: Pick<Waiver, 'namesListeners' | 'front'> & Pick<SecurityRequest, 'ownListener'>;
+}
+
+/** The names that clients may use for a node, beside those of its listeners. */
+export function otherHostsOf({ allowedHosts = [], containers }: StartOptions): readonly string[] {
+  return containers === true ? [...allowedHosts, ...CONTAINER_HOSTS] : allowedHosts;
+}
+
+/** Gives the options of a start their effect on a node. Every node passes here, also that of a cluster. */
+export function nodeOptionsOf(options: StartOptions, own: OwnChoices): NodeOptions {
+  const { clusterId, directoryId, initialControllers, topics = [], noUsers = false, tls, acls } = options;
+  const { ownListener, ...wording } = own.security;
+  return {
+    ...own,
+    clusterId,
+    directoryId,
+    initialControllers,
+    topics,
+    allowsControl: options.allowControl === true,
+    faults: { rules: options.faults ?? [] },
+    clusterDirectory: options.clusterDir,
+    containers: options.containers === true ? { port: options.containersPort } : undefined,
+    security: {
+      choice: { ...NO_SECURITY, ...securityOf(options) },
+      waiver: { noUsers, noTls: tls === false, noAcls: acls === false, ...wording },
+      otherHosts: otherHostsOf(options),
+      ownListener,
+    },
+    environment: {
+      ...own.environment,
+      kindnesses: kindnessesOf(options.likeKafka),
+      controllerAddresses: options.controllersAt ?? [],
+      ...(options.unsynced === true && { fileSystem: unsyncedFileSystem }),
+    },
+  };
+}

@@ -1,0 +1,270 @@
+/**
+ * The options of a start, each once. The command lines (`tools/shared/options/start-options.ts`), the checks of the library
+ * (`testing/options.ts`) and the arguments of a cluster's nodes (`cluster-plan.ts`) are made from this table.
+ */
+import type { Logger } from '../../base/logger.ts';
+import type { TopicSpec } from '../../configs/topic-spec.ts';
+import type { FaultRule } from '../../control/faults/types.ts';
+import type { SeedSource } from '../../control/seeds/memory.ts';
+import type { User } from '../../security/setup/choice.ts';
+import type { NodeOptions } from '../start-node.ts';
+
+/** The options that mean the same for `startBroker` and `startCluster`. */
+export interface CommonOptions {
+  /** True to allow calls by HTTP that destroy data or disturb clients, although the data is not ephemeral. */
+  readonly allowControl?: boolean;
+  /**
+   * True to answer as Apache Kafka does where ottla is friendlier, so that a program that passes here also passes there: the first
+   * request for a new topic fails, a new group waits 3 s, and more. `config` wins over it. The default is false, or what the
+   * cluster in `dataDir` had.
+   */
+  readonly likeKafka?: boolean;
+}
+
+/** `cluster` is `ottla cluster start`, and `compose` is `ottla compose up`. */
+export type StartCommand = 'serve' | 'cluster' | 'exec' | 'compose';
+export type StartFunction = 'startBroker' | 'startCluster';
+export type Starter = StartCommand | StartFunction;
+
+/** The types of values, after a command line or the library has read them. */
+interface Values {
+  switch: boolean;
+  text: string;
+  texts: readonly string[];
+  port: number;
+  ports: readonly number[];
+  count: number;
+  countFromZero: number;
+  properties: Readonly<Record<string, string>>;
+  topics: readonly TopicSpec[];
+  seed: SeedSource;
+  faults: readonly FaultRule[];
+  users: readonly User[];
+  acls: boolean;
+  voters: NonNullable<NodeOptions['initialControllers']>;
+  logger: Logger;
+  callback: (error: unknown) => void;
+}
+export type ValueType = keyof Values;
+
+type TextByCommand = Readonly<Partial<Record<StartCommand, string>>>;
+
+interface Details {
+  /** The text in `--help`. An option without one is hidden. */
+  readonly help?: string | TextByCommand;
+  /** The commands that take the flag with `--no-` in front, each with its help. That flag gives the value false. */
+  readonly off?: TextByCommand;
+  /** The value of a flag that is given without one. */
+  readonly preset?: string;
+  /** A switch that this option turns on. */
+  readonly implies?: string;
+  /** True when a cluster remembers the option, and gives it to the `ottla serve` of each node. */
+  readonly isForNodes?: true;
+  /** With OTTLA_USE, an option that a test relies on is refused. One that does not change its result is ignored with a warning. */
+  readonly withRealKafka?: 'refused' | 'ignored';
+  /** True when the library must not repeat a wrong value, because it may hold a password or a key. */
+  readonly mayBeSecret?: true;
+  /** Words that follow the library's error for a wrong value. */
+  readonly advice?: string;
+}
+
+export interface StartOption<Type extends ValueType = ValueType> extends Details {
+  readonly type: Type;
+  /** The flag in commander's notation. It is empty for an option that only the library has. */
+  readonly flag: string;
+  readonly takenBy: readonly Starter[];
+}
+
+function option<Type extends ValueType>(
+  type: Type,
+  flag: string,
+  takenBy: readonly Starter[],
+  details: Details = {},
+): StartOption<Type> {
+  return { type, flag, takenBy, ...details };
+}
+
+const LIBRARY = ['startBroker', 'startCluster'] as const;
+const ALL_BUT_COMPOSE = ['serve', 'cluster', 'exec', ...LIBRARY] as const;
+const ALL = [...ALL_BUT_COMPOSE, 'compose'] as const;
+
+/** An option has the same name here and in the library. The rows are in the order of `--help`. */
+const TABLE = {
+  brokers: option('count', '--brokers <n>', ['cluster', 'exec', 'startCluster'], {
+    help: { cluster: 'number of brokers (default: 3)', exec: 'number of brokers (default: 1)' },
+    withRealKafka: 'ignored',
+  }),
+  controllers: option('countFromZero', '--controllers <n>', ['cluster', 'startCluster'], {
+    help: 'number of processes that are only controllers (default: 0, the brokers are controllers too)',
+    withRealKafka: 'ignored',
+  }),
+  replicationFactor: option('count', '--rf <n>', ['cluster', 'startCluster'], {
+    help: 'replication factor of new topics (default: 3, or the number of brokers)',
+    withRealKafka: 'ignored',
+  }),
+  port: option('port', '--port <port>', ['serve', 'cluster', ...LIBRARY], {
+    help: {
+      serve: 'port to listen on, 0 for a free one (default: 9092)',
+      cluster: 'port of the first broker, 0 for free ones (default: 9092)',
+    },
+    withRealKafka: 'refused',
+  }),
+  host: option('text', '--host <host>', ['serve', 'startBroker'], {
+    help: 'address to listen on; 0.0.0.0 for all (default: 127.0.0.1)',
+    withRealKafka: 'ignored',
+  }),
+  // `ottla cluster` and `ottla compose` have a --data-dir of their own, for all their verbs.
+  dataDir: option('text', '--data-dir <dir>', ['serve', ...LIBRARY], { withRealKafka: 'refused' }),
+  ephemeral: option('switch', '--ephemeral', ['serve', ...LIBRARY], {
+    help: 'keep the data in a temporary folder and remove it at the end',
+  }),
+  configFile: option('text', '--config <file>', ['serve'], { help: "Kafka's server.properties" }),
+  config: option('properties', '--override <key=value>', ALL_BUT_COMPOSE, {
+    help: 'a broker property; repeatable',
+    withRealKafka: 'refused',
+  }),
+  topics: option('topics', '--topic <name[:partitions[:rf[:key=value,...]]]>', ['serve', 'exec', ...LIBRARY], {
+    help: 'a topic to create before ready; repeatable',
+  }),
+  seed: option('seed', '--seed <file>', ALL_BUT_COMPOSE, {
+    help: 'a YAML or JSON file with topics, schemas, records and offsets to write once',
+  }),
+  faults: option('faults', '--fault <json>', ['serve', 'cluster', 'exec'], {
+    help: 'a fault from the start: {"api":"Produce","delayMs":2000}; repeatable',
+    withRealKafka: 'refused',
+  }),
+  allowControl: option('switch', '--allow-control', ['serve', 'cluster', 'compose', ...LIBRARY], {
+    help: 'let tests clear the data, add faults and force actions, although the data is kept',
+  }),
+  likeKafka: option('switch', '--like-kafka', ALL, {
+    help: 'answer as Apache Kafka does where ottla is friendlier',
+    off: { cluster: 'end --like-kafka', compose: 'end --like-kafka' },
+    isForNodes: true,
+  }),
+
+  users: option('users', '--user <name[:password]>', ALL_BUT_COMPOSE, {
+    help: 'let only users in; repeatable. A missing password is asked for (default: OTTLA_USERS=name:password,...)',
+    withRealKafka: 'refused',
+    mayBeSecret: true,
+  }),
+  noUsers: option('switch', '--no-users', ['serve', 'cluster', 'compose', ...LIBRARY], {
+    help: {
+      serve: 'let everybody in again, although the data had users',
+      cluster: 'let everybody in again, although the data had users',
+      compose: 'start although the data had logins, and the file has none or fewer',
+    },
+    mayBeSecret: true,
+  }),
+  tls: option('switch', '--tls', ALL_BUT_COMPOSE, {
+    help: 'encrypt all traffic, with a certificate that is made once and kept with the data',
+    off: { serve: 'stop encrypting', cluster: 'stop encrypting' },
+    withRealKafka: 'refused',
+    mayBeSecret: true,
+  }),
+  acls: option('acls', '--acls', ALL_BUT_COMPOSE, {
+    help: 'the first user may do everything, the others what kafka-acls allows them',
+    off: {
+      serve: 'stop checking ACLs',
+      cluster: 'stop checking ACLs',
+      compose: 'start although the data had ACLs, and the file has no authorizer',
+    },
+    withRealKafka: 'refused',
+    mayBeSecret: true,
+  }),
+
+  containers: option('switch', '--containers', ['serve', 'cluster', 'exec', 'compose'], {
+    help: 'let clients in containers in, too, at host.docker.internal',
+    off: { cluster: 'end --containers', compose: 'end --containers' },
+    withRealKafka: 'refused',
+  }),
+  containersPort: option('port', '--containers-port <port>', ['serve', 'cluster', 'exec'], {
+    help: 'the port for containers, 0 for a free one (default: 20000 above a fixed port of the broker, else 0)',
+    implies: 'containers',
+  }),
+  page: option('switch', '--page', ['serve', 'cluster', 'startBroker'], {
+    help: {
+      serve: 'show the page also to other machines that reach the port',
+      cluster: 'serve the page again after --no-page',
+    },
+    off: {
+      serve: 'serve no page, no schema registry and no metrics',
+      cluster: 'serve no page, no schema registry and no metrics',
+    },
+    withRealKafka: 'ignored',
+  }),
+  allowedHosts: option('texts', '--allowed-host <name>', ['serve'], {
+    help: 'a host name that browsers may use for the page; repeatable',
+  }),
+  registryPorts: option('ports', '--schema-registry [port]', ['serve'], {
+    help: 'serve the schema registry also on its usual port, 8081, or on another one; repeatable',
+    preset: '8081',
+  }),
+  schemaRegistry: option('switch', '', ['startBroker'], {
+    withRealKafka: 'refused',
+    advice: 'the registry answers at the port of the broker',
+  }),
+
+  clusterId: option('text', '--cluster-id <id>', ['serve', 'startBroker'], {
+    help: 'cluster id of a new folder (default: random)',
+    withRealKafka: 'refused',
+  }),
+  directoryId: option('text', '--directory-id <id>', ['serve'], {
+    help: 'directory id of a new folder; it identifies a voter of the quorum (default: random)',
+  }),
+  initialControllers: option('voters', '--initial-controllers <id@host:port:directory-id,...>', ['serve'], {
+    help: 'the first voters of a new cluster (default: only this node)',
+  }),
+
+  verbose: option('switch', '--verbose', ['serve'], {
+    help: 'report clients, topics, rebalances and refused requests on stderr',
+  }),
+  exitWithParent: option('switch', '--exit-with-parent', ['serve'], {
+    help: 'stop when the process that started it ends for any reason',
+  }),
+  untilStdinEnds: option('switch', '--until-stdin-ends', ['serve', 'exec'], {
+    help: {
+      serve: 'stop when stdin ends',
+      exec: 'run no command: print the variables as a line of JSON, and end when stdin ends',
+    },
+  }),
+  logger: option('logger', '', ['startBroker']),
+  keepAlive: option('switch', '', ['startBroker'], { withRealKafka: 'ignored' }),
+  onFatal: option('callback', '', ['startBroker']),
+
+  // Only the launcher of a cluster gives the remaining options, to its nodes.
+  /** Ports of the registry that are as open as the broker's PLAINTEXT listener. */
+  openRegistryPorts: option('ports', '--open-schema-registry <port>', ['serve']),
+  /** The folder of the cluster that this node belongs to. */
+  clusterDir: option('text', '--cluster-dir <dir>', ['serve']),
+  /** The file with the nodes from which this one is cut off; see `watchFaultFile`. */
+  cutsFile: option('text', '--faults <file>', ['serve']),
+  /** The present addresses of the controllers; they replace those in the metadata log. */
+  controllersAt: option('voters', '--controllers-at <id@host:port:directory-id,...>', ['serve']),
+  /** The node never syncs, because the launcher removes its data. */
+  unsynced: option('switch', '--unsynced', ['serve']),
+  /** Messages begin with the time instead of "ottla: ", because they are written to a log file. */
+  logTimes: option('switch', '--log-times', ['serve']),
+};
+
+export type OptionName = keyof typeof TABLE;
+
+/** The options that a start was given. */
+export type StartOptions = { readonly [Name in OptionName]?: Values[(typeof TABLE)[Name]['type']] };
+
+export const START_OPTIONS = Object.entries(TABLE) as [OptionName, StartOption][];
+
+export function optionsTakenBy(starter: Starter): [OptionName, StartOption][] {
+  return START_OPTIONS.filter(([, { takenBy }]) => takenBy.includes(starter));
+}
+
+/** The flag without its value, such as `--port`. */
+export function flagOf({ flag }: StartOption): string {
+  return flag.replace(/ .*/, '');
+}
+
+/** The given options that a real Kafka refuses or ignores. False, 0 and an empty list ask for nothing, so they do not count. */
+export function unfitForRealKafka(options: StartOptions, how: 'refused' | 'ignored'): [OptionName, StartOption][] {
+  const asks = (value: unknown): boolean =>
+    Boolean(typeof value === 'object' ? Object.keys(value ?? {}).length : value);
+  return START_OPTIONS.filter(([name, { withRealKafka }]) => withRealKafka === how && asks(options[name]));
+}
