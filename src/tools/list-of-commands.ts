@@ -24,7 +24,7 @@ export const COMMAND_GROUPS: readonly {
     },
   },
   {
-    title: 'Steer a broker from a test',
+    title: 'Control a broker from a test',
     commands: {
       wait: 'wait for records in a topic, for a group, or for a fault',
       seed: 'write the topics, schemas, records and offsets of a file',
