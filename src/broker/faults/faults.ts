@@ -33,8 +33,8 @@ export interface FaultsOptions {
   readonly rules?: readonly FaultRule[] | undefined;
 }
 
-function mayHurtFetches({ fields: { api = 'Fetch' }, disturbs, isOfFail }: Rule): boolean {
-  return disturbs && !isOfFail && (api === 'Fetch' || api === 'ShareFetch');
+function mayHurtFetches({ fields: { api = 'Fetch' }, action, origin }: Rule): boolean {
+  return action !== undefined && !origin.isOfFail && (api === 'Fetch' || api === 'ShareFetch');
 }
 
 /** Stands between the dispatcher and the handlers, but only while there is a rule or requests are recorded. */
@@ -154,7 +154,11 @@ export class Faults {
   readonly #serve: ServeRequest = (handler, services, reader, context, sink) => {
     const { clientId, receivedAtMs } = context;
     const isOwn = context.principal === THIS_NODE || isOwnClientId(clientId);
-    if (context.listener.type !== 'broker' || clientId === CONTROL_CLIENT_ID || (isOwn && !this.#hasFail(handler))) {
+    if (
+      context.listener.type !== 'broker' ||
+      clientId === CONTROL_CLIENT_ID ||
+      (isOwn && !this.book.ruleOfFail(handler.name))
+    ) {
       serveRequest(handler, services, reader, context, sink);
       return;
     }
@@ -170,18 +174,13 @@ export class Faults {
     const wantsAnswer = body['acks'] !== 0;
     const hits = this.book.rules.size === 0 ? NO_RULES : this.#hitsOf(handler, request, isClient, wantsAnswer);
     if (isClient) this.#record(request, hits);
-    if (hits !== NO_RULES && hits.some(({ disturbs }) => disturbs)) {
+    if (hits !== NO_RULES && hits.some(({ action }) => action !== undefined)) {
       this.hindered.note(request.api, context.connection, hits, services.clock.nowMs());
       new HitRequest({ handler, services, context, sink, frame, request, wantsAnswer }, hits).run();
     } else if (handler.isPassedOn)
       serveRequest(handler, services, requestReader(services, frame, position), context, sink);
     else decoded.handle(services, sink);
   };
-
-  #hasFail({ name }: RegisteredHandler): boolean {
-    for (const { isOfFail, fields } of this.book.rules.values()) if (isOfFail && fields.api === name) return true;
-    return false;
-  }
 
   #record(request: ClientRequest, hits: readonly Rule[]): void {
     if (this.log === undefined) return;
@@ -190,20 +189,22 @@ export class Faults {
     this.log.add(request, clock.nowMs(), hits.length === 0 ? NO_IDS : hits.map(({ id }) => id));
   }
 
-  /** Counts a request for the rules that it fits. A part that one rule spoils is hidden from younger rules that would spoil it. */
+  /** Counts a request for the rules that it fits. When two rules would replace the answer for a part, only the older one counts. */
   #hitsOf(handler: RegisteredHandler, request: ClientRequest, isClient: boolean, wantsAnswer: boolean): Rule[] {
     const { nodeId } = this.#context;
     const hits: Rule[] = [];
-    let unspoiled = request.parts;
+    let untouched = request.parts;
     for (const rule of this.book.rules.values()) {
-      const { fields, spoils } = rule;
-      if (!rule.isActive || !(rule.isOfFail ? wantsAnswer : isClient) || !fitsSender(fields, request, nodeId)) continue;
+      const { fields, replacesAnswer } = rule;
+      if (!rule.isActive || !(rule.origin.isOfFail ? wantsAnswer : isClient) || !fitsSender(fields, request, nodeId))
+        continue;
       if (fields.api === undefined && HANDSHAKES.has(request.api)) continue;
       const isChosen = (part: Part): boolean => touches(fields, part) && (covers(fields, part) || this.#exists(fields));
-      if (!(spoils ? unspoiled : request.parts).some(isChosen)) continue;
+      if (!(replacesAnswer ? untouched : request.parts).some(isChosen)) continue;
       if (this.#useBook({ choose: rule.id, by: nodeId }) === undefined) continue;
       hits.push(rule);
-      if (spoils) unspoiled = failsParts(rule, handler, request) ? unspoiled.filter((it) => !covers(fields, it)) : [];
+      if (replacesAnswer)
+        untouched = failsParts(rule, handler, request) ? untouched.filter((it) => !covers(fields, it)) : [];
     }
     return hits;
   }

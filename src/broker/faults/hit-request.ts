@@ -44,9 +44,9 @@ function responseLevelOf({ name, response }: RegisteredHandler, { version, parts
 }
 
 /** True when a rule fails only the parts of a request that it names, or fails each part by itself. */
-export function failsParts({ fields, isOfFail }: Rule, handler: RegisteredHandler, request: ClientRequest): boolean {
+export function failsParts({ fields, origin }: Rule, handler: RegisteredHandler, request: ClientRequest): boolean {
   const { error, topic, group, transactionalId } = fields;
-  const level = error === undefined || isOfFail ? undefined : responseLevelOf(handler, request);
+  const level = error === undefined || origin.isOfFail ? undefined : responseLevelOf(handler, request);
   if (level === undefined) return false;
   if (level.kind === 'transactions') return transactionalId !== undefined;
   if (!APIS_WITH_SESSIONS.has(request.api) && request.api !== 'Metadata')
@@ -55,7 +55,7 @@ export function failsParts({ fields, isOfFail }: Rule, handler: RegisteredHandle
   return hasTopics && !ERRORS_OF_WHOLE_REQUESTS.test(error ?? '');
 }
 
-/** Serves a request that rules have hit: delays, the effect, the spoiled answer, and delays again. */
+/** Serves a request that rules have hit: delays, the effect, the replaced answer, and delays again. */
 export class HitRequest {
   readonly #options: HitRequestOptions;
   readonly #delays: readonly Rule[];
@@ -71,15 +71,15 @@ export class HitRequest {
     const { handler, request, services, frame } = options;
     // The memory of a Produce request is reused when the dispatcher returns.
     this.#options = { ...options, frame: Buffer.from(frame) };
-    this.#delays = hits.filter(({ fields }) => fields.delayMs !== undefined);
+    this.#delays = hits.filter(({ action }) => action === 'delayMs');
     this.#partial = hits.filter((rule) => failsParts(rule, handler, request));
-    this.#whole = hits.find((rule) => rule.spoils && !this.#partial.includes(rule));
+    this.#whole = hits.find((rule) => rule.replacesAnswer && !this.#partial.includes(rule));
     this.#errors = new PartialErrors(request.version, (id) => services.image.topicById(id)?.name);
   }
 
   run(): void {
     const { link } = this.#options.context;
-    if (this.#delays.length > 0 || this.#whole?.fields.silence === true) this.#waitedMs = link.readAhead?.() ?? 0;
+    if (this.#delays.length > 0 || this.#whole?.action === 'silence') this.#waitedMs = link.readAhead?.() ?? 0;
     const whole = this.#whole;
     const before = this.#delays.filter(({ isAfter }) => !isAfter);
     this.#delay(before, () => (whole === undefined || whole.isAfter ? this.#serve() : this.#replaceAnswer(whole)));
@@ -203,17 +203,19 @@ export class HitRequest {
 
   #replaceAnswer(rule: Rule): void {
     const { handler, services, context, sink, wantsAnswer } = this.#options;
-    const { error, silence } = rule.fields;
+    // Kafka, too, closes the connection when a Produce request with acks=0 fails.
+    const action = rule.action === 'error' && !wantsAnswer ? 'disconnect' : rule.action;
     // The client waits for this answer before all later ones, so the connection is of no use after a silence.
     const giveUp = (): void => sink.disconnect(`fault ${rule.id} has left a request without an answer`);
-    if (silence === true) {
+    if (action === 'silence') {
       if (!wantsAnswer) sink.nothing();
       else if (rule.isRemoved) giveUp();
       else this.#hold(rule, undefined, giveUp);
-    } else if (error !== undefined && wantsAnswer) {
-      handler.decode(this.#reader(), context).refuse(services, new KafkaError(error), sink);
+    } else if (action === 'error') {
+      handler.decode(this.#reader(), context).refuse(services, new KafkaError(String(rule.fields.error)), sink);
     } else {
-      // Kafka, too, closes the connection when a Produce request with acks=0 fails.
+      // A new action does not compile until it has a branch here.
+      action satisfies 'disconnect' | 'delayMs' | undefined;
       sink.disconnect(`fault ${rule.id} has hit a ${handler.name} request`);
     }
   }

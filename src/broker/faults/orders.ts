@@ -61,7 +61,7 @@ export function faultOrders(context: Context, faults: Faults): FaultOrders {
       checkApiName(api, apis);
       const error = presentErrorName(errorName);
       if (!(times >= 1)) throw new KafkaError('INVALID_REQUEST', `times must be 1 or more, received ${times}`);
-      remove([...book.rules.values()].filter(({ isOfFail, fields }) => isOfFail && fields.api === api));
+      remove([book.ruleOfFail(api) ?? []].flat());
       const limit = times < Number.MAX_SAFE_INTEGER && { times: Math.ceil(times) };
       add({ add: { api, error, ...limit }, isOfFail: true });
     },

@@ -50,6 +50,12 @@ export class RuleBook {
     });
   }
 
+  /** The rule that the library's `fail` has added for an API. */
+  ruleOfFail(api: string): Rule | undefined {
+    for (const rule of this.rules.values()) if (rule.origin.isOfFail && rule.fields.api === api) return rule;
+    return undefined;
+  }
+
   /** Writes an entry and applies it. Returns the rule that it has added or hit. Throws the system's error for a failed write. */
   write(entry: Entry): Rule | undefined {
     this.#outcome = undefined;
@@ -64,9 +70,10 @@ export class RuleBook {
       return rule?.choose() === true ? rule : undefined;
     }
     if ('add' in entry) {
-      const rule = new Rule(entry.id ?? this.#lastId + 1, entry.add, entry.isOfFail === true);
+      const { chosenCount = 0, by: _, ...added } = entry;
+      const rule = new Rule({ id: this.#lastId + 1, ...added });
       this.#lastId = Math.max(this.#lastId, rule.id);
-      for (let count = entry.chosenCount ?? 0; count > 0; count--) rule.choose();
+      for (let count = chosenCount; count > 0; count--) rule.choose();
       this.rules.set(rule.id, rule);
       this.#events?.added(rule);
       return rule;

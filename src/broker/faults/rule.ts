@@ -1,15 +1,31 @@
 import { type Random, seededRandom } from '../../base/random.ts';
 import { counted } from '../../base/text/counts.ts';
-import type { FaultRule, FaultState, SavedRule } from './types.ts';
+import { actionsOf, type FaultAction } from '../../protocol/fault-actions.ts';
+import type { FaultRule, FaultState, RequestChoice, SavedRule } from './types.ts';
 
 const MAX_SHOWN_NAME = 300;
+
+/** The fields of a rule that neither choose its requests nor say when it hits. */
+type ActionField = Exclude<keyof FaultRule, keyof RequestChoice | 'skip' | 'times' | 'chance' | 'seed' | 'when'>;
+
+type ActionText = (requests: string, rule: FaultRule) => string;
+
+/** The words for each action. The two types make the compiler check that FAULT_ACTIONS and FaultRule have the same actions. */
+const ACTION_TEXTS: Record<ActionField, ActionText> = {
+  error: (requests, { error }) => `answers ${requests} with ${error}`,
+  delayMs: (requests, { delayMs }) => `delays ${requests} by ${delayMs} ms`,
+  disconnect: (requests) => `closes the connection of ${requests}`,
+  silence: (requests) => `leaves ${requests} without an answer`,
+} satisfies Record<FaultAction, ActionText>;
 
 /** A rule that was added, with its counts. The same sequence of {@link choose} gives the same hits on every broker. */
 export class Rule {
   readonly id: number;
   readonly fields: FaultRule;
-  /** True for a rule of the library's `fail`. It refuses whole requests, and spares only the calls for tests. */
-  readonly isOfFail: boolean;
+  /** Undefined when the rule only counts. */
+  readonly action: FaultAction | undefined;
+  /** The rule as it was added. */
+  readonly origin: Omit<SavedRule, 'chosenCount'>;
   /** Ends the wait of each request that this rule holds on this broker. */
   readonly releases = new Set<() => void>();
   readonly #random: Random;
@@ -17,11 +33,12 @@ export class Rule {
   hits = 0;
   isRemoved = false;
 
-  constructor(id: number, fields: FaultRule, isOfFail: boolean) {
-    this.id = id;
-    this.fields = fields;
-    this.isOfFail = isOfFail;
-    this.#random = seededRandom(fields.seed ?? 0);
+  constructor(origin: Rule['origin']) {
+    this.origin = origin;
+    this.id = origin.id;
+    this.fields = origin.add;
+    this.action = actionsOf(origin.add)[0];
+    this.#random = seededRandom(origin.add.seed ?? 0);
   }
 
   get isActive(): boolean {
@@ -29,14 +46,8 @@ export class Rule {
   }
 
   /** True when the rule takes the true answer away. */
-  get spoils(): boolean {
-    const { error, disconnect, silence } = this.fields;
-    return error !== undefined || disconnect === true || silence === true;
-  }
-
-  /** False when the rule only counts. */
-  get disturbs(): boolean {
-    return this.spoils || this.fields.delayMs !== undefined;
+  get replacesAnswer(): boolean {
+    return this.action !== undefined && this.action !== 'delayMs';
   }
 
   get isAfter(): boolean {
@@ -52,16 +63,16 @@ export class Rule {
   }
 
   get saved(): SavedRule {
-    return { id: this.id, add: this.fields, isOfFail: this.isOfFail, chosenCount: this.#chosenCount };
+    return { ...this.origin, chosenCount: this.#chosenCount };
   }
 
   get state(): FaultState {
     const { id, fields, isActive } = this;
-    return { id, ...fields, hits: this.hits, isActive, description: describe(fields) };
+    return { id, ...fields, hits: this.hits, isActive, description: describe(this) };
   }
 }
 
-function describe(rule: FaultRule): string {
+function describe({ fields: rule, action }: Rule): string {
   const { api, topic, partition, group, transactionalId, clientId, user, node, skip = 0, times, chance, seed } = rule;
   const named = (words: string, name: string | undefined): string | false =>
     name !== undefined && `${words} ${JSON.stringify(name.slice(0, MAX_SHOWN_NAME))}`;
@@ -73,9 +84,11 @@ function describe(rule: FaultRule): string {
     named('from the client', clientId),
     named('of the user', user),
     node !== undefined && `at node ${node}`,
-  ];
+  ]
+    .filter(Boolean)
+    .join(' ');
   return [
-    actionText(rule, requests.filter(Boolean).join(' ')),
+    action === undefined ? `counts ${requests}` : ACTION_TEXTS[action](requests, rule),
     rule.when === 'after' && 'after their effect',
     skip > 0 && `skipping ${skip}`,
     chance !== undefined && `with a chance of ${chance} (seed ${seed})`,
@@ -83,11 +96,4 @@ function describe(rule: FaultRule): string {
   ]
     .filter(Boolean)
     .join(', ');
-}
-
-function actionText({ error, delayMs, disconnect, silence }: FaultRule, requests: string): string {
-  if (error !== undefined) return `answers ${requests} with ${error}`;
-  if (delayMs !== undefined) return `delays ${requests} by ${delayMs} ms`;
-  if (disconnect === true) return `closes the connection of ${requests}`;
-  return silence === true ? `leaves ${requests} without an answer` : `counts ${requests}`;
 }

@@ -34,7 +34,7 @@ export interface FaultRule extends RequestChoice {
   readonly disconnect?: boolean | undefined;
   /** True to give no answer, and keep the connection open. */
   readonly silence?: boolean | undefined;
-  /** `before` (the default) keeps the request from having its effect. `after` lets it have its effect, and spoils the answer. */
+  /** `before` (the default) keeps the request from having its effect. `after` lets it have its effect, and hits only the answer. */
   readonly when?: 'before' | 'after' | undefined;
 }
 
@@ -56,7 +56,8 @@ export interface FaultState extends FaultRule {
 export interface SavedRule {
   readonly id: number;
   readonly add: FaultRule;
-  readonly isOfFail: boolean;
+  /** True for a rule of the library's `fail`. It refuses whole requests, also those of nodes, and spares only the calls for tests. */
+  readonly isOfFail?: boolean | undefined;
   /** The number of requests that it has chosen so far. */
   readonly chosenCount: number;
 }

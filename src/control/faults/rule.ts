@@ -6,6 +6,7 @@ import { isOwnClientId } from '../../base/own-clients.ts';
 import { systemRandom } from '../../base/random.ts';
 import type { FaultRule, GivenRule, RequestChoice } from '../../broker/faults/types.ts';
 import { ApiKey } from '../../protocol/api-keys.ts';
+import { actionsOf, FAULT_ACTIONS } from '../../protocol/fault-actions.ts';
 import { checkApiName, presentErrorName } from '../../protocol/known-names.ts';
 import { isAbout, NODE_APIS } from '../../protocol/request-parts.ts';
 import { checkFields } from '../call.ts';
@@ -46,7 +47,7 @@ export const RULE_FIELDS = {
   disconnect: v.optional(flag('Closes the connection instead of an answer.')),
   silence: v.optional(flag('Gives no answer, and keeps the connection open.')),
   when: v.optional(oneOf('With after, the request has its effect, and only its answer is hit.', ['before', 'after'])),
-};
+} satisfies Record<keyof FaultRule, unknown>;
 
 function refuse(problem: string): never {
   throw new KafkaError('INVALID_REQUEST', problem);
@@ -74,14 +75,13 @@ export function checkChoice({ api, topic, partition, group, transactionalId, cli
 /** The rule as brokers keep it. Throws KafkaError INVALID_REQUEST for fields that do not go together. */
 export function completeRule(rule: GivenRule): FaultRule {
   checkChoice(rule);
-  const { delayMs, disconnect, silence, chance, seed, when } = rule;
+  const { chance, seed, when } = rule;
   const error = rule.error === undefined ? undefined : presentErrorName(rule.error);
   const isGiven = ([, value]: [string, unknown]): boolean => value !== undefined && value !== false;
-  const actions = Object.entries({ error, delayMs, disconnect, silence })
-    .filter(isGiven)
-    .map(([action]) => action);
+  const actions = actionsOf(rule);
   if (actions.length > 1) refuse(`a fault does one thing, received ${actions.join(' and ')}; add a fault for each`);
-  if (actions.length === 0 && when === 'after') refuse('when needs one of error, delayMs, disconnect and silence');
+  if (actions.length === 0 && when === 'after')
+    refuse(`when needs one of ${FAULT_ACTIONS.slice(0, -1).join(', ')} and ${FAULT_ACTIONS.at(-1)}`);
   if (error === 'NONE') refuse('NONE is no error; a fault without an action only counts');
   if (seed !== undefined && chance === undefined) refuse('seed needs a chance');
   const random = chance !== undefined && { seed: seed ?? systemRandom.int(MAX_SEED) };

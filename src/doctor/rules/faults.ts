@@ -1,5 +1,6 @@
 import { counted } from '../../base/text/counts.ts';
 import { offeredCommand } from '../../base/text/offered-command.ts';
+import { actionsOf } from '../../protocol/fault-actions.ts';
 import type { Facts } from '../facts.ts';
 import type { Finding } from '../types.ts';
 
@@ -7,14 +8,14 @@ import type { Finding } from '../types.ts';
 export function* faultFindings({ inside, terminal }: Facts): Generator<Finding> {
   for (const fault of inside?.faults() ?? []) {
     const { id, description, hits, isActive, topic, group, clientId, node } = fault;
-    const onlyCounts = (fault.error ?? fault.delayMs ?? fault.disconnect ?? fault.silence) === undefined;
-    if (!isActive && fault.silence !== true) continue;
+    const [action] = actionsOf(fault);
+    if (!isActive && action !== 'silence') continue;
     const state = isActive ? 'is active' : 'is used up, but a client may still wait for its answer';
     const { command, bootstrapServers, options = [] } = terminal;
     const remove = ['fault', 'remove', String(id), '--bootstrap-server', bootstrapServers, ...options];
     yield {
       rule: 'fault',
-      severity: onlyCounts ? 'note' : 'warning',
+      severity: action === undefined ? 'note' : 'warning',
       about: {
         ...(topic !== undefined && { topic }),
         ...(group !== undefined && { group }),

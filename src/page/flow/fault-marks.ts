@@ -1,4 +1,5 @@
 /** Finds the parts of the flow that faults can hit. */
+import { actionsOf } from '../../protocol/fault-actions.ts';
 import type { FaultState } from '../api.ts';
 import type { Client } from '../clients/applications.ts';
 import type { FlowEdge } from './api.ts';
@@ -8,8 +9,8 @@ const READ_APIS = /^(?:Fetch|ListOffsets|ShareFetch|ShareAcknowledge)$/;
 const GROUP_APIS = /^(?:JoinGroup|SyncGroup|\w*Heartbeat|\w*OffsetCommit|OffsetFetch|FindCoordinator)$/;
 
 /** True for an active rule that does more than count. */
-export function hurts({ isActive, error, delayMs, disconnect, silence }: FaultState): boolean {
-  return isActive && (error !== undefined || delayMs !== undefined || disconnect === true || silence === true);
+export function hurts(fault: FaultState): boolean {
+  return fault.isActive && actionsOf(fault).length > 0;
 }
 
 function fitsClient(fault: FaultState, { summary, isClosed, transactionalId }: Client): boolean {

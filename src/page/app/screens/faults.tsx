@@ -2,6 +2,7 @@ import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { count, counted } from '../../../base/text/counts.ts';
+import type { FaultAction } from '../../../protocol/fault-actions.ts';
 import type { FaultState } from '../../api.ts';
 import { useKeys } from '../keys.ts';
 import { Failed, Loading, Lost } from '../parts/basics.tsx';
@@ -22,9 +23,9 @@ const ERRORS = [
   ...['NOT_ENOUGH_REPLICAS', 'NOT_LEADER_OR_FOLLOWER', 'REQUEST_TIMED_OUT', 'MESSAGE_TOO_LARGE', 'KAFKA_STORAGE_ERROR'],
   ...['OFFSET_OUT_OF_RANGE', 'TOPIC_AUTHORIZATION_FAILED', 'NOT_COORDINATOR', 'REBALANCE_IN_PROGRESS'],
 ];
-const ACTIONS = {
+const ACTIONS: Record<FaultAction | 'count', string> = {
   error: 'Answer with an error',
-  delay: 'Delay them',
+  delayMs: 'Delay them',
   disconnect: 'Close the connection',
   silence: 'Give no answer',
   count: 'Only count them',
@@ -173,7 +174,7 @@ function NewFaultDialog({ onClose }: { readonly onClose: () => void }): JSX.Elem
           </select>
         </label>
         {action.value === 'error' && <Field label="Error" name="error" suggestions={ERRORS} />}
-        {action.value === 'delay' && <Field label="Milliseconds" name="delayMs" />}
+        {action.value === 'delayMs' && <Field label="Milliseconds" name="delayMs" />}
         {action.value !== 'count' && (
           <label>
             When

@@ -1,0 +1,9 @@
+/** The actions of a fault rule, each by the name of its field. A rule has one at most; without any it only counts requests. */
+export const FAULT_ACTIONS = ['error', 'delayMs', 'disconnect', 'silence'] as const;
+
+export type FaultAction = (typeof FAULT_ACTIONS)[number];
+
+/** The actions that a rule names. */
+export function actionsOf(rule: Readonly<Partial<Record<FaultAction, unknown>>>): FaultAction[] {
+  return FAULT_ACTIONS.filter((action) => rule[action] !== undefined && rule[action] !== false);
+}
