@@ -1,10 +1,10 @@
 import { packageVersion } from '../base/package-version.ts';
 import { describeCluster } from '../client/admin/cluster/cluster.ts';
 import { listTopics } from '../client/admin/topics/list-topics.ts';
+import { consentOf } from '../control/http/context.ts';
 import { schemeOf } from '../http/addresses.ts';
 import { connectOptions } from '../inspect/words.ts';
 import type { Hello } from './api.ts';
-import { consentOf } from './cluster/node-commands.ts';
 import type { PageContext, PagePart } from './context.ts';
 
 /** The first request of the page: the broker, its version, and what the page can show of it. */

@@ -25,7 +25,7 @@ test.each([
   ['doctor', ['broker-view.ts', 'faults/types.ts']],
   ['metrics', ['broker-view.ts']],
   ['control', ['broker-view.ts', 'faults/types.ts', 'steering.ts']],
-  ['page', ['broker-view.ts', 'steering.ts']],
+  ['page', ['broker-view.ts']],
   ['testing', []],
   ['http', ['broker-view.ts', 'http-gateway.ts']],
   ['node', ['broker-view.ts', 'http-gateway.ts', 'index.ts', 'steering.ts']],

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { systemClock } from '../../src/base/clock.ts';
+import { control } from '../../src/control/http/mount.ts';
 import { Router } from '../../src/http/router.ts';
 import { MOUNTS } from '../../src/node/http/mounts.ts';
 import { registry } from '../../src/node/http/registry.ts';
@@ -51,6 +52,12 @@ test('the public routes are documented as public, and those below /_/ as the dat
   expect(documented((heading) => !['The data of the page', 'The screens'].includes(heading))).toEqual(
     routes.filter((route) => !isPrivate(route)),
   );
+});
+
+// `control` lies below `page`, so the table of imports keeps these routes from using the page's code or its context.
+test('src/control serves all routes below /ottla/v1', () => {
+  const serving = MOUNTS.filter((mount) => routesOf(mount(context)).some((route) => route.includes(' /ottla/v1/')));
+  expect(serving).toEqual([control]);
 });
 
 test('the screens and their files are documented', () => {

@@ -1,8 +1,8 @@
+import { control } from '../../control/http/mount.ts';
 import type { Mount } from '../../http/mount.ts';
 import { health, metrics } from '../../metrics/index.ts';
 import type { PageContext } from '../../page/context.ts';
 import { pageData } from '../../page/index.ts';
-import { control } from './control.ts';
 import { registry } from './registry.ts';
 
 /**

@@ -1,12 +1,6 @@
 import { Slices } from '../../base/slices.ts';
-import { nodeFileSystem } from '../../base/system/files/file-system.ts';
-import { startDetached } from '../../base/system/processes/detached.ts';
-import { Cluster } from '../../cluster/cluster.ts';
-import { type ControlConsent, readConsent } from '../../cluster/control-consent.ts';
 import { ClusterError } from '../../cluster/layout.ts';
-import { ClusterNodes, type NodeControl } from '../../cluster/node-control.ts';
-import { checkCanPause } from '../../cluster/processes/node-process.ts';
-import { ottlaCommand } from '../../cluster/processes/ottla-command.ts';
+import { findCluster, nodesFromInside } from '../../control/http/context.ts';
 import { schemeOf } from '../../http/addresses.ts';
 import { HttpError, type RouteRequest } from '../../http/answer.ts';
 import type { ClusterNode, ClusterView, NodeCommand } from '../api.ts';
@@ -15,14 +9,6 @@ import type { PageContext } from '../context.ts';
 type Action = NodeCommand['action'];
 
 const ACTIONS: readonly Action[] = ['kill', 'stop', 'start', 'pause', 'resume', 'cut', 'heal'];
-/** The verbs after which a node cannot answer. */
-const ENDS_ANSWERS = ['kill', 'stop', 'restart', 'pause'] as const;
-
-/** The cluster whose launcher has started this node; undefined when there is none. */
-export function findCluster({ clusterDirectory, clock, random }: PageContext): Cluster | undefined {
-  if (clusterDirectory === undefined) return undefined;
-  return Cluster.find(clusterDirectory, { fileSystem: nodeFileSystem, clock, random, command: ottlaCommand() });
-}
 
 /** Adds the state of the processes and the addresses of the pages to the nodes. */
 export async function withProcesses(view: ClusterView, context: PageContext): Promise<ClusterView> {
@@ -53,27 +39,6 @@ export async function withProcesses(view: ClusterView, context: PageContext): Pr
   return { ...view, nodes, activeController: hasStopped ? -1 : view.activeController };
 }
 
-/**
- * The nodes of the cluster, for a request to one of them; undefined when no launcher has started this node. A verb that ends or
- * freezes this node itself is left to another process, after the answer: a process cannot note that it was frozen or killed.
- */
-export function nodesFromInside(context: PageContext, request: RouteRequest): NodeControl | undefined {
-  const cluster = findCluster(context);
-  if (cluster === undefined) return undefined;
-  const nodes = new ClusterNodes(cluster, false);
-  for (const verb of ENDS_ANSWERS) {
-    const onOther = nodes[verb].bind(nodes);
-    nodes[verb] = async (id) => {
-      if (id !== context.broker?.node.nodeId) return onOther(id);
-      if (verb === 'pause') checkCanPause();
-      const { program, args } = ottlaCommand();
-      const line = [...args, 'cluster', verb, String(id), '--data-dir', cluster.layout.directory];
-      request.onClose(() => startDetached(program, line));
-    };
-  }
-  return nodes;
-}
-
 /** Kills, stops, starts, pauses, resumes, cuts off or reconnects a node. */
 export async function commandNode(context: PageContext, request: RouteRequest): Promise<void> {
   const control = nodesFromInside(context, request);
@@ -94,11 +59,4 @@ export async function commandNode(context: PageContext, request: RouteRequest): 
   } catch (error) {
     throw error instanceof ClusterError ? new HttpError(422, error.message) : error;
   }
-}
-
-/** The consent to calls that disturb: that of the broker's own start, or that of its cluster. */
-export function consentOf(context: PageContext): ControlConsent {
-  const cluster = findCluster(context);
-  const { isForAll = false, key = '' } = (cluster && readConsent(cluster.layout)) ?? {};
-  return { isForAll: isForAll || context.own?.allowsControl === true, key };
 }

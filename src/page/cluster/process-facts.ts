@@ -1,9 +1,9 @@
 import { defaultFolder } from '../../base/system/files/user-folders.ts';
 import { offeredCommand } from '../../base/text/offered-command.ts';
 import { unavailableNodes } from '../../cluster/faults/unavailable-nodes.ts';
+import { findCluster } from '../../control/http/context.ts';
 import type { ProcessFacts } from '../../doctor/facts.ts';
 import type { PageContext } from '../context.ts';
-import { findCluster } from './node-commands.ts';
 
 /** The processes of the nodes for the doctor. Undefined when `ottla cluster` did not start them. */
 export function processFacts(context: PageContext): ProcessFacts | undefined {

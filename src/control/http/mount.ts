@@ -5,15 +5,14 @@ import { join } from 'node:path';
 import { SECURITY_FILE_NAMES } from '../../base/system/files/safe-removal.ts';
 import type { BrokerView } from '../../broker/broker-view.ts';
 import { CONTAINER_LISTENER } from '../../configs/container-listener.ts';
-import { controlRoutes, steeringRoute } from '../../control/http/routes.ts';
-import { localSteering, remoteBroker, STEERING_PATH } from '../../control/remote.ts';
-import type { SteeredBroker, Target } from '../../control/target.ts';
 import { isLoopback } from '../../http/addresses.ts';
 import { isControlPath, type RouteRequest } from '../../http/answer.ts';
 import type { AccessRule, Mount } from '../../http/mount.ts';
 import { Router } from '../../http/router.ts';
-import { consentOf, findCluster, nodesFromInside } from '../../page/cluster/node-commands.ts';
-import type { OwnBroker, PageContext } from '../../page/context.ts';
+import { localSteering, remoteBroker, STEERING_PATH } from '../remote.ts';
+import type { SteeredBroker, Target } from '../target.ts';
+import { type ControlContext, consentOf, findCluster, nodesFromInside, type OwnBroker } from './context.ts';
+import { controlRoutes, steeringRoute } from './routes.ts';
 
 const ACCESS: AccessRule = {
   name: 'calls for tests',
@@ -27,7 +26,7 @@ const ACCESS: AccessRule = {
 };
 
 /** `ottla ui` has none of these routes: it must not lend its login to calls that empty another Kafka. */
-export function control(context: PageContext): Mount {
+export function control(context: ControlContext): Mount {
   const { broker, own } = context;
   const routesOf = (view: BrokerView, { steering }: OwnBroker) => {
     const consent = () => consentOf(context);
@@ -52,7 +51,11 @@ function serversForContainers({ metadata, port }: BrokerView, { headers }: Route
 }
 
 /** The first listener of all brokers. The route puts the caller's own login in place of the empty one. */
-function forClients(context: PageContext, broker: BrokerView, request: RouteRequest): ReturnType<Target['forClients']> {
+function forClients(
+  context: ControlContext,
+  broker: BrokerView,
+  request: RouteRequest,
+): ReturnType<Target['forClients']> {
   const { securityProtocol } = broker.firstListener;
   const caFile = join(context.clusterDirectory ?? broker.node.logDirs[0] ?? '', SECURITY_FILE_NAMES.ca);
   const tls = securityProtocol.endsWith('SSL');
@@ -68,7 +71,7 @@ function forClients(context: PageContext, broker: BrokerView, request: RouteRequ
 }
 
 /** The cluster as one of its brokers sees it. */
-function targetFromInside(context: PageContext, broker: BrokerView, request: RouteRequest): Target {
+function targetFromInside(context: ControlContext, broker: BrokerView, request: RouteRequest): Target {
   const { metadata, node } = broker;
   const nodes = nodesFromInside(context, request);
   const brokerOf = (id: number): SteeredBroker[] => {

@@ -1,0 +1,77 @@
+/** The broker that serves a request, and the cluster that it belongs to. */
+import type { Clock } from '../../base/clock.ts';
+import type { Random } from '../../base/random.ts';
+import { nodeFileSystem } from '../../base/system/files/file-system.ts';
+import { startDetached } from '../../base/system/processes/detached.ts';
+import type { BrokerView } from '../../broker/broker-view.ts';
+import type { BrokerSteering } from '../../broker/steering.ts';
+import type { ClientEnvironment } from '../../client/index.ts';
+import { Cluster } from '../../cluster/cluster.ts';
+import { type ControlConsent, readConsent } from '../../cluster/control-consent.ts';
+import { ClusterNodes, type NodeControl } from '../../cluster/node-control.ts';
+import { checkCanPause } from '../../cluster/processes/node-process.ts';
+import { ottlaCommand } from '../../cluster/processes/ottla-command.ts';
+import type { Finding } from '../../doctor/types.ts';
+import type { RouteRequest } from '../../http/answer.ts';
+import type { HttpTarget } from '../../http/client.ts';
+
+export interface ControlContext {
+  readonly clock: Clock;
+  readonly random: Random;
+  /** The settings of this server's Kafka clients, with `bootstrap.servers` and `client.id`. */
+  readonly clientProperties: ReadonlyMap<string, string>;
+  readonly clientEnvironment: ClientEnvironment;
+  /** The broker in this process; undefined when the server shows another Kafka (`ottla ui`). */
+  readonly broker: BrokerView | undefined;
+  /** The means to act on that broker. */
+  readonly own: OwnBroker | undefined;
+  /** The HTTP side of another broker of the cluster, reached with the login of this one; undefined when it is gone. */
+  httpOf(nodeId: number): HttpTarget | undefined;
+  /** The folder of the cluster that this node belongs to, when `ottla cluster` started it. */
+  readonly clusterDirectory: string | undefined;
+}
+
+export interface OwnBroker {
+  readonly steering: BrokerSteering;
+  /** True when the broker is ephemeral, or its start has allowed calls that destroy data or disturb clients. */
+  readonly allowsControl: boolean;
+  /** Lets the broker's doctor examine it. */
+  findings(): Promise<readonly Finding[]>;
+}
+
+/** The verbs after which a node cannot answer. */
+const ENDS_ANSWERS = ['kill', 'stop', 'restart', 'pause'] as const;
+
+/** The cluster whose launcher has started this node; undefined when there is none. */
+export function findCluster({ clusterDirectory, clock, random }: ControlContext): Cluster | undefined {
+  if (clusterDirectory === undefined) return undefined;
+  return Cluster.find(clusterDirectory, { fileSystem: nodeFileSystem, clock, random, command: ottlaCommand() });
+}
+
+/**
+ * The nodes of the cluster, for a request to one of them; undefined when no launcher has started this node. A verb that ends or
+ * freezes this node itself is left to another process, after the answer: a process cannot note that it was frozen or killed.
+ */
+export function nodesFromInside(context: ControlContext, request: RouteRequest): NodeControl | undefined {
+  const cluster = findCluster(context);
+  if (cluster === undefined) return undefined;
+  const nodes = new ClusterNodes(cluster, false);
+  for (const verb of ENDS_ANSWERS) {
+    const onOther = nodes[verb].bind(nodes);
+    nodes[verb] = async (id) => {
+      if (id !== context.broker?.node.nodeId) return onOther(id);
+      if (verb === 'pause') checkCanPause();
+      const { program, args } = ottlaCommand();
+      const line = [...args, 'cluster', verb, String(id), '--data-dir', cluster.layout.directory];
+      request.onClose(() => startDetached(program, line));
+    };
+  }
+  return nodes;
+}
+
+/** The consent to calls that disturb: that of the broker's own start, or that of its cluster. */
+export function consentOf(context: ControlContext): ControlConsent {
+  const cluster = findCluster(context);
+  const { isForAll = false, key = '' } = (cluster && readConsent(cluster.layout)) ?? {};
+  return { isForAll: isForAll || context.own?.allowsControl === true, key };
+}
