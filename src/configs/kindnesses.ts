@@ -45,7 +45,7 @@ const TABLE = {
     properties: ['group.initial.rebalance.delay.ms'],
   },
   'share-assignment': {
-    here: 'a member of a share group that waits for partitions is asked back early, and new partitions are assigned at once',
+    here: 'a member of a share group that waits for partitions is told to send its next heartbeat early, and new partitions are assigned at once',
     kafka: 'lets it wait for the heartbeat interval of 5 s, and for `share.assignment.interval.ms`',
     noticedBy: 'tests that write right after a share consumer has started; short timeouts',
   },
