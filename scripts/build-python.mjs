@@ -13,7 +13,7 @@ const source = join(root, 'bindings/python');
 const name = `ottla-${manifest.version}`;
 /** The library for Node with its types, and the files of packages that no program loads. */
 const NOT_NEEDED =
-  /^dist\/[^/]+\.m?js$|\.(?:[cm]?ts|map|bare|c|h)$|\/(?:README|CHANGELOG)\.md$|\/prebuilds\/(?:android|ios)-/;
+  /^dist\/(?!commands-)[^/]+\.m?js$|\.(?:[cm]?ts|map|bare|c|h)$|\/(?:README|CHANGELOG)\.md$|\/prebuilds\/(?:android|ios)-/;
 
 /**
  * Returns the paths of the files below a folder, from the root and with slashes.

@@ -1,6 +1,6 @@
 import { chmodSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { manifest, root, tools } from './project.mjs';
+import { manifest, root } from './project.mjs';
 
 /**
  * Writes bin/kafka-*; bin/ottla is in git. The launchers are CommonJS (bin/package.json), because Node does not load files with the
@@ -10,9 +10,8 @@ export function writeLaunchers() {
   for (const [command, file] of Object.entries(manifest.bin)) {
     if (command === 'ottla') continue;
     const path = join(root, file);
-    const [, tool] = tools.find(([name, { alias }]) => [name, alias].includes(command.replace(/\.sh$/, ''))) ?? [];
-    if (tool === undefined) throw new Error(`no tool is named ${command}`);
-    const text = `#!/usr/bin/env node\nrequire(\`\${__dirname}/../dist/launch.cjs\`).launch('${tool.bundle}');\n`;
+    const name = command.replace(/\.sh$/, '');
+    const text = `#!/usr/bin/env node\nrequire(\`\${__dirname}/../dist/launch.cjs\`).launch('${name}');\n`;
     if (!existsSync(path) || readFileSync(path, 'utf8') !== text) writeFileSync(path, text);
     chmodSync(path, 0o755);
   }

@@ -11,5 +11,3 @@ export const { build } = await import('esbuild').catch((error) => {
 });
 export const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
 export const oldestNode = Number.parseInt(manifest.engines.node.replace('>=', ''), 10);
-/** The commands, as pairs of a name and a `ToolEntry` (src/tools/import-tool.ts). */
-export const tools = Object.entries(JSON.parse(readFileSync(join(root, 'src/tools/tools.json'), 'utf8')));

@@ -11,6 +11,8 @@ let keepsStackTraces = true;
  * type; `protocol/error-codes.ts` has the number of each name.
  */
 export class KafkaError extends Error {
+  /** The build shortens the names of classes, and Node prints this one with each error. */
+  static override readonly name: string = 'KafkaError';
   /** Kafka's name of the error, in capitals. */
   readonly errorName: string;
 

@@ -1,4 +1,4 @@
-import { secureRandomBytes } from './system/random-bytes.ts';
+import { randomBytes } from 'node:crypto';
 import { type Uuid, uuidFromBytes } from './uuid.ts';
 
 /** The only source of randomness. Components get it in their constructor, so a run can be repeated from one seed. */
@@ -15,7 +15,7 @@ export interface Random {
 export const systemRandom: Random = {
   float: () => Math.random(),
   int: (bound) => Math.floor(Math.random() * bound),
-  bytes: secureRandomBytes,
+  bytes: (count) => randomBytes(count),
 };
 
 /** A repeatable source of randomness from a 32-bit seed (mulberry32). Not for secrets. */

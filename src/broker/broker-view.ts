@@ -1,6 +1,6 @@
 /**
  * The facts that code outside the broker may read: the HTTP side, the metrics, the page and the test calls. Nothing here changes
- * the broker. This file has only types, because its users are bundles of their own; `outside.ts` implements it.
+ * the broker. This file has only types; `outside.ts` implements it.
  */
 import type { Uuid } from '../base/uuid.ts';
 import type { GroupEvent } from '../groups/group-events.ts';

@@ -1,7 +1,4 @@
-/**
- * The entry of the broker, for src/node, which assembles a node. All other code reads a broker through `broker-view.ts`. A file that
- * is loaded on demand may import only types from here: the bundler would otherwise wrap the whole broker in lazy initializers.
- */
+/** The entry of the broker, for src/node, which assembles a node. All other code reads a broker through `broker-view.ts`. */
 export type { BrokerServerOptions } from './broker-server.ts';
 export { BrokerServer } from './broker-server.ts';
 export { type BrokerEnvironment, systemEnvironment } from './config/environment.ts';

@@ -109,6 +109,9 @@ export interface ClusterSpec {
 
 /** A launcher's error that the user can correct. Its message is the whole explanation. */
 export class ClusterError extends Error {
+  /** The build shortens the names of classes, and Node prints this one with each error. */
+  static override readonly name: string = 'ClusterError';
+
   constructor(message: string, options?: ErrorCause) {
     super(message, options);
     this.name = 'ClusterError';

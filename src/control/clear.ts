@@ -49,7 +49,7 @@ export async function clear(session: Session, options: ClearOptions): Promise<vo
   const { use } = session.target;
   if (use !== undefined && options.schemas) throw notWithRealKafka(use, 'clearing the schemas');
   await inTurn(session, async () => {
-    if (options.reseed) await (await import('./seeds/front.ts')).reseed(session, options);
+    if (options.reseed) await (await import('./seeds/reseed.ts')).reseed(session, options);
     else await session.withClient((client) => clearWith(session, client, options));
   });
 }

@@ -12,7 +12,7 @@ export const STEERING_PATH = '/_/steer/';
 /** The header with which the process that owns a cluster proves itself. */
 export const KEY_HEADER = 'x-ottla-key';
 /** The hidden member of the library's `Broker` that holds its {@link SteeredBroker}, for the setups of test runners. */
-export const STEERED = Symbol.for('ottla.steered');
+export const STEERED = Symbol('ottla.steered');
 const ORDER_TIMEOUT_MS = 60_000;
 const DOCTOR_TIMEOUT_MS = 10_000;
 /** A verdict does without the account of a frozen broker. */
@@ -25,17 +25,9 @@ export function steeringBy(send: (order: string, input: unknown) => Promise<unkn
   return new Proxy({}, { get }) as Steering;
 }
 
-/** The orders of a broker in this process. Its errors may be of another bundle's class, so they are made again. */
-export function localSteering(steering: BrokerSteering | Steering): Steering {
-  return steeringBy(async (order, input) => {
-    try {
-      return await Reflect.apply(steering[order as keyof BrokerSteering], steering, [input]);
-    } catch (error) {
-      throw error instanceof Error && 'errorName' in error
-        ? new KafkaError(String(error.errorName), error.message)
-        : error;
-    }
-  });
+/** Gives a broker in this process the same asynchronous methods. */
+export function localSteering(steering: BrokerSteering): Steering {
+  return steeringBy(async (order, input) => Reflect.apply(steering[order as keyof BrokerSteering], steering, [input]));
 }
 
 /** Asks brokers for their accounts. One that is down, is older, or does not let the user see them is left out. */

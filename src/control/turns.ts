@@ -1,12 +1,10 @@
 import type { Session } from './session.ts';
 
-/** The last call in the line of each broker or cluster. All bundles of a process share them. */
-const LINES = Symbol.for('ottla.lines-of-calls');
+/** The last call in the line of each broker or cluster. */
+const lines = new Map<string, Promise<unknown>>();
 
 /** Runs the calls that empty a broker one after another. Side by side, one would remove or double the seeds of the other. */
 export function inTurn<T>({ target }: Session, work: () => Promise<T>): Promise<T> {
-  if (!Reflect.has(globalThis, LINES)) Reflect.set(globalThis, LINES, new Map());
-  const lines: Map<string, Promise<unknown>> = Reflect.get(globalThis, LINES);
   const key = target.folder?.() ?? target.forClients().bootstrapServers;
   const result = (lines.get(key) ?? Promise.resolve()).then(work);
   const end = (): unknown => lines.get(key) === last && lines.delete(key);

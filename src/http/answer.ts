@@ -1,4 +1,5 @@
 import type { IncomingHttpHeaders } from 'node:http';
+import { KafkaError } from '../base/kafka-error.ts';
 import type { Permissions } from '../security/acls/authorizer.ts';
 
 export interface RequestHead {
@@ -92,12 +93,9 @@ export class HttpError extends Error {
   }
 }
 
-/**
- * The status for an error that a client can understand; undefined for an unexpected one. Errors come from several bundles, whose
- * classes are not the same, so this looks at their fields: those of {@link HttpError}, and the `errorName` of a KafkaError.
- */
+/** The status for an error that a client can understand; undefined for an unexpected one. The registry's errors have one, too. */
 export function statusOf(error: unknown): number | undefined {
   if (!(error instanceof Error)) return undefined;
   if ('status' in error && typeof error.status === 'number') return error.status;
-  return 'errorName' in error ? 422 : undefined;
+  return error instanceof KafkaError ? 422 : undefined;
 }

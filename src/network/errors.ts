@@ -30,6 +30,7 @@ interface FailureDetails extends ErrorOptions {
 
 /** An error inside the client. Kafka's clients have an exception class for it, but the protocol has no error code. */
 export class ClientError extends KafkaError {
+  static override readonly name: string = 'ClientError';
   /** The full name of the class in Apache Kafka's clients. */
   readonly exception: string;
   readonly retriable: boolean;

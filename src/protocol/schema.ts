@@ -238,10 +238,7 @@ export class MessageSchema<F extends Fields = Fields> {
   }
 }
 
-// The marker @__NO_SIDE_EFFECTS__ allows a bundler to remove messages that are not used.
-
 /** A request of the API with the number `apiKey`. */
-/* @__NO_SIDE_EFFECTS__ */
 export function request<F extends Fields>(
   name: string,
   apiKey: number,
@@ -253,7 +250,6 @@ export function request<F extends Fields>(
 }
 
 /** A response of the API with the number `apiKey`. */
-/* @__NO_SIDE_EFFECTS__ */
 export function response<F extends Fields>(
   name: string,
   apiKey: number,
@@ -265,7 +261,6 @@ export function response<F extends Fields>(
 }
 
 /** A message inside a record or another message; `apiKey` is the number of its type, -1 when it has none. */
-/* @__NO_SIDE_EFFECTS__ */
 export function data<F extends Fields>(
   name: string,
   apiKey: number,

@@ -60,7 +60,7 @@ function loadWasm(): ZstdModule {
     const compiled = new WebAssembly.Module(binary);
     return receive(new WebAssembly.Instance(compiled, imports), compiled);
   };
-  // Other bundles of this process have the same module. A second start would leave its functions with the memory of the first.
+  // Another copy of ottla in this process may have started the module. A second start would leave its functions with the old memory.
   if (module.HEAPU8 === undefined) module.init(binary);
   wasm = module;
   return module;

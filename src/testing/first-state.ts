@@ -1,5 +1,4 @@
 /** The state with which a broker or cluster of the library begins: the first records of its topics, and its seed. */
-import { seedAtStart } from '../control/seeds/front.ts';
 import type { SeedSource } from '../control/seeds/memory.ts';
 import type { Seed } from '../control/seeds/types.ts';
 import type { Session } from '../control/session.ts';
@@ -26,6 +25,8 @@ export async function writeFirstState(
   const definitions = topics.map(definitionOf);
   if (definitions.some(({ records }) => records !== undefined || seed !== undefined))
     (await import('../control/seeds/first-topics.ts')).rememberTopics(session.target, definitions);
-  const remark = seed && (await seedAtStart(session, seed).catch(asWrongOption));
+  if (seed === undefined) return;
+  const { seedAtStart } = await import('../control/seeds/seed.ts');
+  const remark = await seedAtStart(session, seed).catch(asWrongOption);
   if (remark !== undefined) warnProcess(remark);
 }

@@ -7,7 +7,6 @@ import { BROKER_TABLE, isBrokerProperty } from '../configs/config-tables.ts';
 import { checkFields } from '../control/call.ts';
 import { flag, mapOf, wholeNumber } from '../control/fields.ts';
 import { shown, unknownOptions } from '../control/options.ts';
-import { loadSeed } from '../control/seeds/front.ts';
 import { optionsTakenBy, type StartFunction, type StartOptions, type ValueType } from '../node/options/table.ts';
 import type { User } from '../security/setup/choice.ts';
 import { aclsOfRule } from './acl-rules.ts';
@@ -135,5 +134,7 @@ export async function readOptions(starter: StartFunction, object: unknown): Prom
   if (noUsers === true && users !== undefined) refuse('noUsers cannot be used with users');
   if (replicationFactor > brokers)
     refuse(`replicationFactor must be at most ${brokers}, the number of brokers, received ${replicationFactor}`);
-  return seed === undefined ? values : { ...values, seed: await loadSeed(seed, process.cwd()).catch(asWrongOption) };
+  if (seed === undefined) return values;
+  const { loadSeed } = await import('../control/seeds/reading/load.ts');
+  return { ...values, seed: await loadSeed(seed, process.cwd()).catch(asWrongOption) };
 }

@@ -11,7 +11,6 @@ import { checkOptions, shown } from '../control/options.ts';
 import { produce } from '../control/records/produce.ts';
 import { readRecords, waitForRecords } from '../control/records/read.ts';
 import { type RecordToWrite, recordToProduce, type StoredRecord } from '../control/records/records.ts';
-import { loadSeed, seed } from '../control/seeds/front.ts';
 import type { Seed, SeedResult } from '../control/seeds/types.ts';
 import type { Session } from '../control/session.ts';
 import type { RememberOptions, Restored, RestoreOptions } from '../control/states/types.ts';
@@ -130,7 +129,11 @@ export function suiteHelpers(session: Session): SuiteHelpers {
       checkOptions('waitForGroup', expected, ['members', 'lag', 'timeoutMs']);
       await waitForGroup(session, groupId, expected, timeoutOf(expected));
     },
-    seed: async (given) => seed(session, await loadSeed(given, process.cwd())),
+    async seed(given) {
+      const { loadSeed } = await import('../control/seeds/reading/load.ts');
+      const { seed } = await import('../control/seeds/seed.ts');
+      return seed(session, await loadSeed(given, process.cwd()));
+    },
     remember: async (options = {}) => (await call(session, 'remember', options)).state,
     async restore(state, options = {}) {
       checkOptions('restore', options, ['keepMembers', 'keepRecords', 'timeoutMs']);

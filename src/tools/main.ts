@@ -2,8 +2,10 @@ import { packageVersion } from '../base/package-version.ts';
 import { closest } from '../base/text/closest.ts';
 import { asTyped, pastedCharacterIn } from '../base/text/pasted.ts';
 import { listOfCommands } from './list-of-commands.ts';
-import { withProcessIo } from './main-of-one.ts';
+import { ioWith } from './shared/io-with.ts';
 import { KAFKA_VERSION } from './shared/java/kafka-version.ts';
+import { endSoon, processIo } from './shared/process-io.ts';
+import { hideSecretsOfProcess } from './shared/process-title.ts';
 import { runGuarded } from './shared/run-guarded.ts';
 import type { ToolIo } from './shared/tool.ts';
 import { loadTool, toolNames } from './tools.ts';
@@ -45,6 +47,8 @@ function refuse(word: string, io: ToolIo): number {
 
 const VERSION_WORDS = new Set(['--version', '-V', '-v', 'version']);
 const HELP_WORDS = new Set(['--help', '-h', 'help']);
+/** `--watch` repeats these commands, and Kafka's tools. The others run for long, or have their own use for that word. */
+const CAN_WATCH = new Set(['topics', 'wait', 'seed', 'clear', 'force', 'fault', 'requests']);
 
 /** Runs the command after `ottla`. */
 async function runCommand(argv: readonly string[], io: ToolIo): Promise<number> {
@@ -72,8 +76,8 @@ export async function runNamed(name: string, argv: readonly string[], io: ToolIo
   if (module === undefined) return refuse(name, io);
   const { tool } = module;
   if (name.startsWith('kafka-')) return runGuarded(tool, argv, io);
-  // `ottla cluster` has its own live view.
-  if (!argv.includes('--watch') || tool.name === 'cluster') return runGuarded(tool, argv, io, true);
+  const canWatch = tool.name.startsWith('kafka-') || CAN_WATCH.has(tool.name);
+  if (!canWatch || !argv.includes('--watch')) return runGuarded(tool, argv, io, true);
   const { watch } = await import('./watch.ts');
   const command = argv.filter((word) => word !== '--watch');
   return watch(io, (inner) => runGuarded(tool, command, inner, true));
@@ -83,6 +87,23 @@ export async function runNamed(name: string, argv: readonly string[], io: ToolIo
  * Runs the tool `name` with this process's streams. Resolves to the exit code when all output is written. The name may also be
  * `ottla`; its first argument is then the tool's name.
  */
-export function runTool(name: string, argv: readonly string[]): Promise<number> {
-  return withProcessIo((io) => runNamed(name, argv, io));
+export async function runTool(name: string, argv: readonly string[], keepCompiledCode: () => void): Promise<number> {
+  hideSecretsOfProcess();
+  const io = ioWith(processIo(), { keepCompiledCode });
+  // Node ends with 0 when it has nothing left to wait for, even in the middle of a command.
+  const endTooEarly = (): void => {
+    io.stderr.write('ottla: the command ended before its work was done. This is a fault in ottla\n');
+    process.exitCode = 1;
+  };
+  process.once('beforeExit', endTooEarly);
+  let exitCode = await runNamed(name, argv, io).finally(() => process.off('beforeExit', endTooEarly));
+  io.showStatus?.('');
+  await io.stdout.drained();
+  if (io.stdout.failure !== undefined) {
+    io.stderr.write(`ottla: the output is incomplete, because it could not be written: ${io.stdout.failure.message}\n`);
+    exitCode ||= 1;
+  }
+  await io.stderr.drained();
+  endSoon(io, exitCode);
+  return exitCode;
 }

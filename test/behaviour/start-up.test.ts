@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { startBroker } from '../../src/index.ts';
+import { api, jest, vitest } from '../../src/library.ts';
 import { metadataRequest, metadataResponse } from '../../src/protocol/messages/03-metadata.ts';
 import { loadTool, toolNames } from '../../src/tools/tools.ts';
 import { allSchemas, kafkaName } from '../protocol/all-schemas.ts';
@@ -26,7 +26,7 @@ describe('schemas', () => {
   });
 
   test('a broker that starts and answers Metadata builds only a few schemas', async () => {
-    const broker = await startBroker({ dataDir: join(folder, 'data') });
+    const broker = await api.startBroker({ dataDir: join(folder, 'data') });
     const connection = await connectTo(broker.bootstrapServers);
     await connection.send(metadataRequest, metadataResponse, 9, { topics: [] });
     connection.close();
@@ -37,46 +37,62 @@ describe('schemas', () => {
   });
 });
 
-describe('modules', () => {
-  /** Lets a broker note the modules of its bundle that it runs, and at its end those of Node that it has loaded. */
-  const HOOK = `
-    const note = (text) => require('node:fs').appendFileSync(__dirname + '/modules.txt', text);
-    const vm = require('node:vm');
-    const { Script } = vm;
-    globalThis.noteModule = (name) => note('runs ' + name + '\\n');
-    vm.Script = function (source, options) {
-      return new Script(source.replace(/[*](src[^*]+)[*].load[(][)][{]/g, '$&noteModule("$1");'), options);
-    };
-    process.on('exit', () => note(process.moduleLoadList.join('\\n')));`;
-
-  test('a plain broker runs no module of security, transactions, share or streams groups, but for their configs', async () => {
-    const hook = join(folder, 'hook.cjs');
-    writeFileSync(hook, HOOK);
-    const env = { NODE_OPTIONS: `--require=${hook}`, NODE_DISABLE_COMPILE_CACHE: '1', KAFKA_OPTS: undefined };
-    await (await serve([], { env, dataDir: join(folder, 'data') })).stop();
-    const notes = readFileSync(join(folder, 'modules.txt'), 'utf8');
-    const modules = [...notes.matchAll(/^runs src\/(.*)$/gm)].map(([, name = '']) => name);
-    const ofFeatures = /(?:^|\/)(?:transactions|share|streams|sasl|login|tls|key-stores|certificates|documentation)\//;
-    expect(modules).toContain('broker/broker-server.ts');
-    expect(modules.filter((name) => ofFeatures.test(name)).sort()).toEqual([
-      'groups/share/simple-assignor.ts',
-      'groups/streams/task-settings.ts',
-    ]);
-    expect(notes).toMatch(/^NativeModule net$/m);
-    expect(notes).not.toMatch(/^NativeModule (?:crypto|tls|worker_threads)$/m);
-  });
+test('a plain broker loads neither TLS nor HTTP', async () => {
+  const [hook, report] = [join(folder, 'hook.cjs'), join(folder, 'modules.txt')];
+  const write = `require('node:fs').writeFileSync(${JSON.stringify(report)}, process.moduleLoadList.join('\\n'))`;
+  writeFileSync(hook, `process.on('exit', () => ${write});`);
+  const env = { NODE_OPTIONS: `--require=${hook}`, KAFKA_OPTS: undefined };
+  await (await serve([], { env, dataDir: join(folder, 'data') })).stop();
+  expect(readFileSync(report, 'utf8')).toMatch(/^NativeModule net$/m);
+  expect(readFileSync(report, 'utf8')).not.toMatch(/^NativeModule (?:tls|http)$/m);
 });
 
-test.each(['index.js', 'suite.js'])('an import finds all exports of %s in its few lines', async (name) => {
+test.each([
+  ['index.js', api],
+  ['jest.js', jest],
+  ['vitest.js', vitest],
+])('an import finds all exports of %s in its few lines', async (name, source) => {
   const path = join(repository, 'dist', name);
   const script = `
     const all = await import(${JSON.stringify(pathToFileURL(path))});
     console.log(JSON.stringify([all, all.default].map((each) => Object.keys(each).sort())));`;
   const { stdout } = await run(process.execPath, ['--input-type=module', '-e', script]);
   const [imported, required]: string[][] = JSON.parse(stdout);
-  expect(required).toContain(name === 'index.js' ? 'startBroker' : 'prepareFile');
+  expect(required).toEqual(Object.keys(source).sort());
   expect(imported).toEqual(expect.arrayContaining(required ?? []));
   expect(readFileSync(path, 'utf8').length).toBeLessThan(1000);
+});
+
+describe('a process has one KafkaError', () => {
+  test('only the two bundles define it, each once', () => {
+    const dist = join(repository, 'dist');
+    const scripts = readdirSync(dist, { recursive: true, encoding: 'utf8' }).filter((path) => /\.[cm]?js$/.test(path));
+    const definitions = scripts.flatMap((path) =>
+      Array.from(readFileSync(join(dist, path), 'utf8').matchAll(/\.name\s*=\s*"KafkaError"/g), () => path),
+    );
+    expect(definitions.sort()).toEqual(['commands-bundle.js', 'library-bundle.js']);
+  });
+
+  test('the library, its late parts and the setups of vitest and jest throw the exported class', async () => {
+    const script = `
+      import { createRequire } from 'node:module';
+      import { KafkaError, startBroker } from 'ottla';
+      import * as vitest from 'ottla/vitest';
+      const require = createRequire(import.meta.url);
+      const jest = require('ottla/jest');
+      const { globalSetup, setupFiles } = jest.ottla();
+      const endRun = await require(globalSetup)();
+      await require(setupFiles[0])();
+      const own = await startBroker();
+      for (const broker of [own, vitest.broker, jest.broker]) {
+        const calls = [broker.records('missing'), broker.seed({ topics: 1 }), broker.restore('missing'), broker.rebalance('missing')];
+        console.log((await Promise.allSettled(calls)).map(({ reason }) => reason instanceof KafkaError).join());
+      }
+      console.log(require('ottla').KafkaError === KafkaError, KafkaError.name);
+      await Promise.all([own.close(), endRun()]);`;
+    const { stdout, stderr } = await run(process.execPath, ['--input-type=module', '-e', script], { cwd: repository });
+    expect({ stdout, stderr }).toEqual({ stdout: `${'true,true,true,true\n'.repeat(3)}true KafkaError\n`, stderr: '' });
+  });
 });
 
 test('the library keeps its compiled code, and runs a broker from it', async () => {
@@ -84,7 +100,7 @@ test('the library keeps its compiled code, and runs a broker from it', async () 
   const env = { XDG_CACHE_HOME: folder, LOCALAPPDATA: folder, NODE_DISABLE_COMPILE_CACHE: undefined };
   for (let i = 0; i < 2; i++) {
     expect(await run(process.execPath, ['-e', script], { env })).toMatchObject({ code: 0, stderr: '' });
-    expect(readdirSync(folder, { recursive: true })).toContainEqual(expect.stringMatching(/index-code-.*\.cache$/));
+    expect(readdirSync(folder, { recursive: true })).toContainEqual(expect.stringMatching(/library-.*\.cache$/));
   }
 });
 

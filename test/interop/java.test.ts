@@ -175,7 +175,7 @@ describe.skipIf(isMissing('javac', 'mvn'))('the jar for Java', { timeout: WAIT_M
   test('brings back unpacked files that were removed or cut', async () => {
     await runMain({});
     rmSync(join(unpacked('ottla-'), 'bin'), { recursive: true });
-    writeFileSync(join(unpacked('ottla-'), 'dist/http.cjs'), '');
+    writeFileSync(join(unpacked('ottla-'), 'dist/commands-bundle.js'), '');
     expect(await runMain({})).toMatchObject({ stdout: expect.stringMatching(/^tea\n/), stderr: '', code: 0 });
   });
 

@@ -38,6 +38,7 @@ const ALLOWED_FOLDERS: Record<string, readonly string[]> = {
     ]),
   ),
   'index.ts': ['testing', 'control', 'doctor', 'cluster', 'base'],
+  'library.ts': ['index.ts', 'testing'],
 };
 
 /** The folders of src/broker. Each may import itself and those before it. The files directly in src/broker come last. */
@@ -383,7 +384,7 @@ describe('conventions', () => {
 
 /** Small files that may stand alone: handlers, messages, parts of tools, and entry points of the build. */
 const STANDING_ALONE =
-  /^broker\/handlers\/\d|^protocol\/messages\/|^tools\/[\w-]+\/|^tools\/(?:main|import-tool)|^testing\/setups\/|index\.ts$/;
+  /^broker\/handlers\/\d|^protocol\/messages\/|^tools\/[\w-]+\/|^tools\/main|^testing\/setups\/|index\.ts$|^library\.ts$/;
 
 describe('the package', () => {
   test('has a command for every tool, with and without .sh', async () => {

@@ -2,7 +2,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { expect, test } from 'vitest';
-import list from '../../src/tools/tools.json' with { type: 'json' };
 
 const toolsFolder = join(import.meta.dirname, '../../src/tools');
 
@@ -39,7 +38,9 @@ const sources = new Map(
 );
 
 test('only the listed tools import another tool, and no shared file does', () => {
-  expect(importsOfTools(sources)).toEqual(Object.keys(ALLOWED).sort());
+  expect(importsOfTools(new Map([...sources].filter(([path]) => path !== 'tools.ts')))).toEqual(
+    Object.keys(ALLOWED).sort(),
+  );
 });
 
 test('the check finds imports of values and of types, and late ones', () => {
@@ -59,8 +60,9 @@ test('the check finds imports of values and of types, and late ones', () => {
 });
 
 test("the list names every tool's folder, and each folder is named as the command is typed", () => {
-  const folders = Object.values(list).map(({ folder }) => folder);
-  const typed = Object.keys(list).map((name) => (name.startsWith('kafka-') ? name.replace('-', '/') : `ottla/${name}`));
+  const list = [...String(sources.get('tools.ts')).matchAll(/([\w-]+)'?: \(\) => import\('\.\/(.+)\/command\.ts'\)/g)];
+  const folders = list.map(([, , folder]) => folder);
+  const typed = list.map(([, name = '']) => (name.startsWith('kafka-') ? name.replace('-', '/') : `ottla/${name}`));
   expect(folders).toEqual(typed);
   expect(new Set([...sources.keys()].flatMap((path) => toolOf(path) ?? []))).toEqual(new Set(folders));
 });

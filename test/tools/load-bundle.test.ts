@@ -6,15 +6,16 @@ import {
   mkdirSync,
   readdirSync,
   readFileSync,
+  renameSync,
+  rmSync,
   statSync,
   utimesSync,
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { buildSync } from 'esbuild';
 import { afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { cacheFolder } from '../../src/base/system/files/cache-folder.ts';
+import { cacheFolder } from '../../src/base/system/files/code-cache.ts';
 import {
   BackgroundProcess,
   type Finished,
@@ -26,10 +27,8 @@ import {
 } from '../support/processes.ts';
 import { until } from '../support/wait.ts';
 
-let shareLines: (bundles: Map<string, string>) => Buffer;
 let loaderText: string;
-beforeAll(async () => {
-  ({ shareLines } = await import(pathToFileURL(join(repository, 'scripts/build/shared-lines.mjs')).href));
+beforeAll(() => {
   const entryPoints = [join(repository, 'src/tools/load-bundle.ts')];
   loaderText = buildSync({ entryPoints, bundle: true, platform: 'node', write: false }).outputFiles[0]?.text ?? '';
 });
@@ -43,26 +42,27 @@ beforeEach(() => {
 });
 afterEach(() => removeFolder(folder));
 
-const bundles = () => join(folder, 'bundles.dat');
+const bundle = () => join(folder, 'bundle.js');
 
-/** Writes a bundle that exports the given JavaScript expression, beside a longer one with which it shares lines. */
+/** Writes a bundle that exports the given JavaScript expression. */
 function writeBundle(exported: string): void {
-  const text = `module.exports = async () => (\n${exported}\n);`;
-  const other = `const a = 1;\nmodule.exports = async () => (\n'${'other '.repeat(30)}'\n);`;
-  writeFileSync(bundles(), shareLines(new Map(Object.entries({ small: text, smaller: other }))));
+  writeFileSync(bundle(), `module.exports = async () => (${exported});`);
 }
 
 /** A program that prints the result of the bundle's function; a number among its arguments is the exit code. */
 function commandLine(args: readonly string[]): string[] {
   const program = `
-    const { loadBundleFrom } = require(${JSON.stringify(join(folder, 'loader.cjs'))});
+    const { loadBundle } = require(${JSON.stringify(join(folder, 'loader.cjs'))});
     if (process.argv.includes('--read-only')) {
-      for (const name of ['openSync', 'unlinkSync', 'rmSync']) {
+      for (const name of ['openSync', 'writeFileSync', 'unlinkSync', 'rmSync']) {
         const real = fs[name];
         fs[name] = (path, flags) => { if (flags === 'r') return real(path, flags); throw new Error('EROFS'); };
       }
     }
-    loadBundleFrom(${JSON.stringify(bundles())}, 'small', require)().then((value) => console.log(value));
+    if (process.argv.includes('--other-node')) process.execPath = ${JSON.stringify(join(folder, 'loader.cjs'))};
+    const path = ${JSON.stringify(bundle())};
+    const digest = process.argv.includes('--same-digest') ? 'same' : fs.readFileSync(path, 'utf8');
+    loadBundle(path, digest, 'small', require).exports().then((value) => console.log(value));
     process.exitCode = Number(process.argv.find((argument) => /^\\d+$/.test(argument)) ?? 0);
     if (process.argv.includes('--linger')) setInterval(() => {}, 1000);`;
   return ['-e', program, '--', ...args];
@@ -78,16 +78,9 @@ function onlyCache(): string {
   return join(cacheFolder(env), name);
 }
 
-test('a bundle is put together from many blocks, and a damaged block is named', async () => {
-  const lines = Array.from({ length: 40_000 }, (_, i) => `sum += ${i};\n`);
-  const sumOf = (parts: string[]) => `let sum = 0;\n${parts.join('')}module.exports = async () => sum;`;
-  const small = sumOf([...lines.slice(20_000), ...lines.slice(0, 20_000).filter((_, i) => i % 2 === 0)]);
-  const file = shareLines(new Map(Object.entries({ small, large: sumOf(lines) })));
-  env['NODE_DISABLE_COMPILE_CACHE'] = '1';
-  writeFileSync(bundles(), file);
-  expect((await runBundle()).stdout).toBe('699980000\n');
-  writeFileSync(bundles(), file.fill(0, 5000, 5100));
-  expect((await runBundle()).stderr).toContain('is damaged; install ottla again');
+test('a bundle may have letters outside ASCII', async () => {
+  writeBundle("'grün €'");
+  expect((await runBundle()).stdout).toBe('grün €\n');
 });
 
 describe('cached compiled code', () => {
@@ -100,20 +93,39 @@ describe('cached compiled code', () => {
     expect(statSync(onlyCache()).ino).toBe(ino);
   });
 
-  test.each(['', 'no compiled code', '\x01\0\0\0(no source', 'cut off'])(
-    'that is broken (%j) is written again',
-    async (content) => {
-      writeBundle('6 * 7');
-      await runBundle();
-      const good = readFileSync(onlyCache());
-      writeFileSync(onlyCache(), content === 'cut off' ? good.subarray(0, good.length >> 1) : content);
-      expect(await runBundle()).toEqual({ stdout: '42\n', stderr: '', code: 0 });
-      const { ino, size } = statSync(onlyCache());
-      expect(size).toBeGreaterThan(good.length >> 1);
-      await runBundle();
-      expect(statSync(onlyCache()).ino).toBe(ino);
-    },
-  );
+  test.each(['', 'no compiled code', 'cut off'])('that is broken (%j) is written again', async (content) => {
+    writeBundle('6 * 7');
+    await runBundle();
+    const good = readFileSync(onlyCache());
+    writeFileSync(onlyCache(), content === 'cut off' ? good.subarray(0, good.length >> 1) : content);
+    expect(await runBundle()).toEqual({ stdout: '42\n', stderr: '', code: 0 });
+    const { ino, size } = statSync(onlyCache());
+    expect(size).toBeGreaterThan(good.length >> 1);
+    await runBundle();
+    expect(statSync(onlyCache()).ino).toBe(ino);
+  });
+
+  test('is ignored when some of its bytes have changed, which V8 does not notice', async () => {
+    writeBundle("'right'");
+    await runBundle();
+    const good = readFileSync(onlyCache(), 'latin1');
+    expect(good).toContain('right');
+    writeFileSync(onlyCache(), good.replaceAll('right', 'wrong'), 'latin1');
+    expect(await runBundle()).toEqual({ stdout: 'right\n', stderr: '', code: 0 });
+  });
+
+  test('of another build of the same version of Node is ignored, even under the right name', async () => {
+    writeBundle('6 * 7');
+    await runBundle();
+    const own = onlyCache();
+    rmSync(own);
+    await runBundle('--other-node');
+    expect(onlyCache()).not.toBe(own);
+    renameSync(onlyCache(), own);
+    const foreign = readFileSync(own);
+    expect(await runBundle()).toEqual({ stdout: '42\n', stderr: '', code: 0 });
+    expect(readFileSync(own).equals(foreign)).toBe(false);
+  });
 
   test('is not used for a different bundle of the same length', async () => {
     writeBundle('6 * 7');
@@ -139,10 +151,11 @@ describe('cached compiled code', () => {
     }
   });
 
-  test('is used by the next start of a broker, although a broker changes the flags of V8', async () => {
+  test('is used by the next start of a broker', async () => {
     const inodeAfterStart = async (): Promise<number> => {
       expect((await (await serve([], { env })).stop()).code).toBe(0);
-      return statSync(join(cacheFolder(env), caches().find((name) => name.startsWith('serve-')) ?? 'missing')).ino;
+      return statSync(join(cacheFolder(env), caches().find((name) => name.startsWith('ottla-serve-')) ?? 'missing'))
+        .ino;
     };
     expect(await inodeAfterStart()).toBe(await inodeAfterStart());
   });
@@ -150,21 +163,31 @@ describe('cached compiled code', () => {
   test('is written by the broker of a short ottla exec, which is killed', async () => {
     const args = [join(repository, 'bin/ottla'), 'exec', '--', process.execPath, '--version'];
     expect((await run(process.execPath, args, { env })).code).toBe(0);
-    expect(caches().filter((name) => name.startsWith('serve-'))).toEqual([expect.stringMatching(/\.cache$/)]);
+    expect(caches().filter((name) => name.startsWith('ottla-serve-'))).toEqual([expect.stringMatching(/\.cache$/)]);
   });
 
-  test.runIf(process.getuid !== undefined)(
-    'is neither run nor written in a folder that others can write to',
-    async () => {
+  test.runIf(process.getuid !== undefined).each(['folder', 'file'])(
+    'is not run when others can write to its %s',
+    async (open) => {
+      writeBundle("'wrong'");
+      await runBundle('--same-digest');
+      // The file of the first bundle passes for that of the second, so only its rights keep it from running.
       writeBundle("'right'");
-      await runBundle();
-      const forged = readFileSync(onlyCache(), 'latin1').replaceAll('right', 'wrong');
-      writeFileSync(onlyCache(), forged, 'latin1');
-      chmodSync(cacheFolder(env), 0o777);
-      expect((await runBundle()).stdout).toBe('right\n');
-      expect(readFileSync(onlyCache(), 'latin1')).toBe(forged);
+      expect((await runBundle('--same-digest')).stdout).toBe('wrong\n');
+      const planted = readFileSync(onlyCache());
+      chmodSync(open === 'folder' ? cacheFolder(env) : onlyCache(), 0o777);
+      expect((await runBundle('--same-digest')).stdout).toBe('right\n');
+      expect(readFileSync(onlyCache()).equals(planted)).toBe(open === 'folder');
     },
   );
+
+  test("is not kept by Node's own cache, whose folder all users share", async () => {
+    const hook = join(folder, 'hook.cjs');
+    writeFileSync(hook, "require('node:module').enableCompileCache = () => console.error('the shared cache is on');");
+    const pretend = "data:text/javascript,Object.defineProperty(process.versions,'node',{value:'24.0.0'})";
+    const args = ['--require', hook, '--import', pretend, join(repository, 'bin/kafka-topics'), '--version'];
+    expect(await run(process.execPath, args, { env })).toMatchObject({ code: 0, stderr: '' });
+  });
 
   test('makes room by removing its oldest files, and no others', async () => {
     writeBundle('6 * 7');
@@ -200,20 +223,4 @@ describe('cached compiled code', () => {
     expect(await runBundle()).toEqual({ stdout: '42\n', stderr: '', code: 0 });
     expect(onlyCache()).toBe(cache);
   });
-});
-
-test('a bundle can import modules', async () => {
-  writeBundle("typeof (await module.importModule('node:path')).join");
-  for (let i = 0; i < 2; i++) expect(await runBundle()).toEqual({ stdout: 'function\n', stderr: '', code: 0 });
-});
-
-test('bundles that share lines are stored once, and come back byte for byte', async () => {
-  const shared = Array.from({ length: 200 }, (_, i) => `line ${i % 150} ${'-'.repeat(200)}`);
-  const body = (lines: string[]): string => `\n\n${lines.join('\n')}`;
-  const own = body([...shared.slice(100), 'only here', ...shared.slice(0, 50)]);
-  const texts = { large: body([...shared, 'x'.repeat(1000)]), small: `module.exports = async () => \`${own}\`` };
-  const file = shareLines(new Map(Object.entries(texts)));
-  expect(file.length).toBeLessThan(texts.large.length);
-  writeFileSync(bundles(), file);
-  expect((await runBundle()).stdout).toBe(`${own}\n`);
 });

@@ -1,11 +1,6 @@
 /** Binds ports. Clients reach this machine as `localhost`, so a port is in use when a program answers on either loopback address. */
 import { connect, createServer, type Server } from 'node:net';
-import { isNode } from './runtime.ts';
 
-const LOOPBACK_FAMILIES: ReadonlyMap<string, number> = new Map([
-  ['127.0.0.1', 4],
-  ['::1', 6],
-]);
 /** The hosts whose listener gets clients of `localhost`. */
 const LOCAL_HOSTS: ReadonlySet<string> = new Set(['127.0.0.1', '::1', 'localhost', '0.0.0.0', '::']);
 /** Linux refuses to bind one address beside a listener on all addresses. macOS and Windows allow it, and give it that address's clients. */
@@ -23,19 +18,6 @@ export interface BoundPort {
 interface Address {
   readonly host: string;
   readonly port: number;
-}
-
-/**
- * Does the same as `server.listen`. That method first loads node:dns and node:cluster and compiles the pattern of IPv6 addresses,
- * which takes 10 ms. A loopback address needs none of it, so it goes straight to the last step, where Node still has that.
- */
-function startListening(server: Server, options: Address & { readonly backlog?: number }): void {
-  const { host, port, backlog } = options;
-  const family = LOOPBACK_FAMILIES.get(host);
-  const bind: unknown = isNode && Reflect.get(server, '_listen2');
-  if (typeof bind === 'function' && family !== undefined && isPort(port))
-    bind.call(server, host, port, family, backlog);
-  else server.listen(options);
 }
 
 function isPort(port: number): boolean {
@@ -56,7 +38,7 @@ export function bindServer(server: Server, options: Address & { readonly backlog
       reject(error);
     };
     server.once('listening', onListening).once('error', onError);
-    startListening(server, options);
+    server.listen(options);
   });
 }
 

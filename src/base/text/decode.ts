@@ -31,11 +31,6 @@ export class TextError extends Error {
   }
 }
 
-/** Works across bundles, each of which has its own copy of the class. */
-export function isTextError(error: unknown): error is TextError {
-  return error instanceof Error && error.name === 'TextError';
-}
-
 export interface DecodeOptions {
   /** The name of the input in errors. */
   readonly name?: string | undefined;

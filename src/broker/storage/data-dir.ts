@@ -4,7 +4,7 @@ import type { Logger } from '../../base/logger.ts';
 import { randomUuid } from '../../base/random.ts';
 import type { FileSystem } from '../../base/system/files/file-system.ts';
 import { storageError } from '../../base/system/files/storage-error.ts';
-import { isTextError } from '../../base/text/decode.ts';
+import { TextError } from '../../base/text/decode.ts';
 import { isUuid, type Uuid } from '../../base/uuid.ts';
 import { BOOTSTRAP_FEATURE_LEVELS } from '../../configs/features.ts';
 import { decodeProperties, type Properties } from '../../configs/properties.ts';
@@ -57,7 +57,7 @@ function readMetaProperties(fileSystem: FileSystem, directory: string, logger: L
   try {
     properties = decodeProperties(fileSystem.readFile(path), path, { warn: (text) => logger.warn(text) });
   } catch (error) {
-    throw isTextError(error) ? corrupt(`it ${error.reason}`) : error;
+    throw error instanceof TextError ? corrupt(`it ${error.reason}`) : error;
   }
   const version = properties.get('version');
   if (version !== '1') throw corrupt(`version must be 1, received ${version ?? 'none'}`);

@@ -6,20 +6,13 @@ import { parseObject } from '../../base/json-object.ts';
 import { lockHolder } from '../../base/system/files/file-lock.ts';
 import type { FileSystem } from '../../base/system/files/file-system.ts';
 import { startDetached } from '../../base/system/processes/detached.ts';
-import {
-  dropEarlyProcess,
-  type EarlyOrder,
-  sendOrder,
-  takeEarlyProcess,
-} from '../../base/system/processes/early-process.ts';
 import { holdsLock } from '../../base/system/processes/lock-proof.ts';
 import { printsTo } from '../../base/system/processes/proc-files.ts';
-import { findProcess, identifyChild, type ProcessIdentity } from '../../base/system/processes/process-identity.ts';
+import { findProcess, type ProcessIdentity } from '../../base/system/processes/process-identity.ts';
 import { askToStop, CAN_PAUSE, killProcess, pauseProcess, resumeProcess } from '../../base/system/processes/signals.ts';
 import { UNKNOWN_PROPERTY_ENDING } from '../../configs/unknown-property.ts';
 import { type UserChanges, userChangesVariable } from '../../security/setup/user-changes.ts';
 import { ClusterError, type ClusterLayout } from '../layout.ts';
-import { nodeEnvironment } from './node-environment.ts';
 import { READY_EVENT, watchForReadyEvent } from './ready-event.ts';
 
 /** The state of a node's process, seen from outside. */
@@ -60,6 +53,15 @@ export function checkCanPause(): void {
   );
 }
 
+/**
+ * The environment of a node's process. Node.js reads all root certificates at start when NODE_EXTRA_CA_CERTS is set. This takes
+ * longer than the rest of a node's start, and only an identity provider needs them. The users of a node are in its properties.
+ */
+function nodeEnvironment(needsCertificates: boolean): NodeJS.ProcessEnv {
+  const extraCertificates = needsCertificates ? process.env['NODE_EXTRA_CA_CERTS'] : undefined;
+  return { ...process.env, NODE_EXTRA_CA_CERTS: extraCertificates, OTTLA_USERS: undefined };
+}
+
 /** The process of one node. It outlives the launcher; later launchers find it through the files that it left. */
 export class NodeProcess {
   readonly id: number;
@@ -94,8 +96,6 @@ export class NodeProcess {
     const variables = userChangesVariable(userChanges);
     const needsCertificates = process.env['NODE_EXTRA_CA_CERTS'] !== undefined && this.#asksOverHttps();
     try {
-      if (needsCertificates || !endsWithUs) dropEarlyProcess();
-      if (this.#startEarlyProcess({ args: all, variables, outputPath: logPath })) return start;
       const options = { stdin, output: log, env: { ...nodeEnvironment(needsCertificates), ...variables } } as const;
       const { child, identity } = startDetached(command.program, [...command.args, ...all], options);
       if (identity !== undefined) this.#writeFile({ ...identity, isPaused: false, config: this.#configPath() });
@@ -107,17 +107,6 @@ export class NodeProcess {
       closeSync(log);
     }
     throw new ClusterError(`node ${this.id} ended immediately: ${this.lastLines()}`);
-  }
-
-  /** Makes this node of the process that `ottla exec` has started ahead. False when there is none. */
-  #startEarlyProcess(order: EarlyOrder): boolean {
-    const child = takeEarlyProcess();
-    const identity = child && identifyChild(child, undefined);
-    if (child === undefined || identity === undefined) return false;
-    // The command line of this process does not name the node, so the file must be there before the process has any data.
-    this.#writeFile({ ...identity, isPaused: false, config: this.#configPath() });
-    sendOrder(child, order);
-    return true;
   }
 
   #configPath(): string {

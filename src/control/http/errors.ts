@@ -1,3 +1,5 @@
+import { KafkaError } from '../../base/kafka-error.ts';
+import { ClusterError } from '../../cluster/layout.ts';
 import { type Answer, statusOf } from '../../http/answer.ts';
 
 const STATUS_OF: Readonly<Record<string, number>> = {
@@ -19,16 +21,16 @@ const STATUS_OF: Readonly<Record<string, number>> = {
 };
 const NAME_OF: Readonly<Record<number, string>> = { 403: 'POLICY_VIOLATION', 413: 'MESSAGE_TOO_LARGE' };
 
-/** Answers with the JSON of a result, or with the error that the work throws. Errors come from several bundles, so only their fields count. */
+/** Answers with the JSON of a result, or with the error that the work throws. */
 export async function answerOf(work: () => Promise<unknown>): Promise<Answer> {
   try {
     return { json: await work() };
   } catch (error) {
     if (!(error instanceof Error)) throw error;
-    const known = error.name === 'ClusterError' ? 422 : statusOf(error);
+    const known = error instanceof ClusterError ? 422 : statusOf(error);
     if (known === undefined) throw error;
-    const errorName = 'errorName' in error ? String(error.errorName) : (NAME_OF[known] ?? 'INVALID_REQUEST');
-    const status = 'errorName' in error ? (STATUS_OF[errorName] ?? known) : known;
+    const errorName = error instanceof KafkaError ? error.errorName : (NAME_OF[known] ?? 'INVALID_REQUEST');
+    const status = error instanceof KafkaError ? (STATUS_OF[errorName] ?? known) : known;
     return { status, json: { error_code: status, errorName, message: error.message } };
   }
 }

@@ -1,7 +1,7 @@
 /** Collects the fields of a call from the path, the query and the body of a request. */
 import { messageOf } from '../../base/errors.ts';
 import { isObject } from '../../base/json-object.ts';
-import { decodeText, isTextError } from '../../base/text/decode.ts';
+import { decodeText, TextError } from '../../base/text/decode.ts';
 import { depthOfJson } from '../../base/text/json-members.ts';
 import { HttpError, type RouteRequest } from '../../http/answer.ts';
 import type { Call } from '../call.ts';
@@ -25,7 +25,7 @@ function textOf(body: Buffer): string {
   try {
     return decodeText(body, { name: 'the body' }).trim();
   } catch (error) {
-    throw isTextError(error) ? new HttpError(400, error.message) : error;
+    throw error instanceof TextError ? new HttpError(400, error.message) : error;
   }
 }
 

@@ -10,7 +10,6 @@ import type { Mount } from '../../http/mount.ts';
 import { Router } from '../../http/router.ts';
 import { HttpServer } from '../../http/server.ts';
 import type { SecurityChoice } from '../../security/setup/choice.ts';
-import { localSteering } from '../remote.ts';
 import type { Target } from '../target.ts';
 import { notWithRealKafka } from '../use/refusal.ts';
 import { isSameSecret } from './consent.ts';
@@ -32,10 +31,7 @@ export class OwnerServer {
   readonly #server: HttpServer;
 
   constructor(options: OwnerServerOptions) {
-    const { clock, logger, brokerUrl, keyStore } = options;
-    // The owner's target is from another bundle. The calls must know its errors to repeat an order that came too early.
-    const brokers = () => options.target.brokers().map((it) => ({ ...it, steering: localSteering(it.steering) }));
-    const target: Target = { ...options.target, brokers };
+    const { clock, logger, brokerUrl, keyStore, target } = options;
     this.#options = options;
     // The cluster of an owner is ephemeral.
     const routes = controlRoutes({ targetOf: () => target, consent: () => ({ isForAll: true, key: '' }) });

@@ -3,7 +3,7 @@ import { jsonMembers } from '../../base/text/json-members.ts';
 import { defineCall } from '../call.ts';
 import { name, objectOf, wholeNumber } from '../fields.ts';
 import { SEED } from './fields.ts';
-import { seed } from './front.ts';
+import { seed } from './seed.ts';
 
 const text = v.string('a text');
 

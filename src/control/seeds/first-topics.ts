@@ -1,4 +1,4 @@
-/** Remembers the library's option `topics` as the first seed. It does not need the bundle for seeds. */
+/** Remembers the library's option `topics` as the first seed. */
 import { type RecordToWrite, recordToProduce } from '../records/records.ts';
 import type { Target } from '../target.ts';
 import { changeMemory, type RememberedSeed, readMemory, type SeedMemory } from './memory.ts';

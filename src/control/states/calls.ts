@@ -1,7 +1,8 @@
 import * as v from 'valibot';
 import { defineCall } from '../call.ts';
 import { flag, name, wholeNumber } from '../fields.ts';
-import { remember, restore } from '../seeds/front.ts';
+import { remember } from './remember.ts';
+import { restore } from './restore.ts';
 
 export const RETURN_CALLS = {
   remember: defineCall({

@@ -41,7 +41,7 @@ export interface HttpServiceOptions {
 }
 
 /**
- * The HTTP server with its guard and the files of the page. The mounts of `mounts.ts` are a larger bundle of their own, which is
+ * The HTTP server with its guard and the files of the page. The mounts of `mounts.ts` are much more code, which is
  * loaded while the browser reads the first file.
  */
 export class HttpService {

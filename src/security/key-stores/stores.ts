@@ -3,7 +3,7 @@
 import { createHash, type KeyObject, X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { KafkaError } from '../../base/kafka-error.ts';
-import { decodeText, isTextError, readUserFile } from '../../base/text/decode.ts';
+import { decodeText, readUserFile, TextError } from '../../base/text/decode.ts';
 import { SEQUENCE, storeError } from './der-reader.ts';
 import { readJks } from './jks.ts';
 import { readPemKeyStore, readPemTrustStore } from './pem.ts';
@@ -168,7 +168,7 @@ function pemText(file: Buffer): string | undefined {
   try {
     return decodeText(file);
   } catch (error) {
-    throw isTextError(error) ? storeError(error.reason) : error;
+    throw error instanceof TextError ? storeError(error.reason) : error;
   }
 }
 
@@ -184,7 +184,7 @@ function readFile(location: string): Buffer {
   try {
     return readUserFile(location, { maxBytes: MAX_FILE_BYTES, refusesPipes: true });
   } catch (error) {
-    throw isTextError(error) ? storeError(error.reason) : error;
+    throw error instanceof TextError ? storeError(error.reason) : error;
   }
 }
 

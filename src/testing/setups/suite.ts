@@ -64,7 +64,6 @@ interface BrokerFacts {
 }
 type Answer = BrokerFacts | { readonly error: string; readonly errorName: string | undefined };
 
-const SEED = Symbol.for('ottla.suite-seed');
 const OPTIONS = 'OTTLA_SUITE_OPTIONS';
 const PORT = 'OTTLA_SUITE_PORT';
 const SERVERS = 'OTTLA_SUITE_BOOTSTRAP_SERVERS';
@@ -76,6 +75,9 @@ const URL_VARIABLE = 'SCHEMA_REGISTRY_URL';
 /** The environment variables in which applications look for their brokers. */
 const APPLICATION_VARIABLES = ['KAFKA_BOOTSTRAP_SERVERS', 'KAFKA_BROKERS', 'OTTLA_BOOTSTRAP_SERVERS'];
 
+/** A seed may be larger than a variable, and JSON would change its bytes. */
+let seedOfRun: RunOptions['seed'];
+
 /** Keeps the options until the run starts. Runners load their configuration earlier, in the same process. */
 export function rememberOptions({ seed, ...options }: RunOptions): void {
   const { per = 'file', restore = false } = options;
@@ -83,8 +85,7 @@ export function rememberOptions({ seed, ...options }: RunOptions): void {
   if (typeof restore !== 'boolean')
     throw new Error(`restore must be true or false, received ${JSON.stringify(restore)}`);
   process.env[OPTIONS] = JSON.stringify(options);
-  // A seed may be larger than a variable, and JSON would change its bytes.
-  Reflect.set(globalThis, SEED, seed);
+  seedOfRun = seed;
 }
 
 /** True when files would disturb each other: they share the topics of a real Kafka, or a broker that each test empties. */
@@ -173,7 +174,7 @@ interface WatchedProject {
 
 /** Starts the host of a run. Returns the function that ends the run. */
 export async function startRun(project: WatchedProject = {}): Promise<() => Promise<void>> {
-  const host = new RunHost({ ...JSON.parse(process.env[OPTIONS] ?? '{}'), seed: Reflect.get(globalThis, SEED) });
+  const host = new RunHost({ ...JSON.parse(process.env[OPTIONS] ?? '{}'), seed: seedOfRun });
   project.onTestsRerun?.(() => host.close());
   const serve = async (socket: Socket): Promise<void> => {
     socket.on('error', () => {});

@@ -1,5 +1,5 @@
 /** The JSON and CSV files of Kafka's tools. The errors have the texts of Kafka's JSON reader. */
-import { decodeTextWithEncoding, isTextError, readUserFile, TextError } from '../../base/text/decode.ts';
+import { decodeTextWithEncoding, readUserFile, TextError } from '../../base/text/decode.ts';
 import { JavaException } from './java/errors.ts';
 import { warnOfFile } from './options/command-config.ts';
 import type { ToolIo } from './tool.ts';
@@ -25,7 +25,7 @@ export function readToolFile(path: string, io: FileReader): string {
     }
     return text;
   } catch (error) {
-    const why = isTextError(error) && error.problem !== 'missing' ? `: it ${error.reason}` : '';
+    const why = error instanceof TextError && error.problem !== 'missing' ? `: it ${error.reason}` : '';
     throw new JavaException('java.io.IOException', `Unable to read file ${path}${why}`, { cause: error });
   }
 }

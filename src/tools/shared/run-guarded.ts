@@ -1,4 +1,4 @@
-import { isTextError } from '../../base/text/decode.ts';
+import { TextError } from '../../base/text/decode.ts';
 import { javaTrace, reasonOf } from './java/errors.ts';
 import { asksForJson, runForJson } from './json-answer.ts';
 import { runInProcess, sayFailure, type Tool, type ToolIo } from './tool.ts';
@@ -8,7 +8,8 @@ async function runToEnd(tool: Tool, argv: readonly string[], io: ToolIo): Promis
     return await runInProcess(tool, argv, io);
   } catch (error) {
     // Only Kafka's tools imitate the JVM for a file that cannot be read.
-    if (io.terminal.stderr || (isTextError(error) && !tool.name.startsWith('kafka-'))) sayFailure(io, reasonOf(error));
+    if (io.terminal.stderr || (error instanceof TextError && !tool.name.startsWith('kafka-')))
+      sayFailure(io, reasonOf(error));
     else io.stderr.write(`Exception in thread "main" ${javaTrace(error)}\n`);
     if (io.env['OTTLA_DEBUG'] !== undefined && error instanceof Error) io.stderr.write(`${error.stack}\n`);
     return 1;

@@ -1,4 +1,4 @@
-import { isTextError } from '../../base/text/decode.ts';
+import { TextError } from '../../base/text/decode.ts';
 
 const SYSTEM_FAILURES: Readonly<Record<string, string>> = {
   EACCES: 'may not be read or written by this user',
@@ -19,7 +19,7 @@ export function systemFailure({ code = '', path, message }: NodeJS.ErrnoExceptio
 
 /** Does the same for any thrown value; undefined when it is not about a file. */
 export function systemFailureOf(error: unknown): string | undefined {
-  if (isTextError(error)) {
+  if (error instanceof TextError) {
     const code = (error.cause as NodeJS.ErrnoException | undefined)?.code ?? '';
     return code === 'ENOENT' || code === 'EACCES' ? `${error.source} ${SYSTEM_FAILURES[code]}` : error.message;
   }

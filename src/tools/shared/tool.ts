@@ -54,6 +54,8 @@ export interface ToolIo {
   readonly showStatus?: (line: string) => void;
   /** Ends the process at once, after printing all output; for a tool that waits for something that will never happen. */
   readonly end?: (exitCode: number) => void;
+  /** Stores the compiled code for the next start now; for a tool that expects to be killed. */
+  readonly keepCompiledCode?: () => void;
   /** Receives the answer to `--output json` of a tool with {@link Tool.answersInJson}. */
   readonly document?: (value: unknown) => void;
   /**
@@ -79,8 +81,6 @@ export interface Tool {
   readonly options?: OptionDeclarations;
   /** True when the tool answers `--output json` with a document. Other tools print records or a report line by line. */
   readonly answersInJson?: true;
-  /** True when the process ends as soon as the output is written. Node's own end takes some milliseconds longer. */
-  readonly endsAtOnce?: true;
   /** Runs with the arguments after the tool's name; resolves to the exit code. May throw {@link ToolExit}. */
   run(argv: readonly string[], io: ToolIo): Promise<number>;
 }

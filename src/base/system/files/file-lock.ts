@@ -10,10 +10,10 @@ import {
   unlinkSync,
   writeSync,
 } from 'node:fs';
+import { createRequire } from 'node:module';
 import { hostname } from 'node:os';
 import { dirname, join } from 'node:path';
 import { messageOf } from '../../errors.ts';
-import { ownRequire } from '../native-packages.ts';
 import { findProcess, identifySelf, type ProcessIdentity } from '../processes/process-identity.ts';
 
 /** A lock on a file. It ends with {@link FileLock.release} or when the process ends. */
@@ -65,7 +65,7 @@ function loadBinding(): LockBinding {
   if (Number(process.versions.napi) < 9) throw new Error(`Node ${process.versions.node} is too old for file locks`);
   // Deno lacks a function of libuv that the module calls. The process ends at that call, and nothing can catch it.
   if (process.versions.deno !== undefined) throw new Error('Deno cannot load the module for file locks');
-  const load = ownRequire();
+  const load = createRequire(import.meta.url);
   const folder = dirname(load.resolve('fs-native-extensions/package'));
   return load(join(folder, `prebuilds/${process.platform}-${process.arch}/fs-native-extensions.node`)) as LockBinding;
 }

@@ -1,4 +1,4 @@
-import { lstatSync } from 'node:fs';
+import { lstatSync, type Stats } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 
@@ -43,6 +43,10 @@ export function userTemporaryFolder(kind: string, env: Environment): string {
 /** True when a path is a folder into which only this user can write. Throws when it does not exist. */
 export function isPrivateFolder(folder: string): boolean {
   const found = lstatSync(folder);
-  if (!found.isDirectory()) return false;
-  return process.getuid === undefined || (found.uid === process.getuid() && (found.mode & 0o022) === 0);
+  return found.isDirectory() && isPrivate(found);
+}
+
+/** True when only this user can write to a file or a folder. Windows does not tell; its folders for users are private. */
+export function isPrivate({ uid, mode }: Stats): boolean {
+  return process.getuid === undefined || (uid === process.getuid() && (mode & 0o022) === 0);
 }

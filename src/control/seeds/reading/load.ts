@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { dirname, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { KafkaError } from '../../../base/kafka-error.ts';
-import { isTextError, readTextFile } from '../../../base/text/decode.ts';
+import { readTextFile, TextError } from '../../../base/text/decode.ts';
 import type { SeedSource } from '../memory.ts';
 import { seedJson } from '../plain.ts';
 import { type ParsedSeed, parseSeed } from './parse.ts';
@@ -56,7 +56,7 @@ function readSeedFile(name: string, cwd: string): SeedSource {
     if (name === '') throw new KafkaError('INVALID_REQUEST', 'the path of the seed is empty');
     return { name, path: resolve(cwd, name), text: withLineFeeds(readTextFile(name, { cwd })) };
   } catch (error) {
-    throw isTextError(error) ? new KafkaError('INVALID_REQUEST', error.message) : error;
+    throw error instanceof TextError ? new KafkaError('INVALID_REQUEST', error.message) : error;
   }
 }
 

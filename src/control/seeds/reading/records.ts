@@ -1,5 +1,7 @@
 /** Reads the records of a seed: those in its text, and those in a file of JSON lines. */
+
 import { messageOf } from '../../../base/errors.ts';
+import { KafkaError } from '../../../base/kafka-error.ts';
 import { parseDuration } from '../../../base/text/durations.ts';
 import { jsonMembers } from '../../../base/text/json-members.ts';
 import { parseMoment } from '../../../base/text/moments.ts';
@@ -98,7 +100,7 @@ export function readLines(text: string, file: string, needsSchema: boolean): Par
       const { topic: _, ...record } = recordFromJson(rest, refuse);
       return { ...record, ...time, place, needsSchema, isFromLine: true };
     } catch (error) {
-      if (error instanceof Error && 'errorName' in error) throw error;
+      if (error instanceof KafkaError) throw error;
       throw seedError(place, `: ${messageOf(error).replace(/(?<=it has no "value");.*/, '')}`);
     }
   });

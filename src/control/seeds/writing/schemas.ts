@@ -1,6 +1,8 @@
 /** Registers the schemas of a seed, and encodes its records. Both are tried on a draft of the registry before anything is written. */
+
 import { messageOf } from '../../../base/errors.ts';
 import { parseObject } from '../../../base/json-object.ts';
+import { KafkaError } from '../../../base/kafka-error.ts';
 import { silentLogger } from '../../../base/logger.ts';
 import { defaultEnvironment } from '../../../client/environment.ts';
 import type { SchemaRegistry, TopicEncoder } from '../../../registry/index.ts';
@@ -76,7 +78,7 @@ async function encodeTopic(registry: SchemaRegistry, topic: ParsedTopic, ownId?:
         encoders.set(isFromJson, await TopicEncoder.create(registry.decoder, name, { schema, message, isFromJson }));
       records.push((needsSchema && (await encoders.get(isFromJson)?.encode(record))) || record);
     } catch (error) {
-      throw error instanceof Error && 'errorName' in error ? error : seedError(record.place, `: ${messageOf(error)}`);
+      throw error instanceof KafkaError ? error : seedError(record.place, `: ${messageOf(error)}`);
     }
   }
   return { ...topic, records };

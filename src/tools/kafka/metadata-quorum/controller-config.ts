@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { isTextError } from '../../../base/text/decode.ts';
+import { TextError } from '../../../base/text/decode.ts';
 import { isUuid, type Uuid } from '../../../base/uuid.ts';
 import type { RaftVoterEndpoint } from '../../../client/admin/cluster/quorum.ts';
 import { type Properties, readPropertiesFile } from '../../../configs/properties.ts';
@@ -42,7 +42,7 @@ function directoryIdOf(properties: Properties, cwd: string): Uuid {
   try {
     meta = readPropertiesFile(join(directory, 'meta.properties'), cwd);
   } catch (error) {
-    const why = isTextError(error) && error.problem !== 'missing' ? `: it ${error.reason}` : '';
+    const why = error instanceof TextError && error.problem !== 'missing' ? `: it ${error.reason}` : '';
     throw terse(`Unable to read meta.properties from ${directory}${why}`);
   }
   const id = meta.get('directory.id') ?? '';

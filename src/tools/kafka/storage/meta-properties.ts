@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { isTextError } from '../../../base/text/decode.ts';
+import { TextError } from '../../../base/text/decode.ts';
 import { type Properties, readPropertiesFile } from '../../../configs/properties.ts';
 
 /** Reads a directory's meta.properties; undefined when the directory is not formatted. */
@@ -7,7 +7,7 @@ export function readMetaPropertiesFile(directory: string): Properties | undefine
   try {
     return readPropertiesFile(join(directory, 'meta.properties'), '.');
   } catch (error) {
-    if (isTextError(error) && error.problem === 'missing') return undefined;
+    if (error instanceof TextError && error.problem === 'missing') return undefined;
     throw error;
   }
 }

@@ -40,4 +40,4 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
   });
 }
 
-export const tool: Tool = { name: 'exec', endsAtOnce: true, run };
+export const tool: Tool = { name: 'exec', run };

@@ -1,6 +1,6 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { counted } from '../../../base/text/counts.ts';
-import { loadSeed } from '../../../control/seeds/front.ts';
+import { loadSeed } from '../../../control/seeds/reading/load.ts';
 import type { ControlOptions } from '../../shared/control/options.ts';
 import { failure, sendCall } from '../../shared/control/send-call.ts';
 import { printJson } from '../../shared/json-output.ts';

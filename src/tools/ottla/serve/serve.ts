@@ -1,15 +1,13 @@
 import { tmpdir } from 'node:os';
-import { setFlagsFromString } from 'node:v8';
 import { logDate } from '../../../base/java/log-date.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import type { Logger } from '../../../base/logger.ts';
 import { FileInUseError } from '../../../base/system/files/file-lock.ts';
 import { TEMPORARY_FOLDER_VARIABLE } from '../../../base/system/files/temporary-folder.ts';
 import { acceptStopRequests, stopWithParent } from '../../../base/system/processes/signals.ts';
-import { isTextError } from '../../../base/text/decode.ts';
+import { TextError } from '../../../base/text/decode.ts';
 import { safeLine, safeText } from '../../../base/text/escape.ts';
 import { type NodeOptions, startNode } from '../../../node/start-node.ts';
-import { announceFlagsChange, announceLikelyKill } from '../../keep-code.ts';
 import { writeStartSeed } from '../../shared/control/start-seed.ts';
 import { noteSeeding } from '../../shared/local-nodes/seeding-note.ts';
 import { readStartValues } from '../../shared/options/start-values.ts';
@@ -22,12 +20,10 @@ import type { ServeOptions } from './properties.ts';
 
 /** Opening stdin takes 2 ms, so it waits until most brokers are ready. */
 const USUAL_START_MS = 100;
-/** Clients that have waited for the start are served within this time. */
-const FIRST_CLIENTS_MS = 250;
 
 /** Describes an error and its remedy in one line. */
 function failure(error: unknown): string {
-  if (isTextError(error)) return systemFailureOf(error) ?? error.message;
+  if (error instanceof TextError) return systemFailureOf(error) ?? error.message;
   if (!(error instanceof KafkaError) && !(error instanceof RangeError)) {
     const { code, syscall, path } = error as NodeJS.ErrnoException;
     // Before a temporary folder is made, the system's folder is searched for abandoned ones.
@@ -119,11 +115,11 @@ async function runBroker(options: ServeOptions, io: ToolIo): Promise<number> {
       onOpened,
       prepare: seed && ((target) => writeStartSeed('ottla', target, seed, io, finished).then(endSeeding)),
       announce(ready) {
-        if (options.untilStdinEnds === true) announceLikelyKill();
+        // The parent may kill this broker as soon as it is ready.
+        if (options.untilStdinEnds === true) io.keepCompiledCode?.();
         return announce(ready, options, io);
       },
     });
-    io.clock.schedule(FIRST_CLIENTS_MS, compileSooner, true);
     await finished;
     await node.close();
     // A new line is needed, because the terminal shows ^C on the present one.
@@ -140,15 +136,4 @@ async function runBroker(options: ServeOptions, io: ToolIo): Promise<number> {
     if (options.untilStdinEnds === true) io.stdin.destroy();
   }
   return exitCode;
-}
-
-/**
- * Makes V8 optimize hot functions earlier. Reading 1 GB takes only a thousand fetches, which is too few for V8's default. Only
- * Node.js 20 needs this; later versions have an additional compiler. It is called after the start, because compiling would slow
- * the start down, and because Node cannot use the compiled code of its own modules once a flag has changed.
- */
-function compileSooner(): void {
-  if (!process.versions.v8.startsWith('11.')) return;
-  announceFlagsChange();
-  setFlagsFromString('--interrupt-budget=30000');
 }

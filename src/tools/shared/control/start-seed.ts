@@ -1,8 +1,6 @@
 /** The option `--seed` of the commands that start brokers. */
 import { safeLine } from '../../../base/text/escape.ts';
-import { seedAtStart } from '../../../control/seeds/front.ts';
 import type { SeedSource } from '../../../control/seeds/memory.ts';
-import { Session } from '../../../control/session.ts';
 import type { Target } from '../../../control/target.ts';
 import type { ToolIo } from '../tool.ts';
 
@@ -14,6 +12,8 @@ export async function writeStartSeed(
   io: ToolIo,
   stopped?: Promise<void>,
 ): Promise<void> {
+  const { Session } = await import('../../../control/session.ts');
+  const { seedAtStart } = await import('../../../control/seeds/seed.ts');
   const session = new Session(target);
   const unhook = io.onInterrupt(session.end);
   void stopped?.then(session.end);

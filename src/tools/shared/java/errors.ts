@@ -1,6 +1,6 @@
 import { messageOf } from '../../../base/errors.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
-import { isTextError } from '../../../base/text/decode.ts';
+import { TextError } from '../../../base/text/decode.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { exceptionName, hasReason } from '../../../network/errors.ts';
 import { plainError } from '../plain-error.ts';
@@ -55,7 +55,7 @@ function isNodeError(error: unknown): error is NodeError {
 export function javaClassOf(error: unknown): string {
   if (error instanceof JavaException) return error.className;
   if (error instanceof KafkaError) return exceptionName(error);
-  if (isTextError(error)) {
+  if (error instanceof TextError) {
     if (error.problem === 'malformed') return 'java.lang.IllegalArgumentException';
     return isNodeError(error.cause) ? javaClassOf(error.cause) : 'java.io.IOException';
   }
@@ -65,8 +65,9 @@ export function javaClassOf(error: unknown): string {
 
 /** The message that Kafka's tools would print for a thrown value: the error's own text, or the path of a file. */
 export function javaMessageOf(error: unknown): string {
-  if (isTextError(error) && error.problem === 'folder') return 'Is a directory';
-  if (isTextError(error) && isNodeError(error.cause) && error.cause.code in CLASS_BY_NODE_CODE) return error.source;
+  if (error instanceof TextError && error.problem === 'folder') return 'Is a directory';
+  if (error instanceof TextError && isNodeError(error.cause) && error.cause.code in CLASS_BY_NODE_CODE)
+    return error.source;
   if (isNodeError(error) && error.path !== undefined) {
     if (error.code === 'EISDIR') return 'Is a directory';
     return error.path;

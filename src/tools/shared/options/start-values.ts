@@ -2,7 +2,6 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { parseTopicSpec } from '../../../configs/topic-spec.ts';
 import { parseRules } from '../../../control/faults/rule.ts';
-import { loadSeed } from '../../../control/seeds/front.ts';
 import type { StartOptions } from '../../../node/options/table.ts';
 import type { User } from '../../../security/setup/choice.ts';
 import type { ToolIo } from '../tool.ts';
@@ -15,10 +14,11 @@ export async function readStartValues(flags: StartFlags, io: ToolIo): Promise<St
   const { topics = [], faults = [], seed, users: _, ...others } = flags;
   const parsed = { ...others, topics: topics.map((text) => parseTopicSpec(text)), faults: parseRules(faults) };
   const users = await usersOf(flags, io);
+  const seeds = seed === undefined ? undefined : await import('../../../control/seeds/reading/load.ts');
   return {
     ...parsed,
     ...(users.length > 0 && { users }),
-    ...(seed !== undefined && { seed: await loadSeed(seed, io.cwd) }),
+    ...(seeds !== undefined && { seed: await seeds.loadSeed(seed, io.cwd) }),
   };
 }
 

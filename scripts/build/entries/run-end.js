@@ -1,0 +1,1 @@
+module.exports = () => require('./library.js')('library').suite.endLastRun();

@@ -1,0 +1,1 @@
+module.exports = (project) => require('./library.js')('library').suite.startRun(project);

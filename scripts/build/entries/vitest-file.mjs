@@ -1,0 +1,3 @@
+import library from './library.js';
+
+await library('library-test-file').suite.prepareFile();

@@ -1,0 +1,3 @@
+const { vitest } = require('./library.js')('library-vitest');
+exports.broker = vitest.broker;
+exports.ottla = vitest.ottla;

@@ -1,0 +1,127 @@
+/** Keeps the code that V8 has compiled. The files are outside the package, which may be read-only and should not grow. */
+import { createHash } from 'node:crypto';
+import {
+  closeSync,
+  existsSync,
+  fstatSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
+import { dirname, join } from 'node:path';
+import { isNode } from '../runtime.ts';
+import { isPrivate, isPrivateFolder, userTemporaryFolder } from './user-folders.ts';
+
+type Environment = Readonly<Record<string, string | undefined>>;
+
+const CACHE_FILE = /-[0-9a-f]{16}-v\d.*\.cache(?:\.\d+)?$/;
+/** This many files are enough for all commands of two versions. */
+const MAX_FILES = 100;
+const CHECKSUM_BYTES = 20;
+
+/**
+ * The path of the folder: in $XDG_CACHE_HOME, by default ~/.cache; on Windows in %LOCALAPPDATA%. A user without a home has it in
+ * the temporary folder.
+ */
+export function cacheFolder(env: Environment): string {
+  const { XDG_CACHE_HOME: xdg, LOCALAPPDATA: local, HOME: home } = env;
+  // Under sudo two users share one HOME.
+  const name = `ottla-compiled-${process.getuid?.() ?? 'code'}`;
+  if (xdg?.startsWith('/')) return join(xdg, name);
+  if (process.platform === 'win32' && local) return join(local, name);
+  return home ? join(home, '.cache', name) : userTemporaryFolder('compiled', env);
+}
+
+/**
+ * One file of compiled code. V8 runs damaged code, or that of another build of Node, and crashes. So the file ends with a checksum
+ * of the code, of the bundle's digest and of the Node program. No method throws: without the file, the code is compiled again.
+ */
+export class CodeCache {
+  readonly #path: string;
+  readonly #origin: string;
+
+  /** Returns undefined under Bun and Deno, and when the user has turned the cache off. */
+  static open(name: string, digest: string, env: Environment): CodeCache | undefined {
+    if (!isNode || env['NODE_DISABLE_COMPILE_CACHE'] !== undefined) return undefined;
+    try {
+      // Distributions patch Node without changing its version.
+      const { size, mtimeMs } = statSync(process.execPath);
+      return new CodeCache(cacheFolder(env), name, [digest, process.version, process.arch, size, mtimeMs].join());
+    } catch {
+      return undefined;
+    }
+  }
+
+  private constructor(folder: string, name: string, origin: string) {
+    this.#origin = origin;
+    const id = createHash('sha1').update(origin).digest('hex').slice(0, 16);
+    this.#path = join(folder, `${name}-${id}-${process.version}.cache`);
+  }
+
+  /** Returns the code. It is a program, so it is ignored when another user could have written it. */
+  read(): Buffer | undefined {
+    let descriptor: number | undefined;
+    try {
+      if (!isPrivateFolder(dirname(this.#path))) return undefined;
+      descriptor = openSync(this.#path, 'r');
+      if (!isPrivate(fstatSync(descriptor))) return undefined;
+      const content = readFileSync(descriptor);
+      const code = content.subarray(0, -CHECKSUM_BYTES);
+      return this.#checksum(code).equals(content.subarray(code.length)) ? code : undefined;
+    } catch {
+      return undefined;
+    } finally {
+      if (descriptor !== undefined) closeSync(descriptor);
+    }
+  }
+
+  write(code: Buffer): void {
+    const temporary = `${this.#path}.${process.pid}`;
+    try {
+      makePrivateFolder(dirname(this.#path));
+      removeOldest(dirname(this.#path));
+      writeFileSync(temporary, Buffer.concat([code, this.#checksum(code)]), { flag: 'wx', mode: 0o600 });
+      renameSync(temporary, this.#path);
+    } catch {
+      tryToRemove(temporary);
+    }
+  }
+
+  /** The checksum finds accidents only; the rights of the folder keep other users out. */
+  #checksum(code: Buffer): Buffer {
+    return createHash('sha1').update(this.#origin).update(code).digest();
+  }
+}
+
+/** Creates the folder if it is missing. Throws when that is not possible, or when other users can write to it. */
+function makePrivateFolder(folder: string): void {
+  const parent = dirname(folder);
+  // A ~/.cache that belongs to root would lock its user out.
+  if (!existsSync(parent) && isPrivateFolder(dirname(parent))) mkdirSync(parent, 0o700);
+  if (!existsSync(folder)) mkdirSync(folder, 0o700);
+  if (!isPrivateFolder(folder)) throw new Error(`other users can write to ${folder}`);
+}
+
+/** Makes room for several files at once, so that few runs have to do this. */
+function removeOldest(folder: string): void {
+  const names = readdirSync(folder).filter((name) => CACHE_FILE.test(name));
+  if (names.length < MAX_FILES) return;
+  const files = names
+    .map((name) => join(folder, name))
+    .map((path) => ({ path, writtenMs: statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0 }))
+    .sort((a, b) => b.writtenMs - a.writtenMs);
+  for (const { path } of files.slice(MAX_FILES * 0.8)) tryToRemove(path);
+}
+
+function tryToRemove(path: string): void {
+  try {
+    rmSync(path);
+  } catch {
+    // The file is gone already, or the disk is read-only.
+  }
+}
