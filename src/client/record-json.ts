@@ -1,7 +1,8 @@
 import { isUtf8 } from 'node:buffer';
 import { messageOf } from '../base/errors.ts';
 import { similarName } from '../base/text/closest.ts';
-import { compactJson, depthOfJson, jsonMembers, unquoted } from '../base/text/json-members.ts';
+import { jsonMembers } from '../base/text/json-members.ts';
+import { compactJson, depthOfJson, JsonReader, MAX_JSON_DEPTH, unquoted } from '../base/text/json-reader.ts';
 
 /** A header of a record. */
 export interface RecordHeader {
@@ -86,7 +87,6 @@ function field(name: 'key' | 'value', bytes: Buffer | null): Record<string, stri
 /** An error for a text that is not a record; the message describes the problem. */
 export class RecordFormatError extends Error {}
 
-const MAX_DEPTH = 500;
 const MAX_SHOWN_LENGTH = 100;
 const GUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 const LONE_SURROGATE = /\p{Surrogate}/u;
@@ -164,9 +164,11 @@ function shown(text: string): string {
 
 function membersOf(object: string): Members {
   const members = new Map<string, string>();
-  for (const { name, text } of jsonMembers(object)) {
-    if (members.has(String(name))) throw new RecordFormatError(`it has the field ${shown(JSON.stringify(name))} twice`);
-    members.set(String(name), text);
+  const reader = new JsonReader(object);
+  for (const kind = reader.enter(); kind === 'object' && reader.hasMember(); ) {
+    const name = unquoted(reader.name());
+    if (members.has(name)) throw new RecordFormatError(`it has the field ${shown(JSON.stringify(name))} twice`);
+    members.set(name, reader.uncheckedValue());
   }
   return members;
 }
@@ -209,7 +211,7 @@ function headersOf(headers: string | undefined, onUnknownField: OnUnknownField):
   if (!/^[[{]/.test(headers)) throw new RecordFormatError('"headers" must be a list of {"key", "value"}');
   return [...jsonMembers(headers)].map(({ name, text }) => {
     if (typeof name === 'string') return { key: wellFormed('headers', name), value: plainBytes('headers', text) };
-    const members = membersOf(text.startsWith('{') ? text : '');
+    const members = membersOf(text);
     checkNames(members, HEADER, onUnknownField);
     const key = members.get('key');
     if (!key?.startsWith('"')) {
@@ -239,8 +241,8 @@ function plainBytes(name: string, text: string): Buffer | null {
   if (text === 'null') return null;
   if (text.startsWith('"'))
     return Buffer.from(text.includes('\\u') ? wellFormed(name, unquoted(text)) : unquoted(text));
-  if (text.length > 2 * MAX_DEPTH && depthOfJson(text) > MAX_DEPTH) {
-    throw new RecordFormatError(`"${name}" is nested more than ${MAX_DEPTH} levels deep`);
+  if (text.length > 2 * MAX_JSON_DEPTH && depthOfJson(text) > MAX_JSON_DEPTH) {
+    throw new RecordFormatError(`"${name}" is nested more than ${MAX_JSON_DEPTH} levels deep`);
   }
   return Buffer.from(compactJson(text));
 }

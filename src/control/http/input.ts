@@ -2,12 +2,10 @@
 import { messageOf } from '../../base/errors.ts';
 import { isObject } from '../../base/json-object.ts';
 import { decodeText, TextError } from '../../base/text/decode.ts';
-import { depthOfJson } from '../../base/text/json-members.ts';
+import { depthOfJson, MAX_JSON_DEPTH } from '../../base/text/json-reader.ts';
 import { HttpError, type RouteRequest } from '../../http/answer.ts';
 import type { Call } from '../call.ts';
 import { shown } from '../options.ts';
-
-const MAX_DEPTH = 500;
 
 /** The type of a schema of valibot, without `optional`. */
 function typeOf(schema: { readonly type: string; readonly wrapped?: unknown } | undefined): string | undefined {
@@ -32,7 +30,7 @@ function textOf(body: Buffer): string {
 function bodyFields(call: Call, text: string): Readonly<Record<string, unknown>> {
   if (text === '') return {};
   if (call.method !== 'POST') throw new HttpError(400, `a ${call.method} takes its fields in the query, not in a body`);
-  if (depthOfJson(text) > MAX_DEPTH) throw new HttpError(400, `the body has more than ${MAX_DEPTH} levels`);
+  if (depthOfJson(text) > MAX_JSON_DEPTH) throw new HttpError(400, `the body has more than ${MAX_JSON_DEPTH} levels`);
   let fields: unknown;
   try {
     fields = JSON.parse(text);

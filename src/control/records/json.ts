@@ -1,6 +1,7 @@
 /** Records as JSON. Bytes are in base64, and JSON inside a record keeps its digits and the order of its members. */
 import * as v from 'valibot';
-import { compactJson, jsonMembers } from '../../base/text/json-members.ts';
+import { jsonMembers } from '../../base/text/json-members.ts';
+import { compactJson } from '../../base/text/json-reader.ts';
 import { flag, listOf, objectOf, wholeNumber } from '../fields.ts';
 import type { ReadRecord, RecordToProduce } from './records.ts';
 

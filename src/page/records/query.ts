@@ -1,4 +1,5 @@
-import { compareNumbers, jsonAt } from '../../base/text/json-members.ts';
+import { compareNumbers } from '../../base/text/decimal.ts';
+import { jsonAt } from '../../base/text/json-members.ts';
 import { parseMoment } from '../../base/text/moments.ts';
 import { parseSize } from '../../base/text/sizes.ts';
 import type { Condition, QueriedRecord } from './query-conditions.ts';

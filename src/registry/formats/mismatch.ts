@@ -1,7 +1,7 @@
 /** Errors for JSON that does not fit a schema. */
 
 import { isUtf8 } from 'node:buffer';
-import { AS_WRITTEN, type Json, printJson } from './json-text.ts';
+import { AS_WRITTEN, type Json, printJson } from '../../base/text/json-values.ts';
 
 const MAX_SHOWN_LENGTH = 100;
 

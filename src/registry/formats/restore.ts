@@ -4,8 +4,9 @@
  */
 
 import { getOrInsert } from '../../base/get-or-insert.ts';
-import { canonicalNumber } from './decimal.ts';
-import { AS_WRITTEN, type Json, JsonNumber, printJson, tryParseJson } from './json-text.ts';
+import { canonicalNumber } from '../../base/text/decimal.ts';
+import { AS_WRITTEN, type Json, JsonNumber, printJson } from '../../base/text/json-values.ts';
+import { tryParseJson } from './json-text.ts';
 import { type Place, pathOf } from './mismatch.ts';
 
 export interface RestoreOptions {

@@ -1,19 +1,16 @@
 /** The JSON and CSV files of Kafka's tools. The errors have the texts of Kafka's JSON reader. */
 import { decodeTextWithEncoding, readUserFile, TextError } from '../../base/text/decode.ts';
+import { JsonError, JsonReader, MAX_JSON_DEPTH } from '../../base/text/json-reader.ts';
+import { type Json, JsonNumber, type JsonObject, printJson, readJson } from '../../base/text/json-values.ts';
 import { JavaException } from './java/errors.ts';
 import { warnOfFile } from './options/command-config.ts';
 import type { ToolIo } from './tool.ts';
 
-export type JsonObject = Readonly<Record<string, unknown>>;
 export type FileReader = Pick<ToolIo, 'cwd' | 'stderr'>;
 
-const MAX_DEPTH = 500;
 /** The limit of ottla's brokers for the elements of one request. */
 const MAX_ENTRIES = 100_000;
-/** A string, a bracket or a number. */
-const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"?|[[\]{}]|-?\d[\d.eE+-]*/gs;
-/** Begins a string that stands for a number which JavaScript would change: 1.0, or a whole number above 2^53. */
-const NUMBER_MARK = '\0number ';
+const WHOLE_NUMBER = /^-?\d{1,100}$/;
 
 /** Reads a file that the command line names. Throws `java.io.IOException: Unable to read file` like Kafka's tools do. */
 export function readToolFile(path: string, io: FileReader): string {
@@ -30,46 +27,25 @@ export function readToolFile(path: string, io: FileReader): string {
   }
 }
 
-/** The end of the first object or array in a text. Throws TextError when it is nested too deeply. */
-function endOfFirstValue(text: string, path: string): number {
-  let depth = 0;
-  for (const { 0: token, index } of text.matchAll(TOKEN)) {
-    if (token === '{' || token === '[') depth++;
-    else if ((token === '}' || token === ']') && --depth <= 0) return index + 1;
-    if (depth > MAX_DEPTH) throw new TextError(path, 'too large', `is nested more than ${MAX_DEPTH} levels deep`);
-  }
-  return text.length;
-}
-
-function markedNumber(token: string): string {
-  if (!/^-?\d/.test(token)) return token;
-  if (/^-?\d+$/.test(token)) return Number.isSafeInteger(Number(token)) ? token : JSON.stringify(NUMBER_MARK + token);
-  const value = Number(token);
-  return JSON.stringify(NUMBER_MARK + (Number.isInteger(value) ? value.toFixed(1) : value));
-}
-
 /**
  * Reads a file with a JSON object. Text after the object is left out, as in Kafka, but with a warning.
  * @param invalid Kafka's message for a text that is not JSON; by default the parser's
  */
 export function readJsonFile(path: string, io: FileReader, invalid?: string): JsonObject {
   const text = readToolFile(path, io);
-  const json = text.slice(0, endOfFirstValue(text, path));
+  const reader = new JsonReader(text);
   try {
-    JSON.parse(json);
+    const document = objectOf(readJson(reader));
+    if (reader.rest.trim() !== '')
+      warnOfFile(io, `${path} goes on after its JSON object ends in line ${reader.line}; the rest is ignored`);
+    return document;
   } catch (error) {
-    const why = text.trim() === '' ? 'it is empty' : (error as Error).message.replaceAll(/[\r\n]+/g, ' ');
+    if (!(error instanceof JsonError)) throw error;
+    if (error.isTooDeep) throw new TextError(path, 'too large', `is nested more than ${MAX_JSON_DEPTH} levels deep`);
+    const why = text.trim() === '' ? 'it is empty' : `line ${error.line}: ${error.message.replaceAll(/\s+/g, ' ')}`;
     const cause = new Error(`${path} is not valid JSON: ${why}`);
     throw operationFailed(invalid ?? cause.message, cause);
   }
-  const document = objectOf(JSON.parse(json.replace(TOKEN, markedNumber)));
-  if (text.slice(json.length).trim() !== '') {
-    warnOfFile(
-      io,
-      `${path} goes on after its JSON object ends in line ${json.split('\n').length}; the rest is ignored`,
-    );
-  }
-  return document;
 }
 
 export function operationFailed(message: string, cause?: Error): JavaException {
@@ -80,45 +56,54 @@ function mappingError(message: string): JavaException {
   return new JavaException('com.fasterxml.jackson.databind.JsonMappingException', message);
 }
 
-function unexpected(expected: string, value: unknown): JavaException {
-  const received = JSON.stringify(value).replaceAll(/"\\u0000number ([^"]*)"/g, '$1');
-  return mappingError(`Expected ${expected}, received ${received}`);
+/** Java prints a number that was written with a point or an exponent as a double. */
+function javaNumber(text: string): string {
+  if (WHOLE_NUMBER.test(text)) return text;
+  return Number.isInteger(Number(text)) ? Number(text).toFixed(1) : String(Number(text));
+}
+
+function unexpected(expected: string, value: Json): JavaException {
+  return mappingError(`Expected ${expected}, received ${printJson(value, { number: javaNumber })}`);
 }
 
 /** The value as an object. Throws JavaException. */
-export function objectOf(value: unknown): JsonObject {
-  if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as JsonObject;
+export function objectOf(value: Json): JsonObject {
+  if (value instanceof Map) return value;
   throw unexpected('JSON object', value);
 }
 
 /** The value as a string. Throws JavaException. */
-export function stringOf(value: unknown): string {
-  if (typeof value === 'string' && !value.startsWith(NUMBER_MARK)) return value;
+export function stringOf(value: Json): string {
+  if (typeof value === 'string') return value;
   throw unexpected('`String` value', value);
 }
 
+function wholeNumberOf(value: Json, bits: number, expected: string): number {
+  const number = value instanceof JsonNumber && WHOLE_NUMBER.test(value.text) ? BigInt(value.text) : undefined;
+  if (number === undefined || BigInt.asIntN(bits, number) !== number) throw unexpected(expected, value);
+  if (Number.isSafeInteger(Number(number))) return Number(number);
+  throw unexpected(`a value of at most ${Number.MAX_SAFE_INTEGER}`, value);
+}
+
 /** The value as a whole number of 32 bits. Throws JavaException. */
-export function integerOf(value: unknown): number {
-  if (typeof value === 'number' && (value | 0) === value) return value | 0;
-  throw unexpected('`Integer` value', value);
+export function integerOf(value: Json): number {
+  return wholeNumberOf(value, 32, '`Integer` value');
 }
 
 /** The value as a whole number of up to 53 bits. Throws JavaException. */
-export function longOf(value: unknown): number {
-  if (typeof value === 'number') return value + 0;
-  const digits = typeof value === 'string' && value.startsWith(NUMBER_MARK) ? value.slice(NUMBER_MARK.length) : '';
-  const isLong = /^-?\d{1,19}$/.test(digits) && BigInt.asIntN(64, BigInt(digits)) === BigInt(digits);
-  throw unexpected(isLong ? `a value of at most ${Number.MAX_SAFE_INTEGER}` : '`Long` value', value);
+export function longOf(value: Json): number {
+  return wholeNumberOf(value, 64, '`Long` value');
 }
 
 /** The value of a field that must exist. Throws JavaException. */
-export function fieldOf(object: JsonObject, name: string): unknown {
-  if (!Object.hasOwn(object, name)) throw mappingError(`No such field exists: \`${name}\``);
-  return object[name];
+export function fieldOf(object: JsonObject, name: string): Json {
+  const value = object.get(name);
+  if (value === undefined) throw mappingError(`No such field exists: \`${name}\``);
+  return value;
 }
 
 /** The array in a field of an object. Throws JavaException. */
-export function arrayIn(object: JsonObject, name: string, expected = 'JSON array'): readonly unknown[] {
+export function arrayIn(object: JsonObject, name: string, expected = 'JSON array'): readonly Json[] {
   const value = fieldOf(object, name);
   if (!Array.isArray(value)) throw unexpected(expected, value);
   if (value.length <= MAX_ENTRIES) return value;
@@ -127,7 +112,7 @@ export function arrayIn(object: JsonObject, name: string, expected = 'JSON array
 
 /** Refuses a document whose `version` is not 1. */
 export function checkVersion(document: JsonObject): void {
-  const version = 'version' in document ? integerOf(document['version']) : 1;
+  const version = document.has('version') ? integerOf(fieldOf(document, 'version')) : 1;
   if (version !== 1) throw operationFailed(`Not supported version field value ${version}`);
 }
 

@@ -1,6 +1,7 @@
 /** The values of a seed's text. Each has its line, and a scalar has its text as it was written. */
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { safeLine } from '../../../base/text/escape.ts';
+import { JsonReader, unquoted } from '../../../base/text/json-reader.ts';
 
 export const MAX_DEPTH = 200;
 
@@ -41,37 +42,26 @@ export function seedError({ file, line, field }: Place, rest: string, errorName 
 
 /** Parses valid JSON. It is many times faster than the parser of YAML. */
 export function jsonTree(text: string, file: string | undefined): Tree {
-  let at = 0;
-  let line = 1;
-  const next = (): string => {
-    for (; ' \t\r\n,:'.includes(text.charAt(at)) && at < text.length; at++) if (text[at] === '\n') line++;
-    return text.charAt(at);
-  };
-  const scalar = (): Scalar => {
-    const start = at;
-    if (text[at] !== '"') {
-      while (at < text.length && !' \t\r\n,]}'.includes(text.charAt(at))) at++;
-      return { kind: 'plain', line, text: text.slice(start, at) };
-    }
-    for (at++; text[at] !== '"'; at++) if (text[at] === '\\') at++;
-    const json = text.slice(start, ++at);
-    return { kind: 'quoted', line, text: JSON.parse(json), json };
-  };
-  const value = (depth: number): Tree => {
-    const opening = next();
-    if (opening !== '[' && opening !== '{') return scalar();
-    if (depth > MAX_DEPTH) throw seedError({ file, line, field: '' }, `has more than ${MAX_DEPTH} levels`);
-    const firstLine = line;
+  const reader = new JsonReader(text);
+  const error = (problem: string): KafkaError => seedError({ file, line: reader.line, field: '' }, problem);
+  const scalarOf = (json: string): Scalar =>
+    json[0] === '"'
+      ? { kind: 'quoted', line: reader.line, text: unquoted(json), json }
+      : { kind: 'plain', line: reader.line, text: json };
+  const readTree = (depth: number): Tree => {
+    const kind = reader.enter();
+    if (kind === undefined) return scalarOf(reader.scalar());
+    if (depth > MAX_DEPTH) throw error(`has more than ${MAX_DEPTH} levels`);
+    const { line } = reader;
     const items: Tree[] = [];
     const members = new Map<string, Member>();
-    for (at++; !']}'.includes(next()); ) {
-      const key = opening === '{' ? scalar() : undefined;
-      if (key && members.has(key.text)) throw seedError({ file, line, field: '' }, `has the key ${key.json} twice`);
-      if (key) members.set(key.text, { key, value: value(depth + 1) });
-      else items.push(value(depth + 1));
+    while (reader.hasMember()) {
+      const key = kind === 'object' ? scalarOf(reader.name()) : undefined;
+      if (key && members.has(key.text)) throw error(`has the key ${key.json} twice`);
+      if (key) members.set(key.text, { key, value: readTree(depth + 1) });
+      else items.push(readTree(depth + 1));
     }
-    at++;
-    return opening === '[' ? { kind: 'list', line: firstLine, items } : { kind: 'map', line: firstLine, members };
+    return kind === 'array' ? { kind: 'list', line, items } : { kind: 'map', line, members };
   };
-  return value(0);
+  return readTree(0);
 }

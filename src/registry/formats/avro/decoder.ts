@@ -1,4 +1,4 @@
-import { printDouble, printString } from '../json-text.ts';
+import { printDouble, printString } from '../../../base/text/json-values.ts';
 import { strictText } from '../mismatch.ts';
 import { logicalTypeOf } from './logical-types.ts';
 import { printLogical } from './logical-values.ts';

@@ -1,5 +1,5 @@
+import { type Json, JsonNumber } from '../../../base/text/json-values.ts';
 import { InvalidSchemaError } from '../../types.ts';
-import { type Json, JsonNumber } from '../json-text.ts';
 import { printAvroJson, printType } from './printer.ts';
 import type { AvroType, Field } from './types.ts';
 

@@ -1,5 +1,6 @@
+import { AS_WRITTEN, type Json, JsonNumber, printJson } from '../../../base/text/json-values.ts';
 import { pairItems } from '../item-pairs.ts';
-import { AS_WRITTEN, type Json, JsonNumber, parseRecordJson, printJson, tryParseJson } from '../json-text.ts';
+import { parseRecordJson, tryParseJson } from '../json-text.ts';
 import { isWellFormed, mismatch, type Place, WHOLE_CHARACTERS } from '../mismatch.ts';
 import { decodeWithBranches } from './decoder.ts';
 import { ByteOutput } from './output.ts';

@@ -1,4 +1,4 @@
-import { JsonNumber } from '../json-text.ts';
+import { JsonNumber } from '../../../base/text/json-values.ts';
 import type { AvroType, Primitive } from './types.ts';
 
 export interface LogicalType {

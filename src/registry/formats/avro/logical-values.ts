@@ -1,8 +1,8 @@
 /** Logical types in JSON: as people read them, not as they are stored. */
 
-import { scaledInteger } from '../decimal.ts';
+import { scaledInteger } from '../../../base/text/decimal.ts';
+import { type Json, JsonNumber } from '../../../base/text/json-values.ts';
 import { parseInstant } from '../instant.ts';
-import { type Json, JsonNumber } from '../json-text.ts';
 import type { LogicalType } from './logical-types.ts';
 
 /** Numbers with more bytes would take long to convert. */

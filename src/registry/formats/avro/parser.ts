@@ -1,6 +1,7 @@
+import { type Json, JsonNumber, type JsonObject } from '../../../base/text/json-values.ts';
 import type { Work } from '../../steps.ts';
 import { InvalidSchemaError } from '../../types.ts';
-import { type Json, JsonNumber, type JsonObject, parseJson } from '../json-text.ts';
+import { parseJson } from '../json-text.ts';
 import { printAvroJson, printIdentity } from './printer.ts';
 import {
   type AvroType,

@@ -1,6 +1,6 @@
 import { javaDouble, javaFloat } from '../../../base/java/numbers.ts';
+import { type Json, JsonNumber, printJson, printString } from '../../../base/text/json-values.ts';
 import { InvalidSchemaError } from '../../types.ts';
-import { type Json, JsonNumber, printJson, printString } from '../json-text.ts';
 import { logicalTypeOf } from './logical-types.ts';
 import {
   type AvroType,

@@ -1,5 +1,5 @@
-import { canonicalNumber, scaledInteger } from '../decimal.ts';
-import { type Json, JsonNumber } from '../json-text.ts';
+import { canonicalNumber, scaledInteger } from '../../../base/text/decimal.ts';
+import { type Json, JsonNumber } from '../../../base/text/json-values.ts';
 import { isWellFormed, WHOLE_CHARACTERS } from '../mismatch.ts';
 import { printFloat } from './decoder.ts';
 import { type LogicalType, logicalTypeOf } from './logical-types.ts';

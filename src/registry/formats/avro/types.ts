@@ -1,4 +1,4 @@
-import type { Json } from '../json-text.ts';
+import type { Json } from '../../../base/text/json-values.ts';
 
 /** The types of a parsed Avro schema. A named type is one object, wherever the schema uses its name. */
 

@@ -1,5 +1,5 @@
+import type { Json } from '../../../base/text/json-values.ts';
 import { InvalidSchemaError } from '../../types.ts';
-import type { Json } from '../json-text.ts';
 
 /** The address of schemas that do not name their own. */
 const DEFAULT_ADDRESS = 'mem://input/';

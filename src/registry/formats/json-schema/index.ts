@@ -1,7 +1,8 @@
 import { messageOf } from '../../../base/errors.ts';
+import { printJson } from '../../../base/text/json-values.ts';
 import { finish, type Work } from '../../steps.ts';
 import type { ComparisonOptions, ParsedSchema, ReferencedSchema, SchemaFormat, ValueShape } from '../../types.ts';
-import { parseJson, parseRecordJson, printJson } from '../json-text.ts';
+import { parseJson, parseRecordJson } from '../json-text.ts';
 import { breakingChanges } from './compatibility.ts';
 import { describe } from './descriptions.ts';
 import { Documents } from './documents.ts';

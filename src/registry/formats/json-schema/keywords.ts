@@ -1,5 +1,5 @@
+import { type Json, JsonNumber, type JsonObject, printJson } from '../../../base/text/json-values.ts';
 import { InvalidSchemaError } from '../../types.ts';
-import { type Json, JsonNumber, type JsonObject, printJson } from '../json-text.ts';
 import { child, type Located } from './documents.ts';
 import type { Limits } from './nodes.ts';
 

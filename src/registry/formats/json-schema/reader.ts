@@ -1,6 +1,6 @@
+import { type Json, printJson } from '../../../base/text/json-values.ts';
 import type { Work } from '../../steps.ts';
 import { InvalidSchemaError } from '../../types.ts';
-import { type Json, printJson } from '../json-text.ts';
 import type { Documents, Located } from './documents.ts';
 import { invalid, Keywords } from './keywords.ts';
 import type { OthersRule, ReferenceNode, SchemaNode } from './nodes.ts';

@@ -1,7 +1,7 @@
 /** Checks values against JSON schemas of the drafts 4 to 2020-12, with exact numbers. */
 
+import type { Json, JsonObject } from '../../../base/text/json-values.ts';
 import type { ValueShape } from '../../types.ts';
-import type { Json, JsonObject } from '../json-text.ts';
 import { mismatch, type Place } from '../mismatch.ts';
 import type { Documents } from './documents.ts';
 import { Patterns } from './patterns.ts';

@@ -1,9 +1,8 @@
 /** One schema object, prepared for checking values: its parts, and the keywords that need no other schema. */
 
-import { compareNumbers } from '../../../base/text/json-members.ts';
+import { canonicalNumber, compareNumbers, isMultiple, isWhole } from '../../../base/text/decimal.ts';
+import { AS_WRITTEN, type Json, JsonNumber, printJson } from '../../../base/text/json-values.ts';
 import type { ValueShape } from '../../types.ts';
-import { canonicalNumber, isMultiple, isWhole } from '../decimal.ts';
-import { AS_WRITTEN, type Json, JsonNumber, printJson } from '../json-text.ts';
 import { baseOf, child, type Documents, type Located } from './documents.ts';
 import type { Patterns } from './patterns.ts';
 import { statedDraft } from './reader.ts';

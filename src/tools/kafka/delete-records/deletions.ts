@@ -22,7 +22,7 @@ export interface Deletion {
 export function readOffsetFile(path: string, io: FileReader): Deletion[] {
   const document = readJsonFile(path, io, 'The input string is not a valid JSON');
   checkVersion(document);
-  if (!('partitions' in document)) throw operationFailed('Missing partitions field');
+  if (!document.has('partitions')) throw operationFailed('Missing partitions field');
   return arrayIn(document, 'partitions')
     .map(objectOf)
     .map((entry) => ({ ...partitionIn(entry), beforeOffset: longOf(fieldOf(entry, 'offset')) }));

@@ -77,7 +77,7 @@ function electionTypeOf(line: ElectionLine): 'PREFERRED' | 'UNCLEAN' {
 
 function partitionsInFile(path: string, io: ToolIo): TopicPartition[] {
   const document = readJsonFile(path, io, 'Replica election data is empty');
-  if (!('partitions' in document)) throw operationFailed('Replica election data is missing "partitions" field');
+  if (!document.has('partitions')) throw operationFailed('Replica election data is missing "partitions" field');
   const partitions = arrayIn(document, 'partitions').map(objectOf).map(partitionIn);
   const names = partitions.map(({ topic, partition }) => partitionName(topic, partition));
   const duplicates = repeated(names);

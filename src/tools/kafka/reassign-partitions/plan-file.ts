@@ -1,3 +1,4 @@
+import type { Json } from '../../../base/text/json-values.ts';
 import { partitionName, type TopicPartition } from '../../../client/index.ts';
 import { JavaException } from '../../shared/java/errors.ts';
 import {
@@ -27,12 +28,12 @@ export function commandFailed(message: string, reasonForPeople?: string): JavaEx
   return new JavaException('org.apache.kafka.tools.AdminCommandFailedException', message, options);
 }
 
-function plannedPartition(item: unknown): PlannedPartition {
+function plannedPartition(item: Json): PlannedPartition {
   const entry = objectOf(item);
   const { topic, partition } = partitionIn(entry);
   const listIn = (name: string) => arrayIn(entry, name, '`JSON array` value');
   const replicas = listIn('replicas').map(integerOf);
-  const logDirs = 'log_dirs' in entry ? listIn('log_dirs').map(stringOf) : replicas.map(() => ANY_LOG_DIR);
+  const logDirs = entry.has('log_dirs') ? listIn('log_dirs').map(stringOf) : replicas.map(() => ANY_LOG_DIR);
   if (replicas.length !== logDirs.length) {
     throw commandFailed(
       `Size of replicas list [${replicas.join(', ')}] is different from size of log dirs list ` +
@@ -46,7 +47,7 @@ function plannedPartition(item: unknown): PlannedPartition {
 export function readPlan(path: string, io: FileReader): PlannedPartition[] {
   const document = readJsonFile(path, io);
   checkVersion(document);
-  return 'partitions' in document ? arrayIn(document, 'partitions').map(plannedPartition) : [];
+  return document.has('partitions') ? arrayIn(document, 'partitions').map(plannedPartition) : [];
 }
 
 /** Checks a plan for `--execute`. Throws JavaException with Kafka's texts. */
@@ -71,8 +72,9 @@ export function checkPlan(plan: readonly PlannedPartition[]): void {
 export function readTopics(path: string, io: FileReader): string[] {
   const document = readJsonFile(path, io, 'The input string is not a valid JSON');
   checkVersion(document);
-  const topics =
-    'topics' in document ? arrayIn(document, 'topics').map((item) => stringOf(fieldOf(objectOf(item), 'topic'))) : [];
+  const topics = document.has('topics')
+    ? arrayIn(document, 'topics').map((item) => stringOf(fieldOf(objectOf(item), 'topic')))
+    : [];
   const duplicates = repeated(topics);
   if (duplicates.length > 0) {
     throw commandFailed(`List of topics to reassign contains duplicate entries: [${duplicates.join(', ')}]`);

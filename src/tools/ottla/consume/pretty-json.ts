@@ -1,6 +1,6 @@
 import { safeLine } from '../../../base/text/escape.ts';
+import { isJson, jsonTokens } from '../../../base/text/json-reader.ts';
 
-const TOKENS = /"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\],:]|[^\s{}[\],:"]+/g;
 const INDENT = '  ';
 /** Values below this depth are printed on one line. */
 const MAX_DEPTH = 30;
@@ -12,17 +12,8 @@ const MAX_DEPTH = 30;
  */
 export function prettyJson(text: string, columns: number, paintName: (name: string) => string): string | undefined {
   if (!/^\s*[[{]/.test(text) || !isJson(text)) return undefined;
-  const tokens = Array.from(text.matchAll(TOKENS), ([token]) => safeLine(token));
+  const tokens = jsonTokens(text).map((token) => safeLine(token));
   return new Layout(tokens, columns, paintName).value(0, 0, 0);
-}
-
-function isJson(text: string): boolean {
-  try {
-    JSON.parse(text);
-    return true;
-  } catch {
-    return false;
-  }
 }
 
 class Layout {

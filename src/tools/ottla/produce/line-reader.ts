@@ -1,5 +1,5 @@
 import { isUtf8 } from 'node:buffer';
-import { compactJson } from '../../../base/text/json-members.ts';
+import { compactJson, isJson } from '../../../base/text/json-reader.ts';
 import { RecordFormatError, type RecordFromJson, recordFromJson } from '../../../client/record-json.ts';
 import { schemaHeader } from '../../../registry/serde/schema-marks.ts';
 import type { InputEncoding } from './input.ts';
@@ -67,12 +67,7 @@ export function lineReader(options: LineOptions, onUnknownField: (name: string) 
 /** Removes the layout of JSON that has several lines. Other text stays, for the error that it will get. */
 function onOneLine(bytes: Buffer): Buffer {
   const text = bytes.toString();
-  try {
-    JSON.parse(text);
-  } catch {
-    return bytes;
-  }
-  return isUtf8(bytes) ? Buffer.from(compactJson(text)) : bytes;
+  return isJson(text) && isUtf8(bytes) ? Buffer.from(compactJson(text)) : bytes;
 }
 
 /** The decoded content of Avro or Protobuf is sent as plain text. A header that names its schema would make readers misread it. */

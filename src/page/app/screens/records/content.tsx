@@ -1,7 +1,8 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { count } from '../../../../base/text/counts.ts';
-import { type JsonMember, jsonMembers, unquoted } from '../../../../base/text/json-members.ts';
+import { type JsonMember, jsonMembers } from '../../../../base/text/json-members.ts';
+import { unquoted } from '../../../../base/text/json-reader.ts';
 import { sizeText } from '../../../../base/text/sizes.ts';
 import type { Content } from '../../../api.ts';
 import { query, setQuery, to } from '../../route.ts';

@@ -1,3 +1,5 @@
+import { jsonTokens } from '../../../../base/text/json-reader.ts';
+
 /** A line of a difference between two texts. */
 export interface DiffLine {
   readonly kind: 'same' | 'added' | 'removed';
@@ -14,7 +16,7 @@ export function indented(text: string): string {
   if (!/^\s*[[{]/.test(text)) return text;
   let depth = 0;
   const line = (): string => `\n${'  '.repeat(depth)}`;
-  const tokens = text.match(/"(?:\\.|[^"\\])*"|[[\]{},:]|[^\s[\]{},:"]+/g) ?? [];
+  const tokens = jsonTokens(text);
   return tokens
     .map((token, i) => {
       const next = tokens[i + 1] ?? '';

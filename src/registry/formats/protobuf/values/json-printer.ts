@@ -3,7 +3,7 @@
  * form of their own, e.g. `"2024-02-29T12:00:00Z"` for a Timestamp.
  */
 
-import { printDouble } from '../../json-text.ts';
+import { printDouble } from '../../../../base/text/json-values.ts';
 import { MAX_DURATION_SECONDS } from './json-times.ts';
 import { decodeMessage, type MessageValue } from './message-decoder.ts';
 import { type FieldType, findValueName, type MessageTypes } from './message-types.ts';

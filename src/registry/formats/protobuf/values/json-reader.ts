@@ -1,7 +1,7 @@
 /** Reads messages in Protobuf's JSON mapping; the inverse of {@link JsonPrinter}. */
 
-import { isNumber, scaledInteger } from '../../decimal.ts';
-import { type Json, JsonNumber, type JsonObject } from '../../json-text.ts';
+import { isNumber, scaledInteger } from '../../../../base/text/decimal.ts';
+import { type Json, JsonNumber, type JsonObject } from '../../../../base/text/json-values.ts';
 import { isWellFormed, mismatch, type Place, WHOLE_CHARACTERS } from '../../mismatch.ts';
 import { GOOGLE_PREFIX, WRAPPERS } from './json-printer.ts';
 import { readDuration, readFieldMask, readTimestamp } from './json-times.ts';

@@ -63,3 +63,14 @@ export function isMultiple(text: string, factorText: string): boolean | undefine
   const zeros = Math.min(number.exponent - factor.exponent, 4 * factor.digits.length);
   return BigInt(number.digits + '0'.repeat(zeros)) % BigInt(factor.digits) === 0n;
 }
+
+/** Compares two numbers exactly, whatever their size; undefined when one of the texts is no number. */
+export function compareNumbers(left: string, right: string): number | undefined {
+  const [a, b] = [decimalOf(left), decimalOf(right)];
+  if (a === undefined || b === undefined) return undefined;
+  const signOf = ({ sign, digits }: Decimal): number => (digits === '' ? 0 : sign === '' ? 1 : -1);
+  if (signOf(a) !== signOf(b)) return signOf(a) - signOf(b);
+  const magnitudes = a.exponent + a.digits.length - (b.exponent + b.digits.length);
+  if (magnitudes !== 0) return signOf(a) * magnitudes;
+  return a.digits === b.digits ? 0 : a.digits < b.digits ? -signOf(a) : signOf(a);
+}
