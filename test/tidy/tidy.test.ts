@@ -67,7 +67,7 @@ const BROKER_FOLDERS = [
 
 /** The npm packages that each folder may import. */
 const ALLOWED_PACKAGES: Record<string, readonly string[]> = {
-  base: ['fs-native-extensions', 'cross-spawn'],
+  base: ['fs-native-extensions', 'cross-spawn', 'yaml'],
   records: ['@node-rs/crc32', 'snappy', 'lz4-napi', '@bokuweb/zstd-wasm'],
   groups: ['re2js', '@node-rs/xxhash'],
   registry: ['re2js'],
@@ -75,7 +75,7 @@ const ALLOWED_PACKAGES: Record<string, readonly string[]> = {
   page: ['preact', '@preact/signals', 're2js', 'uplot', '@dagrejs/dagre'],
   cluster: ['yaml'],
   testing: ['valibot'],
-  control: ['valibot', '@valibot/to-json-schema', 'yaml'],
+  control: ['valibot', '@valibot/to-json-schema'],
   tools: ['commander', 'inquirer', 'chalk', 'cli-table3', 'cli-progress', 're2js'],
 };
 
@@ -304,6 +304,20 @@ describe('bans', () => {
       pattern:
         /\b(?:message|errorMessage|why|reason|warning|\w*[pP]roblem|(?:messageOf|MessageOf|Reason)\(\w+\)|String\(error\))\??\.(?:includes|startsWith|endsWith|match|search|indexOf)\(|\.(?:test|exec)\((?:[\w?]+\.)*(?:message|errorMessage|why|reason|warning|\w*[pP]roblem|\w*(?:[mM]essageOf|Reason)\(\w+\)|String\(error\))\)|(?<!typeof [\w.]*)\bmessage [!=]== ['`][^'`]/,
       except: READERS_OF_FOREIGN_MESSAGES,
+      inStrings: true,
+    },
+    {
+      what: 'reader of YAML beside base/text/yaml-reader.ts; others may only write it',
+      pattern: /(?<!import \{ stringify \} from )'yaml'[;)]/,
+      except: /^base\/text\/yaml-(?:reader|syntax)\.ts$/,
+      inStrings: true,
+    },
+    {
+      what: 'scanner of JSON beside base/text/json-reader.ts',
+      // A scanner has a pattern for strings and brackets, or compares characters or bytes with an opening brace.
+      pattern: /\[\^"\\\\\].*\[(?:\[\\\]\{\}|\{\}\[\\\])|\b0x7b\b|case '\{':|[!=]== '\{'.*\b(?:depth|scalar)\b/,
+      except:
+        /^(?:base\/text\/(?:json-reader|yaml-syntax)|tools\/ottla\/produce\/json-splitter|cluster\/compose\/(?:document\/interpolation|shell\/syntax))\.ts$/,
       inStrings: true,
     },
     { what: 'any', pattern: /(?::|<|\bas|\|)\s*any\b/, except: /^$/ },

@@ -158,8 +158,8 @@ test('names from the file reach the terminal as text', async () => {
 
 describe('limits', () => {
   const doubling = (line: (own: number, before: number) => string) => lines(40, (i) => line(i + 1, i));
-  const VALUES = 'more than 500000 values';
-  const CHARACTERS = 'more than 32000000 characters';
+  const VALUES = 'more than 500,000 values';
+  const CHARACTERS = 'more than 32,000,000 characters';
   const DEPTH = 'nested more than 200 levels deep';
 
   test.each<[string, string, string, Files?]>([

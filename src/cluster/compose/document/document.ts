@@ -1,12 +1,13 @@
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import { stringify } from 'yaml';
+import { MAX_DEPTH } from '../../../base/text/tree.ts';
 import { ClusterError } from '../../layout.ts';
 import { checkLayer, isFirstFormat } from './checks.ts';
 import type { BadLine } from './env-file.ts';
 import { Interpolation, type Lookup } from './interpolation.ts';
 import { mergeInto, removeAt, removeRepeatedItems } from './merge.ts';
 import { withAbsoluteSource } from './mounts.ts';
-import { MAX_DEPTH, type Reading, tooDeep } from './reading.ts';
+import { type Reading, tooDeep } from './reading.ts';
 import { dotEnvIn, withEnvFiles } from './variables.ts';
 import { type Layer, type Path, readLayers } from './yaml-file.ts';
 import { isMap, itemsOf, mapOf, newMap, textOf, variablesOf, type YamlMap } from './yaml-values.ts';

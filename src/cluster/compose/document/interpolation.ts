@@ -1,5 +1,6 @@
+import { MAX_DEPTH } from '../../../base/text/tree.ts';
 import { ClusterError } from '../../layout.ts';
-import { excerpt, MAX_DEPTH, type Reading, tooDeep } from './reading.ts';
+import { excerpt, type Reading, tooDeep } from './reading.ts';
 import { isMap, newMap } from './yaml-values.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;

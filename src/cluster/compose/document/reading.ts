@@ -1,12 +1,12 @@
 /** The state of one reading of a project: its files, its problems, and the limits that docs/guides/compose.md states. */
 import type { FileSystem } from '../../../base/system/files/file-system.ts';
+import { count } from '../../../base/text/counts.ts';
 import { type DecodedText, decodeTextWithEncoding, readUserFile, TextError } from '../../../base/text/decode.ts';
+import { MAX_DEPTH } from '../../../base/text/tree.ts';
+import { MAX_CHARACTERS, MAX_VALUES } from '../../../base/text/yaml-syntax.ts';
 import { ClusterError } from '../../layout.ts';
 
 export const MAX_FILE_BYTES = 4 * 1024 * 1024;
-export const MAX_DEPTH = 200;
-export const MAX_VALUES = 500_000;
-const MAX_CHARACTERS = 32_000_000;
 const MAX_INCLUDED_FILES = 1000;
 
 /** An error or warning that Docker would give, or a part of the file that ottla cannot treat as Docker does. */
@@ -25,14 +25,8 @@ export function excerpt(text: string): string {
   return JSON.stringify(text.length > 80 ? `${text.slice(0, 80)}...` : text);
 }
 
-export function tooDeep(where: string, what = 'it is'): ClusterError {
+export function tooDeep(where: string, what: string): ClusterError {
   return new ClusterError(`${where}: ${what} nested more than ${MAX_DEPTH} levels deep`);
-}
-
-export function tooManyValues(where: string): ClusterError {
-  return new ClusterError(
-    `${where}: the project has more than ${MAX_VALUES} values, counting each use of an alias, extends, include and env_file`,
-  );
 }
 
 export class Reading {
@@ -54,10 +48,6 @@ export class Reading {
     return [...this.#problems.values()];
   }
 
-  get counted(): { readonly values: number; readonly characters: number } {
-    return { values: this.#values, characters: this.#characters };
-  }
-
   note(problem: Problem): void {
     this.#problems.set(`${problem.service} ${problem.text}`, problem);
   }
@@ -77,16 +67,19 @@ export class Reading {
   }
 
   /** Throws ClusterError beyond the limit. So do the other two methods that count. */
-  countValues(count: number, where: string): void {
-    this.#values += count;
-    if (this.#values > MAX_VALUES) throw tooManyValues(where);
+  countValues(added: number, where: string): void {
+    this.#values += added;
+    if (this.#values <= MAX_VALUES) return;
+    throw new ClusterError(
+      `${where}: the project has more than ${count(MAX_VALUES)} values, counting each use of an alias, extends, include and env_file`,
+    );
   }
 
-  countCharacters(count: number, where: string): void {
-    this.#characters += count;
+  countCharacters(added: number, where: string): void {
+    this.#characters += added;
     if (this.#characters <= MAX_CHARACTERS) return;
     throw new ClusterError(
-      `${where}: the project has more than ${MAX_CHARACTERS} characters when its variables and aliases are replaced`,
+      `${where}: the project has more than ${count(MAX_CHARACTERS)} characters when its variables and aliases are replaced`,
     );
   }
 

@@ -1,17 +1,17 @@
-/** Reads a compose file into plain values, with aliases and merge keys replaced. */
-import { type Alias, isAlias, isMap as isMapNode, isNode, isScalar, isSeq, type Node, type YAMLMap } from 'yaml';
+/** Reads a compose file into plain values, as Docker understands its scalars and tags. */
+import { TextError } from '../../../base/text/decode.ts';
+import type { MapTree, Scalar, Tree } from '../../../base/text/tree.ts';
+import { yamlTrees } from '../../../base/text/yaml-reader.ts';
 import { ClusterError } from '../../layout.ts';
-import { excerpt, MAX_DEPTH, type Reading, tooDeep } from './reading.ts';
+import type { Reading } from './reading.ts';
 import { plainScalar } from './scalars.ts';
-import { parseYaml } from './yaml-text.ts';
-import { isMap, itemsOf, newMap, textOf, type YamlMap } from './yaml-values.ts';
+import { isMap, mapOf, newMap, type YamlMap } from './yaml-values.ts';
 
 export type Path = readonly string[];
 
 /** One YAML document. A file may have several, which are merged like several files. */
 export interface Layer {
   readonly path: string;
-  /** Aliases share their values, so this must not be changed. */
   readonly content: YamlMap;
   /** The places where it removes (`!reset`) or replaces (`!override`) the content below it. */
   readonly replaced: readonly Path[];
@@ -19,17 +19,6 @@ export interface Layer {
   readonly anchored: ReadonlySet<string>;
 }
 
-/** The value of an anchor, which its aliases share, and all that a copy of it would cost. */
-interface Anchored {
-  readonly value: unknown;
-  readonly values: number;
-  readonly characters: number;
-  readonly depth: number;
-  /** The places of tags within the value. */
-  readonly replaced: readonly Path[];
-}
-
-const STANDARD_TAG = 'tag:yaml.org,2002:';
 const REMOVED = Symbol('!reset');
 
 /** Throws ClusterError with the file and the cause. */
@@ -38,168 +27,67 @@ export function readLayers(path: string, reading: Reading): Layer[] {
   if (encoding === 'Latin-1')
     reading.note({ text: `${path} is not UTF-8, which Docker refuses; it is read as Latin-1` });
   reading.countCharacters(text.length, path);
-  const { documents, lineOf } = parseYaml(text, path);
-  const converter = new Converter(path, reading, lineOf);
-  return documents.flatMap(({ contents }) => {
-    const layer = converter.layerOf(contents);
+  const seenAnchors = new Set<Tree>();
+  return treesOf(text, path).flatMap((tree) => {
+    const layer = layerOf(tree, path, reading, seenAnchors);
     if (layer === undefined) reading.note({ text: `${path} has an empty YAML document, which Docker refuses` });
     return layer ?? [];
   });
 }
 
-class Converter {
-  readonly #path: string;
-  readonly #reading: Reading;
-  readonly #lineOf: (offset: number) => number;
-  /** An anchor is undefined while its own value is being read. */
-  readonly #anchors = new Map<string, Anchored | undefined>();
-  readonly #keys: string[] = [];
-  /** The deepest level that was reached within the innermost open anchor. */
-  #deepest = 0;
-  #replaced: Path[] = [];
-  #anchored = new Set<string>();
-
-  constructor(path: string, reading: Reading, lineOf: (offset: number) => number) {
-    this.#path = path;
-    this.#reading = reading;
-    this.#lineOf = lineOf;
-  }
-
-  layerOf(root: unknown): Layer | undefined {
-    this.#replaced = [];
-    this.#anchored = new Set();
-    const content = this.#valueOf(root);
-    if (content === null) return undefined;
-    if (!isMap(content)) throw new ClusterError(`${this.#path} has no services: it must be a map`);
-    return { path: this.#path, content, replaced: this.#replaced, anchored: this.#anchored };
-  }
-
-  #valueOf(node: unknown): unknown {
-    if (!isNode(node)) return null;
-    if (isAlias(node)) return this.#aliasValue(node);
-    return node.anchor === undefined ? this.#ownValue(node) : this.#anchoredValue(node, node.anchor);
-  }
-
-  #ownValue(node: Node): unknown {
-    this.#count(1, 0, 0);
-    const value = isMapNode(node) ? this.#mapValue(node) : isSeq(node) ? this.#listValue(node.items) : scalarOf(node);
-    if (typeof value === 'string') this.#count(0, value.length, 0);
-    if (node.tag === '!reset' || node.tag === '!override') this.#replace([]);
-    return node.tag === '!reset' ? REMOVED : value;
-  }
-
-  #anchoredValue(node: Node, anchor: string): unknown {
-    const [before, tags, deepest, level] = [
-      this.#reading.counted,
-      this.#replaced.length,
-      this.#deepest,
-      this.#keys.length,
-    ];
-    this.#anchors.set(anchor, undefined);
-    this.#anchored.add(this.#keys[0] ?? '');
-    this.#deepest = level;
-    const value = this.#ownValue(node);
-    const { values, characters } = this.#reading.counted;
-    const replaced = this.#replaced.slice(tags).map((path) => path.slice(level));
-    const cost = { values: values - before.values, characters: characters - before.characters };
-    // An anchor of the same name within the value comes later, and wins.
-    if (this.#anchors.get(anchor) === undefined)
-      this.#anchors.set(anchor, { value, ...cost, depth: this.#deepest - level, replaced });
-    this.#deepest = Math.max(deepest, this.#deepest);
-    return value;
-  }
-
-  #aliasValue(alias: Alias): unknown {
-    const { source } = alias;
-    const anchored = this.#anchors.get(source);
-    if (!this.#anchors.has(source)) throw this.#invalid(alias, `no anchor &${source} stands before this alias`);
-    if (anchored === undefined) throw this.#invalid(alias, `the anchor &${source} contains itself`);
-    this.#count(anchored.values, anchored.characters, anchored.depth);
-    for (const path of anchored.replaced) this.#replace(path);
-    return anchored.value;
-  }
-
-  #count(values: number, characters: number, depth: number): void {
-    this.#reading.countValues(values, this.#path);
-    this.#reading.countCharacters(characters, this.#path);
-    this.#deepest = Math.max(this.#deepest, this.#keys.length + depth);
-    if (this.#deepest > MAX_DEPTH) throw tooDeep(this.#path);
-  }
-
-  #replace(inside: Path): void {
-    this.#count(this.#keys.length + inside.length, 0, 0);
-    this.#replaced.push([...this.#keys, ...inside]);
-  }
-
-  #listValue(items: readonly unknown[]): unknown[] {
-    return items.map((item, i) => this.#valueAt(`[${i}]`, item)).filter((value) => value !== REMOVED);
-  }
-
-  #valueAt(key: string, node: unknown): unknown {
-    this.#keys.push(key);
-    const value = this.#valueOf(node);
-    this.#keys.pop();
-    return value;
-  }
-
-  #mapValue({ items }: YAMLMap): YamlMap {
-    const map = newMap();
-    const seen = new Set<string>();
-    const merged: YamlMap[] = [];
-    for (const { key: keyNode, value: node } of items) {
-      const key = this.#keyOf(keyNode);
-      const isMerge = key === '<<' && isScalar(keyNode) && keyNode.type === 'PLAIN';
-      if (seen.has(key) && !isMerge) throw this.#invalid(keyNode, `the key ${excerpt(key)} is there twice`);
-      if (seen.has(key)) this.#warn(keyNode, 'Docker refuses a second << in a map; write <<: [*one, *other]');
-      seen.add(key);
-      if (isMerge) {
-        const sources = isSeq(node) && node.anchor === undefined ? node.items : [node];
-        for (const source of sources.flatMap((item) => itemsOf(this.#valueOf(item)))) {
-          if (!isMap(source)) throw this.#invalid(keyNode, '<< needs a map or a list of maps');
-          merged.push(source);
-        }
-      } else {
-        const value = this.#valueAt(key, node);
-        if (value !== REMOVED) map[key] = value;
-      }
-    }
-    if (merged.length === 0) return map;
-    // The map's own keys win, then those of the first source.
-    const all = newMap();
-    for (const source of merged) for (const key in source) if (!(key in all)) all[key] = source[key];
-    return Object.assign(all, map);
-  }
-
-  #keyOf(node: unknown): string {
-    if (isScalar(node) && node.anchor === undefined) {
-      const key = textOf(node.value);
-      this.#reading.countCharacters(key.length, this.#path);
-      if (typeof scalarOf(node) !== 'string') this.#warn(node, `Docker refuses the key ${key} without quotes`);
-      return key;
-    }
-    const key = this.#valueOf(node);
-    if (typeof key === 'object' || key === REMOVED) throw this.#invalid(node, 'a key must be a text');
-    return String(key);
-  }
-
-  #line(node: unknown): string {
-    return `line ${this.#lineOf((isNode(node) && node.range?.[0]) || 0)}`;
-  }
-
-  #warn(node: unknown, text: string): void {
-    this.#reading.note({ text: `${this.#path}, ${this.#line(node)}: ${text}` });
-  }
-
-  #invalid(node: unknown, why: string): ClusterError {
-    return new ClusterError(`${this.#path} is not valid YAML: ${this.#line(node)}: ${why}`);
+function treesOf(text: string, path: string): Tree[] {
+  try {
+    return yamlTrees(text, path);
+  } catch (error) {
+    throw error instanceof TextError ? new ClusterError(error.message) : error;
   }
 }
 
-function scalarOf(node: Node): unknown {
-  if (!isScalar(node)) return null;
-  const text = node.source ?? textOf(node.value);
-  if (node.tag === undefined) return node.type === 'PLAIN' ? plainScalar(text) : text;
-  const tag = node.tag.replace(STANDARD_TAG, '');
-  if (tag === 'binary') return Buffer.from(text, 'base64').toString();
-  return /^(?:int|float|bool|null|timestamp|!)$/.test(tag) ? plainScalar(text) : text;
+/** @param seenAnchors the values with an anchor that were read; a second visit comes from an alias */
+function layerOf(root: Tree, path: string, reading: Reading, seenAnchors: Set<Tree>): Layer | undefined {
+  const replaced: Path[] = [];
+  const anchored = new Set<string>();
+  const warn = ({ line }: Tree, text: string): void => reading.note({ text: `${path}, line ${line}: ${text}` });
+
+  const readValue = (tree: Tree, at: Path): unknown => {
+    const isReplacing = tree.tag === '!reset' || tree.tag === '!override';
+    reading.countValues(isReplacing ? 1 + at.length : 1, path);
+    if ('text' in tree) reading.countCharacters(tree.text.length, path);
+    if (tree.anchor !== undefined && !seenAnchors.has(tree)) anchored.add(at[0] ?? '');
+    if (tree.anchor !== undefined) seenAnchors.add(tree);
+    const value =
+      tree.kind === 'map' ? readMap(tree, at) : tree.kind === 'list' ? readList(tree.items, at) : scalarOf(tree);
+    if (isReplacing) replaced.push(at);
+    return tree.tag === '!reset' ? REMOVED : value;
+  };
+
+  const readList = (items: readonly Tree[], at: Path): unknown[] =>
+    items.map((item, i) => readValue(item, [...at, `[${i}]`])).filter((value) => value !== REMOVED);
+
+  // Docker removes a member with !reset before it merges, so the members as they are written count.
+  const readMap = ({ written = [] }: MapTree, at: Path): YamlMap => {
+    const [own, inherited] = [newMap(), newMap()];
+    const firstMerge = written.find(({ merged }) => merged);
+    for (const { key, value: tree, merged } of written) {
+      reading.countCharacters(key.text.length, path);
+      if (typeof scalarOf(key) !== 'string') warn(key, `Docker refuses the key ${key.text} without quotes`);
+      if (merged && key !== firstMerge?.key) warn(key, 'Docker refuses a second << in a map; write <<: [*one, *other]');
+      for (const source of merged ?? [])
+        for (const [name, value] of Object.entries(mapOf(readValue(source, at))))
+          if (!(name in inherited)) inherited[name] = value;
+      const value = merged ? REMOVED : readValue(tree, [...at, key.text]);
+      if (value !== REMOVED) own[key.text] = value;
+    }
+    return firstMerge ? Object.assign(inherited, own) : own;
+  };
+
+  const content = readValue(root, []);
+  if (content === null) return undefined;
+  if (!isMap(content)) throw new ClusterError(`${path} has no services: it must be a map`);
+  return { path, content, replaced, anchored };
+}
+
+function scalarOf({ kind, tag = '', text }: Scalar): unknown {
+  if (kind === 'binary') return Buffer.from(text, 'base64').toString();
+  return kind === 'plain' || /^!(?:!(?:int|float|bool|null|timestamp))?$/.test(tag) ? plainScalar(text) : text;
 }

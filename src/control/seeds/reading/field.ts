@@ -1,9 +1,9 @@
 import type { KafkaError } from '../../../base/kafka-error.ts';
 import { closest } from '../../../base/text/closest.ts';
+import { isNull, type Tree } from '../../../base/text/tree.ts';
 import { shown } from '../../options.ts';
-import { type Place, seedError, type Tree } from './tree.ts';
+import { type Place, seedError } from './place.ts';
 
-const NULL = /^(?:null|Null|NULL|~|)$/;
 const JSON_WORD = /^(?:true|false|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][-+]?\d+)?)$/;
 const LONE_SURROGATE = /\p{Cs}/u;
 const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
@@ -56,7 +56,7 @@ export class Field {
   }
 
   get isNull(): boolean {
-    return this.#tree.kind === 'plain' && NULL.test(this.#tree.text);
+    return isNull(this.#tree);
   }
 
   error(problem: string): KafkaError {
@@ -162,7 +162,7 @@ export class Field {
       return `{${members.map(({ key, value }) => `${key.json ?? JSON.stringify(key.text)}:${this.json(value)}`).join()}}`;
     }
     if (tree.kind === 'binary') throw this.error('has !!binary inside, which JSON cannot hold');
-    if (tree.kind === 'plain' && NULL.test(tree.text)) return 'null';
+    if (isNull(tree)) return 'null';
     return tree.kind === 'plain' && JSON_WORD.test(tree.text) ? tree.text : (tree.json ?? JSON.stringify(tree.text));
   }
 }

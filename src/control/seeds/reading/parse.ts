@@ -8,9 +8,10 @@ import { TOPIC_TABLE } from '../../../configs/topic-configs.ts';
 import { shown } from '../../options.ts';
 import { GROUP, REFERENCE, SCHEMA, SCHEMA_TYPES, SEED, TOPIC } from '../fields.ts';
 import type { SeedSource } from '../memory.ts';
+import { readDocument } from './document.ts';
 import { Field, hintFor } from './field.ts';
+import { type Place, seedError } from './place.ts';
 import { type ParsedRecord, readLines, readRecord } from './records.ts';
-import { jsonTree, type Place, seedError, type Tree } from './tree.ts';
 
 const MAX_REPLICAS = 0x7fff;
 const TOPIC_NAME = /^(?!\.\.?$)[a-zA-Z0-9._-]{1,249}$/;
@@ -195,15 +196,12 @@ function checkUnique<T extends { readonly place: Place }>(parts: readonly T[], n
   }
 }
 
-async function treeOf({ text, name }: SeedSource): Promise<Tree> {
-  if (parseObject(text) !== undefined) return jsonTree(text, name);
-  return (await import('./yaml.ts')).yamlTree(text, name);
-}
-
 /** Throws KafkaError INVALID_REQUEST with the file, the line and the field. */
 export async function parseSeed(source: SeedSource, readFile: FileReader): Promise<ParsedSeed> {
   // Fields that begin with `x-` hold anchors, as in compose files.
-  const fields = new Field(await treeOf(source), source.name).fields(SEED, (name) => name.startsWith('x-'));
+  const fields = new Field(await readDocument(source.text, source.name), source.name).fields(SEED, (name) =>
+    name.startsWith('x-'),
+  );
   const topics = (fields.topics?.items() ?? []).map((topic) => readTopic(topic, readFile));
   const schemas = (fields.schemas?.items() ?? []).map((schema) => readSchema(schema, readFile));
   const groups = (fields.groups?.items() ?? []).map(readGroup);

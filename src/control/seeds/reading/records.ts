@@ -9,7 +9,7 @@ import { type RecordFromJson, type RecordHeader, recordFromJson } from '../../..
 import { shown } from '../../options.ts';
 import { RECORD } from '../fields.ts';
 import { Field } from './field.ts';
-import { type Place, seedError } from './tree.ts';
+import { type Place, seedError } from './place.ts';
 
 const TIME_FORMS = 'a time such as -2h, 8d ago, +5m, now, 2026-12-17T06:00Z or milliseconds since 1970';
 const HEADER = { entries: { name: true, value: true } };

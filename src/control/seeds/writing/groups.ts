@@ -8,7 +8,7 @@ import { allSucceeded } from '../../../client/results.ts';
 import { partitionName, type TopicPartition } from '../../../client/types.ts';
 import { hintFor } from '../reading/field.ts';
 import { checkPartitions, type ParsedGroup } from '../reading/parse.ts';
-import { seedError } from '../reading/tree.ts';
+import { seedError } from '../reading/place.ts';
 import type { KnownTopic } from './topics.ts';
 
 /** The offsets that a seed's numbers refer to: those of its own records, or of the present ones when it writes none. */

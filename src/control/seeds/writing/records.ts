@@ -3,8 +3,8 @@ import { partitionOfKey } from '../../../client/producer/partitioner.ts';
 import type { ProducerRecord } from '../../../client/producer/producer.ts';
 import { BatchBuilder } from '../../../records/batch-builder.ts';
 import { checkPartitions, type ParsedTopic } from '../reading/parse.ts';
+import { seedError } from '../reading/place.ts';
 import type { ParsedRecord } from '../reading/records.ts';
-import { seedError } from '../reading/tree.ts';
 import type { KnownTopic } from './topics.ts';
 
 /** More than a batch adds to one record, and than a record adds to a header. */

@@ -8,8 +8,8 @@ import { defaultEnvironment } from '../../../client/environment.ts';
 import type { SchemaRegistry, TopicEncoder } from '../../../registry/index.ts';
 import type { Session } from '../../session.ts';
 import type { ParsedSchema, ParsedTopic } from '../reading/parse.ts';
+import { seedError } from '../reading/place.ts';
 import type { ParsedRecord } from '../reading/records.ts';
-import { seedError } from '../reading/tree.ts';
 
 /** The ids of registered schemas, in the order of the seed. */
 export type SchemaIds = readonly number[];

@@ -17,7 +17,7 @@ import { alterEverywhere, untilPartitionsKnown } from '../../topic-changes.ts';
 import { checkOwnTopics, claimTopics, createOwnTopics, deleteOwnTopics, withRunMark } from '../../use/ownership.ts';
 import type { TopicShape } from '../memory.ts';
 import type { ParsedTopic } from '../reading/parse.ts';
-import { seedError } from '../reading/tree.ts';
+import { seedError } from '../reading/place.ts';
 
 const MAX_ROUNDS = 5;
 

@@ -1,7 +1,11 @@
-/** Parses the text of a compose file into YAML's syntax trees, within the limits. */
+/** Parses text into the syntax trees of the package `yaml`, within limits on time and memory. */
 import { Composer, CST, type Document, Lexer, LineCounter, Parser } from 'yaml';
-import { ClusterError } from '../../layout.ts';
-import { MAX_DEPTH, MAX_VALUES, tooDeep, tooManyValues } from './reading.ts';
+import { count } from './counts.ts';
+import { TextError } from './decode.ts';
+import { MAX_DEPTH, tooDeep } from './tree.ts';
+
+export const MAX_VALUES = 500_000;
+export const MAX_CHARACTERS = 32_000_000;
 
 export interface ParsedYaml {
   readonly documents: readonly Document.Parsed[];
@@ -15,23 +19,32 @@ const MAX_REPAIR_WORK = 8_000_000;
 const QUOTED = /"[^"\\]*(?:\\.[^"\\]*)*"|'[^']*(?:''[^']*)*'/sy;
 const IN_BRACKETS = new RegExp(`(?<=[\\s[{,:])(?:${QUOTED.source})|(?<=\\s)#[^\\n]*|[[\\]{}]`, 'gs');
 
-/** Throws ClusterError with the line of the first error. */
-export function parseYaml(original: string, path: string): ParsedYaml {
-  const text = withIndentedValues(original.replaceAll(/\r\n?/g, '\n'), path);
+export function invalidYaml(name: string, line: number, why: string): TextError {
+  return new TextError(name, 'malformed', `is not valid YAML: line ${line}: ${why.slice(0, 200)}`);
+}
+
+export function tooLarge(name: string, unit: 'values' | 'characters'): TextError {
+  const limit = count(unit === 'values' ? MAX_VALUES : MAX_CHARACTERS);
+  return new TextError(name, 'too large', `has more than ${limit} ${unit} when its aliases are replaced`);
+}
+
+/** Throws TextError with the line of the first error. */
+export function parseYaml(original: string, name: string): ParsedYaml {
+  const text = withIndentedValues(original.replaceAll(/\r\n?/g, '\n'), name);
   const lines = new LineCounter();
   const parser = new Parser(lines.addNewLine);
   lines.addNewLine(0);
   function* tokens(): Generator<CST.Token> {
     for (const token of new Lexer().lex(text)) {
       for (const part of parser.next(token)) yield part.type === 'error' ? fail(part.offset, part.message) : part;
-      if (parser.stack.length > MAX_DEPTH + 2) throw tooDeep(path);
+      if (parser.stack.length > MAX_DEPTH + 2) throw tooDeep(name);
     }
     yield* parser.end();
   }
   const lineOf = (offset: number): number => lines.linePos(offset).line;
-  let failure: ClusterError | undefined;
+  let failure: TextError | undefined;
   const fail = (offset: number, why: string): never => {
-    failure ??= new ClusterError(`${path} is not valid YAML: line ${lineOf(offset)}: ${why.slice(0, 200)}`);
+    failure ??= invalidYaml(name, lineOf(offset), why);
     throw failure;
   };
   // The library's own check of keys takes time with the square of their number.
@@ -50,10 +63,10 @@ export function parseYaml(original: string, path: string): ParsedYaml {
  * Indents the further lines of values in quotes or brackets. YAML demands this, but Docker does not, and many files have a
  * closing quote below its key. Spaces at the start of such lines mean nothing.
  */
-function withIndentedValues(original: string, path: string): string {
+function withIndentedValues(original: string, name: string): string {
   let text = original;
   for (let work = 0; ; work += text.length) {
-    const start = firstBrokenValue(text, path);
+    const start = firstBrokenValue(text, name);
     const end = start === undefined || work > MAX_REPAIR_WORK ? undefined : endOfValue(text, start);
     if (start === undefined || end === undefined) return text;
     const value = text.slice(start, end);
@@ -64,7 +77,7 @@ function withIndentedValues(original: string, path: string): string {
 }
 
 /** Returns the start of the first value whose quote or bracket is not closed for YAML. Counts the values on its way. */
-function firstBrokenValue(text: string, path: string): number | undefined {
+function firstBrokenValue(text: string, name: string): number | undefined {
   let [offset, values, depth, outerStart] = [0, 0, 0, 0];
   let broken: number | undefined;
   let isText = false;
@@ -73,10 +86,10 @@ function firstBrokenValue(text: string, path: string): number | undefined {
     isText = type === 'scalar';
     // The scalar before a colon was a key. Other signs and line ends cost memory, too.
     values += VALUE_TOKEN.test(type) ? 1 : type === 'map-value-ind' ? -0.5 : type === 'text' ? 0 : 0.25;
-    if (values > MAX_VALUES) throw tooManyValues(path);
+    if (values > MAX_VALUES) throw tooLarge(name, 'values');
     if (type === 'flow-seq-start' || type === 'flow-map-start') {
       if (depth === 0) outerStart = offset;
-      if (++depth > MAX_DEPTH && broken === undefined) throw tooDeep(path);
+      if (++depth > MAX_DEPTH && broken === undefined) throw tooDeep(name);
     } else if (type === 'flow-seq-end' || type === 'flow-map-end') {
       depth = Math.max(0, depth - 1);
     } else if (type === 'flow-error-end' || (type.endsWith('quoted-scalar') && endOfValue(token, 0) !== token.length)) {

@@ -1,0 +1,72 @@
+/** The values of a file in YAML or JSON. Each has its line, and a scalar has its text as it was written. */
+import { TextError } from './decode.ts';
+import { JsonReader, unquoted } from './json-reader.ts';
+
+export const MAX_DEPTH = 200;
+
+interface Marked {
+  readonly line: number;
+  /** The tag of YAML, such as `!!str` or `!reset`. */
+  readonly tag?: string | undefined;
+  /** The name of the value's anchor. Its aliases are the same object. */
+  readonly anchor?: string | undefined;
+}
+
+export interface Scalar extends Marked {
+  /** `plain` has no quotes, so it may be a number, a flag or null. The text of `binary` is base64. */
+  readonly kind: 'plain' | 'quoted' | 'binary';
+  readonly text: string;
+  /** The string with its quotes and escapes, when the file is JSON. */
+  readonly json?: string;
+}
+
+export interface Member {
+  readonly key: Scalar;
+  readonly value: Tree;
+  /** The maps that the merge key `<<` names. */
+  readonly merged?: readonly MapTree[];
+}
+
+export interface MapTree extends Marked {
+  readonly kind: 'map';
+  /** The members, with those of merged maps in the place of `<<`. */
+  readonly members: ReadonlyMap<string, Member>;
+  /** The members as they are written in YAML. */
+  readonly written?: readonly Member[];
+}
+
+export type Tree = Scalar | MapTree | (Marked & { readonly kind: 'list'; readonly items: readonly Tree[] });
+
+export function isNull(tree: Tree): boolean {
+  return tree.kind === 'plain' && /^(?:null|Null|NULL|~|)$/.test(tree.text);
+}
+
+export function tooDeep(name: string): TextError {
+  return new TextError(name, 'too large', `is nested more than ${MAX_DEPTH} levels deep`);
+}
+
+/** Reads valid JSON, many times faster than YAML. Throws TextError. */
+export function jsonTree(text: string, name: string): Tree {
+  const reader = new JsonReader(text);
+  const scalarOf = (json: string): Scalar =>
+    json[0] === '"'
+      ? { kind: 'quoted', line: reader.line, text: unquoted(json), json }
+      : { kind: 'plain', line: reader.line, text: json };
+  const readTree = (depth: number): Tree => {
+    const kind = reader.enter();
+    if (kind === undefined) return scalarOf(reader.scalar());
+    if (depth > MAX_DEPTH) throw tooDeep(name);
+    const { line } = reader;
+    const items: Tree[] = [];
+    const members = new Map<string, Member>();
+    while (reader.hasMember()) {
+      const key = kind === 'object' ? scalarOf(reader.name()) : undefined;
+      if (key && members.has(key.text))
+        throw new TextError(name, 'malformed', `has the key ${key.json} twice, in line ${key.line}`);
+      if (key) members.set(key.text, { key, value: readTree(depth + 1) });
+      else items.push(readTree(depth + 1));
+    }
+    return kind === 'array' ? { kind: 'list', line, items } : { kind: 'map', line, members };
+  };
+  return readTree(0);
+}

@@ -1,0 +1,123 @@
+/** The reader of YAML. It replaces aliases and merge keys, and converts no scalar, so `007` and `no` stay as they are. */
+import { isAlias, isMap, isNode, isScalar, isSeq, type Node, type YAMLMap } from 'yaml';
+import { isNull, MAX_DEPTH, type MapTree, type Member, type Tree, tooDeep } from './tree.ts';
+import { invalidYaml, MAX_CHARACTERS, MAX_VALUES, parseYaml, tooLarge } from './yaml-syntax.ts';
+
+/** The value of an anchor, and all that a copy of it costs. */
+interface Anchored {
+  readonly tree: Tree;
+  readonly values: number;
+  readonly characters: number;
+  readonly depth: number;
+}
+
+/**
+ * Returns a tree for each document. The limits count each use of an alias, so a caller may walk the whole tree. Throws TextError.
+ * @param check is called once for each value that is written
+ */
+export function yamlTrees(text: string, name: string, check: (tree: Tree) => void = () => {}): Tree[] {
+  const { documents, lineOf } = parseYaml(text, name);
+  const builder = new TreeBuilder(name, lineOf, check);
+  return documents.map(({ contents }) => builder.treeOf(contents, 0, 1));
+}
+
+class TreeBuilder {
+  readonly #name: string;
+  readonly #lineOf: (offset: number) => number;
+  readonly #check: (tree: Tree) => void;
+  /** An anchor is undefined while its own value is read. */
+  readonly #anchors = new Map<string, Anchored | undefined>();
+  #values = 0;
+  #characters = 0;
+  /** The deepest level that was reached within the innermost open anchor. */
+  #deepest = 0;
+
+  constructor(name: string, lineOf: (offset: number) => number, check: (tree: Tree) => void) {
+    this.#name = name;
+    this.#lineOf = lineOf;
+    this.#check = check;
+  }
+
+  /** @param outerLine the line of a value that is left out */
+  treeOf(node: unknown, depth: number, outerLine: number): Tree {
+    if (!isNode(node)) return { kind: 'plain', line: outerLine, text: '' };
+    const line = this.#lineOf(node.range?.[0] ?? 0);
+    if (isAlias(node)) return this.#aliasedTree(node.source, depth, line);
+    if (node.anchor === undefined) return this.#ownTree(node, depth, line);
+    const [values, characters, deepest] = [this.#values, this.#characters, this.#deepest];
+    this.#anchors.set(node.anchor, undefined);
+    this.#deepest = depth;
+    const tree = this.#ownTree(node, depth, line);
+    const cost = { values: this.#values - values, characters: this.#characters - characters };
+    // An anchor of the same name within the value comes later, and wins.
+    if (this.#anchors.get(node.anchor) === undefined)
+      this.#anchors.set(node.anchor, { tree, ...cost, depth: this.#deepest - depth });
+    this.#deepest = Math.max(deepest, this.#deepest);
+    return tree;
+  }
+
+  #aliasedTree(anchor: string, depth: number, line: number): Tree {
+    const anchored = this.#anchors.get(anchor);
+    if (!this.#anchors.has(anchor))
+      throw invalidYaml(this.#name, line, `no anchor &${anchor} stands before this alias`);
+    if (anchored === undefined) throw invalidYaml(this.#name, line, `the anchor &${anchor} contains itself`);
+    this.#count(anchored.values, anchored.characters, depth + anchored.depth);
+    return anchored.tree;
+  }
+
+  #count(values: number, characters: number, depth: number): void {
+    this.#values += values;
+    this.#characters += characters;
+    this.#deepest = Math.max(this.#deepest, depth);
+    if (depth > MAX_DEPTH) throw tooDeep(this.#name);
+    if (this.#values > MAX_VALUES) throw tooLarge(this.#name, 'values');
+    if (this.#characters > MAX_CHARACTERS) throw tooLarge(this.#name, 'characters');
+  }
+
+  #ownTree(node: Node, depth: number, line: number): Tree {
+    const text = isScalar(node) ? (node.source ?? '') : '';
+    this.#count(1, text.length, depth);
+    const marks = { line, tag: node.tag?.replace('tag:yaml.org,2002:', '!!'), anchor: node.anchor };
+    const isPlain = marks.tag === undefined && isScalar(node) && node.type === 'PLAIN';
+    const tree: Tree = isMap(node)
+      ? { kind: 'map', ...marks, ...this.#membersOf(node, depth + 1, line) }
+      : isSeq(node)
+        ? { kind: 'list', ...marks, items: node.items.map((item) => this.treeOf(item, depth + 1, line)) }
+        : { kind: marks.tag === '!!binary' ? 'binary' : isPlain ? 'plain' : 'quoted', ...marks, text };
+    this.#check(tree);
+    return tree;
+  }
+
+  /** The map's own keys win, then those of the first merged map. */
+  #membersOf({ items }: YAMLMap, depth: number, line: number): Pick<MapTree, 'members' | 'written'> {
+    const members = new Map<string, Member>();
+    const ownKeys = new Set<string>();
+    const written = items.map((item): Member => {
+      // A key does not count as a value.
+      this.#values--;
+      const key = this.treeOf(item.key, depth, line);
+      if (key.kind !== 'plain' && key.kind !== 'quoted')
+        throw invalidYaml(this.#name, key.line, 'a key must be a text; a value that begins with {{ needs quotes');
+      const value = this.treeOf(item.value, depth, key.line);
+      if (key.text === '<<' && (key.kind === 'plain' || key.tag === '!!merge')) {
+        const merged = this.#mapsIn(value, key.line);
+        for (const map of merged)
+          for (const [name, member] of map.members) members.set(name, members.get(name) ?? member);
+        return { key, value, merged };
+      }
+      if (ownKeys.has(key.text))
+        throw invalidYaml(this.#name, key.line, `the key ${JSON.stringify(key.text.slice(0, 80))} is there twice`);
+      ownKeys.add(key.text);
+      members.set(key.text, { key, value });
+      return { key, value };
+    });
+    return { members, written };
+  }
+
+  #mapsIn(tree: Tree, line: number): MapTree[] {
+    if (tree.kind === 'list') return tree.items.flatMap((item) => this.#mapsIn(item, line));
+    if (tree.kind === 'map') return [tree];
+    if (isNull(tree)) return [];
+    throw invalidYaml(this.#name, line, '<< needs a map or a list of maps');
+  }
+}
