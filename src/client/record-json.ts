@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import { messageOf } from '../base/errors.ts';
-import { similarName } from '../base/text/closest.ts';
+import { plainName, sameName, similarName } from '../base/text/closest.ts';
 import { jsonMembers } from '../base/text/json-members.ts';
 import { compactJson, depthOfJson, JsonReader, MAX_JSON_DEPTH, unquoted } from '../base/text/json-reader.ts';
 
@@ -87,9 +87,11 @@ function field(name: 'key' | 'value', bytes: Buffer | null): Record<string, stri
 /** An error for a text that is not a record; the message describes the problem. */
 export class RecordFormatError extends Error {}
 
+/** An error for an object that has no field `value`, and so may be no record at all. */
+export class NoValueError extends RecordFormatError {}
+
 const MAX_SHOWN_LENGTH = 100;
 const GUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
-const LONE_SURROGATE = /\p{Surrogate}/u;
 
 const FIELDS_OF = {
   key: { encoding: 'keyEncoding', schema: 'keySchema', decoded: 'decodedKey' },
@@ -116,14 +118,6 @@ const RECORD: Fields = {
 };
 const HEADER: Fields = { used: ['key', 'keyEncoding', 'value', 'valueEncoding'], ignored: [] };
 const SCHEMA: Fields = { used: ['id', 'guid', 'type', 'message', 'original'], ignored: [] };
-/** The names that other tools have for the fields, in lower case and without separators. */
-const OTHER_NAMES: ReadonlyMap<string, string> = new Map([
-  ['ts', 'timestamp'],
-  ['time', 'timestamp'],
-  ['payload', 'value'],
-  ['encoding', 'valueEncoding'],
-  ['topicname', 'topic'],
-]);
 
 /** The JSON texts of the members of an object. JavaScript's own values would change numbers and the order of members. */
 type Members = ReadonlyMap<string, string>;
@@ -133,8 +127,13 @@ type OnUnknownField = (name: string) => void;
  * Reads the JSON of {@link recordToJson}, and also JSON that people write by hand. Only `value` is required, headers may be an
  * object, and a value may be any JSON, which is then sent as it is written, without blanks. Throws RecordFormatError, also for a
  * field that is nearly a known one. Other unknown fields are reported and passed over.
+ * @param readTime converts a timestamp that is a string; without it, such a timestamp is refused
  */
-export function recordFromJson(text: string, onUnknownField: OnUnknownField = () => {}): RecordFromJson {
+export function recordFromJson(
+  text: string,
+  onUnknownField: OnUnknownField = () => {},
+  readTime?: (text: string) => number | undefined,
+): RecordFromJson {
   try {
     JSON.parse(text);
   } catch (error) {
@@ -143,13 +142,17 @@ export function recordFromJson(text: string, onUnknownField: OnUnknownField = ()
   if (!text.trimStart().startsWith('{')) throw new RecordFormatError('it is not a JSON object');
   const members = membersOf(text);
   if (!members.has('value') && ![...members.keys()].some((name) => meantField(name, RECORD) === 'value')) {
-    throw new RecordFormatError('it has no "value"; a line that is itself the value is sent without --input json');
+    throw new NoValueError('it has no "value"');
   }
   checkNames(members, RECORD, onUnknownField);
+  const time = members.get('timestamp');
   return {
     topic: optionalText(members, 'topic'),
     partition: optionalNumber(members, 'partition', 'a number from 0'),
-    timestampMs: optionalNumber(members, 'timestamp', 'a number of ms since 1970'),
+    timestampMs:
+      readTime && time?.startsWith('"')
+        ? readTime(unquoted(time))
+        : optionalNumber(members, 'timestamp', 'a number of ms since 1970'),
     headers: headersOf(members.get('headers'), onUnknownField),
     key: bytesOf(members, 'key'),
     value: bytesOf(members, 'value'),
@@ -174,11 +177,12 @@ function membersOf(object: string): Members {
 }
 
 function meantField(name: string, { used }: Fields): string | undefined {
-  const plain = name.toLowerCase().replaceAll(/[\s._-]/g, '');
+  const plain = plainName(name);
   const letters = (word: string): string => [...word.toLowerCase()].sort().join('');
-  const other = OTHER_NAMES.get(plain);
   return (
-    used.find((known) => known === other || (known.length === plain.length && letters(known) === letters(plain))) ??
+    // The facts about a schema may stand beside those of other programs, such as `name` or `format`.
+    (used === SCHEMA.used ? undefined : sameName(name, used)) ??
+    used.find((known) => known.length === plain.length && letters(known) === letters(plain)) ??
     similarName(plain, used)
   );
 }
@@ -237,19 +241,22 @@ function bytesOf(members: Members, name: 'key' | 'value'): Buffer | null {
   return bytes;
 }
 
+/** The text that JSON gives to a key, value or header: a string without its quotes, and other JSON as it is written, without blanks. */
+export function contentOfJson(json: string): string | null {
+  return json === 'null' ? null : json.startsWith('"') ? unquoted(json) : compactJson(json);
+}
+
 function plainBytes(name: string, text: string): Buffer | null {
-  if (text === 'null') return null;
-  if (text.startsWith('"'))
-    return Buffer.from(text.includes('\\u') ? wellFormed(name, unquoted(text)) : unquoted(text));
   if (text.length > 2 * MAX_JSON_DEPTH && depthOfJson(text) > MAX_JSON_DEPTH) {
     throw new RecordFormatError(`"${name}" is nested more than ${MAX_JSON_DEPTH} levels deep`);
   }
-  return Buffer.from(compactJson(text));
+  const content = contentOfJson(text);
+  return content === null ? null : Buffer.from(text.includes('\\u') ? wellFormed(name, content) : content);
 }
 
 /** Node would write U+FFFD for half a character. */
 function wellFormed(name: string, text: string): string {
-  if (!LONE_SURROGATE.test(text)) return text;
+  if (text.isWellFormed()) return text;
   throw new RecordFormatError(`"${name}" has half a surrogate pair, which UTF-8 cannot hold`);
 }
 

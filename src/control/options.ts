@@ -1,6 +1,6 @@
 /** Texts for options and fields that a call does not have. */
 import { KafkaError } from '../base/kafka-error.ts';
-import { closest } from '../base/text/closest.ts';
+import { closest, sameName } from '../base/text/closest.ts';
 
 const MAX_SHOWN_LENGTH = 200;
 
@@ -13,32 +13,18 @@ export function shown(value: unknown): string {
   return text.length > MAX_SHOWN_LENGTH ? `${text.slice(0, MAX_SHOWN_LENGTH)}…` : text;
 }
 
-/** Names of options in other programs, in lower case. */
-const OTHER_WORDS: Readonly<Record<string, string>> = {
-  numpartitions: 'partitions',
-  partitioncount: 'partitions',
-  topic: 'name',
-  configentries: 'configs',
-  config: 'configs',
-  configs: 'config',
-  properties: 'config',
-  messages: 'records',
-  numbrokers: 'brokers',
-  timestampms: 'timestamp',
-  timeout: 'timeoutMs',
-  delay: 'delayMs',
-  groupid: 'group',
-  keyencoding: 'keyBytes',
-  valueencoding: 'valueBytes',
-};
+/** The known name that a user probably meant. */
+export function meantName(word: string, known: readonly string[]): string | undefined {
+  // Any two short words are near each other.
+  return sameName(word, known) ?? (word.length > 2 ? closest(word.slice(0, 100), known)[0] : undefined);
+}
 
 /** A text for each name in `options` that is not in `known`. */
 export function unknownOptions(what: string, options: object, known: readonly string[]): string[] {
   return Object.keys(options)
     .filter((name) => !known.includes(name))
     .map((name) => {
-      const word = String(OTHER_WORDS[name.toLowerCase()]);
-      const [similar] = known.includes(word) ? [word] : closest(name, known);
+      const similar = meantName(name, known);
       const hint = similar === undefined ? `it takes ${known.join(', ') || 'none'}` : `did you mean ${similar}?`;
       return `${what} takes no option ${shown(name)}; ${hint}`;
     });

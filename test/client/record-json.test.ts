@@ -67,7 +67,7 @@ test('an unknown field is reported', () => {
 test.each([
   ['{"value": ', /^it is not valid JSON: /],
   ['[1]', /^it is not a JSON object$/],
-  ['{"id": 1}', /^it has no "value"; a line that is itself the value is sent without --input json$/],
+  ['{"id": 1}', /^it has no "value"$/],
   ['{"value": "a", "partition": -1}', /^"partition" must be a number from 0, received -1$/],
   ['{"value": "a", "timestamp": "now"}', /^"timestamp" must be a number of ms since 1970, received "now"$/],
   ['{"value": "a", "valueEncoding": "hex"}', /^"valueEncoding" must be "base64", received "hex"$/],

@@ -302,7 +302,7 @@ describe('bans', () => {
     {
       what: 'branch on the wording of a message; errors have a class, a code or a reason',
       pattern:
-        /\b(?:message|errorMessage|why|reason|warning|\w*[pP]roblem|(?:messageOf|MessageOf|Reason)\(\w+\)|String\(error\))\??\.(?:includes|startsWith|endsWith|match|search|indexOf)\(|\.(?:test|exec)\((?:[\w?]+\.)*(?:message|errorMessage|why|reason|warning|\w*[pP]roblem|\w*(?:[mM]essageOf|Reason)\(\w+\)|String\(error\))\)|(?<!typeof [\w.]*)\bmessage [!=]== ['`][^'`]/,
+        /\b(?:message|errorMessage|why|reason|warning|\w*[pP]roblem|(?:messageOf|MessageOf|Reason)\(\w+\)|String\(error\))\??\.(?:includes|startsWith|endsWith|match|search|indexOf|replace(?:All)?(?=\([/'`][^,]*[a-z]{2} ))\(|\.(?:test|exec)\((?:[\w?]+\.)*(?:message|errorMessage|why|reason|warning|\w*[pP]roblem|\w*(?:[mM]essageOf|Reason)\(\w+\)|String\(error\))\)|(?<!typeof [\w.]*)\bmessage [!=]== ['`][^'`]/,
       except: READERS_OF_FOREIGN_MESSAGES,
       inStrings: true,
     },

@@ -63,3 +63,40 @@ export function similarName(misspelled: string, names: Iterable<string>): string
   }
   return best;
 }
+
+/** The words that other programs have for options and fields, in lower case and without separators. */
+const OTHER_WORDS: ReadonlyMap<string, readonly string[]> = new Map(
+  Object.entries({
+    name: ['topic', 'topicname'],
+    topic: ['topicname'],
+    id: ['name', 'group', 'groupid'],
+    group: ['groupid'],
+    groups: ['consumergroups', 'offsets'],
+    subject: ['name'],
+    brokers: ['numbrokers'],
+    partitions: ['numpartitions', 'partitioncount'],
+    replicationFactor: ['replicas', 'replication', 'rf'],
+    config: ['configs', 'properties'],
+    configs: ['config', 'configentries', 'properties'],
+    records: ['messages', 'data'],
+    recordsFile: ['file', 'from', 'recordsfrom', 'jsonl'],
+    file: ['path', 'schemafile'],
+    type: ['schematype', 'format'],
+    timestamp: ['time', 'ts', 'timestampms'],
+    timeoutMs: ['timeout'],
+    delayMs: ['delay'],
+    value: ['payload'],
+    keyBytes: ['keyencoding'],
+    valueBytes: ['valueencoding'],
+    valueEncoding: ['encoding'],
+  }),
+);
+
+/** A name in lower case and without separators. */
+export const plainName = (name: string): string => name.toLowerCase().replaceAll(/[\s._-]/g, '');
+
+/** The known name that a word stands for in another spelling, or in another program. */
+export function sameName(word: string, known: readonly string[]): string | undefined {
+  const plain = plainName(word);
+  return known.find((name) => plainName(name) === plain || OTHER_WORDS.get(name)?.includes(plain));
+}

@@ -2,7 +2,8 @@ import * as v from 'valibot';
 import { jsonMembers } from '../../base/text/json-members.ts';
 import { defineCall } from '../call.ts';
 import { listOf, name, timeoutMs, wholeNumber } from '../fields.ts';
-import { exactRecords, recordFromJson, recordToJson, recordToWrite, storedRecord } from './json.ts';
+import { producerRecord, recordToWrite } from './fields.ts';
+import { exactRecords, storedRecord, storedRecordJson } from './json.ts';
 import { produce } from './produce.ts';
 import { readRecords, waitForRecords } from './read.ts';
 
@@ -23,7 +24,7 @@ export const RECORD_CALLS = {
         ),
       ),
     async run(session, input) {
-      await produce(session, input.topic, input.records.map(recordFromJson));
+      await produce(session, input.topic, input.records.map(producerRecord));
       return { count: input.records.length };
     },
   }),
@@ -40,7 +41,7 @@ export const RECORD_CALLS = {
       const records = await (input.count === undefined
         ? readRecords(session, input.topic)
         : waitForRecords(session, input.topic, input.count, input.timeoutMs));
-      return { records: records.map(recordToJson) };
+      return { records: records.map(storedRecordJson) };
     },
   }),
 };

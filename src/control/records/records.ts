@@ -3,7 +3,9 @@ import type { ProducerRecord } from '../../client/producer/producer.ts';
 import type { RecordCursor } from '../../records/record-cursor.ts';
 import type { TopicDecoder } from '../../registry/index.ts';
 import { mayHaveSchema } from '../../registry/serde/schema-marks.ts';
-import { unknownOption } from '../options.ts';
+import { checkFields } from '../call.ts';
+import { shown } from '../options.ts';
+import { producerRecord, recordFields } from './fields.ts';
 
 /** A key, value or header to write. An object is written as JSON. */
 export type Content = string | Uint8Array | object | null;
@@ -51,7 +53,8 @@ export interface StoredRecord {
   json(): unknown;
 }
 
-const RECORD_OPTIONS = ['key', 'value', 'headers', 'partition', 'timestamp', 'schema'];
+/** A program gives bytes as they are, so it has no fields for base64. */
+const { keyBytes: _key, valueBytes: _value, headerBytes: _headers, ...LIBRARY_FIELDS } = recordFields.entries;
 
 function refuseBigInt(_name: string, value: unknown): unknown {
   if (typeof value !== 'bigint') return value;
@@ -68,31 +71,17 @@ function bytesOf(content: Content | undefined): Buffer | null {
 /** Converts a test's record to the producer's form. Throws KafkaError INVALID_RECORD for an invalid record. */
 export function recordToProduce(record: string | RecordToWrite): RecordToProduce {
   if (typeof record === 'string') return { key: null, value: Buffer.from(record), headers: [], needsSchema: false };
-  if (typeof record !== 'object' || record === null) {
-    throw new KafkaError(
-      'INVALID_RECORD',
-      `a record is a text or { key, value, … }, received ${JSON.stringify(record)}`,
-    );
+  if (typeof record !== 'object' || record === null)
+    throw new KafkaError('INVALID_RECORD', `a record is a text or { key, value, … }, received ${shown(record)}`);
+  const headers = new Map(Object.entries(record.headers ?? {}).map(([name, value]) => [name, bytesOf(value)]));
+  // The fields are named, because a spread leaves out the getters of a class.
+  const { key, value, partition, timestamp, schema } = record;
+  const given = { ...record, key: bytesOf(key), value: bytesOf(value), headers, partition, timestamp, schema };
+  try {
+    return producerRecord(checkFields('a record', LIBRARY_FIELDS, given));
+  } catch (error) {
+    throw error instanceof KafkaError ? new KafkaError('INVALID_RECORD', error.message) : error;
   }
-  const wrong = unknownOption('a record', record, RECORD_OPTIONS);
-  if (wrong !== undefined) throw new KafkaError('INVALID_RECORD', wrong);
-  const { key, value, headers = {}, partition, timestamp, schema = false } = record;
-  if (typeof schema !== 'boolean') {
-    throw new KafkaError('INVALID_RECORD', `schema must be true or false, received ${JSON.stringify(schema)}`);
-  }
-  for (const [name, number] of Object.entries({ partition, timestamp })) {
-    if (number === undefined || (Number.isSafeInteger(number) && number >= 0)) continue;
-    const unit = name === 'timestamp' ? ' of milliseconds since 1970' : '';
-    throw new KafkaError('INVALID_RECORD', `${name} must be a whole number${unit}, received ${JSON.stringify(number)}`);
-  }
-  return {
-    key: bytesOf(key),
-    value: bytesOf(value),
-    headers: Object.entries(headers).map(([name, content]) => ({ key: name, value: bytesOf(content) })),
-    partition,
-    timestampMs: timestamp,
-    needsSchema: schema,
-  };
 }
 
 /** A stored record. The bytes are private fields, so that printing and comparing records ignores them. */

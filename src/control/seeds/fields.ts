@@ -1,7 +1,7 @@
 /** The fields of a seed. They describe it in openapi.json, and tell the reader the known names. */
 import * as v from 'valibot';
 import { flag, listOf, name, objectOf, oneOf, wholeNumber } from '../fields.ts';
-import { recordFields } from '../records/json.ts';
+import { recordFields } from '../records/fields.ts';
 import { TOPIC_FIELDS } from '../topics.ts';
 
 export const SCHEMA_TYPES = ['AVRO', 'PROTOBUF', 'JSON'] as const;

@@ -20,13 +20,7 @@ export function mismatch(place: Place | undefined, needed: string, received: Jso
   return new Error(`${path === '' ? '' : `${path}: `}${needed} is needed, received ${shown}`);
 }
 
-const LONE_SURROGATE = /\p{Surrogate}/u;
 export const WHOLE_CHARACTERS = 'a string without half a surrogate pair';
-
-/** False for a string that UTF-8 cannot hold. Node would write U+FFFD. */
-export function isWellFormed(text: string): boolean {
-  return !LONE_SURROGATE.test(text);
-}
 
 /** The text of a string in a payload. Throws Error when it is not UTF-8. */
 export function strictText(bytes: Buffer): string {

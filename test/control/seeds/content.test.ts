@@ -164,7 +164,10 @@ describe('refused', () => {
       '  - name: wrong\n    partitons: 3',
       /kafka.yaml:6: topics\[1\] has no field "partitons"; did you mean partitions\?/,
     ],
-    ['  - { name: wrong, partitions: 007 }', /:5: topics\[1\].partitions must be a whole number from 1 .*received 007/],
+    [
+      '  - { name: wrong, partitions: 007 }',
+      /:5: topics\[1\].partitions must be a whole number, 1 or more, received 007/,
+    ],
     ['  - { name: wrong, configs: { retension.ms: 1 } }', /:5: .* is no config of topics; did you mean retention.ms\?/],
     ['  - { name: wrong, configs: { retention.ms: 1e3 } }', /:5: topics\[1\].configs.retention.ms: Invalid value 1e3/],
     ['  - { name: wrong, replicationFactor: 2 }', /:5: topics\[1\]: wrong cannot be created/],
@@ -174,6 +177,11 @@ describe('refused', () => {
       '  - { name: wrong, records: [{ partition: 1 }] }',
       /:5: topics\[1\].records\[0\]: wrong has only the partition 0/,
     ],
+    [
+      '  - name: wrong\n    records:\n      - headerBytes:\n          - { name: h, value: x }',
+      /:8: topics\[1\].records\[0\].headerBytes\[0\].value must be bytes in base64, with padding, received x/,
+    ],
+    ['  - { name: wrong, records: [{ key: a, keyBytes: YQ== }] }', /:5: .* must be a record with only one of key and/],
     ['  - { name: wrong, records: [{ timestamp: soon }] }', /timestamp must be a time such as -2h/],
     ['  - { name: wrong, records: [{ timestamp: +2d }] }', /too far in the future/],
     ['  - { name: wrong, configs: { cleanup.policy: compact }, records: [a] }', /each record needs a key/],

@@ -1,42 +1,18 @@
+import * as v from 'valibot';
 import type { KafkaError } from '../../../base/kafka-error.ts';
-import { closest } from '../../../base/text/closest.ts';
 import { isNull, type Tree } from '../../../base/text/tree.ts';
-import { shown } from '../../options.ts';
+import { meantName, shown } from '../../options.ts';
+import { bytes } from '../../records/fields.ts';
 import { type Place, seedError } from './place.ts';
 
 const JSON_WORD = /^(?:true|false|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][-+]?\d+)?)$/;
-const LONE_SURROGATE = /\p{Cs}/u;
-const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
-const MAX_INT32 = 0x7fffffff;
+const BYTES = bytes('The text of !!binary.');
 /** Kafka's protocol has no longer strings. */
 const MAX_NAME_BYTES = 32_767;
-/** The words of other programs for the fields, in lower case and without separators. */
-const OTHER_WORDS: ReadonlyMap<string, readonly string[]> = new Map(
-  Object.entries({
-    name: ['topic', 'topicname'],
-    id: ['name', 'group', 'groupid'],
-    subject: ['name'],
-    partitions: ['numpartitions', 'partitioncount'],
-    replicationFactor: ['replicas', 'replication', 'rf'],
-    configs: ['configentries', 'properties'],
-    records: ['messages', 'data'],
-    recordsFile: ['file', 'from', 'recordsfrom', 'jsonl'],
-    file: ['path', 'schemafile'],
-    type: ['schematype', 'format'],
-    groups: ['consumergroups', 'offsets'],
-    timestamp: ['time', 'ts', 'timestampms'],
-    value: ['payload'],
-    keyBytes: ['keyencoding'],
-    valueBytes: ['valueencoding'],
-  }),
-);
 
 /** "did you mean", or else all names. */
 export function hintFor(word: string, known: readonly string[]): string {
-  const plain = (name: string): string => name.toLowerCase().replaceAll(/[-_. ]/g, '');
-  const same = known.find((name) => plain(name) === plain(word) || OTHER_WORDS.get(name)?.includes(plain(word)));
-  // Any two short words are near each other.
-  const similar = same ?? (word.length > 2 ? closest(word.slice(0, 100), known)[0] : undefined);
+  const similar = meantName(word, known);
   if (similar !== undefined) return `; did you mean ${similar}?`;
   return known.length === 0 || known.length > 12 ? '' : `; there are ${known.join(', ')}`;
 }
@@ -114,12 +90,8 @@ export class Field {
   text(expected = 'a text'): string {
     const tree = this.#tree;
     if ((tree.kind !== 'plain' && tree.kind !== 'quoted') || this.isNull) throw this.mustBe(expected);
-    return this.#whole(tree.text);
-  }
-
-  #whole(text: string): string {
-    if (LONE_SURROGATE.test(text)) throw this.error('has half a surrogate pair, which UTF-8 cannot hold');
-    return text;
+    if (!tree.text.isWellFormed()) throw this.error('has half a surrogate pair, which UTF-8 cannot hold');
+    return tree.text;
   }
 
   name(): string {
@@ -129,28 +101,32 @@ export class Field {
     return text;
   }
 
-  wholeNumber(min: number, max = MAX_INT32, expected = `a whole number from ${min} to ${max}`): number {
-    const text = this.text(expected);
-    if (!/^(?:0|-?[1-9]\d*)$/.test(text) || Number(text) < min || Number(text) > max) throw this.mustBe(expected);
-    return Number(text);
+  /** A scalar as the whole number or the flag that it spells, also in quotes. Any other value stays, for a schema to refuse. */
+  get literal(): unknown {
+    const text = 'text' in this.#tree && this.kind !== 'binary' ? this.#tree.text : '';
+    if (/^(?:true|false)$/i.test(text)) return text.toLowerCase() === 'true';
+    return /^(?:0|-?[1-9]\d*)$/.test(text) ? Number(text) : this.#tree;
   }
 
-  flag(): boolean {
-    const text = this.text('true or false').toLowerCase();
-    if (text !== 'true' && text !== 'false') throw this.mustBe('true or false');
-    return text === 'true';
+  /** A scalar without its blanks, because base64 may have several lines. */
+  get base64(): unknown {
+    return 'text' in this.#tree ? this.#tree.text.replaceAll(/\s/g, '') : this.#tree;
   }
 
-  base64(): Buffer {
-    const text = 'text' in this.#tree ? this.#tree.text.replaceAll(/\s/g, '') : '?';
-    if (text.length % 4 !== 0 || !BASE64.test(text)) throw this.mustBe('bytes in base64, with padding');
-    return Buffer.from(text, 'base64');
+  /** Checks the value, or the input that was made of it, with a schema of the calls. The error names the wrong part. */
+  as<T>(schema: v.GenericSchema<unknown, T>, input = this.literal): T {
+    const { issues, output } = v.safeParse(schema, input);
+    if (issues === undefined) return output;
+    const [{ path, message }] = issues;
+    const partOf = (field: Field, { key }: { key: unknown }): Field =>
+      (typeof key === 'number' ? field.items()[key] : field.members().get(String(key))) ?? field;
+    throw (path ?? []).reduce(partOf, this).mustBe(message);
   }
 
   /** The bytes of a key, value or header: a scalar as it was written, and anything else as JSON. */
   content(): Buffer | null {
     if (this.isNull) return null;
-    if (this.kind === 'binary') return this.base64();
+    if (this.kind === 'binary') return Buffer.from(this.as(BYTES, this.base64) ?? '', 'base64');
     return Buffer.from('text' in this.#tree ? this.text() : this.json());
   }
 

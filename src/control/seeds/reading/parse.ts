@@ -1,10 +1,12 @@
 /** Reads the text of a seed, and checks all that needs no broker. */
 import { dirname, isAbsolute, join } from 'node:path';
+import * as v from 'valibot';
 import { messageOf } from '../../../base/errors.ts';
 import { INTERNAL_TOPICS, SCHEMAS_TOPIC } from '../../../base/internal-topics.ts';
 import { isObject, parseObject } from '../../../base/json-object.ts';
 import { readConfig } from '../../../configs/config-definition.ts';
 import { TOPIC_TABLE } from '../../../configs/topic-configs.ts';
+import { wholeNumber } from '../../fields.ts';
 import { shown } from '../../options.ts';
 import { GROUP, REFERENCE, SCHEMA, SCHEMA_TYPES, SEED, TOPIC } from '../fields.ts';
 import type { SeedSource } from '../memory.ts';
@@ -16,6 +18,7 @@ import { type ParsedRecord, readLines, readRecord } from './records.ts';
 const MAX_REPLICAS = 0x7fff;
 const TOPIC_NAME = /^(?!\.\.?$)[a-zA-Z0-9._-]{1,249}$/;
 const OFFSET_FORMS = 'earliest, latest, or the number of records that the group has read';
+const OFFSET = v.pipe(v.number(OFFSET_FORMS), v.minValue(0, OFFSET_FORMS), v.maxValue(0x7fffffff, OFFSET_FORMS));
 
 export interface ParsedTopic {
   readonly place: Place;
@@ -94,12 +97,12 @@ function configOf([name, field]: [string, Field]): [string, string] {
 function countOf(field: Field | undefined, max?: number): number | undefined {
   return field === undefined || (field.kind === 'plain' && field.text() === '-1')
     ? undefined
-    : field.wholeNumber(1, max);
+    : field.as(wholeNumber('A count.', 1, max));
 }
 
 function readTopic(topic: Field, readFile: FileReader): ParsedTopic {
   const fields = topic.kind === 'map' ? topic.fields(TOPIC) : { name: topic };
-  const needsSchema = fields.schema?.flag() ?? false;
+  const needsSchema = fields.schema?.as(TOPIC.entries.schema) ?? false;
   const name = topicName(topic.needs('name', fields.name));
   const partitions = countOf(fields.partitions);
   const file = fields.recordsFile && fileOf(fields.recordsFile, readFile);
@@ -170,7 +173,7 @@ function readOffset(field: Field, topic: string, partition?: string): ParsedOffs
   if (partition !== undefined && !/^(?:0|[1-9]\d{0,8})$/.test(partition))
     throw field.error(`: a partition is a number, received ${shown(partition)}`);
   const text = field.text(OFFSET_FORMS);
-  const offset = text === 'earliest' || text === 'latest' ? text : field.wholeNumber(0, undefined, OFFSET_FORMS);
+  const offset = text === 'earliest' || text === 'latest' ? text : field.as(OFFSET);
   return { place: field.place, topic, partition: partition === undefined ? undefined : Number(partition), offset };
 }
 

@@ -3,10 +3,10 @@
 import { messageOf } from '../../../base/errors.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { parseDuration } from '../../../base/text/durations.ts';
-import { jsonMembers } from '../../../base/text/json-members.ts';
 import { parseMoment } from '../../../base/text/moments.ts';
-import { type RecordFromJson, type RecordHeader, recordFromJson } from '../../../client/record-json.ts';
+import { type RecordFromJson, recordFromJson } from '../../../client/record-json.ts';
 import { shown } from '../../options.ts';
+import { producerRecord, recordToWrite } from '../../records/fields.ts';
 import { RECORD } from '../fields.ts';
 import { Field } from './field.ts';
 import { type Place, seedError } from './place.ts';
@@ -27,7 +27,11 @@ type Time = Pick<ParsedRecord, 'timestampMs' | 'relativeMs'>;
 function timeOf(field: Field | undefined): Time {
   if (field === undefined) return { timestampMs: undefined };
   const text = field.text(TIME_FORMS).trim();
-  if (/^\d+$/.test(text)) return { timestampMs: field.wholeNumber(0, Number.MAX_SAFE_INTEGER, TIME_FORMS) };
+  if (/^\d+$/.test(text)) {
+    const { literal } = field;
+    if (typeof literal !== 'number' || !Number.isSafeInteger(literal)) throw field.mustBe(TIME_FORMS);
+    return { timestampMs: literal };
+  }
   const past = /^(?:now ?)?-(.+)$|^(.+) ago$/.exec(text);
   const future = /^(?:(?:now ?)?\+|in )(.+)$/.exec(text);
   const durationMs = text === 'now' ? 0 : parseDuration(past?.[1] ?? past?.[2] ?? future?.[1] ?? text);
@@ -38,53 +42,28 @@ function timeOf(field: Field | undefined): Time {
   return { timestampMs };
 }
 
-function headersOf(headers: Field | undefined, headerBytes: Field | undefined): RecordHeader[] {
-  if (headers !== undefined) {
-    const members = headers.members('an object with a value for each name');
-    return Array.from(members, ([key, value]) => ({ key, value: value.content() }));
-  }
-  return (headerBytes?.items() ?? []).map((header) => {
-    const { name, value } = header.fields(HEADER);
-    return { key: header.needs('name', name).text(), value: value?.base64() ?? null };
-  });
+function headerOf(header: Field): object {
+  const { name, value } = header.fields(HEADER);
+  return { name: header.needs('name', name).text(), value: value?.base64 ?? null };
 }
 
 /** @param needsSchema the choice of the record's topic */
 export function readRecord(record: Field, needsSchema: boolean): ParsedRecord {
-  const common = { place: record.place, isFromLine: false };
   if (record.kind === 'list' || record.isNull) throw record.mustBe('a text or an object with key, value and more');
-  if (record.kind !== 'map') {
-    const value = record.content();
-    return { ...common, key: null, value, headers: [], partition: undefined, timestampMs: undefined, needsSchema };
-  }
-  const { key, keyBytes, value, valueBytes, headers, headerBytes, partition, timestamp, schema } =
-    record.fields(RECORD);
-  if ((key && keyBytes) || (value && valueBytes) || (headers && headerBytes))
-    throw record.error(
-      'can have only one of key and keyBytes, of value and valueBytes, and of headers and headerBytes',
-    );
-  return {
-    ...common,
-    key: keyBytes?.base64() ?? key?.content() ?? null,
-    value: valueBytes?.base64() ?? value?.content() ?? null,
-    headers: headersOf(headers, headerBytes),
-    partition: partition?.wholeNumber(0),
-    ...timeOf(timestamp),
-    needsSchema: schema?.flag() ?? needsSchema,
-  };
-}
-
-/** Takes a time in words out of a line. The reader of lines knows only numbers. */
-function withoutTime(line: string, { file, line: number }: Place): { readonly rest: string; readonly time?: Time } {
-  if (!/"timestamp"\s*:\s*"/.test(line)) return { rest: line };
-  const members = [...jsonMembers(line)];
-  const written = members.find(({ name, text }) => name === 'timestamp' && text.startsWith('"'));
-  if (written === undefined) return { rest: line };
-  // A line that is no JSON must not become one here.
-  JSON.parse(line);
-  const time = timeOf(new Field({ kind: 'quoted', line: number, text: JSON.parse(written.text) }, file, 'timestamp'));
-  const others = members.filter((member) => member !== written);
-  return { rest: `{${others.map(({ name, text }) => `${JSON.stringify(name)}:${text}`).join()}}`, time };
+  const fields = record.kind === 'map' ? record.fields(RECORD) : { value: record };
+  const headers = fields.headers?.members('an object with a value for each name');
+  const checked = record.as(recordToWrite, {
+    key: fields.key?.content(),
+    value: fields.value?.content(),
+    headers: headers && new Map(Array.from(headers, ([name, value]) => [name, value.content()])),
+    keyBytes: fields.keyBytes?.base64,
+    valueBytes: fields.valueBytes?.base64,
+    headerBytes: fields.headerBytes?.items().map(headerOf),
+    partition: fields.partition?.literal,
+    schema: fields.schema?.literal ?? needsSchema,
+  });
+  const { partition, ...content } = producerRecord(checked);
+  return { ...content, partition, ...timeOf(fields.timestamp), place: record.place, isFromLine: false };
 }
 
 /** Reads the lines that `ottla produce --input json` reads. The topic in a line does not count. */
@@ -96,12 +75,15 @@ export function readLines(text: string, file: string, needsSchema: boolean): Par
     if (line.trim() === '') return [];
     const place = { file, line: i + 1, field: '' };
     try {
-      const { rest, time } = withoutTime(line.trim(), place);
-      const { topic: _, ...record } = recordFromJson(rest, refuse);
+      let time: Time | undefined;
+      const { topic: _, ...record } = recordFromJson(line.trim(), refuse, (text) => {
+        time = timeOf(new Field({ kind: 'quoted', line: place.line, text }, file, 'timestamp'));
+        return time.timestampMs;
+      });
       return { ...record, ...time, place, needsSchema, isFromLine: true };
     } catch (error) {
       if (error instanceof KafkaError) throw error;
-      throw seedError(place, `: ${messageOf(error).replace(/(?<=it has no "value");.*/, '')}`);
+      throw seedError(place, `: ${messageOf(error)}`);
     }
   });
 }

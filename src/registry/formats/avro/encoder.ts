@@ -1,7 +1,7 @@
 import { AS_WRITTEN, type Json, JsonNumber, printJson } from '../../../base/text/json-values.ts';
 import { pairItems } from '../item-pairs.ts';
 import { parseRecordJson, tryParseJson } from '../json-text.ts';
-import { isWellFormed, mismatch, type Place, WHOLE_CHARACTERS } from '../mismatch.ts';
+import { mismatch, type Place, WHOLE_CHARACTERS } from '../mismatch.ts';
 import { decodeWithBranches } from './decoder.ts';
 import { ByteOutput } from './output.ts';
 import { EXACT, type Form, NONE, ROUGH, type ScalarType, writeScalar } from './scalars.ts';
@@ -67,7 +67,7 @@ class Encoder {
       case 'map': {
         if (!(value instanceof Map)) throw mismatch(place, 'an object', value);
         this.#writeBlock([...value], ([name, item]) => {
-          if (!isWellFormed(name)) throw mismatch(place, WHOLE_CHARACTERS, name);
+          if (!name.isWellFormed()) throw mismatch(place, WHOLE_CHARACTERS, name);
           this.#output.text(name);
           this.#write(type.values, item, memberOf(example, name), { parent: place, name }, depth + 1);
         });

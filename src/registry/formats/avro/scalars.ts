@@ -1,6 +1,6 @@
 import { canonicalNumber, scaledInteger } from '../../../base/text/decimal.ts';
 import { type Json, JsonNumber } from '../../../base/text/json-values.ts';
-import { isWellFormed, WHOLE_CHARACTERS } from '../mismatch.ts';
+import { WHOLE_CHARACTERS } from '../mismatch.ts';
 import { printFloat } from './decoder.ts';
 import { type LogicalType, logicalTypeOf } from './logical-types.ts';
 import {
@@ -57,7 +57,7 @@ export function writeScalar(output: ByteOutput, type: ScalarType, value: Json, f
     }
     case 'string':
       if (typeof value !== 'string') return 'a string';
-      if (!isWellFormed(value)) return WHOLE_CHARACTERS;
+      if (!value.isWellFormed()) return WHOLE_CHARACTERS;
       if (logicalType && !isUuid(value)) return describeForm(logicalType);
       output.text(value);
       return EXACT;

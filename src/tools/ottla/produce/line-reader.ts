@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import { compactJson, isJson } from '../../../base/text/json-reader.ts';
-import { RecordFormatError, type RecordFromJson, recordFromJson } from '../../../client/record-json.ts';
+import { NoValueError, RecordFormatError, type RecordFromJson, recordFromJson } from '../../../client/record-json.ts';
 import { schemaHeader } from '../../../registry/serde/schema-marks.ts';
 import type { InputEncoding } from './input.ts';
 
@@ -36,7 +36,7 @@ export function lineReader(options: LineOptions, onUnknownField: (name: string) 
         throw new RecordFormatError('it is not UTF-8; if it is Latin-1, add --encoding latin1');
       }
       if (text.trim() === '') return undefined;
-      let record = recordFromJson(text, onUnknownField);
+      let record = recordOfLine(text, onUnknownField);
       if (key !== null)
         record = { ...record, key, keyNotes: record.keyNotes && { ...record.keyNotes, form: 'string' } };
       if (schema === undefined) record = withoutWrongHeaders(record);
@@ -62,6 +62,15 @@ export function lineReader(options: LineOptions, onUnknownField: (name: string) 
     if (line.toString().trim() === '') return undefined;
     throw new RecordFormatError(`it has no ${JSON.stringify(keySeparator)} between key and value`);
   };
+}
+
+function recordOfLine(text: string, onUnknownField: (name: string) => void): RecordFromJson {
+  try {
+    return recordFromJson(text, onUnknownField);
+  } catch (error) {
+    if (!(error instanceof NoValueError)) throw error;
+    throw new RecordFormatError(`${error.message}; a line that is itself the value is sent without --input json`);
+  }
 }
 
 /** Removes the layout of JSON that has several lines. Other text stays, for the error that it will get. */

@@ -58,6 +58,10 @@ test.each<[string | Buffer, string]>([
   [latin1('{"value":"a"}\n{"value":"café"}'), 'line 2: it is not UTF-8'],
   ['{"value":"a"}\n\n{"value":\n{"value":"b"}\n{"value":"c"}', 'line 3: it is not valid JSON'],
   ['[{"value":"a"}\n{"value":"b"}]', 'line 2: it is not valid JSON: the items of an array need one comma'],
+  [
+    '{"value":"a"}\n{"id":1}',
+    'line 2: it has no "value"; a line that is itself the value is sent without --input json',
+  ],
   ['[{"value":"a"},\n', 'line 1: it begins an array that has no end'],
   ['{"value":"a"}\n{"Key":"k","value":"b"}', 'line 2: the field "Key" is not known; did you mean "key"?'],
 ])('%s ends the command after its first record', async (stdin, message) => {

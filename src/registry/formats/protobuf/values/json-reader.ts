@@ -2,7 +2,7 @@
 
 import { isNumber, scaledInteger } from '../../../../base/text/decimal.ts';
 import { type Json, JsonNumber, type JsonObject } from '../../../../base/text/json-values.ts';
-import { isWellFormed, mismatch, type Place, WHOLE_CHARACTERS } from '../../mismatch.ts';
+import { mismatch, type Place, WHOLE_CHARACTERS } from '../../mismatch.ts';
 import { GOOGLE_PREFIX, WRAPPERS } from './json-printer.ts';
 import { readDuration, readFieldMask, readTimestamp } from './json-times.ts';
 import { encodeMessage, type MessageObject } from './message-encoder.ts';
@@ -196,7 +196,7 @@ function isDefault(value: unknown): boolean {
 
 function readString(value: Json, place: Place | undefined): string {
   if (typeof value !== 'string') throw mismatch(place, 'a string', value);
-  if (!isWellFormed(value)) throw mismatch(place, WHOLE_CHARACTERS, value);
+  if (!value.isWellFormed()) throw mismatch(place, WHOLE_CHARACTERS, value);
   return value;
 }
 

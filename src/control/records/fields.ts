@@ -1,0 +1,94 @@
+/** The check of a record to write. The library, the HTTP calls and the seeds bring their input into this form. */
+import * as v from 'valibot';
+import { flag, listOf, objectOf, wholeNumber } from '../fields.ts';
+import type { RecordToProduce } from './records.ts';
+
+const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
+
+export function bytes(meaning: string): v.GenericSchema<string | null> {
+  const isBase64 = (text: string): boolean => text.length % 4 === 0 && BASE64.test(text);
+  const base64 = v.pipe(v.string('bytes in base64, or null'), v.check(isBase64, 'bytes in base64, with padding'));
+  return v.pipe(v.nullable(base64), v.description(meaning));
+}
+
+const isWhole = (text: unknown): boolean => typeof text !== 'string' || text.isWellFormed();
+const WHOLE = 'a text without half a surrogate pair, which UTF-8 cannot hold';
+
+/** Any JSON. It has become a text, bytes or null before the check. */
+function content(meaning: string): v.GenericSchema<unknown> {
+  return v.pipe(
+    v.unknown(),
+    v.check(isWhole, WHOLE),
+    v.description(`${meaning} A text is written as it is, other JSON as its text.`),
+  );
+}
+
+export const headerBytes = listOf(
+  'All headers in their order, also those of the same name.',
+  objectOf({
+    name: v.pipe(v.string('a text'), v.check<string, string>(isWhole, WHOLE)),
+    value: bytes('The value in base64.'),
+  }),
+);
+
+export const recordFields = objectOf({
+  key: v.optional(content('The key.')),
+  value: v.optional(content('The value.')),
+  headers: v.optional(
+    v.pipe(
+      v.unknown(),
+      v.check((headers) => headers instanceof Map, 'an object with a value for each name'),
+      v.check((headers) => !(headers instanceof Map) || [...headers].flat().every(isWhole), WHOLE),
+      v.metadata({
+        type: 'object',
+        description: 'A value for each name; like the key and the value, it may be any JSON.',
+      }),
+    ),
+  ),
+  keyBytes: v.optional(bytes('The key in base64, in place of key.')),
+  valueBytes: v.optional(bytes('The value in base64, in place of value.')),
+  headerBytes: v.optional(headerBytes),
+  partition: v.optional(wholeNumber('By default the key decides.')),
+  timestamp: v.optional(wholeNumber('Milliseconds since 1970; the default is now.', 0, Number.MAX_SAFE_INTEGER)),
+  schema: v.optional(
+    flag('Encodes the value and the key with the newest schemas of the subjects TOPIC-value and TOPIC-key.'),
+  ),
+});
+
+type CheckedRecord = v.InferOutput<typeof recordFields>;
+
+const PAIRS = [
+  ['key', 'keyBytes'],
+  ['value', 'valueBytes'],
+  ['headers', 'headerBytes'],
+] as const;
+
+/** A record to write. Its headers are a Map, which keeps their order. */
+export const recordToWrite: v.GenericSchema<CheckedRecord> = v.pipe(
+  recordFields,
+  v.check(
+    (record) => PAIRS.every(([text, exact]) => record[text] === undefined || record[exact] === undefined),
+    'a record with only one of key and keyBytes, of value and valueBytes, and of headers and headerBytes',
+  ),
+  v.description('A record. A text in its place is a record with this value.'),
+);
+
+function bytesOf(text: unknown, base64?: string | null): Buffer | null {
+  if (typeof base64 === 'string') return Buffer.from(base64, 'base64');
+  return typeof text === 'string' ? Buffer.from(text) : Buffer.isBuffer(text) ? text : null;
+}
+
+export function producerRecord(record: CheckedRecord): RecordToProduce {
+  const { headers, headerBytes = [], partition, timestamp, schema = false } = record;
+  return {
+    key: bytesOf(record.key, record.keyBytes),
+    value: bytesOf(record.value, record.valueBytes),
+    headers:
+      headers instanceof Map
+        ? Array.from(headers, ([key, value]) => ({ key, value: bytesOf(value) }))
+        : headerBytes.map(({ name, value }) => ({ key: name, value: bytesOf(undefined, value) })),
+    partition,
+    timestampMs: timestamp,
+    needsSchema: schema,
+  };
+}
