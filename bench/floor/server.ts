@@ -10,7 +10,7 @@ import { type AddressInfo, createServer as createPlainServer, type Socket } from
 import { join } from 'node:path';
 import { createServer as createTlsServer } from 'node:tls';
 import { getOrInsert } from '../../src/base/get-or-insert.ts';
-import { type ByteReader, readDirectly } from '../../src/network/direct-reading.ts';
+import { type ByteReader, directSocket } from '../../src/broker/listeners/tcp-server.ts';
 import { encodeResponse, readRequestHeader, skipTags } from '../../src/protocol/header.ts';
 import { produceRequest, produceResponse } from '../../src/protocol/messages/00-produce.ts';
 import { fetchRequest, fetchResponse } from '../../src/protocol/messages/01-fetch.ts';
@@ -128,8 +128,18 @@ function readerOf(socket: Socket): ByteReader {
   };
 }
 
-function serve(socket: Socket): void {
-  if (!readDirectly(socket, readerOf(socket))) throw new Error('this Node.js cannot read into given buffers');
+/** Reads as the broker does: plain TCP into its own buffer, and TLS with one copy. */
+function serve(accepted: Socket): void {
+  const direct = keyStoreFile === undefined ? directSocket(accepted) : undefined;
+  const socket = direct ?? accepted;
+  const reader = readerOf(socket);
+  direct?.readInto?.(reader);
+  socket.on('data', (chunk: Buffer) => {
+    for (let at = 0, count = 0; at < chunk.length; at += count) {
+      count = chunk.copy(reader.target(), 0, at);
+      reader.received(count);
+    }
+  });
   socket.resume();
 }
 

@@ -2,18 +2,6 @@ import type { Writable } from 'node:stream';
 
 /** Smaller slices cost more processor time (measured), because each takes a turn of the event loop. */
 export const SLICE_BYTES = 256 * 1024;
-/** Clients fetch this much of a partition. A few sockets may encrypt it at once, and keep the memory for that. */
-export const WIDE_SLICE_BYTES = 1024 * 1024;
-const MAX_WIDE_SOCKETS = 8;
-const wideSockets = new Set<Writable>();
-
-function mayWriteWide(socket: Writable): boolean {
-  if (wideSockets.has(socket)) return true;
-  if (wideSockets.size >= MAX_WIDE_SOCKETS || socket.destroyed) return false;
-  wideSockets.add(socket);
-  socket.once('close', () => wideSockets.delete(socket));
-  return true;
-}
 
 interface Chunk {
   readonly chunk: Buffer;
@@ -32,12 +20,9 @@ export function writeInSlices(socket: Writable): void {
     let roomBytes = SLICE_BYTES;
     for (const { chunk, encoding } of chunks) {
       if (chunk.length > roomBytes) {
-        // A wide slice has only one chunk, so that Node.js need not join anything.
-        if (chunk.length > SLICE_BYTES && mayWriteWide(socket)) roomBytes = slice.length > 0 ? 0 : WIDE_SLICE_BYTES;
-        const rest = chunks.slice(slice.length + 1);
-        if (chunk.length > roomBytes) rest.unshift({ chunk: chunk.subarray(roomBytes), encoding });
+        const rest = [{ chunk: chunk.subarray(roomBytes), encoding }, ...chunks.slice(slice.length + 1)];
         if (roomBytes > 0) slice.push({ chunk: chunk.subarray(0, roomBytes), encoding });
-        writeAll(slice, (error) => (error || rest.length === 0 ? done(error) : write(rest, done)));
+        writeAll(slice, (error) => (error ? done(error) : write(rest, done)));
         return;
       }
       slice.push({ chunk, encoding });

@@ -1,7 +1,7 @@
+import { gunzipSync, gzipSync } from 'node:zlib';
 import { messageOf } from '../base/errors.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { compressLz4, decompressLz4 } from './lz4-frame.ts';
-import { nodeZlib } from './node-zlib.ts';
 import { compressSnappy, decompressSnappy } from './snappy-container.ts';
 import { compressZstd, decompressZstd } from './zstd.ts';
 
@@ -36,7 +36,7 @@ export function compress(codec: CodecName, records: Buffer, level?: number): Buf
     case 'none':
       return records;
     case 'gzip':
-      return nodeZlib().gzipSync(records, { level: level ?? -1, chunkSize: ZLIB_CHUNK_BYTES });
+      return gzipSync(records, { level: level ?? -1, chunkSize: ZLIB_CHUNK_BYTES });
     case 'snappy':
       return compressSnappy(records);
     case 'lz4':
@@ -65,7 +65,7 @@ export function decompress(codec: CodecName, compressed: Buffer, maxBytes: numbe
       case 'none':
         return compressed;
       case 'gzip':
-        return nodeZlib().gunzipSync(compressed, { maxOutputLength: maxBytes, chunkSize: ZLIB_CHUNK_BYTES });
+        return gunzipSync(compressed, { maxOutputLength: maxBytes, chunkSize: ZLIB_CHUNK_BYTES });
       case 'snappy':
         return decompressSnappy(compressed, maxBytes, maxBlocksIn(compressed));
       case 'lz4':

@@ -1,14 +1,9 @@
 import { createRequire } from 'node:module';
 import { loadNative } from '../base/system/native-packages.ts';
-import { createShortener } from './crc-folding.ts';
 
 type Checksum = (bytes: Buffer) => number;
 
-/** From this size on, it pays to shorten the bytes first. */
-const LONG_BYTES = 32 * 1024;
-
 let loaded: Checksum | undefined;
-let shorten: ((bytes: Buffer) => Buffer) | undefined;
 
 function load(): Checksum {
   const native = loadNative<typeof import('@node-rs/crc32')>('@node-rs/crc32');
@@ -20,7 +15,5 @@ function load(): Checksum {
 /** Computes CRC-32C as an unsigned number. The library is loaded at the first call, because many tools never need it. */
 export function crc32c(bytes: Buffer): number {
   loaded ??= load();
-  if (bytes.length < LONG_BYTES) return loaded(bytes);
-  shorten ??= createShortener();
-  return loaded(shorten(bytes));
+  return loaded(bytes);
 }

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
+import zlib from 'node:zlib';
 import { KafkaError } from '../base/kafka-error.ts';
-import { nodeZlib } from './node-zlib.ts';
 
 /**
  * zstd from node:zlib if Node has it (22.15 and newer), else from @bokuweb/zstd-wasm. That package starts asynchronously,
@@ -44,7 +44,7 @@ const MAX_WASM_BYTES = 512 * 1024 * 1024;
 let wasm: ZstdModule | undefined;
 
 function nodeZstd(): ZstdOfNode | undefined {
-  const candidate: Partial<ZstdOfNode> = nodeZlib();
+  const candidate: Partial<ZstdOfNode> = zlib;
   const { zstdCompressSync, zstdDecompressSync, gunzipSync, constants } = candidate;
   if (zstdCompressSync === undefined || zstdDecompressSync === undefined || constants === undefined) return undefined;
   return { zstdCompressSync, zstdDecompressSync, gunzipSync, constants };

@@ -1,7 +1,7 @@
 /** Goal: a TLS socket never gets more than a slice at once, and its bytes and errors stay the same. */
 import { Writable } from 'node:stream';
 import { expect, test } from 'vitest';
-import { SLICE_BYTES, WIDE_SLICE_BYTES, writeInSlices } from '../../src/network/sliced-writing.ts';
+import { SLICE_BYTES, writeInSlices } from '../../src/network/sliced-writing.ts';
 
 /** Writes the chunks together, to a socket that fails at its write number `failingWrite`. */
 async function written(chunks: readonly Buffer[], failingWrite = 0) {
@@ -21,7 +21,7 @@ async function written(chunks: readonly Buffer[], failingWrite = 0) {
   return { slices, error };
 }
 
-test.each([[[5]], [[SLICE_BYTES]], [[SLICE_BYTES, 1]], [[100, SLICE_BYTES, SLICE_BYTES, 0, 3, SLICE_BYTES - 103]]])(
+test.each([[[5]], [[100, 4 * SLICE_BYTES + 5, 3]], [[SLICE_BYTES]], [[SLICE_BYTES, 1]], [[100, SLICE_BYTES, SLICE_BYTES, 0, 3, SLICE_BYTES - 103]]])(
   'chunks of %j bytes arrive in full slices',
   async (sizes) => {
     const chunks = sizes.map((size, i) => Buffer.alloc(size, `chunk ${i}`));
@@ -33,18 +33,7 @@ test.each([[[5]], [[SLICE_BYTES]], [[SLICE_BYTES, 1]], [[100, SLICE_BYTES, SLICE
   },
 );
 
-test('eight open sockets write a large chunk in wide slices of its own', async () => {
-  const chunks = [100, WIDE_SLICE_BYTES + 5, 3].map((size, i) => Buffer.alloc(size, `chunk ${i}`));
-  const results = await Promise.all(Array.from({ length: 9 }, () => written(chunks)));
-  results.push(await written(chunks));
-  for (const { slices } of results) expect(Buffer.concat(slices).equals(Buffer.concat(chunks))).toBe(true);
-  const wide = [100, WIDE_SLICE_BYTES, 8];
-  const narrow = [...Array(4).fill(SLICE_BYTES), 108];
-  const sizes = results.map(({ slices }) => slices.map(({ length }) => length));
-  expect(sizes).toEqual([...Array(8).fill(wide), narrow, wide]);
-});
-
 test('an error ends the write', async () => {
-  const { slices, error } = await written([Buffer.alloc(5 * WIDE_SLICE_BYTES)], 2);
+  const { slices, error } = await written([Buffer.alloc(5 * SLICE_BYTES)], 2);
   expect([slices.length, error]).toEqual([2, new Error('reset')]);
 });

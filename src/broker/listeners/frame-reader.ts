@@ -7,7 +7,7 @@ const RECEIVE_BYTES = 64 * 1024;
 /** A frame that lacks at least this much is read directly into its own buffer. */
 const DIRECT_BYTES = 16 * 1024;
 /** The limit of one read, so that many large requests cannot exceed the memory limits. */
-export const MAX_READ_BYTES = 256 * 1024;
+const MAX_READ_BYTES = 256 * 1024;
 /** A buffer is at most this many times as large as the received part of its frame: anybody can announce 100 MB. */
 const GROWTH = 64;
 

@@ -3,10 +3,15 @@ import type { Duplex } from 'node:stream';
 import { noteSocket } from '../../base/system/files/descriptors.ts';
 import { bindServer, bindUnused } from '../../base/system/listen.ts';
 import { isNode } from '../../base/system/runtime.ts';
-import type { ByteReader } from '../../network/direct-reading.ts';
 import { receiveBuffer } from './frame-reader.ts';
 
-export type { ByteReader };
+/** Receives the bytes of a stream. */
+export interface ByteReader {
+  /** The buffer for the next bytes, never empty. Called once before each read. */
+  target(): Buffer;
+  /** Handles `count` new bytes at the start of the last target. Must not throw. */
+  received(count: number): void;
+}
 
 /** An accepted connection: a socket, or a simulated one. */
 export interface AcceptedStream extends Duplex {
@@ -60,9 +65,10 @@ function moveField(name: string, from: object, to: object): void {
 
 /**
  * Creates a socket for the same connection that reads into our own buffers (`onread`); Node.js offers this to clients
- * only. Undefined when Node's internals differ from those of versions 20 to 26, and under Bun and Deno.
+ * only, so this uses private fields. Without it a busy broker needs half as much memory again. Undefined when Node's
+ * internals differ from those of versions 20 to 26, and under Bun and Deno.
  */
-function directSocket(socket: Socket): (AcceptedStream & Socket) | undefined {
+export function directSocket(socket: Socket): (AcceptedStream & Socket) | undefined {
   const handle: unknown = Reflect.get(socket, '_handle');
   if (!isNode || typeof handle !== 'object' || handle === null || !('useUserBuffer' in handle)) return undefined;
   let reader: ByteReader | undefined;

@@ -11,7 +11,6 @@ import { type ClientProblems, quoted } from './client-problems.ts';
 import type { ConnectionInfo } from './connection-info.ts';
 import { HTTP_METHODS, receiveBuffer } from './frame-reader.ts';
 import type { AcceptedStream } from './tcp-server.ts';
-import { withDirectReading } from './tls-reading.ts';
 
 /** The time from accepting a connection to the end of its handshake. Kafka waits for connections.max.idle.ms. */
 export const HANDSHAKE_TIMEOUT_MS = 10_000;
@@ -114,7 +113,7 @@ export class TlsAcceptor {
       const refusal = clientAuth === 'none' ? undefined : this.#identify(secure, handshake.info);
       if (refusal !== undefined) handshake.note(refusal);
       if (refusal !== undefined || !this.#handshakes.has(handshake)) secure.destroy();
-      else handshake.finish(withDirectReading(secure, socket));
+      else handshake.finish(secure);
     });
   }
 

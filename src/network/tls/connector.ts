@@ -1,11 +1,8 @@
 import type { ConnectionOptions, TLSSocket } from 'node:tls';
 import type { Connector } from '../connector.ts';
-import { readDirectly } from '../direct-reading.ts';
 import { tlsReason } from './context.ts';
 import { connectOver, UNTRUSTED } from './handshake.ts';
 
-/** The largest content of a TLS record. */
-const RECORD_BYTES = 16 * 1024;
 /** A node that stops also closes connections without a word. One that does it this often in a row has another reason. */
 const SUSPICIOUS_COUNT = 3;
 const NEVER_CONNECTED = new Set(['connect', 'getaddrinfo']);
@@ -33,16 +30,9 @@ export class TlsConnector {
 
   readonly over =
     (connector: Connector): Connector =>
-    (host, port, receive) => {
+    (host, port) => {
       const secure = connectOver(connector(host, port), host, this.#options());
-      const answered = this.#watch(secure, `${host}:${port}`);
-      if (receive === undefined) return secure.once('data', answered);
-      const buffer = Buffer.allocUnsafeSlow(RECORD_BYTES);
-      const received = (count: number): void => {
-        answered();
-        receive(buffer.subarray(0, count));
-      };
-      return readDirectly(secure, { target: () => buffer, received }) ? secure : secure.once('data', answered);
+      return secure.once('data', this.#watch(secure, `${host}:${port}`));
     };
 
   /** Notes a failure before the first answer. Returns the function to call when bytes arrive. */

@@ -2,13 +2,12 @@
 import { once } from 'node:events';
 import { createServer, get as getHttp, type IncomingMessage } from 'node:http';
 import { get as getHttps } from 'node:https';
-import { connect, Socket } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { describe, expect, test } from 'vitest';
 import { listTopics } from '../../../src/client/admin/topics/list-topics.ts';
 import { KafkaClient } from '../../../src/client/client.ts';
-import { readDirectly } from '../../../src/network/direct-reading.ts';
 import { exceptionName } from '../../../src/network/errors.ts';
 import { metadataRequest, metadataResponse } from '../../../src/protocol/messages/03-metadata.ts';
 import { DAY_MS } from '../../../src/security/certificates/certificates.ts';
@@ -89,13 +88,6 @@ describe.each(VERSIONS)('with %s', (maxVersion) => {
     expect((await connectTls(broker, { maxVersion, ...showing(serverKey) })).user).toBe('CN=server');
     await expect(connectTls(broker, { maxVersion, ...showing(stranger) })).rejects.toThrow();
   });
-});
-
-test('this version of Node.js lets TLS decrypt into the buffers of the broker', async () => {
-  const { socket } = await connectTls((await start()).broker);
-  const reader = { target: () => Buffer.alloc(16), received: () => {} };
-  expect(readDirectly(socket, reader)).toBe(true);
-  expect(readDirectly(new Socket(), reader)).toBe(false);
 });
 
 test('each listener has its own configs', async () => {
