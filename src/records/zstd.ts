@@ -5,12 +5,11 @@ import zlib from 'node:zlib';
 import { KafkaError } from '../base/kafka-error.ts';
 
 /**
- * zstd from node:zlib if Node has it (22.15 and newer), else from @bokuweb/zstd-wasm. That package starts asynchronously,
+ * zstd from node:zlib if Node has it (22.15 and newer) and it works, else from @bokuweb/zstd-wasm. That package starts asynchronously,
  * but appending is synchronous. So the module is compiled here, synchronously, for the first zstd batch.
  */
 
 interface ZstdOfNode {
-  readonly gunzipSync: unknown;
   readonly constants: Record<string, number>;
   zstdCompressSync(data: Buffer, options: { params: Record<number, number> }): Buffer;
   zstdDecompressSync(data: Buffer, options: { maxOutputLength: number }): Buffer;
@@ -41,13 +40,30 @@ const DESTINATION_TOO_SMALL = -70;
 // The limit for decompressed records. WebAssembly memory never shrinks, so the process keeps all that was ever used.
 const MAX_WASM_BYTES = 512 * 1024 * 1024;
 
+/** Each of these frames holds the letter a. */
+const TWO_FRAMES = Buffer.from('28b52ffd200109000061'.repeat(2), 'hex');
+
 let wasm: ZstdModule | undefined;
+let isNodeDecoderSound: boolean | undefined;
 
 function nodeZstd(): ZstdOfNode | undefined {
   const candidate: Partial<ZstdOfNode> = zlib;
-  const { zstdCompressSync, zstdDecompressSync, gunzipSync, constants } = candidate;
+  const { zstdCompressSync, zstdDecompressSync, constants } = candidate;
   if (zstdCompressSync === undefined || zstdDecompressSync === undefined || constants === undefined) return undefined;
-  return { zstdCompressSync, zstdDecompressSync, gunzipSync, constants };
+  return { zstdCompressSync, zstdDecompressSync, constants };
+}
+
+/** Some versions of Node stop after the first frame, or accept a frame that is cut off (nodejs/node, issues 64741 and 64592). */
+function isSound(native: ZstdOfNode): boolean {
+  const read = (data: Buffer): string | undefined => {
+    try {
+      return native.zstdDecompressSync(data, { maxOutputLength: 2 }).toString();
+    } catch {
+      return undefined;
+    }
+  };
+  isNodeDecoderSound ??= read(TWO_FRAMES) === 'aa' && read(TWO_FRAMES.subarray(0, -1)) === undefined;
+  return isNodeDecoderSound;
 }
 
 function loadWasm(): ZstdModule {
@@ -112,7 +128,8 @@ export function decompressZstd(compressed: Buffer, maxBytes: number): Buffer {
     throw new KafkaError('CORRUPT_MESSAGE', 'Failed to decompress record batch with zstd: the frame magic is missing');
   }
   const native = nodeZstd();
-  if (native !== undefined) return native.zstdDecompressSync(compressed, { maxOutputLength: maxBytes });
+  if (native !== undefined && isSound(native))
+    return native.zstdDecompressSync(compressed, { maxOutputLength: maxBytes });
   // Kafka's frames do not state their decompressed size, so the room grows until it is large enough.
   const limit = Math.min(maxBytes, MAX_WASM_BYTES);
   let room = Math.min(limit, Math.max(FIRST_GUESS_BYTES, compressed.length * 4));
