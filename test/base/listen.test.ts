@@ -1,6 +1,6 @@
 /** Goal: a port is in use when a program answers on a loopback address, also where the system would allow the bind, and only then. */
 import { once } from 'node:events';
-import { connect, createServer, type Server } from 'node:net';
+import { connect, createServer, Server } from 'node:net';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { type BoundPort, bindServer, bindUnused, listenOn } from '../../src/base/system/listen.ts';
 import { claimPorts, isFree } from '../../src/cluster/spec/ports.ts';
@@ -127,6 +127,42 @@ testWithIpv6('brokers, clusters and commands refuse the port of a program on ::1
     const code = await runNamed('ottla', line.split(' '), io);
     expect([line, code, io.stderr.text]).toEqual([line, 1, expect.stringContaining('is in use')]);
   }
+});
+
+describe('a port that Windows has reserved', () => {
+  /** Refuses each bind with EACCES. The process counts as one on `platform` from the first refusal on. Returns the tried ports. */
+  function refuseBinds(platform: NodeJS.Platform): number[] {
+    const [ports, realPlatform]: [number[], string] = [[], process.platform];
+    const listen = vi.spyOn(Server.prototype, 'listen').mockImplementation(function (this: Server, options) {
+      if (options.host === '127.0.0.1') ports.push(options.port);
+      Object.defineProperty(process, 'platform', { value: platform });
+      queueMicrotask(() => this.emit('error', Object.assign(new Error('permission denied'), { code: 'EACCES' })));
+      return this;
+    });
+    onTestFinished(() => {
+      listen.mockRestore();
+      Object.defineProperty(process, 'platform', { value: realPlatform });
+    });
+    return ports;
+  }
+
+  test.each([
+    ['win32', /the port is reserved by Windows.*--port 0 takes any free port/],
+    ['linux', /this user may not bind the port\n$/],
+  ] as const)('gives EACCES, which ottla serve explains on %s', async (platform, message) => {
+    const [port, io] = [await lastingPort(), new TestIo()];
+    refuseBinds(platform);
+    expect(await runNamed('serve', ['--ephemeral', '--port', String(port)], io)).toBe(1);
+    expect(io.stderr.text).toMatch(message);
+  });
+
+  test('is passed over by ottla ui', async () => {
+    await using broker = await startBroker();
+    const [ports, io] = [refuseBinds('win32'), new TestIo()];
+    expect(await runNamed('ui', ['--bootstrap-server', broker.bootstrapServers], io)).toBe(1);
+    expect(new Set(ports).size).toBeGreaterThan(1);
+    expect(io.stderr.text).toContain('the port is reserved by Windows');
+  });
 });
 
 testWithIpv6('two listeners of a broker share a port, one for each family', async () => {

@@ -42,6 +42,16 @@ export function bindServer(server: Server, options: Address & { readonly backlog
   });
 }
 
+/**
+ * Says why a bind has failed, when another port would help; the text continues "the port". Windows reserves ranges of ports, and
+ * refuses them with EACCES. It has no ports that only an administrator may bind.
+ */
+export function whyPortIsTaken(error: unknown): string | undefined {
+  const code = (error as NodeJS.ErrnoException | undefined)?.code;
+  if (code === 'EACCES' && process.platform === 'win32') return 'is reserved by Windows, as for Hyper-V or WSL';
+  return code === 'EADDRINUSE' ? 'is in use' : undefined;
+}
+
 function isInUseError(error: unknown): boolean {
   return (error as NodeJS.ErrnoException).code === 'EADDRINUSE';
 }

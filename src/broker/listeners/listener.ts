@@ -1,6 +1,7 @@
 import type { Clock, Timer } from '../../base/clock.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Logger } from '../../base/logger.ts';
+import { whyPortIsTaken } from '../../base/system/listen.ts';
 import { counted } from '../../base/text/counts.ts';
 import { ANONYMOUS } from '../../security/principal.ts';
 import { Login } from '../../security/sasl/login.ts';
@@ -219,9 +220,10 @@ export class Listener {
 
   #bindError(error: NodeJS.ErrnoException): KafkaError {
     const where = `${this.info.boundHost === '' ? '0.0.0.0' : this.info.boundHost}:${this.#options.port}`;
+    const taken = whyPortIsTaken(error);
     const why =
-      error.code === 'EADDRINUSE'
-        ? 'the port is in use'
+      taken !== undefined
+        ? `the port ${taken}`
         : error.code === 'EACCES'
           ? 'this user may not bind the port'
           : error.code === 'ENOTFOUND' || error.code === 'EADDRNOTAVAIL'

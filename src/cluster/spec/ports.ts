@@ -1,7 +1,7 @@
 import { createServer, type Server } from 'node:net';
 import { systemRandom } from '../../base/random.ts';
 import { ephemeralPorts, type PortRange } from '../../base/system/ephemeral-ports.ts';
-import { listenOn } from '../../base/system/listen.ts';
+import { listenOn, whyPortIsTaken } from '../../base/system/listen.ts';
 import { PortError } from '../layout.ts';
 
 /** The number of ports that are tried before any free port is taken. */
@@ -46,7 +46,8 @@ async function listenOnFirst([port = 0, ...others]: readonly number[]): Promise<
   } catch (error) {
     if (others.length > 0) return listenOnFirst(others);
     const { code } = error as NodeJS.ErrnoException;
-    throw new PortError(port, code === 'EADDRINUSE' ? 'is in use by another process' : `cannot be used (${code})`);
+    if (code === 'EADDRINUSE') throw new PortError(port, 'is in use by another process');
+    throw new PortError(port, whyPortIsTaken(error) ?? `cannot be used (${code})`);
   }
 }
 

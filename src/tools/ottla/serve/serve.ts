@@ -4,6 +4,7 @@ import { KafkaError } from '../../../base/kafka-error.ts';
 import type { Logger } from '../../../base/logger.ts';
 import { FileInUseError } from '../../../base/system/files/file-lock.ts';
 import { TEMPORARY_FOLDER_VARIABLE } from '../../../base/system/files/temporary-folder.ts';
+import { whyPortIsTaken } from '../../../base/system/listen.ts';
 import { acceptStopRequests, stopWithParent } from '../../../base/system/processes/signals.ts';
 import { TextError } from '../../../base/text/decode.ts';
 import { safeLine, safeText } from '../../../base/text/escape.ts';
@@ -37,6 +38,7 @@ function failure(error: unknown): string {
   if ((error.cause as NodeJS.ErrnoException | undefined)?.code === 'EADDRINUSE') {
     return `${error.message}; a broker may run there already. --port 0 takes any free port`;
   }
+  if (whyPortIsTaken(error.cause) !== undefined) return `${error.message}; --port 0 takes any free port`;
   const isInUse = error.cause instanceof FileInUseError;
   return isInUse ? `${error.message} For another broker use --ephemeral or --data-dir DIR.` : error.message;
 }

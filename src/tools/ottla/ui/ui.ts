@@ -1,6 +1,6 @@
 import { createServer, type Server } from 'node:net';
 import { resolve as resolvePath } from 'node:path';
-import { listenOn } from '../../../base/system/listen.ts';
+import { listenOn, whyPortIsTaken } from '../../../base/system/listen.ts';
 import { allowedTo } from '../../../client/refusals/allowed.ts';
 import { isLoopback, schemeOf } from '../../../http/addresses.ts';
 import { withOttlaAdmin } from '../../shared/connection/ottla-session.ts';
@@ -100,9 +100,9 @@ async function listen(server: Server, { host, port }: UiOptions): Promise<number
     try {
       return await listenOn(server, host, candidate);
     } catch (error) {
-      const { code, message } = error as NodeJS.ErrnoException;
-      if (code === 'EADDRINUSE' && candidate < last) continue;
-      const why = code === 'EADDRINUSE' ? 'the port is in use' : message;
+      const taken = whyPortIsTaken(error);
+      if (taken !== undefined && candidate < last) continue;
+      const why = taken === undefined ? (error as Error).message : `the port ${taken}`;
       throw refusal(COMMAND, `cannot listen on ${host}:${candidate}: ${why}`);
     }
   }
