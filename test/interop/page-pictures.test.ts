@@ -64,6 +64,23 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
     client.close();
   }
 
+  test.each([
+    [
+      'a language that Intl refuses',
+      "Object.defineProperty(Navigator.prototype, 'language', { value: 'en-US@posix' })",
+      '.uplot',
+    ],
+    ['an error in their script', 'Intl.NumberFormat = undefined', 'text=This part of the page has failed'],
+  ])('the curves do not blame the broker for %s', async (_what, script, shown) => {
+    await using own = await startBroker({ page: true, topics: [{ name: 'tea', records: ['cup'] }] });
+    const page = await browser.newPage();
+    onTestFinished(() => page.close());
+    await page.addInitScript(script);
+    await page.goto(`${own.url}/topics/tea`);
+    await page.locator(shown).or(page.getByText('another version')).first().waitFor();
+    expect(await page.getByText('another version').count()).toBe(0);
+  });
+
   /** Joins the group `invoices`, and hangs in the first record until `release`. */
   async function join(clientId: string): Promise<void> {
     const consumer = kafka(clientId).consumer({

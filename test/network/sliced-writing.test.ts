@@ -21,17 +21,20 @@ async function written(chunks: readonly Buffer[], failingWrite = 0) {
   return { slices, error };
 }
 
-test.each([[[5]], [[100, 4 * SLICE_BYTES + 5, 3]], [[SLICE_BYTES]], [[SLICE_BYTES, 1]], [[100, SLICE_BYTES, SLICE_BYTES, 0, 3, SLICE_BYTES - 103]]])(
-  'chunks of %j bytes arrive in full slices',
-  async (sizes) => {
-    const chunks = sizes.map((size, i) => Buffer.alloc(size, `chunk ${i}`));
-    const { slices } = await written(chunks);
-    const all = Buffer.concat(chunks);
-    expect(Buffer.concat(slices).equals(all)).toBe(true);
-    expect(slices).toHaveLength(Math.ceil(all.length / SLICE_BYTES));
-    expect(Math.max(...slices.map(({ length }) => length))).toBeLessThanOrEqual(SLICE_BYTES);
-  },
-);
+test.each([
+  [[5]],
+  [[100, 4 * SLICE_BYTES + 5, 3]],
+  [[SLICE_BYTES]],
+  [[SLICE_BYTES, 1]],
+  [[100, SLICE_BYTES, SLICE_BYTES, 0, 3, SLICE_BYTES - 103]],
+])('chunks of %j bytes arrive in full slices', async (sizes) => {
+  const chunks = sizes.map((size, i) => Buffer.alloc(size, `chunk ${i}`));
+  const { slices } = await written(chunks);
+  const all = Buffer.concat(chunks);
+  expect(Buffer.concat(slices).equals(all)).toBe(true);
+  expect(slices).toHaveLength(Math.ceil(all.length / SLICE_BYTES));
+  expect(Math.max(...slices.map(({ length }) => length))).toBeLessThanOrEqual(SLICE_BYTES);
+});
 
 test('an error ends the write', async () => {
   const { slices, error } = await written([Buffer.alloc(5 * SLICE_BYTES)], 2);

@@ -396,9 +396,9 @@ describe('conventions', () => {
   });
 });
 
-/** Small files that may stand alone: handlers, messages, parts of tools, and entry points of the build. */
+/** Small files that may stand alone: handlers, messages, parts of tools, entry points of the build, and a module that must run first. */
 const STANDING_ALONE =
-  /^broker\/handlers\/\d|^protocol\/messages\/|^tools\/[\w-]+\/|^tools\/main|^testing\/setups\/|index\.ts$|^library\.ts$/;
+  /^broker\/handlers\/\d|^protocol\/messages\/|^tools\/[\w-]+\/|^tools\/main|^testing\/setups\/|index\.ts$|^library\.ts$|\/valid-language\.ts$/;
 
 describe('the package', () => {
   test('has a command for every tool, with and without .sh', async () => {

@@ -1,6 +1,7 @@
 import { useSignal } from '@preact/signals';
 import type { JSX, RefObject } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
+import './valid-language.ts';
 import uPlot from 'uplot';
 import { count } from '../../../base/text/counts.ts';
 import { sizeText } from '../../../base/text/sizes.ts';
