@@ -4,7 +4,7 @@ import { parseObject } from '../base/json-object.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import type { BrokerSteering } from '../broker/steering.ts';
 import type { Diagnosis } from '../doctor/types.ts';
-import type { HttpTarget } from '../http/client.ts';
+import { getJson, type HttpTarget, sendRequest } from '../http/client.ts';
 import type { AccountSource } from '../inspect/accounts.ts';
 import type { SteeredBroker, Steering } from './target.ts';
 
@@ -18,11 +18,36 @@ const DOCTOR_TIMEOUT_MS = 10_000;
 /** A verdict does without the account of a frozen broker. */
 const ACCOUNT_TIMEOUT_MS = 2000;
 
-/** Makes a {@link Steering} from a function that carries an order and its input, both as JSON. */
-export function steeringBy(send: (order: string, input: unknown) => Promise<unknown>): Steering {
-  // `await` looks for a member `then`.
-  const get = (_: object, order: string) => (order === 'then' ? undefined : (input: unknown) => send(order, input));
-  return new Proxy({}, { get }) as Steering;
+/** All operations of a broker. One that disturbs clients or shows secrets is guarded by `--allow-control`. */
+export const OPERATIONS: Readonly<Record<keyof BrokerSteering, 'open' | 'guarded'>> = {
+  account: 'open',
+  clientProblems: 'open',
+  faults: 'open',
+  awaitFault: 'open',
+  requests: 'open',
+  addFault: 'guarded',
+  failRequests: 'guarded',
+  removeFaults: 'guarded',
+  forget: 'guarded',
+  viewState: 'guarded',
+  viewTopic: 'guarded',
+  compact: 'guarded',
+  applyRetention: 'guarded',
+  followLogStart: 'guarded',
+  startLogsAt: 'guarded',
+  groupType: 'guarded',
+  rebalance: 'guarded',
+  expireMember: 'guarded',
+  letMembersYield: 'guarded',
+  deleteGroups: 'guarded',
+  expireTransaction: 'guarded',
+  expireLocks: 'guarded',
+};
+
+/** Makes the methods of a broker from a function that carries the name of an operation and its input. */
+export function steeringBy(send: (name: keyof BrokerSteering, input: never) => Promise<unknown>): Steering {
+  const names = Object.keys(OPERATIONS) as (keyof BrokerSteering)[];
+  return Object.fromEntries(names.map((name) => [name, (input: never) => send(name, input)])) as Steering;
 }
 
 /** Gives a broker in this process the same asynchronous methods. */
@@ -42,24 +67,37 @@ export function errorIn(body: string): KafkaError {
   return new KafkaError(String(errorName), String(message ?? error ?? body.trim()));
 }
 
-/** @param key the key of the cluster's owner, who may steer it although its data is kept */
+/** The process that an operation goes to. */
+interface Receiver {
+  /** Its name in an error. */
+  readonly name: string;
+  readonly target: HttpTarget;
+  readonly key: string;
+  readonly timeoutMs: number;
+}
+
+/** Runs an operation in another process; `path` is its name, with a query if it needs one. Throws KafkaError. */
+export async function sendOperation(receiver: Receiver, path: string, input: unknown): Promise<unknown> {
+  const { name, target, key, timeoutMs } = receiver;
+  const body = Buffer.from(JSON.stringify({ input }));
+  const call = { method: 'POST', path: STEERING_PATH + path, headers: { [KEY_HEADER]: key }, body, timeoutMs };
+  const response = await sendRequest(target, call).catch((error) => {
+    throw new KafkaError('BROKER_NOT_AVAILABLE', `${name} does not answer by HTTP: ${messageOf(error)}`);
+  });
+  if (response.status !== 200) throw errorIn(response.body);
+  return parseObject(response.body)?.['output'];
+}
+
+/** @param key the key of the cluster's launcher, which may run guarded operations although the data is kept */
 export function remoteBroker(id: number, reach: () => Promise<HttpTarget>, key = ''): SteeredBroker {
-  const send = async (order: string, input: unknown): Promise<unknown> => {
-    const { sendRequest } = await import('../http/client.ts');
-    const body = Buffer.from(JSON.stringify({ input }));
-    const call = { method: 'POST', path: STEERING_PATH + order, headers: { [KEY_HEADER]: key }, body };
-    const timeoutMs = order === 'account' ? ACCOUNT_TIMEOUT_MS : ORDER_TIMEOUT_MS;
-    const response = await sendRequest(await reach(), { ...call, timeoutMs }).catch((error) => {
-      throw new KafkaError('BROKER_NOT_AVAILABLE', `broker ${id} does not answer by HTTP: ${messageOf(error)}`);
-    });
-    if (response.status !== 200) throw errorIn(response.body);
-    return parseObject(response.body)?.['output'];
+  const send = async (operation: string, input: unknown): Promise<unknown> => {
+    const timeoutMs = operation === 'account' ? ACCOUNT_TIMEOUT_MS : ORDER_TIMEOUT_MS;
+    return sendOperation({ name: `broker ${id}`, target: await reach(), key, timeoutMs }, operation, input);
   };
   return {
     id,
     steering: steeringBy(send),
     async findings() {
-      const { getJson } = await import('../http/client.ts');
       const { json } = await getJson(await reach(), '/_/doctor?now&own', DOCTOR_TIMEOUT_MS);
       return (json as Diagnosis | undefined)?.findings ?? [];
     },

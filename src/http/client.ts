@@ -1,4 +1,4 @@
-import { request } from 'node:http';
+import { addAbortSignal } from 'node:stream';
 import type { Clock } from '../base/clock.ts';
 import type { NodeAddress } from '../client/environment.ts';
 import type { KafkaClient } from '../client/index.ts';
@@ -45,39 +45,56 @@ export async function routeOf({ config: { securityProtocol, values } }: KafkaCli
   };
 }
 
-/** Sends a request to a broker's HTTP side. Rejects when no complete answer arrives in time. */
+/**
+ * Sends a request to a broker's HTTP side. Rejects when no complete answer arrives in time. It writes to the socket itself, because
+ * many tests replace node:http with a mock that refuses all requests (nock, msw). An answer to HTTP/1.0 has no chunks, and ends
+ * with its connection.
+ */
 export async function sendRequest(target: HttpTarget, call: HttpCall): Promise<HttpResponse> {
   const { address, route, clock } = target;
-  const { method = 'GET', path, body, timeoutMs, signal } = call;
+  const { method = 'GET', path, body = Buffer.alloc(0), timeoutMs, signal } = call;
   const { host, port } = address;
-  const connector = route.withTls?.(tcpConnector) ?? tcpConnector;
   const headers = {
+    Host: `${host.includes(':') ? `[${host}]` : host}:${port}`,
     ...call.headers,
-    ...(body === undefined ? {} : { 'Content-Length': body.length }),
+    'Content-Length': body.length,
     ...(route.login === undefined ? {} : { Authorization: await authorizationOf(route.login, target, timeoutMs) }),
   };
-  return new Promise((resolve, reject) => {
-    const sent = request({ host, port, method, path, headers, signal, createConnection: () => connector(host, port) });
-    const timer = clock.schedule(timeoutMs, () => sent.destroy(new Error(`no answer within ${timeoutMs} ms`)));
-    sent.on('response', (response) => {
-      const chunks: Buffer[] = [];
-      let sizeBytes = 0;
-      response.on('data', (chunk: Buffer) => {
-        chunks.push(chunk);
-        sizeBytes += chunk.length;
-        if (sizeBytes > MAX_BYTES) sent.destroy(new Error(`the answer has more than ${MAX_BYTES} bytes`));
-      });
-      response.on('error', reject);
-      response.on('end', () => {
-        const contentType = response.headers['content-type'] ?? 'application/json';
-        const refusal = response.headers[REFUSAL_HEADER] as RefusalKind | undefined;
-        resolve({ status: response.statusCode ?? 500, body: Buffer.concat(chunks).toString(), contentType, refusal });
-      });
-    });
-    sent.on('error', reject);
-    sent.on('close', () => timer.cancel());
-    sent.end(body);
-  });
+  const lines = [`${method} ${path} HTTP/1.0`, ...Object.entries(headers).map(([name, value]) => `${name}: ${value}`)];
+  if (lines.some((line) => /[\r\n]/.test(line))) throw new Error('a header of the request has a line end');
+  const socket = (route.withTls?.(tcpConnector) ?? tcpConnector)(host, port);
+  if (signal !== undefined) addAbortSignal(signal, socket);
+  const timer = clock.schedule(timeoutMs, () => socket.destroy(new Error(`no answer within ${timeoutMs} ms`)));
+  try {
+    socket.write(Buffer.concat([Buffer.from(`${lines.join('\r\n')}\r\n\r\n`), body]));
+    const chunks: Buffer[] = [];
+    let sizeBytes = 0;
+    for await (const chunk of socket) {
+      chunks.push(chunk);
+      sizeBytes += chunk.length;
+      if (sizeBytes > MAX_BYTES) throw new Error(`the answer has more than ${MAX_BYTES} bytes`);
+    }
+    return responseIn(Buffer.concat(chunks));
+  } finally {
+    timer.cancel();
+    socket.destroy();
+  }
+}
+
+function responseIn(bytes: Buffer): HttpResponse {
+  const end = bytes.indexOf('\r\n\r\n');
+  const [head, body] = [bytes.toString('latin1', 0, Math.max(end, 0)), bytes.subarray(end + 4)];
+  const header = (name: string): string | undefined => new RegExp(`^${name}: *(.*)`, 'im').exec(head)?.[1];
+  const [, status] = /^HTTP\/1\.\d (\d{3})/.exec(head) ?? [];
+  if (status === undefined || body.length < Number(header('content-length') ?? 0))
+    throw new Error('the connection was closed before the answer was complete');
+  const refusal = header(REFUSAL_HEADER) as RefusalKind | undefined;
+  return {
+    status: Number(status),
+    body: body.toString(),
+    contentType: header('content-type') ?? 'application/json',
+    refusal,
+  };
 }
 
 /** The Authorization header with the credentials of a client's SASL settings. */

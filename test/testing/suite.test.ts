@@ -1,5 +1,7 @@
 /** Goal: the ready-made broker of a test runner has the schema registry that its options ask for, and all calls for tests. */
-import { afterAll, expect, test } from 'vitest';
+import http from 'node:http';
+import { syncBuiltinESMExports } from 'node:module';
+import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { listTopics } from '../../src/client/admin/topics/list-topics.ts';
 import { broker, endLastRun, prepareFile, rememberOptions, startRun } from '../../src/testing/setups/suite.ts';
 import { clientOf } from '../support/secured-http.ts';
@@ -34,4 +36,24 @@ test('it takes faults and forced actions, although its broker runs in another pr
   await fault.waitForHits(1, { timeoutMs: 60_000 });
   expect(await broker.requests({ api: 'Metadata', last: 1 })).toMatchObject([{ clientId: 'app', faults: [fault.id] }]);
   await expect(broker.rebalance('nobody')).rejects.toMatchObject({ errorName: 'GROUP_ID_NOT_FOUND' });
+});
+
+test('its calls work in a test that forbids HTTP requests, as nock and msw do', async () => {
+  const forbidden = vi.spyOn(http, 'request').mockImplementation(() => {
+    throw new Error('no net connect');
+  });
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    forbidden.mockRestore();
+    syncBuiltinESMExports();
+  });
+  await broker.fail('Metadata', 'UNKNOWN_SERVER_ERROR', { times: Number.POSITIVE_INFINITY });
+  expect(await broker.faults()).toContainEqual(expect.objectContaining({ error: 'UNKNOWN_SERVER_ERROR' }));
+  await broker.clear();
+  expect(await broker.faults()).toEqual([]);
+});
+
+test("the run's port serves nobody who lacks its key", async () => {
+  const url = `http://127.0.0.1:${process.env['OTTLA_SUITE_PORT']}/_/steer/viewState`;
+  expect((await fetch(url, { method: 'POST', body: '{}' })).status).toBe(403);
 });

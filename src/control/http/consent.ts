@@ -9,9 +9,13 @@ export function isSameSecret(given: string, secret: string): boolean {
   return a.length === b.length && timingSafeEqual(a, b);
 }
 
+export function hasKey({ headers }: RequestHead, key: string): boolean {
+  return key !== '' && isSameSecret(String(headers[KEY_HEADER] ?? ''), key);
+}
+
 /** Throws HttpError 403 unless the sender of a request may destroy data and disturb clients. */
-export function checkConsent({ isForAll, key }: ControlConsent, { headers }: RequestHead, what: string): void {
-  if (isForAll || (key !== '' && isSameSecret(String(headers[KEY_HEADER] ?? ''), key))) return;
+export function checkConsent({ isForAll, key }: ControlConsent, request: RequestHead, what: string): void {
+  if (isForAll || hasKey(request, key)) return;
   const remedy = 'start it with --allow-control (allowControl: true in the library), or use an ephemeral one';
   throw new HttpError(403, `${what} destroys data or disturbs clients, and this broker keeps its data; ${remedy}`);
 }

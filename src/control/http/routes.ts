@@ -6,7 +6,7 @@ import { CONTROL_PATH, HttpError, type Route, type RouteRequest } from '../../ht
 import { credentialsOf } from '../../http/logins.ts';
 import { type Call, invoke } from '../call.ts';
 import { CALLS } from '../calls.ts';
-import { STEERING_PATH } from '../remote.ts';
+import { OPERATIONS, STEERING_PATH } from '../remote.ts';
 import { Session } from '../session.ts';
 import type { Target } from '../target.ts';
 import { checkConsent } from './consent.ts';
@@ -56,26 +56,27 @@ export function controlRoutes({ targetOf, consent }: ControlRoutesOptions): Rout
   return [...routes, { ...description, handle: () => ({ json: openApi(CONTROL_PATH, CALLS) }) }];
 }
 
-/** The orders that neither destroy nor disturb. */
-const HARMLESS: ReadonlySet<string> = new Set<keyof BrokerSteering>([
-  'account',
-  'clientProblems',
-  'faults',
-  'awaitFault',
-  'requests',
-]);
-
-/** The route at which a broker takes the orders of other processes; `remote.ts` sends them. */
-export function steeringRoute(steering: BrokerSteering, consent: () => ControlConsent): Route {
-  const obey = async (request: RouteRequest, order: string): Promise<unknown> => {
-    if (!Object.hasOwn(steering, order)) throw new HttpError(404, `this broker knows no order ${order.slice(0, 100)}`);
-    if (!HARMLESS.has(order)) checkConsent(consent(), request, order);
-    const { input } = await request.json();
-    return { output: await Reflect.apply(steering[order as keyof BrokerSteering], steering, [input]) };
+/**
+ * The route at which a process runs operations for other processes; `remote.ts` sends them. `operationsFor` refuses the request, or
+ * returns the object whose methods are the operations.
+ */
+export function operationRoute(operationsFor: (name: string, request: RouteRequest) => Promise<object>): Route {
+  const run = async (name: string, request: RouteRequest): Promise<unknown> => {
+    const operations = new Map(Object.entries(await operationsFor(name, request)));
+    const operation = operations.get(name);
+    if (operation === undefined) throw new HttpError(404, `there is no operation ${name.slice(0, 100)}`);
+    return { output: await operation((await request.json())['input']) };
   };
   return {
     method: 'POST',
-    path: `${STEERING_PATH}:order`,
-    handle: (request) => answerOf(() => obey(request, request.params['order'] ?? '')),
+    path: `${STEERING_PATH}:operation`,
+    handle: (request) => answerOf(() => run(request.params['operation'] ?? '', request)),
   };
+}
+
+export function steeringRoute(steering: BrokerSteering, consent: () => ControlConsent): Route {
+  return operationRoute(async (name, request) => {
+    if (OPERATIONS[name as keyof BrokerSteering] !== 'open') checkConsent(consent(), request, name);
+    return steering;
+  });
 }

@@ -1,26 +1,18 @@
-/**
- * Brokers for all files of a test run. The main process of the run owns them. The worker processes that execute the files
- * request a broker over a local port, with one line of JSON in each direction.
- */
-
-import { connect, createServer, type Socket } from 'node:net';
-import { createInterface } from 'node:readline';
-import { messageOf } from '../../base/errors.ts';
-import { KafkaError } from '../../base/kafka-error.ts';
-import { listenOn } from '../../base/system/listen.ts';
+/** Brokers for all files of a test run. They run in its main process (`run-host.ts`); the worker of each file asks for one. */
+import { systemClock } from '../../base/clock.ts';
+import { systemRandom } from '../../base/random.ts';
 import { type ClearOptions, checkClear } from '../../control/clear.ts';
-import { STEERED, steeringBy } from '../../control/remote.ts';
+import { sendOperation, steeringBy } from '../../control/remote.ts';
 import { Session } from '../../control/session.ts';
-import type { RememberOptions, Restored, RestoreOptions } from '../../control/states/types.ts';
-import type { SteeredBroker, Steering, Target } from '../../control/target.ts';
+import type { SteeredBroker, Target } from '../../control/target.ts';
 import { realKafkaTarget, settingsOf } from '../../control/use/real-kafka.ts';
-import { notWithRealKafka, RUN_MARK } from '../../control/use/refusal.ts';
-import type { Finding } from '../../doctor/types.ts';
+import { notWithRealKafka } from '../../control/use/refusal.ts';
 import { type Access, clientProperties, clientVariables } from '../../security/setup/client-settings.ts';
 import { type FaultOptions, warnProcess } from '../options.ts';
-import type { Broker, StartBrokerOptions } from '../start-broker.ts';
+import type { StartBrokerOptions } from '../start-broker.ts';
 import { type SuiteHelpers, suiteHelpers } from '../suite-helpers.ts';
 import { addReturns, type Runner } from './each-test.ts';
+import type { RunOperations } from './run-host.ts';
 
 /** The broker options of a test run. */
 export interface RunOptions extends Omit<StartBrokerOptions, 'logger' | 'onFatal' | 'keepAlive'> {
@@ -43,29 +35,9 @@ export interface FileBroker extends SuiteHelpers {
   fail(api: string, errorName: string, options?: FaultOptions): Promise<void>;
 }
 
-type Request =
-  | { readonly what: 'start' | 'findings'; readonly worker: string }
-  | { readonly what: 'order'; readonly worker: string; readonly order: string; readonly input: unknown }
-  | { readonly what: 'clear'; readonly worker: string; readonly options: ClearOptions }
-  | { readonly what: 'remember'; readonly worker: string; readonly options: RememberOptions }
-  | { readonly what: 'restore'; readonly worker: string; readonly state: string; readonly options: RestoreOptions }
-  | { readonly what: 'fail'; readonly worker: string; readonly fault: [string, string, FaultOptions] };
-interface BrokerFacts {
-  readonly bootstrapServers: string;
-  /** Undefined when the broker has no page and no schema registry. */
-  readonly url?: string | undefined;
-  /** Undefined without TLS. */
-  readonly caFile?: string | undefined;
-  readonly dataDir: string;
-  /** The mark of the run in the Kafka of OTTLA_USE. */
-  readonly mark?: string | undefined;
-  /** The result of an order or a call. */
-  readonly output?: unknown;
-}
-type Answer = BrokerFacts | { readonly error: string; readonly errorName: string | undefined };
-
 const OPTIONS = 'OTTLA_SUITE_OPTIONS';
 const PORT = 'OTTLA_SUITE_PORT';
+const KEY = 'OTTLA_SUITE_KEY';
 const SERVERS = 'OTTLA_SUITE_BOOTSTRAP_SERVERS';
 const SUITE_URL = 'OTTLA_SUITE_URL';
 const DATA_DIR = 'OTTLA_SUITE_DATA_DIR';
@@ -93,78 +65,6 @@ export function needsTurns({ per, restore }: RunOptions): boolean {
   return Boolean(process.env['OTTLA_USE']) || (per === 'run' && restore === true);
 }
 
-/** The brokers of a run by worker; with `run` all workers share one. */
-class RunHost {
-  readonly #brokers = new Map<string, Promise<Broker>>();
-  readonly #options: StartBrokerOptions;
-  readonly #isShared: boolean;
-
-  constructor({ per = 'file', restore: _, ...options }: RunOptions) {
-    this.#options = options;
-    this.#isShared = per === 'run';
-  }
-
-  async answer(request: Request): Promise<Answer> {
-    try {
-      // A real Kafka has each topic once, so its files run one after another, and each replaces the run of the last.
-      const worker = this.#isShared || process.env['OTTLA_USE'] ? '' : request.worker;
-      const before = this.#brokers.get(worker);
-      if (request.what === 'fail') {
-        (await before)?.fail(...request.fault);
-      } else if (request.what === 'clear') {
-        await (await before)?.clear(request.options);
-      } else if (request.what === 'start' && (before === undefined || !this.#isShared)) {
-        this.#brokers.set(worker, this.#replace(before));
-      }
-      const broker = await this.#brokers.get(worker);
-      const hasUrl = this.#options.page === true || this.#options.schemaRegistry === true;
-      // The answer has no password, because every user of the machine can reach this port.
-      const caFile = broker?.clientOptions().caFile;
-      const { bootstrapServers = '', dataDir = '' } = broker ?? {};
-      const mark: string | undefined = broker && Reflect.get(broker, RUN_MARK);
-      const output = broker && (await outputOf(broker, request));
-      return {
-        bootstrapServers,
-        url: hasUrl && mark === undefined ? broker?.url : undefined,
-        caFile,
-        dataDir,
-        mark,
-        output,
-      };
-    } catch (error) {
-      return { error: messageOf(error), errorName: (error as Partial<KafkaError>).errorName };
-    }
-  }
-
-  // Each file gets a new broker. Earlier files may have left members in groups, and the next files would wait for those.
-  async #replace(before: Promise<Broker> | undefined): Promise<Broker> {
-    await before?.then(
-      (broker) => broker.close(),
-      () => {},
-    );
-    // The import is here because only the main process of the run needs a broker.
-    const { startBroker } = await import('../start-broker.ts');
-    return startBroker({ ...this.#options, keepAlive: false });
-  }
-
-  /** Closes all brokers. The next request starts a new one. */
-  async close(): Promise<void> {
-    const brokers = await Promise.allSettled(this.#brokers.values());
-    this.#brokers.clear();
-    await Promise.all(brokers.map((broker) => (broker.status === 'fulfilled' ? broker.value.close() : undefined)));
-  }
-}
-
-async function outputOf(broker: Broker, request: Request): Promise<unknown> {
-  if (request.what === 'remember') return broker.remember(request.options);
-  if (request.what === 'restore') return broker.restore(request.state, request.options);
-  const steered: SteeredBroker | undefined = Reflect.get(broker, STEERED);
-  // The view of the state has the keys of the users.
-  if (steered !== undefined && request.what === 'order' && request.order !== 'viewState')
-    return Reflect.apply(steered.steering[request.order as keyof Steering], steered.steering, [request.input]);
-  return request.what === 'findings' ? steered?.findings() : undefined;
-}
-
 let endRun: () => Promise<void> = async () => {};
 
 /** The part of vitest's project that tells about new runs in watch mode. */
@@ -174,16 +74,14 @@ interface WatchedProject {
 
 /** Starts the host of a run. Returns the function that ends the run. */
 export async function startRun(project: WatchedProject = {}): Promise<() => Promise<void>> {
-  const host = new RunHost({ ...JSON.parse(process.env[OPTIONS] ?? '{}'), seed: seedOfRun });
+  const { per, restore: _, ...options }: RunOptions = JSON.parse(process.env[OPTIONS] ?? '{}');
+  // Only the main process of the run needs the code of a broker.
+  const { RunHost } = await import('./run-host.ts');
+  const host = new RunHost({ ...options, ...(seedOfRun !== undefined && { seed: seedOfRun }) }, per === 'run');
   project.onTestsRerun?.(() => host.close());
-  const serve = async (socket: Socket): Promise<void> => {
-    socket.on('error', () => {});
-    for await (const line of createInterface(socket))
-      socket.write(`${JSON.stringify(await host.answer(JSON.parse(line)))}\n`);
-  };
-  const server = createServer((socket) => void serve(socket));
-  process.env[PORT] = String(await listenOn(server, '127.0.0.1', 0));
-  server.unref();
+  process.env[KEY] = systemRandom.bytes(24).toString('hex');
+  const server = await host.listen(process.env[KEY]);
+  process.env[PORT] = String(server.port);
   endRun = async () => {
     server.close();
     await host.close();
@@ -196,33 +94,20 @@ export function endLastRun(): Promise<void> {
   return endRun();
 }
 
-async function requestBroker(request: Request): Promise<BrokerFacts> {
-  const socket = connect(Number(variableOfRun(PORT)), '127.0.0.1');
-  try {
-    const answer = await new Promise<Answer>((resolve, reject) => {
-      socket.once('error', reject);
-      createInterface(socket).once('line', (line) => resolve(JSON.parse(line)));
-      socket.write(`${JSON.stringify(request)}\n`);
-    });
-    if (!('error' in answer)) return answer;
-    throw answer.errorName === undefined ? new Error(answer.error) : new KafkaError(answer.errorName, answer.error);
-  } finally {
-    socket.destroy();
-  }
-}
+/** The longest delay of a timer. A start or a restore takes the time that it needs, and the runner has its own limits. */
+const NO_LIMIT_MS = 0x7fffffff;
 
-/** The number of the worker that executes this file; no other running worker has the same number. */
-const worker = (): string => process.env['VITEST_POOL_ID'] ?? process.env['JEST_WORKER_ID'] ?? '1';
+/** Runs an operation in the main process, on the broker of this worker. */
+function atHost<Name extends keyof RunOperations>(name: Name, ...[input]: Parameters<RunOperations[Name]>) {
+  const worker = process.env['VITEST_POOL_ID'] ?? process.env['JEST_WORKER_ID'] ?? '1';
+  const target = { address: { host: '127.0.0.1', port: Number(variableOfRun(PORT)) }, route: {}, clock: systemClock };
+  const host = { name: 'the main process of the run', target, key: variableOfRun(KEY), timeoutMs: NO_LIMIT_MS };
+  return sendOperation(host, `${name}?worker=${worker}`, input) as ReturnType<RunOperations[Name]>;
+}
 
 /** Requests a broker for the next test file and sets the environment variables for it. */
 export async function prepareFile(): Promise<void> {
-  const {
-    bootstrapServers,
-    url,
-    caFile = '',
-    dataDir,
-    mark,
-  } = await requestBroker({ what: 'start', worker: worker() });
+  const { bootstrapServers, url, caFile = '', dataDir, mark } = await atHost('start');
   for (const name of [SERVERS, ...APPLICATION_VARIABLES]) process.env[name] = bootstrapServers;
   process.env[CA_FILE] = caFile;
   process.env[DATA_DIR] = dataDir;
@@ -251,13 +136,7 @@ function accessOfRun(): Access {
   };
 }
 
-const steered: SteeredBroker = {
-  id: 0,
-  steering: steeringBy(
-    async (order, input) => (await requestBroker({ what: 'order', worker: worker(), order, input })).output,
-  ),
-  findings: async () => (await requestBroker({ what: 'findings', worker: worker() })).output as Finding[],
-};
+const steered: SteeredBroker = { id: 0, steering: steeringBy(atHost), findings: () => atHost('findings') };
 const ownBroker: Target = {
   kind: 'broker',
   forClients: () => ({ bootstrapServers: variableOfRun(SERVERS), access: accessOfRun() }),
@@ -301,16 +180,14 @@ export const broker: FileBroker = {
   async fail(api: string, errorName: string, options: FaultOptions = {}): Promise<void> {
     // JSON cannot contain Infinity.
     const times = Math.min(options.times ?? 1, Number.MAX_SAFE_INTEGER);
-    await requestBroker({ what: 'fail', worker: worker(), fault: [api, errorName, { times }] });
+    await atHost('fail', [api, errorName, { times }]);
   },
   async clear(options: ClearOptions = {}): Promise<void> {
     checkClear(options);
-    await requestBroker({ what: 'clear', worker: worker(), options });
+    await atHost('clear', options);
   },
-  remember: async (options = {}) =>
-    String((await requestBroker({ what: 'remember', worker: worker(), options })).output),
-  restore: async (state, options = {}) =>
-    (await requestBroker({ what: 'restore', worker: worker(), state, options })).output as Restored,
+  remember: async (options = {}) => atHost('remember', options),
+  restore: async (state, options = {}) => atHost('restore', [state, options]),
 };
 
 /** Adds the hooks of the option `restore` to the next test file. */

@@ -1,0 +1,96 @@
+/** The brokers of a test run, in its main process. The workers reach them with the protocol of `control/remote.ts`. */
+import { createServer } from 'node:net';
+import { systemClock } from '../../base/clock.ts';
+import { messageOf } from '../../base/errors.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import { silentLogger } from '../../base/logger.ts';
+import { listenOn } from '../../base/system/listen.ts';
+import type { ClearOptions } from '../../control/clear.ts';
+import { hasKey } from '../../control/http/consent.ts';
+import { operationRoute } from '../../control/http/routes.ts';
+import { STEERED } from '../../control/remote.ts';
+import type { RememberOptions, RestoreOptions } from '../../control/states/types.ts';
+import type { SteeredBroker } from '../../control/target.ts';
+import { RUN_MARK } from '../../control/use/refusal.ts';
+import { HttpError, type RouteRequest } from '../../http/answer.ts';
+import type { Mount } from '../../http/mount.ts';
+import { Router } from '../../http/router.ts';
+import { HttpServer } from '../../http/server.ts';
+import { warnProcess } from '../options.ts';
+import { type Broker, type StartBrokerOptions, startBroker } from '../start-broker.ts';
+
+/** The operations that a worker has beside those of every broker. */
+function operationsOfRun(broker: Broker, { page, schemaRegistry }: StartBrokerOptions) {
+  const handle: SteeredBroker | undefined = Reflect.get(broker, STEERED);
+  const mark: string | undefined = Reflect.get(broker, RUN_MARK);
+  return {
+    ...handle?.steering,
+    /** The host has replaced the worker's broker before this runs. */
+    start: async () => ({
+      bootstrapServers: broker.bootstrapServers,
+      url: (page || schemaRegistry) && mark === undefined ? broker.url : undefined,
+      caFile: broker.clientOptions().caFile,
+      dataDir: broker.dataDir,
+      mark,
+    }),
+    findings: async () => (await handle?.findings()) ?? [],
+    fail: async (input: Parameters<Broker['fail']>) => broker.fail(...input),
+    clear: (options: ClearOptions) => broker.clear(options),
+    remember: (options: RememberOptions) => broker.remember(options),
+    restore: ([state, options]: [string, RestoreOptions]) => broker.restore(state, options),
+  };
+}
+
+export type RunOperations = Required<ReturnType<typeof operationsOfRun>>;
+
+export class RunHost {
+  /** The brokers by worker; a shared one has the empty name. */
+  readonly #brokers = new Map<string, Promise<Broker>>();
+  readonly #options: StartBrokerOptions;
+  readonly #isShared: boolean;
+
+  constructor(options: StartBrokerOptions, isShared: boolean) {
+    this.#options = options;
+    this.#isShared = isShared;
+  }
+
+  /** Listens on a free port. Every user of the machine can reach it, so a request needs the key. */
+  async listen(key: string): Promise<{ port: number; close(): void }> {
+    const route = operationRoute(async (name, request) => {
+      if (!hasKey(request, key)) throw new HttpError(403, 'this port serves only the workers of its test run');
+      return operationsOfRun(await this.#brokerFor(name, request), this.#options);
+    });
+    const mount: Mount = { owns: () => true, access: 'everybody', handler: new Router([route]) };
+    const logger = { ...silentLogger, error: (text: string, cause: unknown) => warnProcess(`${text}: ${cause}`) };
+    const options = { clock: systemClock, logger, allowedHosts: new Set<string>(), guard: undefined };
+    const http = new HttpServer({ ...options, mountOf: async () => mount });
+    const server = createServer((socket) => http.accept(socket, undefined)).unref();
+    return { port: await listenOn(server, '127.0.0.1', 0), close: () => void server.close() };
+  }
+
+  #brokerFor(operation: string, { query }: RouteRequest): Promise<Broker> {
+    // A real Kafka has each topic once, so its files run one after another, and each replaces the run of the last.
+    const worker = this.#isShared || process.env['OTTLA_USE'] ? '' : (query.get('worker') ?? '');
+    const before = this.#brokers.get(worker);
+    const isKept = before !== undefined && (operation !== 'start' || this.#isShared);
+    const broker = isKept ? before : this.#replace(before);
+    this.#brokers.set(worker, broker);
+    return broker;
+  }
+
+  // Each file gets a new broker. Earlier files may have left members in groups, and the next files would wait for those.
+  async #replace(before: Promise<Broker> | undefined): Promise<Broker> {
+    await (await before?.catch(() => undefined))?.close();
+    return startBroker({ ...this.#options, keepAlive: false }).catch((error: unknown) => {
+      // The server would hide the message of any other error.
+      throw error instanceof KafkaError ? error : new KafkaError('UNKNOWN_SERVER_ERROR', messageOf(error));
+    });
+  }
+
+  /** Closes all brokers. The next request starts a new one. */
+  async close(): Promise<void> {
+    const brokers = await Promise.allSettled(this.#brokers.values());
+    this.#brokers.clear();
+    await Promise.all(brokers.map((broker) => (broker.status === 'fulfilled' ? broker.value.close() : undefined)));
+  }
+}
