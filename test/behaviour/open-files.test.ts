@@ -24,7 +24,14 @@ test.skipIf(IS_WINDOWS)('270 partitions and 180 clients fit into a hard limit of
     await until(`t-${partition} has its log`, () => readAll(producer, 't', partition).catch(() => undefined));
     await produceBatch(producer, 't', partition, [`record ${partition}`]);
   }
-  const clients = await Promise.all(Array.from({ length: 180 }, () => connectTo(bootstrapServers)));
+  // The clients connect in groups, because macOS resets the connections beyond a backlog of 128.
+  const clients: (typeof producer)[] = [];
+  while (clients.length < 180) {
+    const group = await Promise.all(Array.from({ length: 60 }, () => connectTo(bootstrapServers)));
+    // An answer shows that the broker has accepted the connection.
+    await Promise.all(group.map((client) => readAll(client, 't', 0)));
+    clients.push(...group);
+  }
   for (const partition of PARTITIONS) {
     const client = clients[partition % clients.length] ?? producer;
     expect(await readAll(client, 't', partition)).toEqual([`record ${partition}`]);

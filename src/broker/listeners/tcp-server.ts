@@ -92,13 +92,6 @@ export function directSocket(socket: Socket): (AcceptedStream & Socket) | undefi
   });
 }
 
-/**
- * The smallest backlog; `socket.listen.backlog.size` can only raise it. Kafka has a thread that only accepts
- * connections; ottla accepts one per turn of the event loop. The system drops connections when the queue is full, and a
- * client tries again only after a second.
- */
-const MIN_BACKLOG = 4096;
-
 export const tcpListen: ListenFunction = (options) => listen(options, false);
 
 /** Plain TCP that does not keep the process alive. */
@@ -113,7 +106,7 @@ async function listen(options: ListenOptions, isBackground: boolean): Promise<Li
     onStream(stream);
   });
   if (isBackground) server.unref();
-  const bind = (chosen: number) => bindServer(server, { host, port: chosen, backlog: Math.max(backlog, MIN_BACKLOG) });
+  const bind = (chosen: number) => bindServer(server, { host, port: chosen, backlog });
   const bound = await (options.isOwnPort ? bind(port) : bindUnused({ host, port }, bind));
   server.on('error', onError);
   return bound;

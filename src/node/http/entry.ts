@@ -15,6 +15,9 @@ const PAGE_IS_OFF =
 const REGISTRY_IS_LOCAL =
   'The schema registry and the metrics answer only this machine; --schema-registry PORT opens them without the page.';
 
+/** The default of Node.js, which the registry's port on the loopback address has, too. */
+const NODE_BACKLOG = 511;
+
 export interface HttpOptions {
   /** True to serve HTTP also on listeners that other machines can reach. */
   readonly isForEverybody: boolean;
@@ -151,7 +154,9 @@ export class HttpEntry {
     const { containers, logger } = this.#options;
     if (containers !== undefined && isLoopback(host)) {
       const onError = ({ message }: Error): void => logger.warn(`the port of the schema registry: ${message}`);
-      this.#registryServers.push(await containers.listenOnBridges({ port: bound, backlog: 0, onStream, onError }));
+      this.#registryServers.push(
+        await containers.listenOnBridges({ port: bound, backlog: NODE_BACKLOG, onStream, onError }),
+      );
     }
     if (open === undefined) this.#publishedPorts.add(bound);
     const name = host === '127.0.0.1' || host === '0.0.0.0' ? 'localhost' : host;
