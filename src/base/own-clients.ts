@@ -6,7 +6,7 @@ export const HTTP_SIGN = 'ottla.serves.http';
 
 const OWN_CLIENT_ID = /^(?:broker-\d+-|ottla-(?:test-suite|page|ui|schema-registry|doctor|cluster|ready|topics)$)/;
 
-/** True for the client id of a node, or of a part of ottla that watches or steers a broker. */
+/** True for the client id of a node, or of a part of ottla that watches or controls a broker. */
 export function isOwnClientId(clientId: string): boolean {
   return OWN_CLIENT_ID.test(clientId);
 }

@@ -24,11 +24,11 @@ import { type InitialController, newQuorum } from './kraft/open-metadata-log.ts'
 import { Listeners } from './listeners/listeners.ts';
 import { NodeLife } from './node-life.ts';
 import { buildParts, type NodeParts } from './node-parts.ts';
+import { type BrokerOperations, brokerOperations } from './operations.ts';
 import { brokerView, httpGateway } from './outside.ts';
 import { createInitialTopics, type TopicDefinition } from './peers/topic-creation.ts';
 import type { RegisteredHandler } from './requests/handler.ts';
 import { type NodeSecurity, openSecurity } from './security/node-security.ts';
-import { type BrokerSteering, brokerSteering } from './steering.ts';
 import { findMetadataLogDir, openDataDirs } from './storage/data-dir.ts';
 
 const RAFT_CLOSE_TIMEOUT_MS = 1000;
@@ -77,7 +77,7 @@ export class BrokerServer {
   /** The facts that code outside the broker may read. */
   readonly view: BrokerView;
   readonly gateway: HttpGateway;
-  readonly steering: BrokerSteering;
+  readonly operations: BrokerOperations;
   readonly #options: BrokerServerOptions;
   readonly #context: NodeContext;
   readonly #parts: NodeParts;
@@ -185,7 +185,7 @@ export class BrokerServer {
     this.gateway = httpGateway(this.#context, this.#parts);
     const dispatcher = buildDispatcher(this.#context, this.#parts, options.handlers ?? ALL_HANDLERS);
     this.#faults = new Faults(this.#context, dispatcher, this.#parts.replicaManager.purgatory, options.faults ?? {});
-    this.steering = brokerSteering(this.#context, this.#parts, this.#faults);
+    this.operations = brokerOperations(this.#context, this.#parts, this.#faults);
     listeners.handleFrame = dispatcher.handleFrame;
   }
 

@@ -9,7 +9,7 @@ import type { Acl } from '../protocol/acls.ts';
 import type { NodeContext } from './config/node-context.ts';
 import type { Faults } from './faults/faults.ts';
 import type { SavedRule } from './faults/types.ts';
-import { type PartitionView, servedHighWatermark } from './force/log-orders.ts';
+import { type PartitionView, servedHighWatermark } from './force/log-operations.ts';
 import type { YieldingMembers } from './force/yielding-members.ts';
 import type { NodeParts } from './node-parts.ts';
 

@@ -10,7 +10,7 @@ import { propertiesText } from '../configs/properties.ts';
 import { passwordResetText } from '../security/setup/choice.ts';
 import type { UserChanges } from '../security/setup/user-changes.ts';
 import { clientOf } from './cluster-client.ts';
-import { writeConsent } from './control-consent.ts';
+import { writePermission } from './control-permission.ts';
 import { Cuts } from './faults/cuts.ts';
 import { type FirstRule, writeFirstRules } from './faults/first-rules.ts';
 import { recoveryAdvice, unavailableNodes } from './faults/unavailable-nodes.ts';
@@ -165,7 +165,7 @@ export class Cluster {
     // A user who starts a stopped cluster does not expect old cuts, so they are removed.
     if (stopped.length === this.nodes.length) this.cuts.forget(this.#ids);
     writeFirstRules(this.layout, this.nodes, this.firstRules.splice(0), stopped.length < this.nodes.length);
-    writeConsent(this.layout, this.allowsControl, stopped.length < this.nodes.length, this.#environment.random);
+    writePermission(this.layout, this.allowsControl, stopped.length < this.nodes.length, this.#environment.random);
     const unavailable = unavailableNodes(this);
     if (unavailable.size === this.nodes.length)
       throw new ClusterError(`the cluster cannot start: ${recoveryAdvice(this)}`);

@@ -177,8 +177,8 @@ export class ClusterLayout {
     return join(this.directory, 'compose.json');
   }
 
-  /** The file of `control-consent.ts`. */
-  get consentPath(): string {
+  /** The file of `control-permission.ts`. */
+  get permissionPath(): string {
     return join(this.directory, 'control-consent.json');
   }
 
@@ -214,7 +214,7 @@ export class ClusterLayout {
     return join(this.nodeDirectory(id), 'process.json');
   }
 
-  /** The file with the launcher's orders to a running node (which nodes it is cut off from). */
+  /** The file with the nodes that a running node is cut off from. */
   faultsPath(id: number): string {
     return join(this.nodeDirectory(id), 'faults.json');
   }

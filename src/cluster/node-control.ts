@@ -53,14 +53,14 @@ export type NodeVerb = 'kill' | 'stop' | 'start' | 'restart' | 'pause' | 'resume
 
 export class ClusterNodes implements NodeControl {
   protected readonly cluster: Cluster;
-  readonly #isOwner: boolean;
+  readonly #endsWithUs: boolean;
   /** Ends the guards of frozen nodes, by node id. */
   readonly #guards = new Map<number, () => void>();
 
-  /** @param isOwner true when the nodes end with this process; a frozen one then needs a guard that ends it */
-  constructor(cluster: Cluster, isOwner: boolean) {
+  /** @param endsWithUs true when the nodes end with this process; a frozen one then needs a guard that ends it */
+  constructor(cluster: Cluster, endsWithUs: boolean) {
     this.cluster = cluster;
-    this.#isOwner = isOwner;
+    this.#endsWithUs = endsWithUs;
   }
 
   get nodes(): readonly ClusterNode[] {
@@ -105,7 +105,7 @@ export class ClusterNodes implements NodeControl {
     const process = this.cluster.process(id);
     process.pause();
     const identity = process.identity();
-    if (this.#isOwner && identity !== undefined && !this.#guards.has(id))
+    if (this.#endsWithUs && identity !== undefined && !this.#guards.has(id))
       this.#guards.set(id, guardFrozenProcess(identity));
   }
 

@@ -1,4 +1,4 @@
-/** A call as the fronts see it: its fields, its route and its code. `calls.ts` lists all of them. */
+/** A call as the library, HTTP and the commands see it: its fields, its route and its code. `calls.ts` lists all of them. */
 import * as v from 'valibot';
 import { KafkaError } from '../base/kafka-error.ts';
 import { objectOf } from './fields.ts';

@@ -63,7 +63,7 @@ export async function clearWith(session: Session, client: KafkaClient, { schemas
     return;
   }
   // A broker that cannot be reached by HTTP has no faults: it has just stopped, or it never got any.
-  await Promise.allSettled(target.brokers().map(({ steering }) => steering.forget()));
+  await Promise.allSettled(target.brokers().map(({ operations }) => operations.forget()));
   // This asks every broker, so it also waits until the cluster has noticed a killed one.
   await abortTransactions(client);
   // A registry notices that its topic is a new one, and starts again without schemas.

@@ -1,6 +1,6 @@
 import { KafkaClient } from '../client/index.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { readConsent } from '../cluster/control-consent.ts';
+import { readPermission } from '../cluster/control-permission.ts';
 import type { ClusterNode, NodeControl } from '../cluster/node-control.ts';
 import { userAccess } from '../cluster/security/access.ts';
 import type { NodeRoute } from '../network/node-network.ts';
@@ -35,7 +35,7 @@ export function clusterTarget(cluster: Cluster, nodes: NodeControl): Target {
     clientProperties: properties,
     folder: () => cluster.layout.directory,
     brokers() {
-      const { key } = readConsent(cluster.layout) ?? {};
+      const { key } = readPermission(cluster.layout) ?? {};
       return running().map(({ id, host, port = 0 }) => {
         const reach = async () => {
           route ??= findRoute();

@@ -42,7 +42,7 @@ export function isRefusal({ rule }: Finding): boolean {
 /** A sentence for each refused client, the newest last. A broker has those since `clear`, a cluster those among the findings. */
 export async function refusalsAmong({ target }: Session, found: readonly Finding[]): Promise<string[]> {
   if (target.kind === 'cluster') return found.filter(isRefusal).map(({ sentence }) => sentence);
-  const problems = await Promise.all(target.brokers().map(({ steering }) => steering.clientProblems()));
+  const problems = await Promise.all(target.brokers().map(({ operations }) => operations.clientProblems()));
   return problems.flat().flatMap(({ kind, sentence }) => (REFUSALS.has(kind) ? sentence : []));
 }
 

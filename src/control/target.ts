@@ -1,5 +1,5 @@
-/** The broker or cluster that the calls work on. Each front makes its own. This file has only types. */
-import type { BrokerSteering } from '../broker/steering.ts';
+/** The broker or cluster that the calls work on. The library, the routes and the commands each make their own. This file has only types. */
+import type { BrokerOperations } from '../broker/operations.ts';
 import type { ClientEnvironment, KafkaClient } from '../client/index.ts';
 import type { Cuts } from '../cluster/faults/cuts.ts';
 import type { NodeControl } from '../cluster/node-control.ts';
@@ -7,17 +7,17 @@ import type { Finding } from '../doctor/types.ts';
 import type { AccountSource } from '../inspect/accounts.ts';
 import type { Access } from '../security/setup/client-settings.ts';
 
-/** The orders of {@link BrokerSteering}, for a broker that may run in another process. */
-export type Steering = {
-  readonly [Order in keyof BrokerSteering]: (
-    ...input: Parameters<BrokerSteering[Order]>
-  ) => Promise<Awaited<ReturnType<BrokerSteering[Order]>>>;
+/** The operations of {@link BrokerOperations}, for a broker that may run in another process. */
+export type AsyncOperations = {
+  readonly [Name in keyof BrokerOperations]: (
+    ...input: Parameters<BrokerOperations[Name]>
+  ) => Promise<Awaited<ReturnType<BrokerOperations[Name]>>>;
 };
 
 /** A broker of ottla that runs. */
-export interface SteeredBroker {
+export interface BrokerHandle {
   readonly id: number;
-  readonly steering: Steering;
+  readonly operations: AsyncOperations;
   /** The findings of its doctor, who knows the clients of this broker. */
   findings(): Promise<readonly Finding[]>;
 }
@@ -43,7 +43,7 @@ export interface Target {
   clientProperties(): Iterable<readonly [string, string]>;
   readonly clientEnvironment?: Partial<ClientEnvironment>;
   /** The brokers that can answer now. The one that serves the call comes first. With OTTLA_USE it throws KafkaError. */
-  brokers(): readonly SteeredBroker[];
+  brokers(): readonly BrokerHandle[];
   /** Replaces the doctors of the {@link brokers}, for a Kafka whose brokers cannot be asked one by one. */
   examine?(): Promise<readonly Finding[]>;
   /** Replaces the accounts of the {@link brokers} in the same way. */

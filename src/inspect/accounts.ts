@@ -1,5 +1,5 @@
 /** The accounts that ottla's brokers keep of groups, and the two facts that a wait takes from them. */
-import type { AccountQuestion, BrokerAccount } from '../broker/steering.ts';
+import type { AccountQuestion, BrokerAccount } from '../broker/operations.ts';
 import { partitionName } from '../client/index.ts';
 import type { GroupFacts, GroupPartitionFacts } from './groups.ts';
 import type { TopicFacts } from './topics.ts';

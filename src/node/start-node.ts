@@ -5,8 +5,8 @@ import { ephemeralFileSystem, nodeFileSystem } from '../base/system/files/file-s
 import { makeBrokerFolder } from '../base/system/files/temporary-folder.ts';
 import type { BrokerView } from '../broker/broker-view.ts';
 import { BrokerServer, type BrokerServerOptions, systemEnvironment, tcpListenInBackground } from '../broker/index.ts';
-import type { BrokerSteering } from '../broker/steering.ts';
-import { readConsent } from '../cluster/control-consent.ts';
+import type { BrokerOperations } from '../broker/operations.ts';
+import { readPermission } from '../cluster/control-permission.ts';
 import { ClusterLayout } from '../cluster/layout.ts';
 import { quickGroupDefaults } from '../configs/quick-groups.ts';
 import type { Target } from '../control/target.ts';
@@ -43,7 +43,7 @@ export interface NodeOptions extends Omit<BrokerServerOptions, 'beforeOpening' |
 
 export interface StartedNode {
   readonly broker: BrokerView;
-  readonly steering: BrokerSteering;
+  readonly operations: BrokerOperations;
   /** Lets the broker's doctor examine it. */
   findings(): Promise<readonly Finding[]>;
   readonly http: Pick<HttpEntry, 'url' | 'localUrl' | 'registryUrls'> | undefined;
@@ -61,14 +61,14 @@ const backgroundClock: Clock = {
   schedule: (delayMs, run) => systemClock.schedule(delayMs, run, true),
 };
 
-/** The nodes of a local cluster share their rules, and its consent holds for all of them. */
+/** The nodes of a local cluster share their rules, and its permission holds for all of them. */
 function faultsOptions(
   { clusterDirectory, faults }: NodeOptions,
   allowsControl: boolean,
 ): BrokerServerOptions['faults'] {
   const layout = clusterDirectory ? new ClusterLayout(clusterDirectory, nodeFileSystem) : undefined;
-  const consent = layout && readConsent(layout);
-  const recordsRequests = allowsControl || consent?.isForAll === true;
+  const permission = layout && readPermission(layout);
+  const recordsRequests = allowsControl || permission?.isForAll === true;
   return { ...faults, recordsRequests, journalPath: layout?.faultRulesPath };
 }
 
@@ -118,11 +118,11 @@ export async function startNode(options: NodeOptions): Promise<StartedNode> {
         options.onOpened?.(opened);
       },
     });
-    const { view: broker, steering } = server;
+    const { view: broker, operations } = server;
     if (ephemeral !== undefined) ephemeral.path = broker.node.logDirs[0];
     await http?.openRegistryPorts();
     const findings = async () => (await http?.findings()) ?? [];
-    const node = { broker, steering, findings, http: options.http && http, access: secured?.accessOf(server), close };
+    const node = { broker, operations, findings, http: options.http && http, access: secured?.accessOf(server), close };
     await options.prepare?.((await import('./own-target.ts')).ownTarget(server, clock));
     await options.announce?.(node);
     // The warning comes last, where the user looks.

@@ -181,7 +181,7 @@ export interface ClientSummary {
   readonly connectionId: string;
   /** The broker at its other end. */
   readonly nodeId: number;
-  /** `broker`: another node of the cluster. `page`: this page, or another part of ottla that watches or steers the broker. */
+  /** `broker`: another node of the cluster. `page`: this page, or another part of ottla that watches or controls the broker. */
   readonly kind: 'client' | 'broker' | 'page';
   readonly clientId: string;
   /** `unknown` for old clients. */

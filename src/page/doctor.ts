@@ -176,7 +176,7 @@ function insideFacts(broker: BrokerView, context: PageContext, addresses: Addres
     processes: () => processFacts(context),
     clientProblems,
     lostReplicas: broker.lostReplicas,
-    faults: () => context.own?.steering.faults() ?? [],
+    faults: () => context.own?.operations.faults() ?? [],
     deliveries: broker.shareDeliveries,
   };
 }

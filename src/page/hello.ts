@@ -1,7 +1,7 @@
 import { packageVersion } from '../base/package-version.ts';
 import { describeCluster } from '../client/admin/cluster/cluster.ts';
 import { listTopics } from '../client/admin/topics/list-topics.ts';
-import { consentOf } from '../control/http/context.ts';
+import { permissionOf } from '../control/http/context.ts';
 import { schemeOf } from '../http/addresses.ts';
 import { connectOptions } from '../inspect/words.ts';
 import type { Hello } from './api.ts';
@@ -24,7 +24,7 @@ async function describeUs(context: PageContext): Promise<Hello> {
     isInside: broker !== undefined,
     isLimited,
     hasFaults: clusterDirectory !== undefined,
-    allowsControl: consentOf(context).isForAll,
+    allowsControl: permissionOf(context).isForAll,
     hasSchemas: broker !== undefined || (onTopic('READ', '_schemas') && (await hasSchemasTopic(context))),
     command: context.terminal.command,
     connectOptions: connectOptions(context.terminal),

@@ -33,7 +33,7 @@ export function pageData(context: PageContext): Mount {
 /** Adds the event `faults` to each live route, for the mark on every screen. One more route has only this event. */
 function withFaults(context: PageContext, routes: readonly Route[]): Route[] {
   const { own } = context;
-  const loop = own && liveEvent(context, 'faults', () => own.steering.faults());
+  const loop = own && liveEvent(context, 'faults', () => own.operations.faults());
   const alone: Route = { method: 'GET', path: '/_/faults/live', handle: () => ({ events: () => {} }) };
   return [...routes, alone].map((route) => {
     if (loop === undefined || !route.path.endsWith('/live')) return route;

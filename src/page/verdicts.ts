@@ -18,7 +18,7 @@ function accountSource({ broker, own, httpOf }: PageContext): AccountSource {
       const other = id === broker.node.nodeId || fenced ? undefined : httpOf(id);
       return other === undefined ? [] : remoteBroker(id, async () => other);
     });
-    return [own.steering.account(question), ...(await accountsOf(others)(question))];
+    return [own.operations.account(question), ...(await accountsOf(others)(question))];
   };
 }
 

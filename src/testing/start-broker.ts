@@ -8,9 +8,9 @@ import { warnOfMissingNatives } from '../base/system/native-packages.ts';
 import { commandName } from '../cluster/processes/command-name.ts';
 import { defaultsWith, kindnessesOf } from '../configs/kindnesses.ts';
 import { checkOptions } from '../control/options.ts';
-import { localSteering, STEERED } from '../control/remote.ts';
+import { BROKER_HANDLE, localOperations } from '../control/remote.ts';
 import { Session } from '../control/session.ts';
-import type { SteeredBroker } from '../control/target.ts';
+import type { BrokerHandle } from '../control/target.ts';
 import { nodeOptionsOf } from '../node/options/node-options.ts';
 import type { CommonOptions, StartOptions } from '../node/options/table.ts';
 import { dataDirsOf } from '../node/security/prepare.ts';
@@ -146,7 +146,7 @@ function nodeOptions(options: StartOptions, properties: ReadonlyMap<string, stri
   return nodeOptionsOf(options, {
     properties,
     folder: { path: dataDir, isEphemeral: options.ephemeral ?? (dataDir === undefined && !hasData) },
-    security: { namesListeners: 'listeners' in config, front: 'library' },
+    security: { namesListeners: 'listeners' in config, wording: 'library' },
     http: hasHttp ? { isForEverybody: true, allowedHosts: [], command } : undefined,
     isForTests: !keepAlive,
     isInBackground: !keepAlive,
@@ -193,7 +193,7 @@ function embeddedBroker(started: StartedNode, hold: ProcessHold): { broker: Brok
   const { bootstrapServers, node, clusterId, port } = started.broker;
   const { access = OPEN_ACCESS } = started;
   const findings = () => keepingProcess(started.findings());
-  const steered: SteeredBroker = { id: node.nodeId, steering: localSteering(started.steering), findings };
+  const handle: BrokerHandle = { id: node.nodeId, operations: localOperations(started.operations), findings };
   const properties = Object.entries({ 'bootstrap.servers': bootstrapServers, ...clientProperties(access, 'PLAIN') });
   const session = new Session({
     kind: 'broker',
@@ -206,7 +206,7 @@ function embeddedBroker(started: StartedNode, hold: ProcessHold): { broker: Brok
     },
     brokers() {
       hold.end();
-      return [steered];
+      return [handle];
     },
   });
   let closing: Promise<void> | undefined;
@@ -229,7 +229,7 @@ function embeddedBroker(started: StartedNode, hold: ProcessHold): { broker: Brok
       hold.end();
       checkOptions('fail', options, ['times']);
       const { times = 1 } = options;
-      started.steering.failRequests({ api, errorName, times });
+      started.operations.failRequests({ api, errorName, times });
     },
     close,
     [Symbol.asyncDispose]: close,
@@ -239,7 +239,7 @@ function embeddedBroker(started: StartedNode, hold: ProcessHold): { broker: Brok
     throw new KafkaError('INVALID_REQUEST', 'url needs startBroker({ schemaRegistry: true }) or { page: true }');
   };
   // These are not enumerable, so that printing or copying a broker does not touch them.
-  const hidden = { url: { get: url }, [STEERED]: { value: steered } };
+  const hidden = { url: { get: url }, [BROKER_HANDLE]: { value: handle } };
   return { broker: Object.defineProperties(broker, hidden) as Broker, session };
 }
 

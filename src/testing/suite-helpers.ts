@@ -1,4 +1,4 @@
-/** The library's front of the calls in `src/control`. */
+/** The library's methods for the calls in `src/control`. */
 
 import { KafkaError } from '../base/kafka-error.ts';
 import type { CallName, ResultOf } from '../control/calls.ts';

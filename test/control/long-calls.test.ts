@@ -18,18 +18,18 @@ test('a wait of a user outlasts the time limit of logins', async () => {
     folder: { isEphemeral: true },
     security: {
       choice: { ...NO_SECURITY, users: [{ name: 'anna', password: 'secret' }] },
-      waiver: { noUsers: false, noTls: false, noAcls: false, namesListeners: false, front: 'library' },
+      weakening: { noUsers: false, noTls: false, noAcls: false, namesListeners: false, wording: 'library' },
     },
     http: { isForEverybody: true, allowedHosts: [], command: () => 'ottla' },
     environment: { clock },
   });
   onTestFinished(() => node.close());
-  const { id } = node.steering.addFault({ api: 'Produce' });
+  const { id } = node.operations.addFault({ api: 'Produce' });
   const headers = { authorization: `Basic ${btoa('anna:secret')}` };
   const answer = call(node.http?.localUrl ?? '', `GET /faults/${id}?hits=1&timeoutMs=60000`, undefined, { headers });
   await until('the call waits', () => clock.heldCount(CHECK_MS) > 0);
   clock.release(LOGIN_TIMEOUT_MS);
-  node.steering.removeFaults({ id });
+  node.operations.removeFaults({ id });
   clock.release(CHECK_MS);
   expect(await answer).toMatchObject({ status: 404 });
 });

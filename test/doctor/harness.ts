@@ -2,7 +2,7 @@ import { type Consumer, type EachMessageHandler, Kafka, logLevel } from 'kafkajs
 import { afterEach } from 'vitest';
 import { systemClock } from '../../src/base/clock.ts';
 import { KafkaClient } from '../../src/client/index.ts';
-import { accountsOf, STEERED } from '../../src/control/remote.ts';
+import { accountsOf, BROKER_HANDLE } from '../../src/control/remote.ts';
 import { Doctor } from '../../src/doctor/diagnose.ts';
 import type { Finding } from '../../src/doctor/types.ts';
 import type { Broker } from '../../src/index.ts';
@@ -48,7 +48,7 @@ export function practice() {
     const client = await KafkaClient.create('admin', new Map([['bootstrap.servers', bootstrapServers]]), { clock });
     clients.push(client);
     const terminal = { command: 'ottla', bootstrapServers };
-    const source = accountsOf(typeof target === 'string' ? [] : [Reflect.get(target, STEERED)]);
+    const source = accountsOf(typeof target === 'string' ? [] : [Reflect.get(target, BROKER_HANDLE)]);
     const doctor = new Doctor(client, { terminal, observer: new GroupObserver(source, terminal) });
     const skip = (ms: number): void => {
       skippedMs += ms;

@@ -11,7 +11,7 @@ test('this machine gets the registry and the doctor, but not the page', async ()
     folder: { isEphemeral: true },
     security: {
       choice: NO_SECURITY,
-      waiver: { noUsers: false, noTls: false, noAcls: false, namesListeners: true, front: 'command' },
+      weakening: { noUsers: false, noTls: false, noAcls: false, namesListeners: true, wording: 'command' },
     },
     http: { isForEverybody: false, allowedHosts: [], command: () => 'ottla' },
   });

@@ -24,11 +24,11 @@ function brokerFilesOf(folder: string): string[] {
 test.each([
   ['doctor', ['broker-view.ts', 'faults/types.ts']],
   ['metrics', ['broker-view.ts']],
-  ['control', ['broker-view.ts', 'faults/types.ts', 'steering.ts']],
+  ['control', ['broker-view.ts', 'faults/types.ts', 'operations.ts']],
   ['page', ['broker-view.ts']],
   ['testing', []],
   ['http', ['broker-view.ts', 'http-gateway.ts']],
-  ['node', ['broker-view.ts', 'http-gateway.ts', 'index.ts', 'steering.ts']],
+  ['node', ['broker-view.ts', 'http-gateway.ts', 'index.ts', 'operations.ts']],
   ['tools/ottla', []],
 ])('of the broker, %s imports only %j', (folder, allowed) => {
   expect(brokerFilesOf(folder)).toEqual(allowed);

@@ -15,7 +15,7 @@ import type { Rule } from './rule.ts';
 import { type Entry, RuleBook } from './rule-book.ts';
 import type { FaultRule } from './types.ts';
 
-/** A node that was frozen, or that no order reaches, finds changed rules by itself with a request. */
+/** A node that was frozen, or that no operation reaches, finds changed rules by itself with a request. */
 const MAX_AGE_MS = 1;
 /** Without rules it looks less often. With rules it also has a timer, because a removed rule must release what it holds. */
 const POLL_MS = 250;

@@ -102,8 +102,8 @@ export interface RequestReport {
   readonly receivers: number[];
 }
 
-/** The orders about faults; a part of `BrokerSteering`. Those with an id throw KafkaError RESOURCE_NOT_FOUND. */
-export interface FaultOrders {
+/** The operations about faults; a part of `BrokerOperations`. Those with an id throw KafkaError RESOURCE_NOT_FOUND. */
+export interface FaultOperations {
   /** Takes a rule whose fields are checked. */
   addFault(rule: FaultRule): FaultState;
   /** Adds the rule of the library's `fail`, in place of the last one for this API. */

@@ -6,7 +6,7 @@
 import { KafkaError } from '../../base/kafka-error.ts';
 import { findGroup, membersOf } from '../../groups/forced.ts';
 import type { GroupCoordinator, Join } from '../../groups/group-coordinator.ts';
-import type { CoordinatorOrders } from './coordinator-orders.ts';
+import type { CoordinatorOperations } from './coordinator-operations.ts';
 
 export interface Yielding {
   readonly groupId: string;
@@ -31,12 +31,12 @@ const MAX_NOTED_MEMBERS = 1000;
 
 export class YieldingMembers {
   readonly #coordinator: GroupCoordinator;
-  readonly #expireMember: CoordinatorOrders['expireMember'];
+  readonly #expireMember: CoordinatorOperations['expireMember'];
   readonly #groups = new Map<string, Noted>();
   /** The connections of expelled members of the classic protocol, which get a new id when they join again. */
   readonly #expelledClients = new WeakSet<object>();
 
-  constructor(coordinator: GroupCoordinator, expireMember: CoordinatorOrders['expireMember']) {
+  constructor(coordinator: GroupCoordinator, expireMember: CoordinatorOperations['expireMember']) {
     this.#coordinator = coordinator;
     this.#expireMember = expireMember;
   }

@@ -21,10 +21,10 @@ export async function openSignedTokens(
   { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
   signal: AbortSignal,
 ): Promise<TokenValidator> {
-  const required = (name: string, purpose: string, waiver?: string): string => {
+  const required = (name: string, purpose: string, exemption?: string): string => {
     const value = settings.string(name);
-    if (value !== '' || (waiver !== undefined && settings.string(waiver) === 'true')) return value;
-    const orElse = waiver === undefined ? '' : `; set it, or set ${waiver} to true`;
+    if (value !== '' || (exemption !== undefined && settings.string(exemption) === 'true')) return value;
+    const orElse = exemption === undefined ? '' : `; set it, or set ${exemption} to true`;
     throw new KafkaError('INVALID_CONFIG', `signed bearer tokens need ${name} to check their ${purpose}${orElse}`);
   };
   const url = providerUrl(JWKS_URL, required(JWKS_URL, 'signature'));

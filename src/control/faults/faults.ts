@@ -3,16 +3,16 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import { counted } from '../../base/text/counts.ts';
 import type { FaultRule, FaultState } from '../../broker/faults/types.ts';
 import type { Session } from '../session.ts';
-import type { SteeredBroker, Steering } from '../target.ts';
+import type { AsyncOperations, BrokerHandle } from '../target.ts';
 import { waitUntil, withSimilarTopic } from '../waiting.ts';
 
 /** A broker answers a wait after this time at the latest, so that another one takes over soon when it dies. */
-const MAX_ORDER_MS = 250;
+const MAX_WAIT_MS = 250;
 /** A broker that does not confirm a change in this time is frozen. It finds the change by itself when it goes on. */
 const CONFIRM_MS = 2000;
 
 /** Throws KafkaError when no broker of ottla runs. */
-export function steeredBrokers(session: Session): readonly [SteeredBroker, ...SteeredBroker[]] {
+export function runningBrokers(session: Session): readonly [BrokerHandle, ...BrokerHandle[]] {
   session.checkOpen();
   const [first, ...others] = session.target.brokers();
   if (first !== undefined) return [first, ...others];
@@ -21,24 +21,24 @@ export function steeredBrokers(session: Session): readonly [SteeredBroker, ...St
 }
 
 /** Asks the first broker that answers. */
-async function askAny<T>(session: Session, ask: (steering: Steering) => Promise<T>): Promise<T> {
-  const [first, ...others] = steeredBrokers(session);
-  let answer = ask(first.steering);
-  for (const { steering } of session.target.nodes === undefined ? [] : others) {
+async function askAny<T>(session: Session, ask: (operations: AsyncOperations) => Promise<T>): Promise<T> {
+  const [first, ...others] = runningBrokers(session);
+  let answer = ask(first.operations);
+  for (const { operations } of session.target.nodes === undefined ? [] : others) {
     answer = answer.catch((error: KafkaError) =>
-      error.errorName === 'BROKER_NOT_AVAILABLE' ? ask(steering) : Promise.reject(error),
+      error.errorName === 'BROKER_NOT_AVAILABLE' ? ask(operations) : Promise.reject(error),
     );
   }
   return answer;
 }
 
 /** Lets one broker make a change, and the others read it. */
-async function change<T>(session: Session, order: (steering: Steering) => Promise<T>): Promise<T> {
-  const [first, ...others] = steeredBrokers(session);
-  const result = await order(first.steering);
+async function change<T>(session: Session, operation: (operations: AsyncOperations) => Promise<T>): Promise<T> {
+  const [first, ...others] = runningBrokers(session);
+  const result = await operation(first.operations);
   await new Promise<unknown>((resolve) => {
     const timer = session.clock.schedule(CONFIRM_MS, () => resolve(undefined));
-    void Promise.allSettled(others.map(({ steering }) => steering.faults()))
+    void Promise.allSettled(others.map(({ operations }) => operations.faults()))
       .then(resolve)
       .finally(() => timer.cancel());
   });
@@ -46,21 +46,21 @@ async function change<T>(session: Session, order: (steering: Steering) => Promis
 }
 
 export function addFault(session: Session, rule: FaultRule): Promise<FaultState> {
-  return change(session, (steering) => steering.addFault(rule));
+  return change(session, (operations) => operations.addFault(rule));
 }
 
 /** Removes one rule, or all. */
 export function removeFaults(session: Session, id?: number): Promise<FaultState[]> {
-  return change(session, (steering) => steering.removeFaults({ id }));
+  return change(session, (operations) => operations.removeFaults({ id }));
 }
 
 export function listFaults(session: Session): Promise<FaultState[]> {
-  return askAny(session, (steering) => steering.faults());
+  return askAny(session, (operations) => operations.faults());
 }
 
 /** Throws KafkaError REQUEST_TIMED_OUT, and RESOURCE_NOT_FOUND when the rule is gone. */
 export async function waitForHits(session: Session, id: number, hits: number, timeoutMs: number): Promise<FaultState> {
-  const look = (waitMs: number) => askAny(session, (steering) => steering.awaitFault({ id, hits, waitMs }));
+  const look = (waitMs: number) => askAny(session, (operations) => operations.awaitFault({ id, hits, waitMs }));
   let state = await look(0);
   if (state.hits >= hits) return state;
   const { times = hits, topic, group } = state;
@@ -70,7 +70,7 @@ export async function waitForHits(session: Session, id: number, hits: number, ti
   let giveUp = (): void => {};
   const client = { close: () => giveUp() };
   const attempt = async (): Promise<FaultState | undefined> => {
-    const waitMs = Math.max(1, Math.min(MAX_ORDER_MS, deadlineMs - session.clock.monotonicMs()));
+    const waitMs = Math.max(1, Math.min(MAX_WAIT_MS, deadlineMs - session.clock.monotonicMs()));
     state = await new Promise<FaultState>((resolve, reject) => {
       giveUp = () => reject(new KafkaError('BROKER_NOT_AVAILABLE', 'the broker does not answer'));
       look(waitMs).then(resolve, reject);

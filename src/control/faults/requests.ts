@@ -1,13 +1,13 @@
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { RecordedRequest, RequestFilter, RequestReport } from '../../broker/faults/types.ts';
 import type { Session } from '../session.ts';
-import { steeredBrokers } from './faults.ts';
+import { runningBrokers } from './faults.ts';
 
 const REMEDY = 'Give last for the newest ones, or count with a fault that has no action';
 
 /** The recorded requests of all brokers, oldest first. Throws KafkaError INVALID_REQUEST rather than return too few. */
 export async function recordedRequests(session: Session, filter: RequestFilter): Promise<RecordedRequest[]> {
-  const all = await Promise.all(steeredBrokers(session).map(({ steering }) => steering.requests(filter)));
+  const all = await Promise.all(runningBrokers(session).map(({ operations }) => operations.requests(filter)));
   const gap = filter.last === undefined ? gapIn(all, filter) : undefined;
   if (gap !== undefined) throw new KafkaError('INVALID_REQUEST', `the list would be incomplete: ${gap}. ${REMEDY}`);
   const requests = all.flatMap((report) => report.requests).sort((a, b) => a.timestamp - b.timestamp);

@@ -1,4 +1,4 @@
-/** The types of faults and recorded requests, for the fronts. They see no file of the broker. */
+/** The types of faults and recorded requests, for the library and the tools. They see no file of the broker. */
 import type {
   FaultRule,
   FaultState,

@@ -2,14 +2,14 @@
 import { coordinatorPartition } from '../../base/java/hash.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { safeLine } from '../../base/text/escape.ts';
-import type { PartitionView, TopicView } from '../../broker/steering.ts';
+import type { PartitionView, TopicView } from '../../broker/operations.ts';
 import type { Session } from '../session.ts';
-import type { Steering } from '../target.ts';
+import type { AsyncOperations } from '../target.ts';
 
 const POLL_MS = 10;
 /** Longer than the 9 s after which Kafka's defaults replace a dead leader. */
 const TIMEOUT_MS = 30_000;
-const ORDER_TIMEOUT_MS = 60_000;
+const OPERATION_TIMEOUT_MS = 60_000;
 /** A frozen broker does not answer; the cluster soon goes on without it. */
 const VIEW_TIMEOUT_MS = 2500;
 /** The errors of a cluster that is changing. */
@@ -25,7 +25,7 @@ const PASSING: ReadonlySet<string> = new Set([
 export interface Survey {
   readonly topic: string;
   /** The active brokers by node id. */
-  readonly brokers: ReadonlyMap<number, Steering>;
+  readonly brokers: ReadonlyMap<number, AsyncOperations>;
   /** The partitions, each with the high watermark of its leader. Empty when there is no such topic. */
   readonly partitions: readonly PartitionView[];
 }
@@ -34,13 +34,17 @@ export interface Survey {
  * Waits for the answer of a broker, but not beyond the time limit or the end of the session. The timer also keeps the process
  * running, which the timers of a library's broker do not.
  */
-export function answerOf<T>(session: Session, order: () => Promise<T>, timeoutMs = ORDER_TIMEOUT_MS): Promise<T> {
+export function answerOf<T>(
+  session: Session,
+  operation: () => Promise<T>,
+  timeoutMs = OPERATION_TIMEOUT_MS,
+): Promise<T> {
   let giveUp = (): void => {};
   const silence = new Promise<never>((_, reject) => {
     giveUp = () => reject(new KafkaError('REQUEST_TIMED_OUT', `a broker has not answered within ${timeoutMs} ms`));
   });
   const timer = session.clock.schedule(timeoutMs, giveUp);
-  return session.using({ close: giveUp }, () => Promise.race([order(), silence])).finally(() => timer.cancel());
+  return session.using({ close: giveUp }, () => Promise.race([operation(), silence])).finally(() => timer.cancel());
 }
 
 /** Repeats an attempt that fails for a passing cause. Throws the last error when the time is over. */
@@ -66,14 +70,14 @@ type AnyView = Pick<TopicView, 'nodeId' | 'metadataOffset' | 'activeIds'>;
  */
 export async function askActiveBrokers<View extends AnyView>(
   session: Session,
-  ask: (steering: Steering) => Promise<View>,
-): Promise<{ newest: View; brokers: { steering: Steering; view: View }[] }> {
+  ask: (operations: AsyncOperations) => Promise<View>,
+): Promise<{ newest: View; brokers: { operations: AsyncOperations; view: View }[] }> {
   const running = session.target.brokers();
   if (running.length === 0) throw new KafkaError('BROKER_NOT_AVAILABLE', 'this call needs a running broker of ottla');
   const results = await Promise.allSettled(
-    running.map(async ({ steering }) => ({
-      steering,
-      view: await answerOf(session, () => ask(steering), VIEW_TIMEOUT_MS),
+    running.map(async ({ operations }) => ({
+      operations,
+      view: await answerOf(session, () => ask(operations), VIEW_TIMEOUT_MS),
     })),
   );
   const answers = results.flatMap((result) => (result.status === 'fulfilled' ? result.value : []));
@@ -83,25 +87,25 @@ export async function askActiveBrokers<View extends AnyView>(
     const isSilent = error instanceof KafkaError && error.errorName === 'REQUEST_TIMED_OUT';
     throw isSilent ? new KafkaError('BROKER_NOT_AVAILABLE', 'no broker answers') : error;
   }
-  const brokers: { steering: Steering; view: View }[] = [];
+  const brokers: { operations: AsyncOperations; view: View }[] = [];
   for (const id of newest.activeIds.toSorted((a, b) => a - b)) {
     const answer = answers.find(({ view }) => view.nodeId === id);
     if (answer === undefined) throw new KafkaError('BROKER_NOT_AVAILABLE', `broker ${id} does not answer`);
     const isBehind = (view: View): boolean => view.metadataOffset < newest.metadataOffset;
-    const view = isBehind(answer.view) ? await ask(answer.steering) : answer.view;
+    const view = isBehind(answer.view) ? await ask(answer.operations) : answer.view;
     if (isBehind(view)) throw new KafkaError('BROKER_NOT_AVAILABLE', `broker ${id} lacks the newest metadata`);
-    brokers.push({ steering: answer.steering, view });
+    brokers.push({ operations: answer.operations, view });
   }
   return { newest, brokers };
 }
 
 async function survey(session: Session, topic: string): Promise<Survey> {
-  const { newest, brokers } = await askActiveBrokers(session, (steering) => steering.viewTopic(topic));
+  const { newest, brokers } = await askActiveBrokers(session, (operations) => operations.viewTopic(topic));
   const partitions = newest.partitions.map((partition, index) => ({
     ...partition,
     highWatermark: brokers.find(({ view }) => view.nodeId === partition.leader)?.view.partitions[index]?.highWatermark,
   }));
-  return { topic, partitions, brokers: new Map(brokers.map(({ view, steering }) => [view.nodeId, steering])) };
+  return { topic, partitions, brokers: new Map(brokers.map(({ view, operations }) => [view.nodeId, operations])) };
 }
 
 /** Does the same as {@link survey}, but throws UNKNOWN_TOPIC_OR_PARTITION for a topic that does not exist. */
@@ -115,31 +119,31 @@ export async function surveyExisting(session: Session, topic: string): Promise<S
 export function leaderOf(
   { topic, brokers, partitions }: Survey,
   index: number,
-): PartitionView & { readonly highWatermark: number; readonly steering: Steering } {
+): PartitionView & { readonly highWatermark: number; readonly operations: AsyncOperations } {
   const partition = partitions[index];
   if (partition === undefined) {
     const known = partitions.length === 1 ? 'only the partition 0' : `the partitions 0 to ${partitions.length - 1}`;
     throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `the topic ${topic} has ${known}, asked for ${index}`);
   }
   const { leader, highWatermark } = partition;
-  const steering = brokers.get(leader);
-  if (steering === undefined) throw new KafkaError('LEADER_NOT_AVAILABLE', `${topic}-${index} has no leader`);
-  if (highWatermark !== undefined) return { ...partition, highWatermark, steering };
+  const operations = brokers.get(leader);
+  if (operations === undefined) throw new KafkaError('LEADER_NOT_AVAILABLE', `${topic}-${index} has no leader`);
+  if (highWatermark !== undefined) return { ...partition, highWatermark, operations };
   throw new KafkaError('NOT_LEADER_OR_FOLLOWER', `broker ${leader} does not serve ${topic}-${index}`);
 }
 
 /**
- * Gives an order to the coordinator of a key. FindCoordinator is of no use here, because it creates the internal topic.
+ * Runs an operation at the coordinator of a key. FindCoordinator is of no use here, because it creates the internal topic.
  * @param notFound the error for a cluster that has no such topic yet
  */
 export function atCoordinator<T>(
   session: Session,
   { topic, key, notFound }: { readonly topic: string; readonly key: string; readonly notFound: KafkaError },
-  order: (coordinator: Steering, found: Survey) => Promise<T>,
+  operation: (coordinator: AsyncOperations, found: Survey) => Promise<T>,
 ): Promise<T> {
   return patiently(session, async () => {
     const found = await survey(session, topic);
     if (found.partitions.length === 0) throw notFound;
-    return order(leaderOf(found, coordinatorPartition(key, found.partitions.length)).steering, found);
+    return operation(leaderOf(found, coordinatorPartition(key, found.partitions.length)).operations, found);
   });
 }

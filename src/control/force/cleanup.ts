@@ -1,12 +1,12 @@
 /** Compacts a topic, or applies its retention, on all brokers. */
-import type { CleanedPartition } from '../../broker/steering.ts';
+import type { CleanedPartition } from '../../broker/operations.ts';
 import type { Session } from '../session.ts';
-import type { Steering } from '../target.ts';
+import type { AsyncOperations } from '../target.ts';
 import { answerOf, leaderOf, patiently, surveyExisting } from './brokers.ts';
 import type { Cleanup } from './types.ts';
 
 /** Waits until all partitions have a leader, so that a call changes all of them or none. */
-function prepare(session: Session, topic: string): Promise<{ brokers: Steering[]; highWatermarks: number[] }> {
+function prepare(session: Session, topic: string): Promise<{ brokers: AsyncOperations[]; highWatermarks: number[] }> {
   return patiently(session, async () => {
     const found = await surveyExisting(session, topic);
     const highWatermarks = found.partitions.map((_, index) => leaderOf(found, index).highWatermark);
@@ -21,13 +21,13 @@ function resultOf(cleaned: readonly CleanedPartition[][]): Cleanup {
 
 export async function compact(session: Session, topic: string, afterMs: number): Promise<Cleanup> {
   const { brokers, highWatermarks: offsets } = await prepare(session, topic);
-  const compactAt = (broker: Steering) => patiently(session, () => broker.compact({ topic, afterMs, offsets }));
+  const compactAt = (broker: AsyncOperations) => patiently(session, () => broker.compact({ topic, afterMs, offsets }));
   return resultOf(await Promise.all(brokers.map(compactAt)));
 }
 
 export async function applyRetention(session: Session, topic: string, afterMs: number): Promise<Cleanup> {
   const { brokers, highWatermarks } = await prepare(session, topic);
-  const applyAt = (broker: Steering) => answerOf(session, () => broker.applyRetention({ topic, afterMs }));
+  const applyAt = (broker: AsyncOperations) => answerOf(session, () => broker.applyRetention({ topic, afterMs }));
   const result = resultOf(await Promise.all(brokers.map(applyAt)));
   // Consumers may read from followers, whose next fetch can be half a second away.
   const offsets = highWatermarks.map(() => 0);

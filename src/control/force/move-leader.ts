@@ -3,7 +3,7 @@
  * controller's own election of preferred leaders keeps it.
  */
 import { KafkaError } from '../../base/kafka-error.ts';
-import type { PartitionView } from '../../broker/steering.ts';
+import type { PartitionView } from '../../broker/operations.ts';
 import { alterPartitionReassignments, ElectionType, electLeaders } from '../../client/admin/topics/partitions.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import { allSucceeded } from '../../client/results.ts';

@@ -3,29 +3,29 @@ import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../base/internal-topics.ts
 import { KafkaError } from '../../base/kafka-error.ts';
 import { safeLine } from '../../base/text/escape.ts';
 import type { Session } from '../session.ts';
-import type { Steering } from '../target.ts';
+import type { AsyncOperations } from '../target.ts';
 import { answerOf, atCoordinator, type Survey } from './brokers.ts';
 import type { ExpiredLocks, ExpiredTransaction } from './types.ts';
 
 export function atGroupCoordinator<T>(
   session: Session,
   groupId: string,
-  order: (coordinator: Steering, found: Survey) => Promise<T>,
+  operation: (coordinator: AsyncOperations, found: Survey) => Promise<T>,
 ): Promise<T> {
   const notFound = new KafkaError('GROUP_ID_NOT_FOUND', `there is no group ${safeLine(groupId)}`);
-  return atCoordinator(session, { topic: OFFSETS_TOPIC, key: groupId, notFound }, order);
+  return atCoordinator(session, { topic: OFFSETS_TOPIC, key: groupId, notFound }, operation);
 }
 
 export function atTransactionCoordinator<T>(
   session: Session,
   transactionalId: string,
-  order: (coordinator: Steering, found: Survey) => Promise<T>,
+  operation: (coordinator: AsyncOperations, found: Survey) => Promise<T>,
 ): Promise<T> {
   const notFound = new KafkaError(
     'TRANSACTIONAL_ID_NOT_FOUND',
     `there is no transactional id ${safeLine(transactionalId)}`,
   );
-  return atCoordinator(session, { topic: TRANSACTIONS_TOPIC, key: transactionalId, notFound }, order);
+  return atCoordinator(session, { topic: TRANSACTIONS_TOPIC, key: transactionalId, notFound }, operation);
 }
 
 export async function expireTransaction(session: Session, transactionalId: string): Promise<ExpiredTransaction> {
@@ -35,14 +35,14 @@ export async function expireTransaction(session: Session, transactionalId: strin
   return { partitions: sorted(partitions) };
 }
 
-/** The locks are with the leaders of the partitions, so every broker gets the order. */
+/** The locks are with the leaders of the partitions, so every broker gets the operation. */
 export async function expireLocks(session: Session, groupId: string): Promise<ExpiredLocks> {
   const { brokers } = await atGroupCoordinator(session, groupId, async (coordinator, found) => {
     const type = await coordinator.groupType(groupId);
     if (type === 'share') return found;
     throw new KafkaError('GROUP_ID_NOT_FOUND', `${safeLine(groupId)} is a ${type} group; only share groups have locks`);
   });
-  const expireAt = (broker: Steering) => answerOf(session, () => broker.expireLocks(groupId));
+  const expireAt = (broker: AsyncOperations) => answerOf(session, () => broker.expireLocks(groupId));
   const partitions = (await Promise.all(Array.from(brokers.values(), expireAt))).flat();
   if (partitions.length === 0)
     throw new KafkaError('INVALID_RECORD_STATE', `no member of the share group ${safeLine(groupId)} holds a record`);

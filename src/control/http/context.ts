@@ -4,10 +4,10 @@ import type { Random } from '../../base/random.ts';
 import { nodeFileSystem } from '../../base/system/files/file-system.ts';
 import { startDetached } from '../../base/system/processes/detached.ts';
 import type { BrokerView } from '../../broker/broker-view.ts';
-import type { BrokerSteering } from '../../broker/steering.ts';
+import type { BrokerOperations } from '../../broker/operations.ts';
 import type { ClientEnvironment } from '../../client/index.ts';
 import { Cluster } from '../../cluster/cluster.ts';
-import { type ControlConsent, readConsent } from '../../cluster/control-consent.ts';
+import { type ControlPermission, readPermission } from '../../cluster/control-permission.ts';
 import { ClusterNodes, type NodeControl } from '../../cluster/node-control.ts';
 import { checkCanPause } from '../../cluster/processes/node-process.ts';
 import { ottlaCommand } from '../../cluster/processes/ottla-command.ts';
@@ -32,7 +32,7 @@ export interface ControlContext {
 }
 
 export interface OwnBroker {
-  readonly steering: BrokerSteering;
+  readonly operations: BrokerOperations;
   /** True when the broker is ephemeral, or its start has allowed calls that destroy data or disturb clients. */
   readonly allowsControl: boolean;
   /** Lets the broker's doctor examine it. */
@@ -69,9 +69,9 @@ export function nodesFromInside(context: ControlContext, request: RouteRequest):
   return nodes;
 }
 
-/** The consent to calls that disturb: that of the broker's own start, or that of its cluster. */
-export function consentOf(context: ControlContext): ControlConsent {
+/** The permission for calls that disturb: that of the broker's own start, or that of its cluster. */
+export function permissionOf(context: ControlContext): ControlPermission {
   const cluster = findCluster(context);
-  const { isForAll = false, key = '' } = (cluster && readConsent(cluster.layout)) ?? {};
+  const { isForAll = false, key = '' } = (cluster && readPermission(cluster.layout)) ?? {};
   return { isForAll: isForAll || context.own?.allowsControl === true, key };
 }

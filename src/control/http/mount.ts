@@ -1,4 +1,4 @@
-/** The calls for tests at a broker's port, and the orders that other processes give to this broker. */
+/** The calls for tests at a broker's port, and the operations that other processes run on this broker. */
 
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,14 +9,14 @@ import { isLoopback } from '../../http/addresses.ts';
 import { isControlPath, type RouteRequest } from '../../http/answer.ts';
 import type { AccessRule, Mount } from '../../http/mount.ts';
 import { Router } from '../../http/router.ts';
-import { localSteering, remoteBroker, STEERING_PATH } from '../remote.ts';
-import type { SteeredBroker, Target } from '../target.ts';
-import { type ControlContext, consentOf, findCluster, nodesFromInside, type OwnBroker } from './context.ts';
-import { controlRoutes, steeringRoute } from './routes.ts';
+import { localOperations, OPERATIONS_PATH, remoteBroker } from '../remote.ts';
+import type { BrokerHandle, Target } from '../target.ts';
+import { type ControlContext, findCluster, nodesFromInside, type OwnBroker, permissionOf } from './context.ts';
+import { brokerOperationRoute, controlRoutes } from './routes.ts';
 
 const ACCESS: AccessRule = {
   name: 'calls for tests',
-  // A test on this machine steers a broker that listens on all addresses, too.
+  // A test on this machine controls a broker that listens on all addresses, too.
   isRestricted: (_, { remoteAddress }) => !isLoopback(remoteAddress),
   denialOf: (_, user) => ({
     text: `${user.name} may not use the calls for tests. They work with the rights of the broker itself, so they are only for the users in super.users.`,
@@ -28,13 +28,13 @@ const ACCESS: AccessRule = {
 /** `ottla ui` has none of these routes: it must not lend its login to calls that empty another Kafka. */
 export function control(context: ControlContext): Mount {
   const { broker, own } = context;
-  const routesOf = (view: BrokerView, { steering }: OwnBroker) => {
-    const consent = () => consentOf(context);
+  const routesOf = (view: BrokerView, { operations }: OwnBroker) => {
+    const permission = () => permissionOf(context);
     const targetOf = (request: RouteRequest): Target => targetFromInside(context, view, request);
-    return [...controlRoutes({ targetOf, consent }), steeringRoute(steering, consent)];
+    return [...controlRoutes({ targetOf, permission }), brokerOperationRoute(operations, permission)];
   };
   return {
-    owns: ({ path }) => isControlPath(path) || path.startsWith(STEERING_PATH),
+    owns: ({ path }) => isControlPath(path) || path.startsWith(OPERATIONS_PATH),
     access: ACCESS,
     handler: new Router(broker && own ? routesOf(broker, own) : []),
   };
@@ -74,9 +74,9 @@ function forClients(
 function targetFromInside(context: ControlContext, broker: BrokerView, request: RouteRequest): Target {
   const { metadata, node } = broker;
   const nodes = nodesFromInside(context, request);
-  const brokerOf = (id: number): SteeredBroker[] => {
+  const brokerOf = (id: number): BrokerHandle[] => {
     const { own } = context;
-    if (id === node.nodeId && own) return [{ id, steering: localSteering(own.steering), findings: own.findings }];
+    if (id === node.nodeId && own) return [{ id, operations: localOperations(own.operations), findings: own.findings }];
     const other = context.httpOf(id);
     return other === undefined ? [] : [remoteBroker(id, async () => other)];
   };

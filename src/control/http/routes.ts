@@ -1,22 +1,22 @@
-/** The HTTP front: a route for each call, and one for the orders of other processes. */
-import type { BrokerSteering } from '../../broker/steering.ts';
-import type { ControlConsent } from '../../cluster/control-consent.ts';
+/** The routes: one for each call, and one for the operations of other processes. */
+import type { BrokerOperations } from '../../broker/operations.ts';
+import type { ControlPermission } from '../../cluster/control-permission.ts';
 import { isSecretProperty } from '../../configs/properties.ts';
 import { CONTROL_PATH, HttpError, type Route, type RouteRequest } from '../../http/answer.ts';
 import { credentialsOf } from '../../http/logins.ts';
 import { type Call, invoke } from '../call.ts';
 import { CALLS } from '../calls.ts';
-import { OPERATIONS, STEERING_PATH } from '../remote.ts';
+import { OPERATIONS, OPERATIONS_PATH } from '../remote.ts';
 import { Session } from '../session.ts';
 import type { Target } from '../target.ts';
-import { checkConsent } from './consent.ts';
 import { answerOf } from './errors.ts';
 import { inputOf } from './input.ts';
 import { openApi } from './openapi.ts';
+import { checkPermission } from './permission.ts';
 
 export interface ControlRoutesOptions {
   targetOf(request: RouteRequest): Target;
-  consent(): ControlConsent;
+  permission(): ControlPermission;
 }
 
 /** A caller learns no password but the one that it has sent. */
@@ -37,9 +37,9 @@ function withOwnLogin(target: Target, { headers }: RouteRequest): Target {
   };
 }
 
-export function controlRoutes({ targetOf, consent }: ControlRoutesOptions): Route[] {
+export function controlRoutes({ targetOf, permission }: ControlRoutesOptions): Route[] {
   const run = async (name: string, call: Call, request: RouteRequest): Promise<unknown> => {
-    if (call.disturbs) checkConsent(consent(), request, name);
+    if (call.disturbs) checkPermission(permission(), request, name);
     const session = new Session(withOwnLogin(targetOf(request), request));
     // A wait ends with its client.
     request.onClose(session.end);
@@ -69,14 +69,14 @@ export function operationRoute(operationsFor: (name: string, request: RouteReque
   };
   return {
     method: 'POST',
-    path: `${STEERING_PATH}:operation`,
+    path: `${OPERATIONS_PATH}:operation`,
     handle: (request) => answerOf(() => run(request.params['operation'] ?? '', request)),
   };
 }
 
-export function steeringRoute(steering: BrokerSteering, consent: () => ControlConsent): Route {
+export function brokerOperationRoute(operations: BrokerOperations, permission: () => ControlPermission): Route {
   return operationRoute(async (name, request) => {
-    if (OPERATIONS[name as keyof BrokerSteering] !== 'open') checkConsent(consent(), request, name);
-    return steering;
+    if (OPERATIONS[name as keyof BrokerOperations] !== 'open') checkPermission(permission(), request, name);
+    return operations;
   });
 }

@@ -1,7 +1,7 @@
 /** Removes all records of the tests' topics. The topics, their configs and their end offsets stay. */
 import { SCHEMAS_TOPIC } from '../../base/internal-topics.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
-import type { LogStart } from '../../broker/steering.ts';
+import type { LogStart } from '../../broker/operations.ts';
 import {
   type AlterConfigOp,
   AlterConfigOpType,
@@ -26,7 +26,7 @@ const RETRY_MS = 20;
 /** A follower that has stopped without a word leaves the ISR within this time. */
 const CATCH_UP_MS = 30_000;
 /** A frozen broker does not answer, and follows its leaders when it runs again. */
-const ORDER_TIMEOUT_MS = 2500;
+const OPERATION_TIMEOUT_MS = 2500;
 
 /** A partition with records, and the offset after them. */
 type Filled = TopicPartition & LogStart;
@@ -37,9 +37,9 @@ export async function startLogsAt(session: Session, starts: readonly LogStart[])
   const deadlineMs = clock.monotonicMs() + CATCH_UP_MS;
   const obeyed = new Set<number>();
   await Promise.all(
-    target.brokers().map(async ({ id, steering }) => {
+    target.brokers().map(async ({ id, operations }) => {
       for (;;) {
-        const error = await answerOf(session, () => steering.startLogsAt(starts), ORDER_TIMEOUT_MS).catch(
+        const error = await answerOf(session, () => operations.startLogsAt(starts), OPERATION_TIMEOUT_MS).catch(
           (failure: Partial<KafkaError>) => failure,
         );
         if (error === undefined) obeyed.add(id);
@@ -82,7 +82,7 @@ export async function removeRecords(session: Session, client: KafkaClient): Prom
   const filled = await findFilled(client, topics);
   if (filled.length === 0) return;
   const obeyed = await startLogsAt(session, filled);
-  // The other leaders are brokers of Apache Kafka, or take no orders.
+  // The other leaders are brokers of Apache Kafka, or run no operations.
   const rest = filled.filter(({ topic, partition }) => !obeyed.has(client.metadata.leader(topic, partition)?.id ?? -1));
   const names = rest.map(({ topic }) => topic);
   if (rest.length > 0) await removeByProtocol(session, (single) => topicIdsOf(single, names));

@@ -2,7 +2,7 @@
 import { OFFSETS_TOPIC } from '../../base/internal-topics.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { safeLine } from '../../base/text/escape.ts';
-import type { GroupOffset, GroupView } from '../../broker/steering.ts';
+import type { GroupOffset, GroupView } from '../../broker/operations.ts';
 import { alterConsumerGroupOffsets, deleteConsumerGroupOffsets } from '../../client/admin/groups/group-offsets.ts';
 import {
   alterShareGroupOffsets,
@@ -62,10 +62,10 @@ export async function restoreGroups(visit: Visit, state: State, skipped: Readonl
 
 /** Most tests leave a group, and a new client would cost more than the rest of the return. A client follows a coordinator that has moved. */
 async function deleteAtCoordinators(visit: Visit, groupIds: readonly string[]): Promise<void> {
-  for (const { steering, view } of visit.view.brokers) {
+  for (const { operations, view } of visit.view.brokers) {
     const own = view.groups.flatMap(({ groupId }) => (groupIds.includes(groupId) ? groupId : []));
     if (own.length === 0) continue;
-    const left = await answerOf(visit.session, () => steering.deleteGroups(own)).catch(() => own);
+    const left = await answerOf(visit.session, () => operations.deleteGroups(own)).catch(() => own);
     if (left.length > 0) await deleteEmptyGroups(await visit.client(), left);
   }
 }

@@ -2,7 +2,7 @@
 import { KafkaError } from '../../base/kafka-error.ts';
 import { counted } from '../../base/text/counts.ts';
 import { safeLine } from '../../base/text/escape.ts';
-import type { GroupView } from '../../broker/steering.ts';
+import type { GroupView } from '../../broker/operations.ts';
 import { partitionName } from '../../client/types.ts';
 import { readGroupStatus } from '../groups.ts';
 import type { RememberedGroup, State } from './state.ts';
@@ -40,10 +40,10 @@ function newMembers({ members }: GroupView, then: RememberedGroup | undefined): 
 }
 
 function joinedSince({ brokers }: ClusterView, state: State) {
-  return brokers.flatMap(({ steering, view }) =>
+  return brokers.flatMap(({ operations, view }) =>
     view.groups.flatMap((group) => {
       const members = newMembers(group, state.groups.get(group.groupId));
-      return members.length === 0 ? [] : { steering, group, members };
+      return members.length === 0 ? [] : { operations, group, members };
     }),
   );
 }
@@ -52,9 +52,9 @@ export async function expireNewMembers(visit: Visit, state: State): Promise<void
   const found = joinedSince(visit.view, state);
   // Some clients join again by themselves.
   await letNewMembersYield(visit, state, true);
-  for (const { steering, group, members } of found) {
+  for (const { operations, group, members } of found) {
     for (const { memberId } of members) {
-      await steering.expireMember({ groupId: group.groupId, choice: { memberId } }).catch((error: unknown) => {
+      await operations.expireMember({ groupId: group.groupId, choice: { memberId } }).catch((error: unknown) => {
         // It has left by itself.
         if (!(error instanceof KafkaError) || error.errorName !== 'UNKNOWN_MEMBER_ID') throw error;
       });
@@ -70,10 +70,10 @@ export async function expireNewMembers(visit: Visit, state: State): Promise<void
 
 /** Tells the coordinators to expire the new members when another one joins. */
 export async function letNewMembersYield({ view }: Visit, state: State, areExpelled = false): Promise<void> {
-  for (const { steering, group, members } of joinedSince(view, state)) {
+  for (const { operations, group, members } of joinedSince(view, state)) {
     const logs = view.logs.filter(({ topic }) => group.topics.includes(topic));
     const { groupId, topics } = group;
-    await steering.letMembersYield({
+    await operations.letMembersYield({
       groupId,
       memberIds: members.map(({ memberId }) => memberId),
       areExpelled,

@@ -68,8 +68,8 @@ async function restoreCluster(visit: Visit, state: State, options: RestoreOption
 
 /** This also forgets the recorded requests and the refused clients. Brokers that share their rules must not write at the same time. */
 async function setFaults({ brokers }: ClusterView, faults: readonly RememberedFault[]): Promise<void> {
-  for (const { steering, view } of brokers)
-    await steering.forget(
+  for (const { operations, view } of brokers)
+    await operations.forget(
       faults.flatMap(({ brokerId, rule }) => ((brokerId ?? view.nodeId) === view.nodeId ? rule : [])),
     );
 }

@@ -2,7 +2,7 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { safeLine } from '../../base/text/escape.ts';
-import type { ConfigValue } from '../../broker/steering.ts';
+import type { ConfigValue } from '../../broker/operations.ts';
 import { FeatureUpgradeType, updateFeatures } from '../../client/admin/cluster/features.ts';
 import {
   type AlterConfigOp,

@@ -9,7 +9,7 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import { ephemeralFileSystem as files } from '../../base/system/files/file-system.ts';
 import { OWNER_ONLY, STATE_FILE_PREFIX } from '../../base/system/files/safe-removal.ts';
 import type { SavedRule } from '../../broker/faults/types.ts';
-import type { ConfigValue, GroupView, QuotaValue, ReplicaFolder, StoredCredential } from '../../broker/steering.ts';
+import type { ConfigValue, GroupView, QuotaValue, ReplicaFolder, StoredCredential } from '../../broker/operations.ts';
 import type { NodeState } from '../../cluster/processes/node-process.ts';
 import type { Acl } from '../../protocol/acls.ts';
 import { shown } from '../options.ts';

@@ -2,7 +2,7 @@
 import { INTERNAL_TOPICS, isNamedLikeStreamsTopic, SCHEMAS_TOPIC } from '../../base/internal-topics.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { safeLine } from '../../base/text/escape.ts';
-import type { GroupView, TopicLayout } from '../../broker/steering.ts';
+import type { GroupView, TopicLayout } from '../../broker/operations.ts';
 import { alterReplicaLogDirs } from '../../client/admin/cluster/log-dirs.ts';
 import { ConfigResourceType } from '../../client/admin/configs.ts';
 import { alterPartitionReassignments, ElectionType, electLeaders } from '../../client/admin/topics/partitions.ts';

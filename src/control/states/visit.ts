@@ -1,18 +1,18 @@
 /** A call's access to a broker or cluster of ottla: its newest view, and a Kafka client for the changes. */
 import { KafkaError } from '../../base/kafka-error.ts';
-import type { GroupView, LogRange, MetadataView, StateView } from '../../broker/steering.ts';
+import type { GroupView, LogRange, MetadataView, StateView } from '../../broker/operations.ts';
 import { describeMetadataQuorum } from '../../client/admin/cluster/quorum.ts';
 import { KafkaClient } from '../../client/index.ts';
 import { askActiveBrokers, patiently } from '../force/brokers.ts';
 import type { Session } from '../session.ts';
-import type { Steering } from '../target.ts';
+import type { AsyncOperations } from '../target.ts';
 
 /** Nodes that were killed need this long on a busy machine until they lead again. */
 const TIMEOUT_MS = 60_000;
 
 /** The views of all active brokers together. */
 export interface ClusterView extends MetadataView {
-  readonly brokers: readonly { readonly steering: Steering; readonly view: StateView }[];
+  readonly brokers: readonly { readonly operations: AsyncOperations; readonly view: StateView }[];
   readonly logs: readonly LogRange[];
   readonly groups: readonly GroupView[];
   readonly transactionalIds: readonly string[];
@@ -54,7 +54,7 @@ export class Visit {
   async look(obstacle: Obstacle = () => undefined): Promise<ClusterView> {
     const committedOffset = await this.#committedOffset();
     const attempt = async (): Promise<ClusterView> => {
-      const { newest, brokers } = await askActiveBrokers(this.session, (steering) => steering.viewState());
+      const { newest, brokers } = await askActiveBrokers(this.session, (operations) => operations.viewState());
       const all = <Item>(of: (view: StateView) => readonly Item[]): Item[] => brokers.flatMap(({ view }) => of(view));
       const view = {
         ...{ ...newest, brokers, logs: all(({ logs }) => logs), groups: all(({ groups }) => groups) },

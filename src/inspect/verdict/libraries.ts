@@ -1,5 +1,5 @@
 /** The habits of client libraries that change what their fetches and commits mean. */
-import type { SeenReading } from '../../broker/steering.ts';
+import type { SeenReading } from '../../broker/operations.ts';
 import { lastMoveMs, offsetAt, type Waiting } from './marks.ts';
 import type { GroupReader } from './readers.ts';
 import type { GroupEvidence } from './types.ts';

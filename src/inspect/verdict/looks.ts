@@ -1,5 +1,5 @@
 /** Another Kafka keeps no account. The offsets of earlier looks stand in for a part of it. */
-import type { Mark } from '../../broker/steering.ts';
+import type { Mark } from '../../broker/operations.ts';
 import { partitionName } from '../../client/index.ts';
 import type { GroupEvidence, PartitionEvidence } from './types.ts';
 

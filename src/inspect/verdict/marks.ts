@@ -1,5 +1,5 @@
 /** Reads offsets over time. */
-import type { Mark } from '../../broker/steering.ts';
+import type { Mark } from '../../broker/operations.ts';
 import type { PartitionEvidence } from './types.ts';
 
 /** A partition in which records wait. */

@@ -1,7 +1,7 @@
 /** The verdicts that come from the members' lives: crashing, rebalancing again and again, and dead. Only ottla knows those. */
 import { count, counted, plural } from '../../base/text/counts.ts';
 import { durationText } from '../../base/text/durations.ts';
-import type { Life } from '../../broker/steering.ts';
+import type { Life } from '../../broker/operations.ts';
 import { commandLine, listed, type Terminal } from '../words.ts';
 import { firstArrival, isWaiting, lastMoveMs, maxOf, type Waiting } from './marks.ts';
 import * as say from './phrases.ts';

@@ -1,6 +1,6 @@
 /** Gathers the evidence about groups: what every Kafka tells, the accounts of ottla's brokers, and otherwise its own earlier looks. */
 import { getOrInsert } from '../../base/get-or-insert.ts';
-import type { BrokerAccount, CoordinatedGroup, Life, Mark, SeenReading } from '../../broker/steering.ts';
+import type { BrokerAccount, CoordinatedGroup, Life, Mark, SeenReading } from '../../broker/operations.ts';
 import { comparePartitions, type KafkaClient, partitionName, type TopicPartition } from '../../client/index.ts';
 import { allowedTo } from '../../client/refusals/allowed.ts';
 import { ifAnswered, succeeded } from '../../client/results.ts';

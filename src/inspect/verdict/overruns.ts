@@ -1,7 +1,7 @@
 /** The verdicts on a program that lives, but works on its records for so long that it loses its place in the group. */
 import { count } from '../../base/text/counts.ts';
 import { durationText } from '../../base/text/durations.ts';
-import type { Life } from '../../broker/steering.ts';
+import type { Life } from '../../broker/operations.ts';
 import type { Terminal } from '../words.ts';
 import { firstArrival, lastMoveMs, maxOf, type Waiting } from './marks.ts';
 import * as say from './phrases.ts';

@@ -1,6 +1,6 @@
 /** Finds out who reads for a group. A Fetch names no group, so a connection belongs to a member by its client id, host and age. */
 import { getOrInsert } from '../../base/get-or-insert.ts';
-import type { Life, SeenReading } from '../../broker/steering.ts';
+import type { Life, SeenReading } from '../../broker/operations.ts';
 import { maxOf } from './marks.ts';
 import type { GroupEvidence, PartitionEvidence } from './types.ts';
 

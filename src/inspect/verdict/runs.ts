@@ -1,5 +1,5 @@
 /** Reads from the members' lives how the runs of a program have ended. */
-import type { Life } from '../../broker/steering.ts';
+import type { Life } from '../../broker/operations.ts';
 import { isSameClient, livesById, readingsOf } from './readers.ts';
 import type { GroupEvidence, MemberEvidence } from './types.ts';
 

@@ -4,7 +4,7 @@
  */
 import { count } from '../../base/text/counts.ts';
 import { durationText } from '../../base/text/durations.ts';
-import type { SeenReading } from '../../broker/steering.ts';
+import type { SeenReading } from '../../broker/operations.ts';
 import { listed, type Terminal } from '../words.ts';
 import { commitsAhead, fetchesOnDemand, repeats, replays } from './libraries.ts';
 import { firstArrival, isWaiting, lastMoveMs, maxOf, sumOf, type Waiting } from './marks.ts';

@@ -1,5 +1,5 @@
 /** The evidence about a group. It is plain JSON; all times are those of the wall clock. */
-import type { CoordinatedGroup, Mark, SeenReading } from '../../broker/steering.ts';
+import type { CoordinatedGroup, Mark, SeenReading } from '../../broker/operations.ts';
 import type { TopicPartition } from '../../client/index.ts';
 import type { OpenTransaction } from '../transactions.ts';
 import type { Verdict } from './kinds.ts';

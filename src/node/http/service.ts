@@ -6,7 +6,7 @@ import type { Logger } from '../../base/logger.ts';
 import type { Random } from '../../base/random.ts';
 import { SECURITY_FILE_NAMES } from '../../base/system/files/safe-removal.ts';
 import type { BrokerView } from '../../broker/broker-view.ts';
-import type { BrokerSteering } from '../../broker/steering.ts';
+import type { BrokerOperations } from '../../broker/operations.ts';
 import { INTERNAL_LISTENER } from '../../cluster/spec/server-properties.ts';
 import type { Finding } from '../../doctor/types.ts';
 import type { RequestHead } from '../../http/answer.ts';
@@ -19,7 +19,7 @@ import { pageFiles } from '../../page/assets.ts';
 import type { Site } from './site.ts';
 
 export interface ServedBroker extends GuardedBroker {
-  readonly steering: BrokerSteering;
+  readonly operations: BrokerOperations;
 }
 
 export interface HttpServiceOptions {

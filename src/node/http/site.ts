@@ -62,7 +62,7 @@ export class Site {
       logger,
       broker: broker?.view,
       own: broker && {
-        steering: broker.steering,
+        operations: broker.operations,
         allowsControl: options.allowsControl === true,
         findings: () => this.findings(),
       },

@@ -2,7 +2,7 @@ import { unsyncedFileSystem } from '../../base/system/files/file-system.ts';
 import { CONTAINER_HOSTS } from '../../configs/container-listener.ts';
 import { kindnessesOf } from '../../configs/kindnesses.ts';
 import { NO_SECURITY } from '../../security/setup/choice.ts';
-import type { Waiver } from '../security/folder-protection.ts';
+import type { AllowedWeakening } from '../security/folder-protection.ts';
 import type { SecurityRequest } from '../security/prepare.ts';
 import type { NodeOptions } from '../start-node.ts';
 import { securityOf } from './cluster-plan.ts';
@@ -10,7 +10,7 @@ import type { StartOptions } from './table.ts';
 
 /** The choices in which `ottla serve` and `startBroker` differ. */
 interface OwnChoices extends Omit<NodeOptions, 'security'> {
-  readonly security: Pick<Waiver, 'namesListeners' | 'front'> & Pick<SecurityRequest, 'ownListener'>;
+  readonly security: Pick<AllowedWeakening, 'namesListeners' | 'wording'> & Pick<SecurityRequest, 'ownListener'>;
 }
 
 /** The names that clients may use for a node, beside those of its listeners. */
@@ -34,7 +34,7 @@ export function nodeOptionsOf(options: StartOptions, own: OwnChoices): NodeOptio
     containers: options.containers === true ? { port: options.containersPort } : undefined,
     security: {
       choice: { ...NO_SECURITY, ...securityOf(options) },
-      waiver: { noUsers, noTls: tls === false, noAcls: acls === false, ...wording },
+      weakening: { noUsers, noTls: tls === false, noAcls: acls === false, ...wording },
       otherHosts: otherHostsOf(options),
       ownListener,
     },

@@ -24,15 +24,15 @@ export interface SecurityState extends Protection {
   readonly isByProperties: boolean;
 }
 
-/** The user's consent to a start with less protection. */
-export interface Waiver {
+/** The user's permission for a start with less protection. */
+export interface AllowedWeakening {
   readonly noUsers: boolean;
   readonly noTls: boolean;
   readonly noAcls: boolean;
   /** True when the user has named the listeners. As in Kafka, properties may then change what properties gave. */
   readonly namesListeners: boolean;
-  /** The front whose option names the messages use. */
-  readonly front: 'command' | 'library';
+  /** Says whether messages name the flags of a command or the options of the library. */
+  readonly wording: 'command' | 'library';
 }
 
 const WORDS = {
@@ -112,7 +112,7 @@ export function protectionOf({ node, requiresLogin }: BrokerView, ownListener: s
 export function remembered(
   before: Protection | undefined,
   now: Protection,
-  { noUsers, noTls, noAcls }: Waiver,
+  { noUsers, noTls, noAcls }: AllowedWeakening,
 ): Protection {
   const kept = (name: keyof Protection, isGivenUp: boolean): boolean =>
     now[name] || (before?.[name] === true && !isGivenUp);
@@ -132,25 +132,25 @@ export function checkProtection(
   directory: string,
   before: SecurityState,
   now: Protection,
-  waiver: Waiver,
+  weakening: AllowedWeakening,
 ): string | undefined {
-  const words = WORDS[waiver.front];
-  const wanted = remembered(before, now, waiver);
+  const words = WORDS[weakening.wording];
+  const wanted = remembered(before, now, weakening);
   const lostLogin = wanted.login !== now.login || wanted.loginEverywhere !== now.loginEverywhere;
   const lostAcls = wanted.acls !== now.acls;
   const lostTls = wanted.tls !== now.tls;
   if (!lostLogin && !lostAcls && !lostTls) return undefined;
-  const users = waiver.front === 'command' ? before.userNames.map((name) => `--user ${name}`) : [words.users];
+  const users = weakening.wording === 'command' ? before.userNames.map((name) => `--user ${name}`) : [words.users];
   const options = [...(lostLogin ? users : []), ...(lostTls ? [words.tls] : []), ...(lostAcls ? [words.acls] : [])];
   const missing = before.isByProperties
     ? 'the properties that it had'
-    : options.join(waiver.front === 'command' ? ' ' : ', ');
-  const [loss, consent] = lostLogin
+    : options.join(weakening.wording === 'command' ? ' ' : ', ');
+  const [loss, permission] = lostLogin
     ? ['users, and now everybody who reaches the port could do everything', words.noUsers]
     : lostAcls
       ? ['ACLs, and now every user could do everything', words.noAcls]
       : ['TLS, and now the traffic is not encrypted', words.noTls];
-  const text = `${directory} was served with ${loss}. Add ${missing}, or ${consent} if you mean it`;
-  if ((before.isByProperties && waiver.namesListeners) || !(lostLogin || lostAcls)) return text;
+  const text = `${directory} was served with ${loss}. Add ${missing}, or ${permission} if you mean it`;
+  if ((before.isByProperties && weakening.namesListeners) || !(lostLogin || lostAcls)) return text;
   throw new KafkaError('INVALID_CONFIG', text);
 }

@@ -6,12 +6,12 @@ import type { BrokerView } from '../../broker/broker-view.ts';
 import type { BrokerEnvironment } from '../../broker/index.ts';
 import { listOf } from '../../configs/properties.ts';
 import { isSecured, type SecurityChoice } from '../../security/setup/choice.ts';
-import type { Waiver } from './folder-protection.ts';
+import type { AllowedWeakening } from './folder-protection.ts';
 import type { SecuredBroker } from './secure-broker.ts';
 
 export interface SecurityRequest {
   readonly choice: SecurityChoice;
-  readonly waiver: Waiver;
+  readonly weakening: AllowedWeakening;
   /** More names for the certificate than those of the listeners. */
   readonly otherHosts?: readonly string[];
   /** A listener that only the launcher of a cluster uses. */

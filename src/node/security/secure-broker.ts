@@ -41,7 +41,7 @@ export interface SecuredBroker {
  */
 export function secureBroker(
   given: ReadonlyMap<string, string>,
-  { choice, waiver, otherHosts = [], ownListener }: SecurityRequest,
+  { choice, weakening, otherHosts = [], ownListener }: SecurityRequest,
   environment: SecurityEnvironment,
 ): SecuredBroker {
   checkChoice(choice);
@@ -84,11 +84,11 @@ export function secureBroker(
   const stateOf = (server: BrokerServer, userNames: readonly string[]): SecurityState => {
     const now = protectionOf(server.view, ownListener);
     const isByProperties = users.length === 0 && (now.login || now.acls || (former?.isByProperties ?? !choice.tls));
-    return { nodePassword, userNames, ...remembered(former, now, waiver), isByProperties };
+    return { nodePassword, userNames, ...remembered(former, now, weakening), isByProperties };
   };
   let warning: string | undefined;
   const beforeOpening = (server: BrokerServer): void => {
-    warning = former && checkProtection(stateDirectory, former, protectionOf(server.view, ownListener), waiver);
+    warning = former && checkProtection(stateDirectory, former, protectionOf(server.view, ownListener), weakening);
     // After a crash, the next start must know every user that may be in the log.
     if (names.some((name) => !storedNames.includes(name))) remember(stateOf(server, [...names, ...droppedNames]));
   };

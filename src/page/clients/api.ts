@@ -6,7 +6,7 @@ export interface ApplicationSummary {
   /** The same id as in the flow. */
   readonly id: string;
   readonly name: string;
-  /** `broker`: the other brokers of the cluster. `page`: the parts of ottla that watch or steer it. */
+  /** `broker`: the other brokers of the cluster. `page`: the parts of ottla that watch or control it. */
   readonly kind: ClientSummary['kind'];
   /** The scripts or programs of its processes, as far as they are known. */
   readonly programs: readonly string[];

@@ -186,6 +186,6 @@ async function readFlow(context: PageContext): Promise<FlowEvent | null> {
   // A broker still knows its clients while a coordinator or a leader is gone.
   if (error !== undefined && (context.broker === undefined || backlogs === undefined)) throw error;
   if (backlogs === undefined) return null;
-  const graph = graphOf(applications, backlogs, context.own?.steering.faults() ?? []);
+  const graph = graphOf(applications, backlogs, context.own?.operations.faults() ?? []);
   return { ...graph, silentBrokers, isOutdated: error !== undefined };
 }

@@ -6,11 +6,11 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import { silentLogger } from '../../base/logger.ts';
 import { listenOn } from '../../base/system/listen.ts';
 import type { ClearOptions } from '../../control/clear.ts';
-import { hasKey } from '../../control/http/consent.ts';
+import { hasKey } from '../../control/http/permission.ts';
 import { operationRoute } from '../../control/http/routes.ts';
-import { STEERED } from '../../control/remote.ts';
+import { BROKER_HANDLE } from '../../control/remote.ts';
 import type { RememberOptions, RestoreOptions } from '../../control/states/types.ts';
-import type { SteeredBroker } from '../../control/target.ts';
+import type { BrokerHandle } from '../../control/target.ts';
 import { RUN_MARK } from '../../control/use/refusal.ts';
 import { HttpError, type RouteRequest } from '../../http/answer.ts';
 import type { Mount } from '../../http/mount.ts';
@@ -21,10 +21,10 @@ import { type Broker, type StartBrokerOptions, startBroker } from '../start-brok
 
 /** The operations that a worker has beside those of every broker. */
 function operationsOfRun(broker: Broker, { page, schemaRegistry }: StartBrokerOptions) {
-  const handle: SteeredBroker | undefined = Reflect.get(broker, STEERED);
+  const handle: BrokerHandle | undefined = Reflect.get(broker, BROKER_HANDLE);
   const mark: string | undefined = Reflect.get(broker, RUN_MARK);
   return {
-    ...handle?.steering,
+    ...handle?.operations,
     /** The host has replaced the worker's broker before this runs. */
     start: async () => ({
       bootstrapServers: broker.bootstrapServers,

@@ -2,9 +2,9 @@
 import { systemClock } from '../../base/clock.ts';
 import { systemRandom } from '../../base/random.ts';
 import { type ClearOptions, checkClear } from '../../control/clear.ts';
-import { sendOperation, steeringBy } from '../../control/remote.ts';
+import { operationsBy, sendOperation } from '../../control/remote.ts';
 import { Session } from '../../control/session.ts';
-import type { SteeredBroker, Target } from '../../control/target.ts';
+import type { BrokerHandle, Target } from '../../control/target.ts';
 import { realKafkaTarget, settingsOf } from '../../control/use/real-kafka.ts';
 import { notWithRealKafka } from '../../control/use/refusal.ts';
 import { type Access, clientProperties, clientVariables } from '../../security/setup/client-settings.ts';
@@ -136,13 +136,13 @@ function accessOfRun(): Access {
   };
 }
 
-const steered: SteeredBroker = { id: 0, steering: steeringBy(atHost), findings: () => atHost('findings') };
+const handle: BrokerHandle = { id: 0, operations: operationsBy(atHost), findings: () => atHost('findings') };
 const ownBroker: Target = {
   kind: 'broker',
   forClients: () => ({ bootstrapServers: variableOfRun(SERVERS), access: accessOfRun() }),
   clientProperties: () =>
     Object.entries({ 'bootstrap.servers': variableOfRun(SERVERS), ...clientProperties(accessOfRun(), 'PLAIN') }),
-  brokers: () => [steered],
+  brokers: () => [handle],
   folder: () => variableOfRun(DATA_DIR),
 };
 

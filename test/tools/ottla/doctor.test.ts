@@ -8,7 +8,7 @@ import { HTTP_SIGN } from '../../../src/base/own-clients.ts';
 import { ConfigResourceType, describeConfigs } from '../../../src/client/admin/configs.ts';
 import { alterConsumerGroupOffsets } from '../../../src/client/admin/groups/group-offsets.ts';
 import { KafkaClient } from '../../../src/client/index.ts';
-import { STEERING_PATH } from '../../../src/control/remote.ts';
+import { OPERATIONS_PATH } from '../../../src/control/remote.ts';
 import { type Broker, startBroker } from '../../../src/index.ts';
 import type { Diagnosis } from '../../../src/page/api.ts';
 import { tool as consumerGroups } from '../../../src/tools/kafka/consumer-groups/command.ts';
@@ -38,7 +38,7 @@ describe('a broker that answers', () => {
     });
     // The first request loads the page, which takes seconds while tests compile it.
     await fetch(`${broker.url}/_/hello`);
-    await fetch(`${broker.url}${STEERING_PATH}account`, { method: 'POST', body: '{}' });
+    await fetch(`${broker.url}${OPERATIONS_PATH}account`, { method: 'POST', body: '{}' });
   });
   afterAll(() => broker.close());
 

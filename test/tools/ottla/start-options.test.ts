@@ -127,8 +127,10 @@ async function firstNodeOf(
   const launch = vi.spyOn(Cluster.prototype, 'start');
   const spawn = vi.spyOn(NodeProcess.prototype, 'start').mockImplementation(async (_, args) => {
     const { layout, nodes } = launch.mock.contexts.at(-1) as Cluster;
-    const { fileSystem, propertiesPath, consentPath, faultRulesPath } = layout;
-    const paths = [propertiesPath.call(layout, 1), consentPath, faultRulesPath].filter((it) => fileSystem.exists(it));
+    const { fileSystem, propertiesPath, permissionPath, faultRulesPath } = layout;
+    const paths = [propertiesPath.call(layout, 1), permissionPath, faultRulesPath].filter((it) =>
+      fileSystem.exists(it),
+    );
     seen.push(
       args,
       nodes.length,

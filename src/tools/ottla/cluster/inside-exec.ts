@@ -6,10 +6,10 @@ import { ClusterLayout } from '../../../cluster/layout.ts';
 import { EXEC_FOLDER_VARIABLE } from '../../shared/local-nodes/running-nodes.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 
-/** Every start of a cluster writes its consent. */
+/** Every start of a cluster writes its permission. */
 function startedAtMs(folder: string | undefined): number | undefined {
   if (!folder) return undefined;
-  return statSync(new ClusterLayout(folder, nodeFileSystem).consentPath, { throwIfNoEntry: false })?.mtimeMs;
+  return statSync(new ClusterLayout(folder, nodeFileSystem).permissionPath, { throwIfNoEntry: false })?.mtimeMs;
 }
 
 /** The folder of that cluster; undefined outside of `ottla exec`, and after the script has started the default cluster itself. */

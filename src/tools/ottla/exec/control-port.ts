@@ -1,6 +1,6 @@
 import { createServer } from 'node:net';
 import { listenOn } from '../../../base/system/listen.ts';
-import type { OwnerServer, OwnerServerOptions } from '../../../control/http/owner-server.ts';
+import type { LauncherServer, LauncherServerOptions } from '../../../control/http/launcher-server.ts';
 
 /** The port of OTTLA_URL. */
 interface ControlPort {
@@ -9,19 +9,19 @@ interface ControlPort {
 }
 
 /** Listens on a free port of this machine. The server is loaded with its first client, because many commands never ask. */
-export async function openControlPort(options: OwnerServerOptions): Promise<ControlPort> {
-  let loaded: Promise<OwnerServer> | undefined;
+export async function openControlPort(options: LauncherServerOptions): Promise<ControlPort> {
+  let loaded: Promise<LauncherServer> | undefined;
   const server = createServer({ pauseOnConnect: true, noDelay: true }, (socket) => {
     socket.on('error', () => {});
-    loaded ??= import('../../../control/http/owner-server.ts').then((part) => new part.OwnerServer(options));
-    loaded.then((owner) => owner.accept(socket)).catch(() => socket.destroy());
+    loaded ??= import('../../../control/http/launcher-server.ts').then((part) => new part.LauncherServer(options));
+    loaded.then((calls) => calls.accept(socket)).catch(() => socket.destroy());
   });
   const port = await listenOn(server, '127.0.0.1', 0);
   return {
     url: `${options.keyStore === undefined ? 'http' : 'https'}://127.0.0.1:${port}`,
     close() {
       server.close();
-      loaded?.then((owner) => owner.close()).catch(() => {});
+      loaded?.then((calls) => calls.close()).catch(() => {});
     },
   };
 }

@@ -32,7 +32,7 @@ export function nodeOptions(options: StartOptions, logger: Logger, io: ToolIo): 
     properties,
     folder: options.ephemeral === true ? { isEphemeral: true } : undefined,
     isForTests: options.ephemeral === true,
-    security: { namesListeners, front: 'command', ownListener: INTERNAL_LISTENER },
+    security: { namesListeners, wording: 'command', ownListener: INTERNAL_LISTENER },
     userChanges: userChangesIn(io.env),
     javaOptions: io.env['KAFKA_OPTS'],
     http: options.page === false ? undefined : httpOptions(options, io),

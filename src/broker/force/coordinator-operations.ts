@@ -1,4 +1,4 @@
-/** The orders that let a timer of a group, a transaction or a share partition run out on this broker. */
+/** The operations that let a timer of a group, a transaction or a share partition run out on this broker. */
 import type { Clock } from '../../base/clock.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Lazy } from '../../base/lazy.ts';
@@ -26,12 +26,12 @@ interface PartitionId {
   readonly partition: number;
 }
 
-/** All orders but `expireLocks` and `deleteGroups` are for the coordinator; other brokers throw NOT_COORDINATOR. */
-export interface CoordinatorOrders {
+/** All operations but `expireLocks` and `deleteGroups` are for the coordinator; other brokers throw NOT_COORDINATOR. */
+export interface CoordinatorOperations {
   groupType(groupId: string): string;
   /** Returns the members. */
   rebalance(groupId: string): Promise<Member[]>;
-  expireMember(order: { readonly groupId: string; readonly choice: Choice }): Promise<Member>;
+  expireMember(input: { readonly groupId: string; readonly choice: Choice }): Promise<Member>;
   /** Deletes groups without members, and resolves with the ids of those that it could not delete. */
   deleteGroups(groupIds: readonly string[]): Promise<string[]>;
   /** Resolves with the partitions of the transaction when they have their markers. */
@@ -40,12 +40,12 @@ export interface CoordinatorOrders {
   expireLocks(groupId: string): Promise<(PartitionId & { readonly records: number })[]>;
 }
 
-export function coordinatorOrders(
+export function coordinatorOperations(
   clock: Clock,
   groups: GroupCoordinator,
   transactions: Lazy<Transactions>,
   shareDelivery: Lazy<ShareDelivery>,
-): CoordinatorOrders {
+): CoordinatorOperations {
   return {
     groupType: (groupId) => findGroup(groups.runtime.stateFor(groupId), groupId).type,
     rebalance: (groupId) =>

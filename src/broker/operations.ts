@@ -1,49 +1,54 @@
 /**
- * The orders with which `src/control` acts on one broker. An order has at most one argument. The argument and the result are plain
+ * The operations with which `src/control` acts on one broker. An operation has at most one argument. The argument and the result are plain
  * JSON, because the caller may be another process.
  */
 
 import { type AccountQuestion, type BrokerAccount, viewAccount } from './account/account-view.ts';
 import type { NodeContext } from './config/node-context.ts';
 import type { Faults } from './faults/faults.ts';
-import { faultOrders } from './faults/orders.ts';
-import type { FaultOrders, SavedRule } from './faults/types.ts';
-import { type CoordinatorOrders, coordinatorOrders } from './force/coordinator-orders.ts';
-import { type LogOrders, logOrders } from './force/log-orders.ts';
+import { faultOperations } from './faults/operations.ts';
+import type { FaultOperations, SavedRule } from './faults/types.ts';
+import { type CoordinatorOperations, coordinatorOperations } from './force/coordinator-operations.ts';
+import { type LogOperations, logOperations } from './force/log-operations.ts';
 import { type Yielding, YieldingMembers } from './force/yielding-members.ts';
 import type { ClientProblemKind } from './listeners/client-problems.ts';
 import type { NodeParts } from './node-parts.ts';
 import { type StateView, viewState } from './state-view.ts';
 
 export type * from './account/account-view.ts';
-export type { CleanedPartition, LogStart, PartitionView, TopicView } from './force/log-orders.ts';
+export type { CleanedPartition, LogStart, PartitionView, TopicView } from './force/log-operations.ts';
 export type * from './state-view.ts';
 
-export interface BrokerSteering extends CoordinatorOrders, LogOrders, FaultOrders {
+export interface BrokerOperations extends CoordinatorOperations, LogOperations, FaultOperations {
   /** Forgets what earlier tests have left in this broker's memory. Then it has only these fault rules. */
   forget(rules?: readonly SavedRule[]): void;
   viewState(): StateView;
   /** Tells what this broker has seen of some groups and of the readers of some topics. */
   account(question: AccountQuestion): BrokerAccount;
-  /** Expires members as soon as another one joins their group. This order is for the coordinator. */
-  letMembersYield(order: Yielding): void;
+  /** Expires members as soon as another one joins their group. This operation is for the coordinator. */
+  letMembersYield(input: Yielding): void;
   /** The problems of clients since {@link forget}, the newest last. */
   clientProblems(): { readonly kind: ClientProblemKind; readonly sentence: string }[];
 }
 
-export function brokerSteering(context: NodeContext, parts: NodeParts, faults: Faults): BrokerSteering {
+export function brokerOperations(context: NodeContext, parts: NodeParts, faults: Faults): BrokerOperations {
   const { clock } = context;
   const { listeners } = parts;
   let forgottenMs = 0;
-  const ofCoordinators = coordinatorOrders(clock, parts.groups.coordinator, parts.transactions, parts.shareDelivery);
+  const ofCoordinators = coordinatorOperations(
+    clock,
+    parts.groups.coordinator,
+    parts.transactions,
+    parts.shareDelivery,
+  );
   const yielding = new YieldingMembers(parts.groups.coordinator, ofCoordinators.expireMember);
   return {
     ...ofCoordinators,
-    ...logOrders(context, parts.replicaManager, parts.logManager),
-    ...faultOrders(context, faults),
+    ...logOperations(context, parts.replicaManager, parts.logManager),
+    ...faultOperations(context, faults),
     viewState: () => viewState(context, parts, faults, yielding),
     account: (question) => viewAccount(context, parts, faults, question),
-    letMembersYield: (order) => yielding.note(order),
+    letMembersYield: (input) => yielding.note(input),
     forget(rules = []) {
       faults.clear();
       for (const rule of rules) faults.book.write(rule);

@@ -6,7 +6,7 @@ import { ALL_HANDLERS } from '../handlers/all-handlers.ts';
 import type { Faults } from './faults.ts';
 import type { Rule } from './rule.ts';
 import type { Entry } from './rule-book.ts';
-import type { FaultOrders, FaultRule } from './types.ts';
+import type { FaultOperations, FaultRule } from './types.ts';
 
 const MAX_RULES = 1000;
 const CHECK_MS = 4;
@@ -27,7 +27,7 @@ function checkReach({ nodeId, image }: Context, { isShared }: Faults, { node }: 
   throw new KafkaError('INVALID_REQUEST', `brokers that were joined by hand do not share their faults; ${remedy}`);
 }
 
-export function faultOrders(context: Context, faults: Faults): FaultOrders {
+export function faultOperations(context: Context, faults: Faults): FaultOperations {
   const { nodeId, clock, image } = context;
   const { book } = faults;
   const rules = (): Rule[] => {

@@ -12,10 +12,10 @@ import { HttpServer } from '../../http/server.ts';
 import type { SecurityChoice } from '../../security/setup/choice.ts';
 import type { Target } from '../target.ts';
 import { notWithRealKafka } from '../use/refusal.ts';
-import { isSameSecret } from './consent.ts';
+import { isSameSecret } from './permission.ts';
 import { controlRoutes } from './routes.ts';
 
-export interface OwnerServerOptions {
+export interface LauncherServerOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly target: Target;
@@ -26,15 +26,15 @@ export interface OwnerServerOptions {
   brokerUrl(): string;
 }
 
-export class OwnerServer {
-  readonly #options: OwnerServerOptions;
+export class LauncherServer {
+  readonly #options: LauncherServerOptions;
   readonly #server: HttpServer;
 
-  constructor(options: OwnerServerOptions) {
+  constructor(options: LauncherServerOptions) {
     const { clock, logger, brokerUrl, keyStore, target } = options;
     this.#options = options;
-    // The cluster of an owner is ephemeral.
-    const routes = controlRoutes({ targetOf: () => target, consent: () => ({ isForAll: true, key: '' }) });
+    // The cluster of `ottla exec` is ephemeral.
+    const routes = controlRoutes({ targetOf: () => target, permission: () => ({ isForAll: true, key: '' }) });
     const calls: Mount = { owns: ({ path }) => isControlPath(path), access: 'everybody', handler: new Router(routes) };
     const answer = ({ path, query }: CheckedRequest) => {
       if (target.use !== undefined) throw new HttpError(404, notWithRealKafka(target.use, 'this address').message);

@@ -1,4 +1,4 @@
-/** The orders that compact a topic and apply its retention on this broker. */
+/** The operations that compact a topic and apply its retention on this broker. */
 import { KafkaError } from '../../base/kafka-error.ts';
 import { countRecords, firstRetainedOffset } from '../../log/cleaning/record-limits.ts';
 import type { LogManager } from '../../log/log-manager.ts';
@@ -54,14 +54,14 @@ export interface LogStart {
   readonly offset: number;
 }
 
-export interface LogOrders {
+export interface LogOperations {
   viewTopic(topic: string): TopicView;
   /** Compacts all replicas on this broker. Returns the partitions that it leads. */
-  compact(order: Cleaning & Following): CleanedPartition[];
+  compact(input: Cleaning & Following): CleanedPartition[];
   /** Applies the retention to the partitions that this broker leads, and returns them. */
-  applyRetention(order: Cleaning): CleanedPartition[];
+  applyRetention(input: Cleaning): CleanedPartition[];
   /** Moves the log start of all replicas on this broker to that of their leaders. */
-  followLogStart(order: Following): void;
+  followLogStart(input: Following): void;
   /**
    * Deletes the records before some offsets in all replicas on this broker, whatever the cleanup.policy, and writes the new starts
    * to the disk. A replica in the ISR answers OFFSET_NOT_AVAILABLE while its high watermark is lower.
@@ -69,7 +69,11 @@ export interface LogOrders {
   startLogsAt(starts: readonly LogStart[]): void;
 }
 
-export function logOrders(context: NodeContext, replicaManager: ReplicaManager, logManager: LogManager): LogOrders {
+export function logOperations(
+  context: NodeContext,
+  replicaManager: ReplicaManager,
+  logManager: LogManager,
+): LogOperations {
   const { nodeId, image, loader, clock } = context;
   const replicasOf = (topic: string): Partition[] =>
     (image.topic(topic)?.partitions ?? []).flatMap((_, index) => replicaManager.get(topic, index) ?? []);
@@ -92,11 +96,11 @@ export function logOrders(context: NodeContext, replicaManager: ReplicaManager, 
         return { leader, replicas, isr, isReassigning: isReassigning(registration), highWatermark };
       }),
     }),
-    compact(order) {
-      for (const partition of replicasOf(order.topic)) checkCompaction(partition, logManager);
-      return caughtUpReplicas(order).flatMap(({ log, partition, isLeader }) => {
+    compact(input) {
+      for (const partition of replicasOf(input.topic)) checkCompaction(partition, logManager);
+      return caughtUpReplicas(input).flatMap(({ log, partition, isLeader }) => {
         const recordsBefore = countRecords(log.cleanable());
-        logManager.cleaner.cleanAfter(log, order.afterMs);
+        logManager.cleaner.cleanAfter(log, input.afterMs);
         const removedRecords = recordsBefore - countRecords(log.cleanable());
         return isLeader ? { partition, removedRecords, logStartOffset: log.logStartOffset } : [];
       });
@@ -112,8 +116,8 @@ export function logOrders(context: NodeContext, replicaManager: ReplicaManager, 
         return { partition, removedRecords, logStartOffset: log.logStartOffset };
       });
     },
-    followLogStart(order) {
-      for (const replica of caughtUpReplicas(order)) moveLogStart(replica, order.offsets[replica.partition] ?? 0);
+    followLogStart(input) {
+      for (const replica of caughtUpReplicas(input)) moveLogStart(replica, input.offsets[replica.partition] ?? 0);
       logManager.checkpoint();
     },
     startLogsAt(starts) {

@@ -1,5 +1,5 @@
 import { timingSafeEqual } from 'node:crypto';
-import type { ControlConsent } from '../../cluster/control-consent.ts';
+import type { ControlPermission } from '../../cluster/control-permission.ts';
 import { HttpError, type RequestHead } from '../../http/answer.ts';
 import { KEY_HEADER } from '../remote.ts';
 
@@ -14,7 +14,7 @@ export function hasKey({ headers }: RequestHead, key: string): boolean {
 }
 
 /** Throws HttpError 403 unless the sender of a request may destroy data and disturb clients. */
-export function checkConsent({ isForAll, key }: ControlConsent, request: RequestHead, what: string): void {
+export function checkPermission({ isForAll, key }: ControlPermission, request: RequestHead, what: string): void {
   if (isForAll || hasKey(request, key)) return;
   const remedy = 'start it with --allow-control (allowControl: true in the library), or use an ephemeral one';
   throw new HttpError(403, `${what} destroys data or disturbs clients, and this broker keeps its data; ${remedy}`);
