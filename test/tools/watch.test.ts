@@ -59,3 +59,9 @@ test('without a terminal, --watch is refused with an explanation', async () => {
   expect(await runNamed('ottla', ['topics', '--watch'], io)).toBe(1);
   expect(io.stderr.text).toBe('ottla: --watch needs a terminal as its output; leave it out\n');
 });
+
+test('--watch is left to the commands that have their own use for their words', async () => {
+  const io = new TestIo();
+  expect(await runNamed('ottla', ['exec', '--help', '--', 'vitest', '--watch'], io)).toBe(0);
+  expect(io.stdout.text).toContain('ottla exec');
+});

@@ -1,5 +1,5 @@
+import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { systemErrorOf } from './disk-error.ts';
 
 /** The C runtime of Windows has this many descriptors for files. Sockets do not count there. */
@@ -28,7 +28,6 @@ function limitFromProc(): string | undefined {
 
 // A child inherits the limit. Node's own `process.report` has it too, but looks up the host name of every open socket.
 function limitFromShell(): string {
-  const { execFileSync } = createRequire(import.meta.url)('node:child_process') as typeof import('node:child_process');
   return execFileSync('/bin/sh', ['-c', 'ulimit -n'], { encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] });
 }
 

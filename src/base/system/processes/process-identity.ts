@@ -1,5 +1,4 @@
-import type { ChildProcess } from 'node:child_process';
-import { createRequire } from 'node:module';
+import { type ChildProcess, execFileSync } from 'node:child_process';
 import { systemClock } from '../../clock.ts';
 import { commandLineOf, startTicksOf } from './proc-files.ts';
 import { isMarkHeld, markSelf, markText, parseMark } from './process-mark.ts';
@@ -127,10 +126,6 @@ function askPs(pid: number): { isZombie: boolean; startMs: number; commandLine: 
   const env = { ...process.env, LC_ALL: undefined, LC_CTYPE: LC_ALL || LC_CTYPE, LC_TIME: 'C', TZ: 'UTC0' };
   const args = ['-ww', '-o', 'stat=', '-o', 'lstart=', '-o', 'command=', '-p', String(pid)];
   try {
-    // The module is loaded only when it is needed, because this takes 2 ms.
-    const { execFileSync } = createRequire(import.meta.url)(
-      'node:child_process',
-    ) as typeof import('node:child_process');
     const text = execFileSync('ps', args, { encoding: 'utf8', env, stdio: ['ignore', 'pipe', 'ignore'] });
     const [, state = '', start, commandLine = ''] = /^(\S+) +(\w+ \w+ +\d+ [\d:]+ \d+) *(.*)$/s.exec(text.trim()) ?? [];
     const startMs = Date.parse(`${start} UTC`);

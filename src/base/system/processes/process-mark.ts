@@ -4,8 +4,8 @@
  * the process ends, however it ends.
  */
 
+import { randomUUID } from 'node:crypto';
 import { closeSync, constants, openSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -18,8 +18,6 @@ export const MARK_VARIABLE = 'OTTLA_PROCESS_MARK';
 
 /** Creates a mark. It lasts as long as its descriptor is open, in this process or in a child that got it. */
 export function openMark(): { readonly path: string; readonly descriptor: number } {
-  // Every tool loads this file, and node:crypto would slow its start down. A test runner may have replaced the global `crypto`.
-  const { randomUUID } = createRequire(import.meta.url)('node:crypto') as typeof import('node:crypto');
   const path = join(tmpdir(), `ottla-process-${randomUUID()}`);
   const { O_CREAT, O_EXCL, O_WRONLY } = constants;
   return { path, descriptor: openSync(path, O_CREAT | O_EXCL | O_WRONLY | NOT_SHARED | REMOVED_ON_CLOSE) };

@@ -1,6 +1,7 @@
 /** Finds the processes of this machine that own TCP connections: in /proc on Linux, with lsof on macOS. */
+
+import { execFile } from 'node:child_process';
 import { promises } from 'node:fs';
-import { createRequire } from 'node:module';
 import { networkNamespace } from './proc-files.ts';
 
 /** The two ends of a connection within this machine. */
@@ -53,7 +54,6 @@ const ownersInProc: FindOwners = async <S extends LocalSocket>(sockets: readonly
 
 /** The output of a program, also when it fails: lsof does so when it may not look at some process. */
 function outputOf(program: string, args: readonly string[]): Promise<string> {
-  const { execFile } = createRequire(import.meta.url)('node:child_process') as typeof import('node:child_process');
   return new Promise<string>((resolve) => {
     execFile(program, args, { timeout: PATIENCE_MS, maxBuffer: MAX_OUTPUT_BYTES }, (_, stdout) => resolve(stdout));
   }).catch(() => '');
