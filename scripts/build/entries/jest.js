@@ -1,3 +1,4 @@
-const { jest } = require('./library.js')('library-jest');
-exports.broker = jest.broker;
-exports.ottla = jest.ottla;
+// jest declares the name `jest` in every file that it loads.
+const { broker, ottla } = require('./library.js')('library-jest').jest;
+exports.broker = broker;
+exports.ottla = ottla;
