@@ -158,7 +158,8 @@ describe('a cluster of three', () => {
     });
     const load = keepProducing(kafka);
     load.done.catch(() => {});
-    const group = kafka.consumer({ groupId: 'following', sessionTimeout: 6000, heartbeatInterval: 500 });
+    const pace = { sessionTimeout: 6000, heartbeatInterval: 500, metadataMaxAge: 1000, maxWaitTimeInMs: 500 };
+    const group = kafka.consumer({ groupId: 'following', ...pace });
     const seen = new Set<number>();
     await group.connect();
     await group.subscribe({ topic: 'safe', fromBeginning: true });
@@ -199,6 +200,10 @@ describe('a cluster of three', () => {
       await untilInSync(cluster);
     }
     await progress('a rolling restart');
+    // kafkajs replaces its fetchers when its list of brokers changes. A disconnect in that moment blocks the event loop for ever.
+    const fetchedFrom = new Set<unknown>();
+    group.on(group.events.FETCH_START, ({ payload }) => fetchedFrom.add((payload as { nodeId?: string }).nodeId));
+    await until('the consumer fetches from all three brokers again', () => fetchedFrom.size === 3, 60_000);
     await load.stop();
 
     const partitions = await contents();
