@@ -1,14 +1,14 @@
 /** Goal: lines typed at a terminal can be edited, recalled from the history and pasted. */
-import { expect, test } from 'vitest';
+import { Interface } from 'node:readline';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { TypedLines } from '../../../../src/tools/shared/records/typed-lines.ts';
-import { expectFigureBelow } from '../../../support/figures.ts';
+import { ManualClock } from '../../../support/clock.ts';
 import { TypingIo } from '../../../support/tool-io.ts';
 
 const [LEFT, UP, HOME, END] = ['\x1b[D', '\x1b[A', '\x1b[H', '\x1b[F'];
 
 /** Types the pieces as a terminal would send them; resolves to all lines. */
-async function typed(pieces: readonly string[], interrupt = () => {}): Promise<string[]> {
-  const io = new TypingIo();
+async function typed(pieces: readonly string[], interrupt = () => {}, io = new TypingIo()): Promise<string[]> {
   const lines: string[] = [];
   const reading = (async () => {
     for await (const some of new TypedLines(io, '> ', interrupt).read()) lines.push(...some);
@@ -35,13 +35,15 @@ test('pasted text keeps its tabs, empty lines and multi-byte letters', async () 
   expect(await typed(['é\tx\r\r', 'last', '\r'])).toEqual(['é\tx', '', 'last']);
 });
 
-test('100 KB can be pasted into one line without a long wait', async () => {
+// Readline goes through the whole line for each key and each insertion, which takes minutes for a long line.
+test('100 KB that are pasted into one line reach readline in one piece', async () => {
   const text = 'x'.repeat(100_000);
-  const pieces = text.match(/.{1,1024}/g) ?? [];
-  const startMs = performance.now();
-  const [line] = await typed([...pieces, '\r']);
+  const write = vi.spyOn(Interface.prototype, 'write');
+  onTestFinished(() => write.mockRestore());
+  const io = Object.assign(new TypingIo(), { clock: new ManualClock() });
+  const [line] = await typed([...(text.match(/.{1,1024}/g) ?? []), '\r'], () => {}, io);
   expect(line === text).toBe(true);
-  expectFigureBelow('ms for the paste', performance.now() - startMs, 5000);
+  expect(write.mock.calls.map(([piece]) => piece?.length)).toEqual([100_000]);
 });
 
 test('Ctrl-C interrupts once, like a signal', async () => {
