@@ -5,11 +5,9 @@ import { messageOf } from '../../base/errors.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { silentLogger } from '../../base/logger.ts';
 import { listenOn } from '../../base/system/listen.ts';
-import type { ClearOptions } from '../../control/clear.ts';
 import { hasKey } from '../../control/http/permission.ts';
 import { operationRoute } from '../../control/http/routes.ts';
 import { BROKER_HANDLE } from '../../control/remote.ts';
-import type { RememberOptions, RestoreOptions } from '../../control/states/types.ts';
 import type { BrokerHandle } from '../../control/target.ts';
 import { RUN_MARK } from '../../control/use/refusal.ts';
 import { HttpError, type RouteRequest } from '../../http/answer.ts';
@@ -19,13 +17,30 @@ import { HttpServer } from '../../http/server.ts';
 import { warnProcess } from '../options.ts';
 import { type Broker, type StartBrokerOptions, startBroker } from '../start-broker.ts';
 
+interface BrokerFacts {
+  readonly bootstrapServers: string;
+  /** Undefined when the broker has no page and no schema registry. */
+  readonly url: string | undefined;
+  readonly caFile: string | undefined;
+  readonly dataDir: string;
+  /** The mark of the run in the Kafka of OTTLA_USE. */
+  readonly mark: string | undefined;
+}
+
 /** The operations that a worker has beside those of every broker. */
-function operationsOfRun(broker: Broker, { page, schemaRegistry }: StartBrokerOptions) {
+export interface RunOperations extends Pick<Broker, 'clear' | 'remember'> {
+  /** Describes the worker's broker, which the host has just replaced. */
+  start(): Promise<BrokerFacts>;
+  findings: BrokerHandle['findings'];
+  fail(input: Parameters<Broker['fail']>): Promise<void>;
+  restore(input: Parameters<Broker['restore']>): ReturnType<Broker['restore']>;
+}
+
+function operationsOfRun(broker: Broker, { page, schemaRegistry }: StartBrokerOptions): RunOperations {
   const handle: BrokerHandle | undefined = Reflect.get(broker, BROKER_HANDLE);
   const mark: string | undefined = Reflect.get(broker, RUN_MARK);
   return {
     ...handle?.operations,
-    /** The host has replaced the worker's broker before this runs. */
     start: async () => ({
       bootstrapServers: broker.bootstrapServers,
       url: (page || schemaRegistry) && mark === undefined ? broker.url : undefined,
@@ -34,14 +49,12 @@ function operationsOfRun(broker: Broker, { page, schemaRegistry }: StartBrokerOp
       mark,
     }),
     findings: async () => (await handle?.findings()) ?? [],
-    fail: async (input: Parameters<Broker['fail']>) => broker.fail(...input),
-    clear: (options: ClearOptions) => broker.clear(options),
-    remember: (options: RememberOptions) => broker.remember(options),
-    restore: ([state, options]: [string, RestoreOptions]) => broker.restore(state, options),
+    fail: async (input) => broker.fail(...input),
+    clear: broker.clear,
+    remember: broker.remember,
+    restore: (input) => broker.restore(...input),
   };
 }
-
-export type RunOperations = Required<ReturnType<typeof operationsOfRun>>;
 
 export class RunHost {
   /** The brokers by worker; a shared one has the empty name. */

@@ -4,7 +4,7 @@ import { systemRandom } from '../../base/random.ts';
 import { type ClearOptions, checkClear } from '../../control/clear.ts';
 import { operationsBy, sendOperation } from '../../control/remote.ts';
 import { Session } from '../../control/session.ts';
-import type { BrokerHandle, Target } from '../../control/target.ts';
+import type { AsyncOperations, BrokerHandle, Target } from '../../control/target.ts';
 import { realKafkaTarget, settingsOf } from '../../control/use/real-kafka.ts';
 import { notWithRealKafka } from '../../control/use/refusal.ts';
 import { type Access, clientProperties, clientVariables } from '../../security/setup/client-settings.ts';
@@ -97,12 +97,14 @@ export function endLastRun(): Promise<void> {
 /** The longest delay of a timer. A start or a restore takes the time that it needs, and the runner has its own limits. */
 const NO_LIMIT_MS = 0x7fffffff;
 
+type Operations = RunOperations & AsyncOperations;
+
 /** Runs an operation in the main process, on the broker of this worker. */
-function atHost<Name extends keyof RunOperations>(name: Name, ...[input]: Parameters<RunOperations[Name]>) {
+function atHost<Name extends keyof Operations>(name: Name, ...[input]: Parameters<Operations[Name]>) {
   const worker = process.env['VITEST_POOL_ID'] ?? process.env['JEST_WORKER_ID'] ?? '1';
   const target = { address: { host: '127.0.0.1', port: Number(variableOfRun(PORT)) }, route: {}, clock: systemClock };
   const host = { name: 'the main process of the run', target, key: variableOfRun(KEY), timeoutMs: NO_LIMIT_MS };
-  return sendOperation(host, `${name}?worker=${worker}`, input) as ReturnType<RunOperations[Name]>;
+  return sendOperation(host, `${name}?worker=${worker}`, input) as ReturnType<Operations[Name]>;
 }
 
 /** Requests a broker for the next test file and sets the environment variables for it. */
