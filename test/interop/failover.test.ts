@@ -201,8 +201,8 @@ describe('a cluster of three', () => {
     }
     await progress('a rolling restart');
     // kafkajs replaces its fetchers when its list of brokers changes. A disconnect in that moment blocks the event loop for ever.
-    const fetchedFrom = new Set<unknown>();
-    group.on(group.events.FETCH_START, ({ payload }) => fetchedFrom.add((payload as { nodeId?: string }).nodeId));
+    const fetchedFrom = new Set<number>();
+    group.on(group.events.FETCH_START, ({ payload }) => fetchedFrom.add(payload.nodeId));
     await until('the consumer fetches from all three brokers again', () => fetchedFrom.size === 3, 60_000);
     await load.stop();
 
