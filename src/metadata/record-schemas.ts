@@ -3,10 +3,8 @@ import {
   array,
   boolean,
   bytes,
-  type Decoded,
   data,
   float64,
-  type Input,
   int8,
   int16,
   int32,
@@ -38,22 +36,16 @@ export const registerBrokerRecord = data('RegisterBrokerRecord', 0, '0-4', '0+',
   logDirs: array('3+', uuid('0+'), { tag: 0 }),
   cordonedLogDirs: array('4+', uuid('0+'), { nullable: '4+', tag: 1, default: null }),
 }));
-export type RegisterBrokerRecord = Decoded<typeof registerBrokerRecord>;
-export type RegisterBrokerRecordInput = Input<typeof registerBrokerRecord>;
 
 export const unregisterBrokerRecord = data('UnregisterBrokerRecord', 1, '0', '0+', () => ({
   brokerId: int32('0+'),
   brokerEpoch: int64('0+'),
 }));
-export type UnregisterBrokerRecord = Decoded<typeof unregisterBrokerRecord>;
-export type UnregisterBrokerRecordInput = Input<typeof unregisterBrokerRecord>;
 
 export const topicRecord = data('TopicRecord', 2, '0', '0+', () => ({
   name: string('0+'),
   topicId: uuid('0+'),
 }));
-export type TopicRecord = Decoded<typeof topicRecord>;
-export type TopicRecordInput = Input<typeof topicRecord>;
 
 export const partitionRecord = data('PartitionRecord', 3, '0-2', '0+', () => ({
   partitionId: int32('0+', { default: -1 }),
@@ -70,8 +62,6 @@ export const partitionRecord = data('PartitionRecord', 3, '0-2', '0+', () => ({
   eligibleLeaderReplicas: array('2+', int32('0+'), { nullable: '2+', tag: 1, default: null }),
   lastKnownElr: array('2+', int32('0+'), { nullable: '2+', tag: 2, default: null }),
 }));
-export type PartitionRecord = Decoded<typeof partitionRecord>;
-export type PartitionRecordInput = Input<typeof partitionRecord>;
 
 export const configRecord = data('ConfigRecord', 4, '0', '0+', () => ({
   resourceType: int8('0+'),
@@ -79,8 +69,6 @@ export const configRecord = data('ConfigRecord', 4, '0', '0+', () => ({
   name: string('0+'),
   value: string('0+', { nullable: '0+' }),
 }));
-export type ConfigRecord = Decoded<typeof configRecord>;
-export type ConfigRecordInput = Input<typeof configRecord>;
 
 export const partitionChangeRecord = data('PartitionChangeRecord', 5, '0-2', '0+', () => ({
   partitionId: int32('0+', { default: -1 }),
@@ -95,28 +83,20 @@ export const partitionChangeRecord = data('PartitionChangeRecord', 5, '0-2', '0+
   eligibleLeaderReplicas: array('2+', int32('0+'), { nullable: '2+', tag: 6, default: null }),
   lastKnownElr: array('2+', int32('0+'), { nullable: '2+', tag: 7, default: null }),
 }));
-export type PartitionChangeRecord = Decoded<typeof partitionChangeRecord>;
-export type PartitionChangeRecordInput = Input<typeof partitionChangeRecord>;
 
 export const fenceBrokerRecord = data('FenceBrokerRecord', 7, '0', '0+', () => ({
   id: int32('0+'),
   epoch: int64('0+'),
 }));
-export type FenceBrokerRecord = Decoded<typeof fenceBrokerRecord>;
-export type FenceBrokerRecordInput = Input<typeof fenceBrokerRecord>;
 
 export const unfenceBrokerRecord = data('UnfenceBrokerRecord', 8, '0', '0+', () => ({
   id: int32('0+'),
   epoch: int64('0+'),
 }));
-export type UnfenceBrokerRecord = Decoded<typeof unfenceBrokerRecord>;
-export type UnfenceBrokerRecordInput = Input<typeof unfenceBrokerRecord>;
 
 export const removeTopicRecord = data('RemoveTopicRecord', 9, '0', '0+', () => ({
   topicId: uuid('0+'),
 }));
-export type RemoveTopicRecord = Decoded<typeof removeTopicRecord>;
-export type RemoveTopicRecordInput = Input<typeof removeTopicRecord>;
 
 export const delegationTokenRecord = data('DelegationTokenRecord', 10, '0', '0+', () => ({
   owner: string('0+'),
@@ -127,8 +107,6 @@ export const delegationTokenRecord = data('DelegationTokenRecord', 10, '0', '0+'
   expirationTimestamp: int64('0+'),
   tokenId: string('0+'),
 }));
-export type DelegationTokenRecord = Decoded<typeof delegationTokenRecord>;
-export type DelegationTokenRecordInput = Input<typeof delegationTokenRecord>;
 
 export const userScramCredentialRecord = data('UserScramCredentialRecord', 11, '0', '0+', () => ({
   name: string('0+'),
@@ -138,15 +116,11 @@ export const userScramCredentialRecord = data('UserScramCredentialRecord', 11, '
   serverKey: bytes('0+'),
   iterations: int32('0+'),
 }));
-export type UserScramCredentialRecord = Decoded<typeof userScramCredentialRecord>;
-export type UserScramCredentialRecordInput = Input<typeof userScramCredentialRecord>;
 
 export const featureLevelRecord = data('FeatureLevelRecord', 12, '0', '0+', () => ({
   name: string('0+'),
   featureLevel: int16('0+'),
 }));
-export type FeatureLevelRecord = Decoded<typeof featureLevelRecord>;
-export type FeatureLevelRecordInput = Input<typeof featureLevelRecord>;
 
 export const clientQuotaRecord = data('ClientQuotaRecord', 14, '0', '0+', () => ({
   entity: array('0+', {
@@ -157,16 +131,12 @@ export const clientQuotaRecord = data('ClientQuotaRecord', 14, '0', '0+', () => 
   value: float64('0+'),
   remove: boolean('0+'),
 }));
-export type ClientQuotaRecord = Decoded<typeof clientQuotaRecord>;
-export type ClientQuotaRecordInput = Input<typeof clientQuotaRecord>;
 
 export const producerIdsRecord = data('ProducerIdsRecord', 15, '0', '0+', () => ({
   brokerId: int32('0+'),
   brokerEpoch: int64('0+', { default: -1 }),
   nextProducerId: int64('0+'),
 }));
-export type ProducerIdsRecord = Decoded<typeof producerIdsRecord>;
-export type ProducerIdsRecordInput = Input<typeof producerIdsRecord>;
 
 export const brokerRegistrationChangeRecord = data('BrokerRegistrationChangeRecord', 17, '0-3', '0+', () => ({
   brokerId: int32('0+'),
@@ -176,8 +146,6 @@ export const brokerRegistrationChangeRecord = data('BrokerRegistrationChangeReco
   logDirs: array('2+', uuid('0+'), { tag: 2 }),
   cordonedLogDirs: array('3+', uuid('0+'), { nullable: '3+', tag: 3, default: null }),
 }));
-export type BrokerRegistrationChangeRecord = Decoded<typeof brokerRegistrationChangeRecord>;
-export type BrokerRegistrationChangeRecordInput = Input<typeof brokerRegistrationChangeRecord>;
 
 export const accessControlEntryRecord = data('AccessControlEntryRecord', 18, '0', '0+', () => ({
   id: uuid('0+'),
@@ -189,53 +157,35 @@ export const accessControlEntryRecord = data('AccessControlEntryRecord', 18, '0'
   operation: int8('0+'),
   permissionType: int8('0+'),
 }));
-export type AccessControlEntryRecord = Decoded<typeof accessControlEntryRecord>;
-export type AccessControlEntryRecordInput = Input<typeof accessControlEntryRecord>;
 
 export const removeAccessControlEntryRecord = data('RemoveAccessControlEntryRecord', 19, '0', '0+', () => ({
   id: uuid('0+'),
 }));
-export type RemoveAccessControlEntryRecord = Decoded<typeof removeAccessControlEntryRecord>;
-export type RemoveAccessControlEntryRecordInput = Input<typeof removeAccessControlEntryRecord>;
 
 export const noOpRecord = data('NoOpRecord', 20, '0', '0+', () => ({}));
-export type NoOpRecord = Decoded<typeof noOpRecord>;
-export type NoOpRecordInput = Input<typeof noOpRecord>;
 
 export const zkMigrationRecord = data('ZkMigrationStateRecord', 21, '0', '0+', () => ({
   zkMigrationState: int8('0+'),
 }));
-export type ZkMigrationRecord = Decoded<typeof zkMigrationRecord>;
-export type ZkMigrationRecordInput = Input<typeof zkMigrationRecord>;
 
 export const removeUserScramCredentialRecord = data('RemoveUserScramCredentialRecord', 22, '0', '0+', () => ({
   name: string('0+'),
   mechanism: int8('0+'),
 }));
-export type RemoveUserScramCredentialRecord = Decoded<typeof removeUserScramCredentialRecord>;
-export type RemoveUserScramCredentialRecordInput = Input<typeof removeUserScramCredentialRecord>;
 
 export const beginTransactionRecord = data('BeginTransactionRecord', 23, '0', '0+', () => ({
   name: string('0+', { nullable: '0+', tag: 0, default: null }),
 }));
-export type BeginTransactionRecord = Decoded<typeof beginTransactionRecord>;
-export type BeginTransactionRecordInput = Input<typeof beginTransactionRecord>;
 
 export const endTransactionRecord = data('EndTransactionRecord', 24, '0', '0+', () => ({}));
-export type EndTransactionRecord = Decoded<typeof endTransactionRecord>;
-export type EndTransactionRecordInput = Input<typeof endTransactionRecord>;
 
 export const abortTransactionRecord = data('AbortTransactionRecord', 25, '0', '0+', () => ({
   reason: string('0+', { nullable: '0+', tag: 0, default: null }),
 }));
-export type AbortTransactionRecord = Decoded<typeof abortTransactionRecord>;
-export type AbortTransactionRecordInput = Input<typeof abortTransactionRecord>;
 
 export const removeDelegationTokenRecord = data('RemoveDelegationTokenRecord', 26, '0', '0+', () => ({
   tokenId: string('0+'),
 }));
-export type RemoveDelegationTokenRecord = Decoded<typeof removeDelegationTokenRecord>;
-export type RemoveDelegationTokenRecordInput = Input<typeof removeDelegationTokenRecord>;
 
 export const registerControllerRecord = data('RegisterControllerRecord', 27, '0', '0+', () => ({
   controllerId: int32('0+'),
@@ -253,17 +203,11 @@ export const registerControllerRecord = data('RegisterControllerRecord', 27, '0'
     maxSupportedVersion: int16('0+'),
   }),
 }));
-export type RegisterControllerRecord = Decoded<typeof registerControllerRecord>;
-export type RegisterControllerRecordInput = Input<typeof registerControllerRecord>;
 
 export const clearElrRecord = data('ClearElrRecord', 28, '0', '0+', () => ({
   topicName: string('0+'),
 }));
-export type ClearElrRecord = Decoded<typeof clearElrRecord>;
-export type ClearElrRecordInput = Input<typeof clearElrRecord>;
 
 export const unregisterControllerRecord = data('UnregisterControllerRecord', 29, '0', '0+', () => ({
   controllerId: int32('0+'),
 }));
-export type UnregisterControllerRecord = Decoded<typeof unregisterControllerRecord>;
-export type UnregisterControllerRecordInput = Input<typeof unregisterControllerRecord>;

@@ -1,5 +1,5 @@
 /** The data that members of a classic consumer group put into JoinGroup and SyncGroup (protocol type `consumer`). */
-import { array, bytes, type Decoded, data, type Input, int32, string } from './schema.ts';
+import { array, bytes, type Decoded, data, int32, string } from './schema.ts';
 
 export const consumerProtocolSubscription = data('ConsumerProtocolSubscription', -1, '0-3', 'none', () => ({
   topics: array('0+', string('0+')),
@@ -16,7 +16,6 @@ export const consumerProtocolSubscription = data('ConsumerProtocolSubscription',
   rackId: string('3+', { nullable: '3+', default: null, ignorable: true }),
 }));
 export type ConsumerProtocolSubscription = Decoded<typeof consumerProtocolSubscription>;
-export type ConsumerProtocolSubscriptionInput = Input<typeof consumerProtocolSubscription>;
 
 export const consumerProtocolAssignment = data('ConsumerProtocolAssignment', -1, '0-3', 'none', () => ({
   assignedPartitions: array('0+', {
@@ -25,5 +24,3 @@ export const consumerProtocolAssignment = data('ConsumerProtocolAssignment', -1,
   }),
   userData: bytes('0+', { nullable: '0+', default: null }),
 }));
-export type ConsumerProtocolAssignment = Decoded<typeof consumerProtocolAssignment>;
-export type ConsumerProtocolAssignmentInput = Input<typeof consumerProtocolAssignment>;

@@ -1,11 +1,9 @@
 /** Records of `__transaction_state`. */
-import { array, type Decoded, data, type Input, int8, int16, int32, int64, string } from '../protocol/schema.ts';
+import { array, data, int8, int16, int32, int64, string } from '../protocol/schema.ts';
 
 export const transactionLogKey = data('TransactionLogKey', 0, '0', 'none', () => ({
   transactionalId: string('0'),
 }));
-export type TransactionLogKey = Decoded<typeof transactionLogKey>;
-export type TransactionLogKeyInput = Input<typeof transactionLogKey>;
 
 export const transactionLogValue = data('TransactionLogValue', 0, '0-1', '1+', () => ({
   producerId: int64('0+'),
@@ -27,8 +25,6 @@ export const transactionLogValue = data('TransactionLogValue', 0, '0-1', '1+', (
   transactionStartTimestampMs: int64('0+'),
   clientTransactionVersion: int16('1+', { tag: 2, tagged: '1+' }),
 }));
-export type TransactionLogValue = Decoded<typeof transactionLogValue>;
-export type TransactionLogValueInput = Input<typeof transactionLogValue>;
 
 /** The names of transaction states, in the order of their numbers in {@link transactionLogValue}. */
 export const TRANSACTION_STATES = [

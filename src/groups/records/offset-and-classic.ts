@@ -6,24 +6,18 @@ export const legacyOffsetCommitKey = data('LegacyOffsetCommitKey', 0, '0', 'none
   topic: string('0'),
   partition: int32('0'),
 }));
-export type LegacyOffsetCommitKey = Decoded<typeof legacyOffsetCommitKey>;
-export type LegacyOffsetCommitKeyInput = Input<typeof legacyOffsetCommitKey>;
 
 export const legacyOffsetCommitValue = data('LegacyOffsetCommitValue', 0, '0', 'none', () => ({
   offset: int64('0'),
   metadata: string('0'),
   commitTimestamp: int64('0'),
 }));
-export type LegacyOffsetCommitValue = Decoded<typeof legacyOffsetCommitValue>;
-export type LegacyOffsetCommitValueInput = Input<typeof legacyOffsetCommitValue>;
 
 export const offsetCommitKey = data('OffsetCommitKey', 1, '0', 'none', () => ({
   group: string('0'),
   topic: string('0'),
   partition: int32('0'),
 }));
-export type OffsetCommitKey = Decoded<typeof offsetCommitKey>;
-export type OffsetCommitKeyInput = Input<typeof offsetCommitKey>;
 
 export const offsetCommitValue = data('OffsetCommitValue', 1, '0-4', '4+', () => ({
   offset: int64('0+'),
@@ -33,14 +27,10 @@ export const offsetCommitValue = data('OffsetCommitValue', 1, '0-4', '4+', () =>
   expireTimestamp: int64('1', { default: -1, ignorable: true }),
   topicId: uuid('4+', { tag: 0, ignorable: true }),
 }));
-export type OffsetCommitValue = Decoded<typeof offsetCommitValue>;
-export type OffsetCommitValueInput = Input<typeof offsetCommitValue>;
 
 export const groupMetadataKey = data('GroupMetadataKey', 2, '0', 'none', () => ({
   group: string('0'),
 }));
-export type GroupMetadataKey = Decoded<typeof groupMetadataKey>;
-export type GroupMetadataKeyInput = Input<typeof groupMetadataKey>;
 
 const memberMetadataFields = () => ({
   memberId: string('0+'),

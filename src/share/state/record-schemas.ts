@@ -17,8 +17,6 @@ export const shareSnapshotKey = data('ShareSnapshotKey', 0, '0', 'none', () => (
   topicId: uuid('0'),
   partition: int32('0'),
 }));
-export type ShareSnapshotKey = Decoded<typeof shareSnapshotKey>;
-export type ShareSnapshotKeyInput = Input<typeof shareSnapshotKey>;
 
 export const shareSnapshotValue = data('ShareSnapshotValue', 0, '0', '0+', () => ({
   snapshotEpoch: int32('0+'),
@@ -43,8 +41,6 @@ export const shareUpdateKey = data('ShareUpdateKey', 1, '0', 'none', () => ({
   topicId: uuid('0'),
   partition: int32('0'),
 }));
-export type ShareUpdateKey = Decoded<typeof shareUpdateKey>;
-export type ShareUpdateKeyInput = Input<typeof shareUpdateKey>;
 
 export const shareUpdateValue = data('ShareUpdateValue', 1, '0', '0+', () => ({
   snapshotEpoch: int32('0+'),
@@ -59,4 +55,3 @@ export const shareUpdateValue = data('ShareUpdateValue', 1, '0', '0+', () => ({
   }),
 }));
 export type ShareUpdateValue = Decoded<typeof shareUpdateValue>;
-export type ShareUpdateValueInput = Input<typeof shareUpdateValue>;
