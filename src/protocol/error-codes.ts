@@ -1,4 +1,5 @@
 import { KafkaError } from '../base/kafka-error.ts';
+import { oncePerKey } from '../base/once-per-key.ts';
 
 /** The properties of an error code in Kafka's clients. */
 export interface ErrorInfo {
@@ -374,9 +375,10 @@ export function errorInfo(error: ErrorName | number): ErrorInfo {
 }
 
 /** Most classes are named after their error: NOT_CONTROLLER has NotControllerException. */
-function usualException(name: ErrorName): string {
-  return `${name.toLowerCase().replace(/(?:^|_)(.)/g, (_, letter: string) => letter.toUpperCase())}Exception`;
-}
+const usualException = oncePerKey(
+  (name: ErrorName) =>
+    `${name.toLowerCase().replace(/(?:^|_)(.)/g, (_, letter: string) => letter.toUpperCase())}Exception`,
+);
 
 /** The code for a thrown value. Anything that is not a KafkaError gets UNKNOWN_SERVER_ERROR. */
 export function errorCodeOf(error: unknown): number {

@@ -182,7 +182,7 @@ describe('imports', () => {
 
 describe('sizes', () => {
   /** Files that are tables of data, with one line for each entry. */
-  const TABLES = /^(protocol\/error-codes|page\/api|tools\/.*options)\.ts$/;
+  const TABLES = /^(page\/api|tools\/.*options)\.ts$/;
 
   test('a file has about 400 lines at most', () => {
     const offenders = sourceFiles
