@@ -1,4 +1,4 @@
-import { defaultStreamsTaskConfig, type StreamsTaskConfig } from './streams/task-settings.ts';
+import type { StreamsTaskConfig } from './streams/task-settings.ts';
 
 /** A value of the broker, and the limits for a value that a group sets itself. */
 export interface BoundedSetting {
@@ -17,13 +17,6 @@ export interface MembershipConfig {
   readonly maxSize: number;
 }
 
-export const defaultMembershipConfig: MembershipConfig = {
-  sessionTimeoutMs: { value: 45_000, min: 45_000, max: 60_000 },
-  heartbeatIntervalMs: { value: 5_000, min: 5_000, max: 15_000 },
-  assignmentIntervalMs: { value: 1_000, min: 0, max: 15_000 },
-  maxSize: 0x7fffffff,
-};
-
 /** Tells which protocol changes are allowed while a group has members. */
 export interface MigrationPolicy {
   /** Allows the change from classic to consumer. */
@@ -32,12 +25,15 @@ export interface MigrationPolicy {
   readonly canDowngrade: boolean;
 }
 
+/** Kafka's default policy. */
+export const BIDIRECTIONAL: MigrationPolicy = { canUpgrade: true, canDowngrade: true };
+
 /** Policies by the values of group.consumer.migration.policy. */
 export const MIGRATION_POLICIES: ReadonlyMap<string, MigrationPolicy> = new Map([
   ['disabled', { canUpgrade: false, canDowngrade: false }],
   ['upgrade', { canUpgrade: true, canDowngrade: false }],
   ['downgrade', { canUpgrade: false, canDowngrade: true }],
-  ['bidirectional', { canUpgrade: true, canDowngrade: true }],
+  ['bidirectional', BIDIRECTIONAL],
 ]);
 
 /** The broker configurations that the group coordinator reads. The names are Kafka's, without the dots. */
@@ -81,28 +77,3 @@ export interface GroupCoordinatorConfig {
   /** group.consumer.regex.refresh.interval.ms: the time after which patterns are resolved again even without new topics. */
   readonly consumerRegexRefreshIntervalMs: number;
 }
-
-/** Kafka's defaults, with ottla's kindnesses. */
-export const defaultGroupCoordinatorConfig: GroupCoordinatorConfig = {
-  groupMinSessionTimeoutMs: 6_000,
-  groupMaxSessionTimeoutMs: 1_800_000,
-  groupInitialRebalanceDelayMs: 3_000,
-  groupMaxSize: 0x7fffffff,
-  offsetMetadataMaxBytes: 4096,
-  offsetsRetentionMs: 7 * 24 * 60 * 60 * 1000,
-  offsetsRetentionCheckIntervalMs: 600_000,
-  offsetsCommitTimeoutMs: 5_000,
-  offsetsTopicNumPartitions: 50,
-  messageMaxBytes: 1_048_588,
-  splitsLargeCommits: true,
-  hurriesShareAssignments: true,
-  hurriesPatterns: false,
-  shareInitializeRetryIntervalMs: 30_000,
-  consumer: defaultMembershipConfig,
-  share: { ...defaultMembershipConfig, maxSize: 200 },
-  streams: defaultMembershipConfig,
-  streamsTasks: defaultStreamsTaskConfig,
-  consumerAssignors: ['uniform', 'range'],
-  consumerMigrationPolicy: { canUpgrade: true, canDowngrade: true },
-  consumerRegexRefreshIntervalMs: 600_000,
-};

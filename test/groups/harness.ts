@@ -1,11 +1,13 @@
 import { KafkaError } from '../../src/base/kafka-error.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import { seededRandom } from '../../src/base/random.ts';
+import { groupCoordinatorConfig } from '../../src/broker/groups/coordinator-config.ts';
 import { buildCoordinatorBatch } from '../../src/coordinator/batch.ts';
 import type { CoordinatorRecord, TransactionProducer } from '../../src/coordinator/types.ts';
-import { defaultGroupCoordinatorConfig, type GroupCoordinatorConfig } from '../../src/groups/group-config.ts';
+import type { GroupCoordinatorConfig } from '../../src/groups/group-config.ts';
 import { GroupCoordinator } from '../../src/groups/group-coordinator.ts';
 import type { GroupMetadataView, GroupRequestContext } from '../../src/groups/types.ts';
+import { BrokerConfig } from '../../src/metadata/configs/broker-config.ts';
 import { offsetCommitRequest, offsetCommitResponse } from '../../src/protocol/messages/08-offset-commit.ts';
 import { offsetFetchRequest, offsetFetchResponse } from '../../src/protocol/messages/09-offset-fetch.ts';
 import { joinGroupRequest, joinGroupResponse } from '../../src/protocol/messages/11-join-group.ts';
@@ -111,6 +113,14 @@ const TOPIC_IDS: ReadonlyMap<string, Topic> = new Map([
   ['orders', { id: `${'o'.repeat(21)}A`, partitions: 4 }],
   ['payments', { id: `${'p'.repeat(21)}A`, partitions: 2 }],
 ]);
+
+/** Kafka's defaults, with the kindnesses that the coordinator itself knows. */
+export const defaultGroupCoordinatorConfig = groupCoordinatorConfig(
+  new BrokerConfig(new Map(), new Map()),
+  new Set(['large-commit', 'share-assignment']),
+);
+export const { consumer: defaultMembershipConfig, streamsTasks: defaultStreamsTaskConfig } =
+  defaultGroupCoordinatorConfig;
 
 export const FULL_ACCESS = { may: () => true, has: () => true };
 

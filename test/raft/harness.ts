@@ -2,7 +2,8 @@ import { KafkaError } from '../../src/base/kafka-error.ts';
 import type { Logger } from '../../src/base/logger.ts';
 import { type Random, randomUuid, seededRandom } from '../../src/base/random.ts';
 import type { Uuid } from '../../src/base/uuid.ts';
-import { DEFAULT_RAFT_CONFIG, type RaftConfig } from '../../src/raft/raft-config.ts';
+import { BrokerConfig } from '../../src/metadata/configs/broker-config.ts';
+import { type RaftConfig, raftConfigFrom } from '../../src/raft/raft-config.ts';
 import { RaftNode } from '../../src/raft/raft-node.ts';
 import type {
   CommittedBatch,
@@ -121,7 +122,7 @@ export class Quorum {
     this.#options = options;
     this.random = seededRandom(options.seed);
     this.network = new SimulatedNetwork(this.clock, this.random);
-    this.config = { ...DEFAULT_RAFT_CONFIG, ...options.config };
+    this.config = { ...raftConfigFrom(new BrokerConfig(new Map(), new Map())), ...options.config };
     const ids = Array.from({ length: options.voters }, (_, i) => i + 1);
     for (const id of ids) this.#createNode(id, true);
     for (const id of ids) this.#format(this.node(id), ids);

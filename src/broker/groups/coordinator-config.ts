@@ -4,8 +4,8 @@ import { QUICK_HEARTBEAT_MS } from '../../configs/quick-groups.ts';
 import { assignorNames } from '../../groups/consumer/assignors/assignor.ts';
 import type { ModernGroupType } from '../../groups/group.ts';
 import {
+  BIDIRECTIONAL,
   type BoundedSetting,
-  defaultGroupCoordinatorConfig,
   type GroupCoordinatorConfig,
   type MembershipConfig,
   MIGRATION_POLICIES,
@@ -46,8 +46,7 @@ export function groupCoordinatorConfig(config: BrokerConfig, kindnesses: Kindnes
     streamsTasks: streamsTaskConfig(config, kindnesses),
     consumerAssignors: assignorNames(config.list('group.consumer.assignors')),
     consumerMigrationPolicy:
-      MIGRATION_POLICIES.get(config.string('group.consumer.migration.policy').toLowerCase()) ??
-      defaultGroupCoordinatorConfig.consumerMigrationPolicy,
+      MIGRATION_POLICIES.get(config.string('group.consumer.migration.policy').toLowerCase()) ?? BIDIRECTIONAL,
     consumerRegexRefreshIntervalMs: config.number('group.consumer.regex.refresh.interval.ms'),
   };
 }

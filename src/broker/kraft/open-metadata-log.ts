@@ -101,7 +101,7 @@ export function openMetadataLog(context: NodeContext, options: MetadataLogOption
     directoryId: dataDirs.metadataDirectoryId,
     clusterId: dataDirs.clusterId,
     directory: join(node.metadataLogDir, METADATA_DIRECTORY),
-    config: raftConfigFrom(config.allProperties()),
+    config: raftConfigFrom(config),
     canBecomeVoter: isController,
     bootstrapServers: node.quorumBootstrapServers,
     staticVoters: node.quorumVoters,

@@ -25,18 +25,6 @@ export interface StreamsTaskConfig extends TaskSettings {
   readonly keepsDescriptions: boolean;
 }
 
-/** Kafka's defaults. */
-export const defaultStreamsTaskConfig: StreamsTaskConfig = {
-  initialRebalanceDelayMs: 3_000,
-  standbyReplicas: 0,
-  rackAwareTags: [],
-  taskOffsetIntervalMs: 60_000,
-  acceptableRecoveryLag: 10_000,
-  maxStandbyReplicas: 2,
-  minTaskOffsetIntervalMs: 15_000,
-  keepsDescriptions: false,
-};
-
 /** The group's own configs within the broker's bounds, or the broker's if the group has none. */
 export function taskSettingsOf({ config, metadata }: ShardContext, groupId: string): TaskSettings {
   const broker = config.streamsTasks;

@@ -1,12 +1,12 @@
 /** Goal: groups switch between the classic and the consumer protocol while their members keep working (KIP-848). */
 
 import { describe, expect, test } from 'vitest';
-import { defaultMembershipConfig, MIGRATION_POLICIES } from '../../../src/groups/group-config.ts';
+import { MIGRATION_POLICIES } from '../../../src/groups/group-config.ts';
 import { consumerProtocolAssignment } from '../../../src/protocol/consumer-protocol.ts';
 import { ErrorCode } from '../../../src/protocol/error-codes.ts';
 import { Reader } from '../../../src/protocol/reader.ts';
 import { Writer } from '../../../src/protocol/writer.ts';
-import { GroupHarness } from '../harness.ts';
+import { defaultMembershipConfig, GroupHarness } from '../harness.ts';
 import { joinRequest, joinWithId, stableGroup, stateOf, subscription } from '../members.ts';
 import { Consumer, describeGroup, ORDERS_ID, recordTypes, settle } from './consumers.ts';
 

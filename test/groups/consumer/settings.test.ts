@@ -1,9 +1,8 @@
 /** Goal: configs of a group override those of the broker, within the limits of the broker. */
 
 import { expect, test } from 'vitest';
-import { defaultMembershipConfig } from '../../../src/groups/group-config.ts';
 import { ErrorCode } from '../../../src/protocol/error-codes.ts';
-import { GroupHarness } from '../harness.ts';
+import { defaultMembershipConfig, GroupHarness } from '../harness.ts';
 import { Consumer, describeGroup } from './consumers.ts';
 
 function heartbeatInterval(harness: GroupHarness): number {

@@ -1,10 +1,9 @@
 /** Goal: members of a share group get only partitions with state, soon, and the state follows the group through failures. */
 import { expect, test } from 'vitest';
 import { KafkaError } from '../../../src/base/kafka-error.ts';
-import { defaultMembershipConfig } from '../../../src/groups/group-config.ts';
 import { ErrorCode } from '../../../src/protocol/error-codes.ts';
 import { KEY } from '../../share/state/harness.ts';
-import { GroupHarness } from '../harness.ts';
+import { defaultMembershipConfig, GroupHarness } from '../harness.ts';
 
 const { groupId, topicId } = KEY;
 

@@ -1,7 +1,6 @@
-import { defaultMembershipConfig } from '../../../src/groups/group-config.ts';
-import { defaultStreamsTaskConfig, type StreamsTaskConfig } from '../../../src/groups/streams/task-settings.ts';
+import type { StreamsTaskConfig } from '../../../src/groups/streams/task-settings.ts';
 import { type Heartbeat, StreamThread, topologyOf } from '../../support/streams.ts';
-import { GroupHarness } from '../harness.ts';
+import { defaultMembershipConfig, defaultStreamsTaskConfig, GroupHarness } from '../harness.ts';
 
 /** Four tasks with state. */
 export const TOPOLOGY = topologyOf({ sourceTopics: ['orders'], stateChangelogTopics: [{ name: 'log' }] });
