@@ -4,7 +4,8 @@ import { expect, test } from 'vitest';
 import { KafkaError } from '../../src/base/kafka-error.ts';
 import { silentLogger } from '../../src/base/logger.ts';
 import { Loggers } from '../../src/configs/loggers.ts';
-import { type AlteredResource, checkAlteredResource } from '../../src/metadata/configs/alter-checks.ts';
+import { checkAlteredResource } from '../../src/metadata/configs/alter-checks.ts';
+import type { AlteredResource } from '../../src/metadata/controller/config-changes.ts';
 import { errorCodeOf } from '../../src/protocol/error-codes.ts';
 import { ControllerHarness, topic } from './harness.ts';
 

@@ -1,9 +1,11 @@
 /** AlterConfigs, key 33, versions 0-2: the old API, which removes every config that the request does not name. */
 
+import type { Callback } from '../../base/callback.ts';
+import type { AlterResult } from '../../metadata/controller/config-changes.ts';
 import { alterConfigsRequest, alterConfigsResponse } from '../../protocol/messages/33-alter-configs.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { checked } from '../requests/needs.ts';
-import { alterConfigs as alterAll, askController, refuseAlterations } from './alter-configs.ts';
+import { alterConfigs as alterAll, originOf, refuseAlterations } from './alter-configs.ts';
 
 export const alterConfigs = defineHandler({
   request: alterConfigsRequest,
@@ -13,28 +15,19 @@ export const alterConfigs = defineHandler({
   forwarded: true,
   forwardsItself: true,
   handle(services, request, context, reply) {
-    alterAll(
-      services,
-      request,
-      context,
-      true,
-      (resources, done) => {
-        const body = { ...request, resources };
-        askController(
-          services,
-          {
-            request: alterConfigsRequest,
-            response: alterConfigsResponse,
-            body,
-            context,
-            local: (controller, origin, result) => controller.legacyAlterConfigs(body, origin, result),
-            remote: ({ responses }) => responses,
-          },
-          done,
-        );
-      },
-      reply,
-    );
+    const alter = (resources: typeof request.resources, done: Callback<readonly AlterResult[]>): void => {
+      const body = { ...request, resources };
+      services.kraft.forwarder.passOn({
+        request: alterConfigsRequest,
+        response: alterConfigsResponse,
+        body,
+        context,
+        local: (controller, result) => controller.legacyAlterConfigs(body, originOf(context), result),
+        remote: ({ responses }) => responses,
+        reply: done,
+      });
+    };
+    alterAll(services, request, context, true, alter, reply);
   },
   errorResponse: refuseAlterations,
 });

@@ -10,7 +10,7 @@ import { refusedToken, requestedOwner } from '../../security/delegation-tokens.t
 import { ANONYMOUS, principalText } from '../../security/principal.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { checked } from '../requests/needs.ts';
-import { executeAtController, isTokenRequestAllowed, withRequesterIfKnown } from './token-requests.ts';
+import { isTokenRequestAllowed, withRequesterIfKnown } from './token-requests.ts';
 
 export const createDelegationToken = defineHandler({
   request: createDelegationTokenRequest,
@@ -31,7 +31,7 @@ export const createDelegationToken = defineHandler({
     } else if (listener.type === 'broker' && request.renewers.some(({ principalType }) => principalType !== 'User')) {
       refuse(ErrorCode.INVALID_PRINCIPAL_TYPE);
     } else {
-      executeAtController(services, {
+      services.kraft.forwarder.passOn({
         request: createDelegationTokenRequest,
         response: createDelegationTokenResponse,
         body: request,

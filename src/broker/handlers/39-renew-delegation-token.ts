@@ -6,7 +6,7 @@ import {
   renewDelegationTokenResponse,
 } from '../../protocol/messages/39-renew-delegation-token.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { executeAtController, isTokenRequestAllowed } from './token-requests.ts';
+import { isTokenRequestAllowed } from './token-requests.ts';
 
 export const renewDelegationToken = defineHandler({
   request: renewDelegationTokenRequest,
@@ -21,7 +21,7 @@ export const renewDelegationToken = defineHandler({
       reply({ errorCode: ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED, expiryTimestampMs: -1 });
       return;
     }
-    executeAtController(services, {
+    services.kraft.forwarder.passOn({
       request: renewDelegationTokenRequest,
       response: renewDelegationTokenResponse,
       body: request,

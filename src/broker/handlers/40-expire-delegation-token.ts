@@ -6,7 +6,7 @@ import {
   expireDelegationTokenResponse,
 } from '../../protocol/messages/40-expire-delegation-token.ts';
 import { defineHandler } from '../requests/handler.ts';
-import { executeAtController, isTokenRequestAllowed } from './token-requests.ts';
+import { isTokenRequestAllowed } from './token-requests.ts';
 
 export const expireDelegationToken = defineHandler({
   request: expireDelegationTokenRequest,
@@ -21,7 +21,7 @@ export const expireDelegationToken = defineHandler({
       reply({ errorCode: ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED, expiryTimestampMs: -1 });
       return;
     }
-    executeAtController(services, {
+    services.kraft.forwarder.passOn({
       request: expireDelegationTokenRequest,
       response: expireDelegationTokenResponse,
       body: request,

@@ -1,12 +1,14 @@
 /** IncrementalAlterConfigs, key 44, versions 0-1 (KIP-339): sets, deletes, appends to and subtracts from configs. */
 
+import type { Callback } from '../../base/callback.ts';
+import type { AlterResult } from '../../metadata/controller/config-changes.ts';
 import {
   incrementalAlterConfigsRequest,
   incrementalAlterConfigsResponse,
 } from '../../protocol/messages/44-incremental-alter-configs.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { checked } from '../requests/needs.ts';
-import { alterConfigs, askController, refuseAlterations } from './alter-configs.ts';
+import { alterConfigs, originOf, refuseAlterations } from './alter-configs.ts';
 
 export const incrementalAlterConfigs = defineHandler({
   request: incrementalAlterConfigsRequest,
@@ -21,28 +23,19 @@ export const incrementalAlterConfigs = defineHandler({
   forwarded: true,
   forwardsItself: true,
   handle(services, request, context, reply) {
-    alterConfigs(
-      services,
-      request,
-      context,
-      false,
-      (resources, done) => {
-        const body = { ...request, resources };
-        askController(
-          services,
-          {
-            request: incrementalAlterConfigsRequest,
-            response: incrementalAlterConfigsResponse,
-            body,
-            context,
-            local: (controller, origin, result) => controller.incrementalAlterConfigs(body, origin, result),
-            remote: ({ responses }) => responses,
-          },
-          done,
-        );
-      },
-      reply,
-    );
+    const alter = (resources: typeof request.resources, done: Callback<readonly AlterResult[]>): void => {
+      const body = { ...request, resources };
+      services.kraft.forwarder.passOn({
+        request: incrementalAlterConfigsRequest,
+        response: incrementalAlterConfigsResponse,
+        body,
+        context,
+        local: (controller, result) => controller.incrementalAlterConfigs(body, originOf(context), result),
+        remote: ({ responses }) => responses,
+        reply: done,
+      });
+    };
+    alterConfigs(services, request, context, false, alter, reply);
   },
   errorResponse: refuseAlterations,
 });

@@ -1,8 +1,13 @@
 import type { Callback } from '../../base/callback.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
-import { type AlteredResource, checkAlteredResource } from '../../metadata/configs/alter-checks.ts';
-import { type AlterResult, checkConfigNames, OP_DELETE } from '../../metadata/controller/config-changes.ts';
-import type { ControllerApi, RequestOrigin } from '../../metadata/controller/controller-api.ts';
+import { checkAlteredResource } from '../../metadata/configs/alter-checks.ts';
+import {
+  type AlteredResource,
+  type AlterResult,
+  checkConfigNames,
+  OP_DELETE,
+} from '../../metadata/controller/config-changes.ts';
+import type { RequestOrigin } from '../../metadata/controller/controller-api.ts';
 import {
   RESOURCE_BROKER,
   RESOURCE_BROKER_LOGGER,
@@ -12,8 +17,6 @@ import {
 } from '../../metadata/metadata-image.ts';
 import { CLUSTER_NAME, type Operation } from '../../protocol/acls.ts';
 import { errorInfo } from '../../protocol/error-codes.ts';
-import type { Fields } from '../../protocol/schema.ts';
-import type { PassedOn } from '../peers/forwarder.ts';
 import { type HandlerError, handlerError } from '../requests/handler.ts';
 import type { Access } from '../requests/needs.ts';
 import type { RequestContext } from '../requests/request-context.ts';
@@ -137,29 +140,9 @@ export function configDenial(
   return new KafkaError(errorName, errorInfo(errorName).message ?? undefined);
 }
 
-/** A request to the controller, in this process or in another. */
-interface ControllerRequest<Q extends Fields, P extends Fields>
-  extends Pick<PassedOn<Q, P, readonly AlterResult[]>, 'request' | 'response' | 'body' | 'remote'> {
-  readonly context: RequestContext;
-  local(controller: ControllerApi, origin: RequestOrigin, reply: Callback<readonly AlterResult[]>): void;
-}
-
-/** Sends a request to the active controller; one from a controller listener stays with this node's controller. */
-export function askController<Q extends Fields, P extends Fields>(
-  { kraft: { controller, forwarder } }: BrokerServices,
-  { local, ...request }: ControllerRequest<Q, P>,
-  reply: Callback<readonly AlterResult[]>,
-): void {
-  const { listener, isForwarded } = request.context;
-  if (listener.type === 'controller') {
-    local(controller, { isForwarded }, reply);
-    return;
-  }
-  forwarder.passOn({
-    ...request,
-    local: (active, result) => local(active, { isForwarded: true }, result),
-    reply,
-  });
+/** A request counts as forwarded also when this broker passes it to the controller in its own process. */
+export function originOf({ listener, isForwarded }: RequestContext): RequestOrigin {
+  return { isForwarded: isForwarded || listener.type === 'broker' };
 }
 
 /** The response when the whole request failed: every resource gets the error. */

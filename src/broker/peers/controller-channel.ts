@@ -6,12 +6,6 @@ import type { NodeLink, NodeNetwork } from '../../network/node-network.ts';
 import type { RaftDestination } from '../../raft/raft-types.ts';
 import * as calls from './controller-calls.ts';
 
-/** A method that sends one type of request to the active controller. */
-type ControllerMethod<C> =
-  C extends calls.ControllerCall<infer Q, infer P>
-    ? (request: Q, reply: Callback<P>, timeoutMs?: number) => void
-    : never;
-
 export interface ControllerChannelOptions {
   readonly nodeId: number;
   readonly clock: Clock;
@@ -49,41 +43,40 @@ export class ControllerChannel {
   #retryTimer: Timer | undefined;
   #isClosed = false;
 
-  readonly registerBroker: ControllerMethod<typeof calls.registerBroker>;
-  readonly heartbeat: ControllerMethod<typeof calls.heartbeat>;
-  readonly registerController: ControllerMethod<typeof calls.registerController>;
+  readonly registerBroker = this.#method(calls.registerBroker);
+  readonly heartbeat = this.#method(calls.heartbeat);
+  readonly registerController = this.#method(calls.registerController);
   /** Sends version 3: the ISR is in newIsrWithEpochs, and newIsr is empty. */
-  readonly alterPartition: ControllerMethod<typeof calls.alterPartition>;
-  readonly allocateProducerIds: ControllerMethod<typeof calls.allocateProducerIds>;
-  readonly assignReplicasToDirs: ControllerMethod<typeof calls.assignReplicasToDirs>;
+  readonly alterPartition = this.#method(calls.alterPartition);
+  readonly allocateProducerIds = this.#method(calls.allocateProducerIds);
+  readonly assignReplicasToDirs = this.#method(calls.assignReplicasToDirs);
   /** Creates internal topics, and topics that clients create with a metadata request. */
-  readonly createTopics: ControllerMethod<typeof calls.createTopics>;
-  readonly alterPartitionReassignments: ControllerMethod<typeof calls.alterPartitionReassignments>;
-  readonly incrementalAlterConfigs: ControllerMethod<typeof calls.incrementalAlterConfigs>;
+  readonly createTopics = this.#method(calls.createTopics);
+  readonly alterPartitionReassignments = this.#method(calls.alterPartitionReassignments);
+  readonly incrementalAlterConfigs = this.#method(calls.incrementalAlterConfigs);
 
   constructor(options: ControllerChannelOptions) {
     this.#options = options;
-    this.registerBroker = this.#method(calls.registerBroker);
-    this.heartbeat = this.#method(calls.heartbeat);
-    this.registerController = this.#method(calls.registerController);
-    this.alterPartition = this.#method(calls.alterPartition);
-    this.allocateProducerIds = this.#method(calls.allocateProducerIds);
-    this.assignReplicasToDirs = this.#method(calls.assignReplicasToDirs);
-    this.createTopics = this.#method(calls.createTopics);
-    this.alterPartitionReassignments = this.#method(calls.alterPartitionReassignments);
-    this.incrementalAlterConfigs = this.#method(calls.incrementalAlterConfigs);
   }
 
   #method<Q, P extends object>(call: calls.ControllerCall<Q, P>) {
-    const link = this.link();
+    let link: NodeLink | undefined;
     return (request: Q, reply: Callback<P>, timeoutMs?: number): void => {
       this.ask({
         local: (controller, answered) => call.local(controller, request, answered),
-        remote: (answered, requestTimeoutMs) => call.remote(link, request, requestTimeoutMs, answered),
+        remote: (answered, requestTimeoutMs) => {
+          link ??= this.link();
+          call.remote(link, request, requestTimeoutMs, answered);
+        },
         reply,
         timeoutMs,
       });
     };
+  }
+
+  /** The controller in this process, also while it is not active. */
+  get ownController(): ControllerApi {
+    return this.#options.controller;
   }
 
   /** Opens a separate connection that always leads to the active controller. */

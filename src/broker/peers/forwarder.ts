@@ -107,9 +107,13 @@ export class Forwarder {
     this.#channel.ask({ local, remote, reply, timeoutMs: this.#timeoutMs });
   }
 
-  /** Forwards the part of a request that its handler has not handled itself. */
+  /** Forwards the part of a request that its handler has not handled itself. One from a controller listener stays with this node. */
   passOn<Q extends Fields, P extends Fields, R extends object>(passedOn: PassedOn<Q, P, R>): void {
     const { request, response, body, context, remote } = passedOn;
+    if (context.connection.listener.type === 'controller') {
+      passedOn.local(this.#channel.ownController, passedOn.reply);
+      return;
+    }
     const { apiVersion, correlationId, clientId } = context.header;
     const frame = Buffer.concat(encodeRequest(request, apiVersion, correlationId, clientId, body)).subarray(SIZE_BYTES);
     this.forward(frame, context, passedOn, (bytes) => {

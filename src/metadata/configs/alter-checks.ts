@@ -6,7 +6,14 @@
 import { KafkaError } from '../../base/kafka-error.ts';
 import { BROKER_TABLE } from '../../configs/config-tables.ts';
 import { LOG_LEVELS, ROOT_LOGGER } from '../../configs/loggers.ts';
-import { checkConfigNames, OP_APPEND, OP_DELETE, OP_SET, OP_SUBTRACT } from '../controller/config-changes.ts';
+import {
+  type AlteredResource,
+  checkConfigNames,
+  OP_APPEND,
+  OP_DELETE,
+  OP_SET,
+  OP_SUBTRACT,
+} from '../controller/config-changes.ts';
 import {
   type MetadataImage,
   RESOURCE_BROKER,
@@ -17,17 +24,6 @@ import {
 } from '../metadata-image.ts';
 import type { BrokerConfig } from './broker-config.ts';
 import { changedList, checkDynamicBrokerConfigs } from './config-validation.ts';
-
-/** One resource of either request. The legacy AlterConfigs has no operations. */
-export interface AlteredResource {
-  readonly resourceType: number;
-  readonly resourceName: string;
-  readonly configs: readonly {
-    readonly name: string;
-    readonly configOperation?: number;
-    readonly value: string | null;
-  }[];
-}
 
 export interface AlterCheckContext {
   readonly image: MetadataImage;

@@ -180,8 +180,8 @@ function clearElrRecords(state: ControllerState, records: readonly MetadataRecor
   return cleared;
 }
 
-/** The common part of AlterConfigs and IncrementalAlterConfigs. */
-interface AlterResource {
+/** One resource of AlterConfigs or IncrementalAlterConfigs. The legacy AlterConfigs has no operations. */
+export interface AlteredResource {
   readonly resourceType: number;
   readonly resourceName: string;
   readonly configs: readonly {
@@ -191,7 +191,7 @@ interface AlterResource {
   }[];
 }
 interface AlterRequest {
-  readonly resources: readonly AlterResource[];
+  readonly resources: readonly AlteredResource[];
   readonly validateOnly: boolean;
 }
 /** The result for one resource. Results are in the order of the request. */
@@ -229,10 +229,10 @@ export function decideLegacyAlterConfigs(
 function decideEach(
   state: ControllerState,
   request: AlterRequest,
-  changesOf: (resource: AlterResource) => ConfigChangeRequest,
+  changesOf: (resource: AlteredResource) => ConfigChangeRequest,
 ): Decision<readonly AlterResult[]> {
   const records: MetadataRecord[] = [];
-  const keyOf = ({ resourceType, resourceName }: AlterResource): string => `${resourceType}:${resourceName}`;
+  const keyOf = ({ resourceType, resourceName }: AlteredResource): string => `${resourceType}:${resourceName}`;
   const counts = new Map<string, number>();
   for (const resource of request.resources) counts.set(keyOf(resource), (counts.get(keyOf(resource)) ?? 0) + 1);
   const response = request.resources.map((resource) => {
@@ -252,7 +252,7 @@ function decideEach(
 }
 
 /** Throws KafkaError INVALID_REQUEST when a config appears twice, or has no value but needs one. */
-export function checkConfigNames({ configs }: Pick<AlterResource, 'configs'>): void {
+export function checkConfigNames({ configs }: Pick<AlteredResource, 'configs'>): void {
   if (new Set(configs.map(({ name }) => name)).size !== configs.length) {
     throw new KafkaError('INVALID_REQUEST', 'Error due to duplicate config keys');
   }
@@ -263,7 +263,7 @@ export function checkConfigNames({ configs }: Pick<AlterResource, 'configs'>): v
   }
 }
 
-function incrementalChanges(state: ControllerState, resource: AlterResource): ConfigChange[] {
+function incrementalChanges(state: ControllerState, resource: AlteredResource): ConfigChange[] {
   const { resourceType, resourceName, configs } = resource;
   const existing = state.image.configs(resourceType, resourceName);
   return configs.map(({ name, configOperation, value }) => {
