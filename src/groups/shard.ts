@@ -4,14 +4,17 @@ import type { Random } from '../base/random.ts';
 import type { ShardServices } from '../coordinator/shard.ts';
 import { TimerSlot, type TimerStarter } from '../coordinator/timer-slot.ts';
 import type { CoordinatorRecord, CoordinatorState, Decision, Done } from '../coordinator/types.ts';
+import { Reader } from '../protocol/reader.ts';
 import type { Persister } from '../share/persister.ts';
+import { ClassicGroup } from './classic/classic-group.ts';
 import type { Group } from './group.ts';
 import type { GroupCoordinatorConfig } from './group-config.ts';
 import type { GroupEvents } from './group-events.ts';
-import { GroupState } from './group-state.ts';
+import { replaceGroup, replayOf } from './group-kinds.ts';
+import { type DecodedRecord, decodeRecord, valueVersion } from './group-records.ts';
 import type { TopicHashes } from './modern/metadata-hash.ts';
 import { expiredRecords } from './offsets/expiry.ts';
-import type { OffsetStore } from './offsets/offset-store.ts';
+import { OffsetStore, type StoredOffset } from './offsets/offset-store.ts';
 import type { RecentCommits } from './offsets/recent-commits.ts';
 import type { ShardContext } from './shard-context.ts';
 import type { GroupCoordinatorOptions, GroupMetadataView } from './types.ts';
@@ -22,7 +25,12 @@ interface GroupShardOptions extends GroupCoordinatorOptions {
   readonly recentCommits: RecentCommits;
 }
 
-/** The groups and offsets of one partition of `__consumer_offsets`. */
+type OffsetRecord = Extract<DecodedRecord, { kind: 'offsetCommit' }>;
+
+/**
+ * The groups and offsets of one partition of `__consumer_offsets`. Records change them, both new records and those of the log. Only
+ * classic groups also change themselves.
+ */
 export class GroupShard implements ShardContext, CoordinatorState {
   readonly partition: number;
   readonly clock: Clock;
@@ -34,8 +42,9 @@ export class GroupShard implements ShardContext, CoordinatorState {
   readonly persister: Persister;
   readonly timers: TimerStarter;
   readonly topicHashes: TopicHashes;
+  readonly groups = new Map<string, Group>();
+  readonly offsets: OffsetStore;
   readonly #services: ShardServices;
-  readonly #state: GroupState;
   readonly #expiryTimer = new TimerSlot();
 
   constructor(services: ShardServices, options: GroupShardOptions) {
@@ -50,15 +59,7 @@ export class GroupShard implements ShardContext, CoordinatorState {
     this.metadata = options.metadata;
     this.persister = options.persister;
     this.topicHashes = options.topicHashes;
-    this.#state = new GroupState(options.clock, options.logger, options.recentCommits, options.events.accounts);
-  }
-
-  get groups(): Map<string, Group> {
-    return this.#state.groups;
-  }
-
-  get offsets(): OffsetStore {
-    return this.#state.offsets;
+    this.offsets = new OffsetStore(options.recentCommits);
   }
 
   perform(decision: Decision, done?: Done): void {
@@ -73,8 +74,48 @@ export class GroupShard implements ShardContext, CoordinatorState {
     this.#services.afterPendingWrites(done);
   }
 
+  /** Applies a record; see {@link CoordinatorState.apply}. Readers of replicated offsets see an offset after its commit. */
   apply(record: CoordinatorRecord, recordOffset: number, producerId: number): (() => void) | undefined {
-    return this.#state.apply(record, recordOffset, producerId);
+    const keyReader = new Reader(record.key);
+    const replay = replayOf(keyReader.int16());
+    if (replay !== undefined && valueVersion(record.value) === 0) {
+      this.#forgetIfDeleted(replay(this.groups, keyReader, record.value));
+      return undefined;
+    }
+    const decoded = decodeRecord(record.key, record.value);
+    switch (decoded.kind) {
+      case 'offsetCommit':
+        return this.#applyOffset(decoded, recordOffset, producerId);
+      case 'groupMetadata':
+        replaceGroup(this.groups, decoded.groupId, decoded.value && ClassicGroup.load(decoded.groupId, decoded.value));
+        this.#forgetIfDeleted(decoded.groupId);
+        return undefined;
+      case 'unknown':
+        this.logger.warn(
+          `skipped a record of ${decoded.what} in __consumer_offsets; a newer Kafka may have written it`,
+        );
+        return undefined;
+    }
+  }
+
+  #forgetIfDeleted(groupId: string | undefined): void {
+    if (groupId !== undefined && !this.groups.has(groupId)) this.events.accounts.forget(groupId);
+  }
+
+  // An offset commit without members creates a group that has only offsets.
+  #applyOffset(record: OffsetRecord, recordOffset: number, producerId: number): (() => void) | undefined {
+    const { groupId, topic, partition, value } = record;
+    const { offsets } = this;
+    if (value !== null && !this.groups.has(groupId)) {
+      this.groups.set(groupId, new ClassicGroup(groupId, { currentStateTimestampMs: this.clock.nowMs() }));
+    }
+    const offset: StoredOffset | null = value && { ...value, recordOffset };
+    if (offset !== null && producerId >= 0) {
+      offsets.putPending(producerId, groupId, topic, partition, offset);
+      return undefined;
+    }
+    offsets.put(groupId, topic, partition, offset);
+    return () => offsets.commit(groupId, topic, partition, offset);
   }
 
   endTransaction(producerId: number, isCommit: boolean): void {
