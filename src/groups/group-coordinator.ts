@@ -15,7 +15,6 @@ import type { JoinGroupRequest, JoinGroupResponseInput } from '../protocol/messa
 import type { HeartbeatRequest, HeartbeatResponseInput } from '../protocol/messages/12-heartbeat.ts';
 import type { LeaveGroupRequest, LeaveGroupResponseInput } from '../protocol/messages/13-leave-group.ts';
 import type { SyncGroupRequest, SyncGroupResponseInput } from '../protocol/messages/14-sync-group.ts';
-import type { DescribeGroupsRequest, DescribeGroupsResponseInput } from '../protocol/messages/15-describe-groups.ts';
 import type { ListGroupsRequest, ListGroupsResponseInput } from '../protocol/messages/16-list-groups.ts';
 import type {
   TxnOffsetCommitRequest,
@@ -27,13 +26,9 @@ import type {
   ConsumerGroupHeartbeatRequest,
   ConsumerGroupHeartbeatResponseInput,
 } from '../protocol/messages/68-consumer-group-heartbeat.ts';
-import type {
-  ConsumerGroupDescribeRequest,
-  ConsumerGroupDescribeResponseInput,
-} from '../protocol/messages/69-consumer-group-describe.ts';
 import { failure, failureWithMessage, withNull } from './answers.ts';
 import { describeClassicGroup } from './classic/describe.ts';
-import { describeConsumerGroup } from './consumer/describe.ts';
+import { type ConsumerGroupDescription, describeConsumerGroup } from './consumer/describe.ts';
 import { consumerGroupHeartbeat, validateHeartbeat } from './consumer/heartbeat.ts';
 import { GroupEvents } from './group-events.ts';
 import { deleteGroups, failedDeletions, type GroupFilter, listGroups } from './list-and-delete.ts';
@@ -193,12 +188,8 @@ export class GroupCoordinator {
     });
   }
 
-  consumerGroupDescribe(
-    request: ConsumerGroupDescribeRequest,
-    _context: GroupRequestContext,
-    reply: Reply<ConsumerGroupDescribeResponseInput>,
-  ): void {
-    reply({ groups: describeEach(this.runtime, request.groupIds, describeConsumerGroup) });
+  consumerGroupDescribe(groupIds: readonly string[]): ConsumerGroupDescription[] {
+    return describeEach(this.runtime, groupIds, describeConsumerGroup);
   }
 
   /** @param onParts called when the offsets were stored although they do not fit into one batch */
@@ -312,19 +303,15 @@ export class GroupCoordinator {
     });
   }
 
-  describeGroups(
-    request: DescribeGroupsRequest,
-    context: GroupRequestContext,
-    reply: Reply<DescribeGroupsResponseInput>,
-  ): void {
+  describeGroups(groupIds: readonly string[], apiVersion: number) {
     const describe = oncePerKey((groupId: string) => {
       try {
-        return describeClassicGroup(this.runtime.stateFor(groupId), groupId, context.apiVersion);
+        return describeClassicGroup(this.runtime.stateFor(groupId), groupId, apiVersion);
       } catch (error) {
         return { groupId, errorCode: errorCodeOf(error) };
       }
     });
-    reply({ groups: request.groups.map(describe) });
+    return groupIds.map(describe);
   }
 
   listGroups(request: ListGroupsRequest, _context: GroupRequestContext, reply: Reply<ListGroupsResponseInput>): void {

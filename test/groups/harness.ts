@@ -212,15 +212,21 @@ export class GroupHarness {
   commitOffsets = this.#call(offsetCommitRequest, offsetCommitResponse, (c) => c.commitOffsets.bind(c));
   fetchOffsets = this.#call(offsetFetchRequest, offsetFetchResponse, (c) => c.fetchOffsets.bind(c));
   deleteOffsets = this.#call(offsetDeleteRequest, offsetDeleteResponse, (c) => c.deleteOffsets.bind(c));
-  describe = this.#call(describeGroupsRequest, describeGroupsResponse, (c) => c.describeGroups.bind(c));
+  describe = this.#call(
+    describeGroupsRequest,
+    describeGroupsResponse,
+    (c) => (request, context, reply) => reply({ groups: c.describeGroups(request.groups, context.apiVersion) }),
+  );
   list = this.#call(listGroupsRequest, listGroupsResponse, (c) => c.listGroups.bind(c));
   deleteGroups = this.#call(deleteGroupsRequest, deleteGroupsResponse, (c) => c.deleteGroups.bind(c));
 
   shareHeartbeat = this.#call(shareGroupHeartbeatRequest, shareGroupHeartbeatResponse, ({ share }) =>
     share.heartbeat.bind(share),
   );
-  describeShare = this.#call(shareGroupDescribeRequest, shareGroupDescribeResponse, ({ share }) =>
-    share.describe.bind(share),
+  describeShare = this.#call(
+    shareGroupDescribeRequest,
+    shareGroupDescribeResponse,
+    (c) => (request, _context, reply) => reply({ groups: c.share.describe(request.groupIds) }),
   );
   describeShareOffsets = this.#call(describeShareGroupOffsetsRequest, describeShareGroupOffsetsResponse, ({ share }) =>
     share.describeOffsets.bind(share),
@@ -234,15 +240,20 @@ export class GroupHarness {
   consumerHeartbeat = this.#call(consumerGroupHeartbeatRequest, consumerGroupHeartbeatResponse, (c) =>
     c.consumerGroupHeartbeat.bind(c),
   );
-  describeConsumer = this.#call(consumerGroupDescribeRequest, consumerGroupDescribeResponse, (c) =>
-    c.consumerGroupDescribe.bind(c),
+  describeConsumer = this.#call(
+    consumerGroupDescribeRequest,
+    consumerGroupDescribeResponse,
+    (c) => (request, _context, reply) => reply({ groups: c.consumerGroupDescribe(request.groupIds) }),
   );
 
   streamsHeartbeat = this.#call(streamsGroupHeartbeatRequest, streamsGroupHeartbeatResponse, (c) =>
     c.streams.heartbeat.bind(c.streams),
   );
-  describeStreams = this.#call(streamsGroupDescribeRequest, streamsGroupDescribeResponse, (c) =>
-    c.streams.describe.bind(c.streams),
+  describeStreams = this.#call(
+    streamsGroupDescribeRequest,
+    streamsGroupDescribeResponse,
+    (c) => (request, _context, reply) =>
+      reply({ groups: c.streams.describe(request.groupIds, request.includeTopologyDescription) }),
   );
   updateDescription = this.#call(
     streamsGroupTopologyDescriptionUpdateRequest,

@@ -86,13 +86,8 @@ test('a group that a request names several times is described and fetched once',
   const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, committedOffset: 7 }] }];
   harness.commitOffsets(8, { groupId: 'other', generationIdOrMemberEpoch: -1, topics });
   const parts = new Set<unknown>();
-  harness.coordinator.describeGroups(
-    { groups: ['group', 'group'], includeAuthorizedOperations: false },
-    context,
-    (answer) => {
-      for (const { members } of answer.groups ?? []) parts.add(members);
-    },
-  );
+  for (const group of harness.coordinator.describeGroups(['group', 'group'], context.apiVersion))
+    parts.add('members' in group ? group.members : undefined);
   const asked = { groupId: 'other', memberId: null, memberEpoch: -1, topics: null };
   const request = { groupId: '', topics: null, groups: [asked, asked], requireStable: false };
   harness.coordinator.fetchOffsets(request, context, (answer) => {

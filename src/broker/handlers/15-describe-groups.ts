@@ -8,7 +8,7 @@
 import { describeGroupsRequest, describeGroupsResponse } from '../../protocol/messages/15-describe-groups.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { checked } from '../requests/needs.ts';
-import { describableGroups } from './group-permissions.ts';
+import { describeVisible } from './group-permissions.ts';
 
 export const describeGroups = defineHandler({
   request: describeGroupsRequest,
@@ -16,14 +16,8 @@ export const describeGroups = defineHandler({
   listeners: ['broker'],
   needs: [checked('DESCRIBE', 'GROUP')],
   handle(services, request, context, reply) {
-    const { groupIds, responseOf } = describableGroups(
-      context.access,
-      request.groups,
-      request.includeAuthorizedOperations,
-    );
-    services.groups.describeGroups({ ...request, groups: groupIds }, context, ({ groups }) =>
-      reply(responseOf(groups)),
-    );
+    const describe = (groupIds: readonly string[]) => services.groups.describeGroups(groupIds, context.apiVersion);
+    reply(describeVisible(context.access, { ...request, groupIds: request.groups }, describe));
   },
   errorResponse: (error, request) => ({
     groups: request.groups.map((groupId) => ({ groupId, errorCode: error.code })),

@@ -12,7 +12,7 @@ import {
 import { defineHandler } from '../requests/handler.ts';
 import { checked } from '../requests/needs.ts';
 import { requireConsumerGroups } from './group-features.ts';
-import { describableGroups, HIDDEN_ASSIGNMENT } from './group-permissions.ts';
+import { describeVisible, HIDDEN_ASSIGNMENT } from './group-permissions.ts';
 
 export const consumerGroupDescribe = defineHandler({
   request: consumerGroupDescribeRequest,
@@ -21,21 +21,15 @@ export const consumerGroupDescribe = defineHandler({
   needs: [checked('DESCRIBE', 'GROUP'), checked('DESCRIBE', 'TOPIC')],
   handle(services, request, context, reply) {
     requireConsumerGroups(services);
-    const { groupIds, responseOf } = describableGroups(
-      context.access,
-      request.groupIds,
-      request.includeAuthorizedOperations,
-    );
-    services.groups.consumerGroupDescribe({ ...request, groupIds }, context, ({ groups }) => {
-      const response = responseOf(groups, {
-        topicsOf: ({ members = [] }) =>
-          members
-            .flatMap(({ assignment, targetAssignment }) => [assignment, targetAssignment])
-            .flatMap((assignment) => assignment?.topicPartitions?.map(({ topicName }) => topicName) ?? []),
-        message: HIDDEN_ASSIGNMENT,
-      });
-      reply(response);
+    const describe = (groupIds: readonly string[]) => services.groups.consumerGroupDescribe(groupIds);
+    const response = describeVisible(context.access, request, describe, {
+      topicsOf: ({ members = [] }) =>
+        members
+          .flatMap(({ assignment, targetAssignment }) => [assignment, targetAssignment])
+          .flatMap((assignment) => assignment?.topicPartitions?.map(({ topicName }) => topicName) ?? []),
+      message: HIDDEN_ASSIGNMENT,
     });
+    reply(response);
   },
   errorResponse: (error, request) => ({
     groups: request.groupIds.map((groupId) => ({ groupId, errorCode: error.code })),

@@ -10,7 +10,7 @@ import {
 import { defineHandler } from '../requests/handler.ts';
 import { checked } from '../requests/needs.ts';
 import { requireShareGroups } from './group-features.ts';
-import { describableGroups, HIDDEN_ASSIGNMENT } from './group-permissions.ts';
+import { describeVisible, HIDDEN_ASSIGNMENT } from './group-permissions.ts';
 
 export const shareGroupDescribe = defineHandler({
   request: shareGroupDescribeRequest,
@@ -19,19 +19,13 @@ export const shareGroupDescribe = defineHandler({
   needs: [checked('DESCRIBE', 'GROUP'), checked('DESCRIBE', 'TOPIC')],
   handle(services, request, context, reply) {
     requireShareGroups(services);
-    const { groupIds, responseOf } = describableGroups(
-      context.access,
-      request.groupIds,
-      request.includeAuthorizedOperations,
-    );
-    services.groups.share.describe({ ...request, groupIds }, context, ({ groups }) => {
-      const response = responseOf(groups, {
-        topicsOf: ({ members = [] }) =>
-          members.flatMap(({ assignment }) => assignment?.topicPartitions?.map(({ topicName }) => topicName) ?? []),
-        message: HIDDEN_ASSIGNMENT,
-      });
-      reply(response);
+    const describe = (groupIds: readonly string[]) => services.groups.share.describe(groupIds);
+    const response = describeVisible(context.access, request, describe, {
+      topicsOf: ({ members = [] }) =>
+        members.flatMap(({ assignment }) => assignment?.topicPartitions?.map(({ topicName }) => topicName) ?? []),
+      message: HIDDEN_ASSIGNMENT,
     });
+    reply(response);
   },
   errorResponse: (error, request) => ({
     groups: request.groupIds.map((groupId) => ({ groupId, errorCode: error.code })),

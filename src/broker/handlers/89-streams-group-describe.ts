@@ -12,7 +12,7 @@ import {
 import { defineHandler } from '../requests/handler.ts';
 import { checked } from '../requests/needs.ts';
 import { requireStreamsGroups } from './group-features.ts';
-import { describableGroups, topicsOfTopology } from './group-permissions.ts';
+import { describeVisible, topicsOfTopology } from './group-permissions.ts';
 
 export const streamsGroupDescribe = defineHandler({
   request: streamsGroupDescribeRequest,
@@ -21,18 +21,13 @@ export const streamsGroupDescribe = defineHandler({
   needs: [checked('DESCRIBE', 'GROUP'), checked('DESCRIBE', 'TOPIC')],
   handle(services, request, context, reply) {
     requireStreamsGroups(services);
-    const { groupIds, responseOf } = describableGroups(
-      context.access,
-      request.groupIds,
-      request.includeAuthorizedOperations,
-    );
-    services.groups.streams.describe({ ...request, groupIds }, context, ({ groups }) => {
-      const response = responseOf(groups, {
-        topicsOf: ({ topology }) => topicsOfTopology(topology?.subtopologies ?? []),
-        message: 'The described group uses topics that the client is not authorized to describe.',
-      });
-      reply(response);
+    const describe = (groupIds: readonly string[]) =>
+      services.groups.streams.describe(groupIds, request.includeTopologyDescription);
+    const response = describeVisible(context.access, request, describe, {
+      topicsOf: ({ topology }) => topicsOfTopology(topology?.subtopologies ?? []),
+      message: 'The described group uses topics that the client is not authorized to describe.',
     });
+    reply(response);
   },
   errorResponse: (error, request) => ({
     groups: request.groupIds.map((groupId) => ({ groupId, errorCode: error.code })),

@@ -17,22 +17,24 @@ interface TopicRule<G> {
 
 export const HIDDEN_ASSIGNMENT = 'The group has described topic(s) that the client is not authorized to describe.';
 
-/** Prepares a request that describes groups: returns the groups to describe, and the function that builds the response. */
-export function describableGroups(access: Access, requested: readonly string[], includesOperations: boolean) {
-  const [groupIds, refused] = split(requested, (groupId) => access.may('DESCRIBE', 'GROUP', groupId));
-  const responseOf = <G extends DescribedGroup>(described: readonly G[] = [], rule?: TopicRule<G>) => {
-    const visible = described.map((group) => {
-      const { groupId = '', errorCode } = group;
-      if (rule?.topicsOf(group).some((topic = '') => !access.may('DESCRIBE', 'TOPIC', topic))) {
-        return { groupId, errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED, errorMessage: rule.message };
-      }
-      if (errorCode || !includesOperations) return group;
-      return { ...group, authorizedOperations: access.operationsOn('GROUP', groupId) };
-    });
-    const refusals = refused.map((groupId) => ({ groupId, errorCode: ErrorCode.GROUP_AUTHORIZATION_FAILED }));
-    return { groups: [...refusals, ...visible] };
-  };
-  return { groupIds, responseOf };
+/** The response to a request that describes groups. `describe` gets only the groups that the client may see. */
+export function describeVisible<G extends DescribedGroup>(
+  access: Access,
+  request: { readonly groupIds: readonly string[]; readonly includeAuthorizedOperations: boolean },
+  describe: (groupIds: readonly string[]) => readonly G[],
+  rule?: TopicRule<NoInfer<G>>,
+) {
+  const [groupIds, refused] = split(request.groupIds, (groupId) => access.may('DESCRIBE', 'GROUP', groupId));
+  const visible = describe(groupIds).map((group) => {
+    const { groupId = '', errorCode } = group;
+    if (rule?.topicsOf(group).some((topic = '') => !access.may('DESCRIBE', 'TOPIC', topic))) {
+      return { groupId, errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED, errorMessage: rule.message };
+    }
+    if (errorCode || !request.includeAuthorizedOperations) return group;
+    return { ...group, authorizedOperations: access.operationsOn('GROUP', groupId) };
+  });
+  const refusals = refused.map((groupId) => ({ groupId, errorCode: ErrorCode.GROUP_AUTHORIZATION_FAILED }));
+  return { groups: [...refusals, ...visible] };
 }
 
 /** Throws TOPIC_AUTHORIZATION_FAILED unless the client may describe all topics that it subscribes to. */

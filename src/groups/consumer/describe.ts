@@ -11,12 +11,12 @@ import { ConsumerGroup } from './consumer-group.ts';
 import type { ConsumerGroupMember } from './consumer-member.ts';
 import { assignorOf } from './target-assignment.ts';
 
-type DescribedGroup = NonNullable<ConsumerGroupDescribeResponseInput['groups']>[number];
+export type ConsumerGroupDescription = NonNullable<ConsumerGroupDescribeResponseInput['groups']>[number];
 
 const CLASSIC_MEMBER = 0;
 const CONSUMER_MEMBER = 1;
 
-export function describeConsumerGroup(ctx: ShardContext, groupId: string): DescribedGroup {
+export function describeConsumerGroup(ctx: ShardContext, groupId: string): ConsumerGroupDescription {
   const group = ctx.groups.get(groupId);
   if (!(group instanceof ConsumerGroup)) {
     const errorMessage = notFoundText(groupId, group, 'consumer');

@@ -6,10 +6,7 @@ import type {
   ShareGroupHeartbeatRequest,
   ShareGroupHeartbeatResponseInput,
 } from '../../protocol/messages/76-share-group-heartbeat.ts';
-import type {
-  ShareGroupDescribeRequest,
-  ShareGroupDescribeResponseInput,
-} from '../../protocol/messages/77-share-group-describe.ts';
+import type { ShareGroupDescribeResponseInput } from '../../protocol/messages/77-share-group-describe.ts';
 import type {
   DescribeShareGroupOffsetsRequest,
   DescribeShareGroupOffsetsResponseInput,
@@ -55,12 +52,8 @@ export class ShareRequests {
     );
   }
 
-  describe(
-    request: ShareGroupDescribeRequest,
-    _context: GroupRequestContext,
-    reply: Reply<ShareGroupDescribeResponseInput>,
-  ): void {
-    reply({ groups: describeEach(this.#runtime, request.groupIds, describeShareGroup) });
+  describe(groupIds: readonly string[]): NonNullable<ShareGroupDescribeResponseInput['groups']> {
+    return describeEach(this.#runtime, groupIds, describeShareGroup);
   }
 
   describeOffsets(

@@ -11,12 +11,16 @@ import { STICKY_ASSIGNOR } from './task-settings.ts';
 import { compareNames, compareTasks, listTasks, NO_TASKS } from './tasks.ts';
 import { type InternalTopic, sortedById } from './topology.ts';
 
-type DescribedGroup = NonNullable<StreamsGroupDescribeResponseInput['groups']>[number];
+export type StreamsGroupDescription = NonNullable<StreamsGroupDescribeResponseInput['groups']>[number];
 
 const DESCRIPTION_NOT_STORED = 1;
 const DESCRIPTION_AVAILABLE = 3;
 
-export function describeStreamsGroup(ctx: ShardContext, groupId: string, includesDescription: boolean): DescribedGroup {
+export function describeStreamsGroup(
+  ctx: ShardContext,
+  groupId: string,
+  includesDescription: boolean,
+): StreamsGroupDescription {
   const group = ctx.groups.get(groupId);
   if (!(group instanceof StreamsGroup)) {
     const errorMessage = notFoundText(groupId, group, 'streams');

@@ -5,10 +5,6 @@ import type { Reply } from '../../coordinator/types.ts';
 import { errorCodeOf } from '../../protocol/error-codes.ts';
 import type { StreamsGroupHeartbeatRequest } from '../../protocol/messages/88-streams-group-heartbeat.ts';
 import type {
-  StreamsGroupDescribeRequest,
-  StreamsGroupDescribeResponseInput,
-} from '../../protocol/messages/89-streams-group-describe.ts';
-import type {
   StreamsGroupTopologyDescriptionUpdateRequest,
   StreamsGroupTopologyDescriptionUpdateResponseInput,
 } from '../../protocol/messages/93-streams-group-topology-description-update.ts';
@@ -17,7 +13,7 @@ import { describeEach } from '../modern/describe.ts';
 import { requireNotEmpty } from '../modern/refusals.ts';
 import type { GroupShard } from '../shard.ts';
 import type { GroupRequestContext } from '../types.ts';
-import { describeStreamsGroup } from './describe.ts';
+import { describeStreamsGroup, type StreamsGroupDescription } from './describe.ts';
 import { decideHeartbeat, type HeartbeatResult } from './heartbeat.ts';
 import { validateHeartbeat } from './heartbeat-request.ts';
 import { requireStreamsGroup } from './streams-group.ts';
@@ -44,15 +40,10 @@ export class StreamsRequests {
     });
   }
 
-  describe(
-    request: StreamsGroupDescribeRequest,
-    _context: GroupRequestContext,
-    reply: Reply<StreamsGroupDescribeResponseInput>,
-  ): void {
-    const groups = describeEach(this.#runtime, request.groupIds, (shard, groupId) =>
-      describeStreamsGroup(shard, groupId, request.includeTopologyDescription),
+  describe(groupIds: readonly string[], includesDescription: boolean): StreamsGroupDescription[] {
+    return describeEach(this.#runtime, groupIds, (shard, groupId) =>
+      describeStreamsGroup(shard, groupId, includesDescription),
     );
-    reply({ groups });
   }
 
   updateDescription(
