@@ -6,3 +6,10 @@ export function getOrInsert<K, V>(map: Map<K, V>, key: K, make: (key: K) => V): 
   map.set(key, made);
   return made;
 }
+
+/** Groups items by a key and keeps their order. Node 20 has no `Map.groupBy`. */
+export function groupBy<T, K>(items: Iterable<T>, keyOf: (item: T) => K): Map<K, T[]> {
+  const groups = new Map<K, T[]>();
+  for (const item of items) getOrInsert(groups, keyOf(item), () => []).push(item);
+  return groups;
+}

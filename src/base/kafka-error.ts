@@ -49,3 +49,11 @@ export function withoutStackTraces(work: () => void): void {
     keepsStackTraces = before;
   }
 }
+
+export function invalidRequest(message: string): KafkaError {
+  return new KafkaError('INVALID_REQUEST', message);
+}
+
+export function configError(message: string): KafkaError {
+  return new KafkaError('INVALID_CONFIG', message);
+}

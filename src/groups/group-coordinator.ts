@@ -1,5 +1,5 @@
 import { collector } from '../base/collector.ts';
-import { getOrInsert } from '../base/get-or-insert.ts';
+import { groupBy } from '../base/get-or-insert.ts';
 import { OFFSETS_TOPIC } from '../base/internal-topics.ts';
 import type { KafkaError } from '../base/kafka-error.ts';
 import { oncePerKey } from '../base/once-per-key.ts';
@@ -336,11 +336,7 @@ export class GroupCoordinator {
   }
 
   deleteByIds(groupIds: readonly string[], reply: Reply<DeleteGroupsResponseInput>): void {
-    const byPartition = new Map<number, string[]>();
-    for (const groupId of groupIds) {
-      const partition = this.runtime.partitionFor(groupId);
-      getOrInsert(byPartition, partition, () => []).push(groupId);
-    }
+    const byPartition = groupBy(groupIds, (groupId) => this.runtime.partitionFor(groupId));
     type Results = { groupId: string; errorCode: number }[];
     const collect = collector<Results>(byPartition.size, (results) => reply({ results: results.flat() }));
     [...byPartition].forEach(([partition, ids], i) => {

@@ -4,6 +4,7 @@
  */
 
 import { KafkaError } from '../base/kafka-error.ts';
+import { oncePerKey } from '../base/once-per-key.ts';
 import { Reader } from '../protocol/reader.ts';
 import type { Decoded, Fields, Input, InputFields, MessageSchema } from '../protocol/schema.ts';
 import { includesVersion } from '../protocol/versions.ts';
@@ -125,15 +126,8 @@ export function metadataRecord<T extends MetadataRecordType>(
   return { type, version, body: body as MetadataRecordBody<T> };
 }
 
-const defaults = new Map<MetadataRecordType, Record<string, unknown>>();
-
 // The defaults are created once per type, because a snapshot has a record for every partition.
-function defaultsOf(type: MetadataRecordType): Record<string, unknown> {
-  let known = defaults.get(type);
-  if (known === undefined) {
-    const fields = Object.entries(metadataRecordSchema(type).fields);
-    known = Object.fromEntries(fields.map(([name, field]) => [name, field.defaultValue]));
-    defaults.set(type, known);
-  }
-  return known;
-}
+const defaultsOf = oncePerKey((type: MetadataRecordType): Record<string, unknown> => {
+  const fields = Object.entries(metadataRecordSchema(type).fields);
+  return Object.fromEntries(fields.map(([name, field]) => [name, field.defaultValue]));
+});

@@ -1,3 +1,5 @@
+import { getOrInsert } from '../base/get-or-insert.ts';
+
 /** The versions from `min` to `max`, both included. The range is empty when `min` > `max`. */
 export interface VersionRange {
   readonly min: number;
@@ -12,12 +14,7 @@ const rangesByText = new Map<string, VersionRange>();
 
 /** Reads `3-5`, `3+`, `3` or `none`. Throws RangeError for anything else. */
 export function parseVersions(text: string): VersionRange {
-  let range = rangesByText.get(text);
-  if (range === undefined) {
-    range = parse(text);
-    rangesByText.set(text, range);
-  }
-  return range;
+  return getOrInsert(rangesByText, text, parse);
 }
 
 function parse(text: string): VersionRange {

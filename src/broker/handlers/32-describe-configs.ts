@@ -5,7 +5,7 @@
  * v3: documentation, in ottla's own words.
  */
 
-import { KafkaError } from '../../base/kafka-error.ts';
+import { invalidRequest, KafkaError } from '../../base/kafka-error.ts';
 import { HTTP_SIGN } from '../../base/own-clients.ts';
 import { type ConfigKind, documentationOf } from '../../configs/documentation/documentation.ts';
 import { errorFields } from '../../groups/answers.ts';
@@ -72,7 +72,8 @@ export const describeConfigs = defineHandler({
     const [allowed, refused] = split(request.resources, (resource) => denialOf(resource) === undefined);
     const results = allowed.map((resource) => {
       const { resourceType, resourceName } = resource;
-      if (configCount > MAX_CONFIGS) throw invalid(`Too many configs for one response: more than ${MAX_CONFIGS}`);
+      if (configCount > MAX_CONFIGS)
+        throw invalidRequest(`Too many configs for one response: more than ${MAX_CONFIGS}`);
       try {
         const described = describe(services, resource, request.includeSynonyms);
         const kind = request.includeDocumentation ? KIND_BY_TYPE.get(resourceType) : undefined;
@@ -117,10 +118,10 @@ function describe(services: BrokerServices, resource: Resource, includeSynonyms:
       if (image.topic(resourceName) === undefined) throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION');
       return describeTopicConfigs(ownConfigs, config, names, includeSynonyms);
     case RESOURCE_GROUP:
-      if (resourceName === '') throw invalid('Group name must not be empty');
+      if (resourceName === '') throw invalidRequest('Group name must not be empty');
       return describeGroupConfigs(ownConfigs, config, names, includeSynonyms);
     case RESOURCE_CLIENT_METRICS:
-      if (resourceName === '') throw invalid('Client metrics subscription name must not be empty');
+      if (resourceName === '') throw invalidRequest('Client metrics subscription name must not be empty');
       return describeClientMetricsConfigs(ownConfigs, names, includeSynonyms);
     case RESOURCE_BROKER:
       if (names?.has(HTTP_SIGN)) return services.listeners.httpAcceptor === undefined ? [] : [SIGN];
@@ -128,21 +129,17 @@ function describe(services: BrokerServices, resource: Resource, includeSynonyms:
       checkBrokerId(resourceName, services.nodeId, ' or empty string,');
       return describeBrokerConfigs(config, names, includeSynonyms);
     case RESOURCE_BROKER_LOGGER:
-      if (resourceName === '') throw invalid('Broker id must not be empty');
+      if (resourceName === '') throw invalidRequest('Broker id must not be empty');
       checkBrokerId(resourceName, services.nodeId, '');
       return describeLoggers(services.monitoring.loggers, names);
     default:
-      throw invalid(`Unexpected resource type UNKNOWN for resource ${resourceName}`);
+      throw invalidRequest(`Unexpected resource type UNKNOWN for resource ${resourceName}`);
   }
 }
 
 function checkBrokerId(name: string, nodeId: number, alternative: string): void {
-  if (!/^[+-]?\d+$/.test(name)) throw invalid(`Broker id must be an integer, but it is: ${name}`);
+  if (!/^[+-]?\d+$/.test(name)) throw invalidRequest(`Broker id must be an integer, but it is: ${name}`);
   if (Number(name) !== nodeId) {
-    throw invalid(`Unexpected broker id, expected ${nodeId}${alternative} but received ${name}`);
+    throw invalidRequest(`Unexpected broker id, expected ${nodeId}${alternative} but received ${name}`);
   }
-}
-
-function invalid(message: string): KafkaError {
-  return new KafkaError('INVALID_REQUEST', message);
 }

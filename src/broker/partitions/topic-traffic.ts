@@ -1,3 +1,5 @@
+import { getOrInsert } from '../../base/get-or-insert.ts';
+
 /** Counts for the metrics: the work with a topic's replicas on this broker since its start. */
 export interface Traffic {
   appends: number;
@@ -37,12 +39,7 @@ export class TopicTraffic {
   readonly #deleted = noTraffic();
 
   of(topic: string): Traffic {
-    let traffic = this.#topics.get(topic);
-    if (traffic === undefined) {
-      traffic = noTraffic();
-      this.#topics.set(topic, traffic);
-    }
-    return traffic;
+    return getOrInsert(this.#topics, topic, noTraffic);
   }
 
   /** Forgets a deleted topic, but not its part of the total. */

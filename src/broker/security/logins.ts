@@ -1,6 +1,6 @@
 /** Reads the SASL configs of a node: the logins that its listeners accept, and its own logins at other nodes. */
 
-import { KafkaError } from '../../base/kafka-error.ts';
+import { configError } from '../../base/kafka-error.ts';
 import { readConfig } from '../../configs/config-definition.ts';
 import { BROKER_TABLE } from '../../configs/config-tables.ts';
 import { readJaasFile } from '../../network/login/jaas-file.ts';
@@ -75,7 +75,7 @@ export async function openLogins(context: LoginContext): Promise<NodeLogins> {
   const ownLogin = (listenerName: string, option: string): Settings => {
     const mechanism = mechanismIn(context.config.string(option), option, listenerName);
     if (ofListeners.get(listenerName)?.mechanisms.has(mechanism) === false) {
-      throw invalid(
+      throw configError(
         `${option} must be included in sasl.enabled.mechanisms of listener ${listenerName}, received ${mechanism}`,
       );
     }
@@ -103,15 +103,11 @@ function checkJaasFile({ javaOptions, logger, node }: LoginContext): void {
   }
 }
 
-function invalid(message: string): KafkaError {
-  return new KafkaError('INVALID_CONFIG', message);
-}
-
 function mechanismIn(text: string, option: string, listenerName: string): MechanismName {
   const mechanism = MECHANISMS.find((name) => name === text);
   if (mechanism !== undefined) return mechanism;
   const what = text === 'GSSAPI' ? "GSSAPI (Kerberos), which is Kafka's default" : `"${text}"`;
-  throw invalid(
+  throw configError(
     `${option} for listener ${listenerName} names ${what}; ottla does not support it. Choose from ${MECHANISMS.join(', ')}`,
   );
 }
@@ -120,7 +116,7 @@ async function listenerLogins(context: LoginContext, listenerName: string): Prom
   const settings = listenerSettings(context.config, listenerName);
   const option = 'sasl.enabled.mechanisms';
   const names = settings.list(option).map((text) => mechanismIn(text, option, listenerName));
-  if (names.length === 0) throw invalid(`${option} must name a mechanism for listener ${listenerName}`);
+  if (names.length === 0) throw configError(`${option} must name a mechanism for listener ${listenerName}`);
   const stop = new AbortController();
   const mechanisms = new Map<string, EnabledMechanism>();
   for (const name of names.sort((one, other) => BUCKETS[one] - BUCKETS[other])) {
@@ -153,7 +149,7 @@ async function openMechanism(
     return oauthBearerMechanism(await openSignedTokens(configs, context, signal));
   }
   const { options } = modules.find(({ className }) => className === OAUTH_BEARER_MODULE) ?? {};
-  if (options === undefined) throw invalid(`${prefix}sasl.jaas.config must name ${OAUTH_BEARER_MODULE}`);
+  if (options === undefined) throw configError(`${prefix}sasl.jaas.config must name ${OAUTH_BEARER_MODULE}`);
   // Kafka, too, ignores these settings, and lets everybody in without a word.
   if (
     configs.string('sasl.oauthbearer.jwks.endpoint.url') !== '' ||
@@ -198,7 +194,7 @@ class MechanismConfigs implements Settings {
     for (const [name, known] of Object.entries(KNOWN_CLASSES)) {
       const className = this.string(name);
       if (className === '' || (className.startsWith(SECURITY) && known.test(className))) continue;
-      throw invalid(
+      throw configError(
         `${name} for listener ${listenerName} names the Java class ${className}, and ottla cannot load Java classes`,
       );
     }
@@ -234,7 +230,7 @@ class MechanismConfigs implements Settings {
     const ownSection = `${listenerName}.${SERVER_SECTION}`;
     const modules = file?.sections.get(ownSection) ?? file?.sections.get(SERVER_SECTION);
     if (modules !== undefined) return modules;
-    throw invalid(`${missingSectionText([SERVER_SECTION, ownSection], file)}. Set ${this.prefix}${name}`);
+    throw configError(`${missingSectionText([SERVER_SECTION, ownSection], file)}. Set ${this.prefix}${name}`);
   }
 }
 
@@ -245,5 +241,5 @@ function checkModule(className: string, listenerName: string): void {
   const why = className.endsWith('.Krb5LoginModule')
     ? 'ottla does not support GSSAPI (Kerberos)'
     : `ottla has ${PLAIN_MODULE}, ${SCRAM_MODULE} and ${OAUTH_BEARER_MODULE}`;
-  throw invalid(`the JAAS configuration of listener ${listenerName} names ${named}; ${why}`);
+  throw configError(`the JAAS configuration of listener ${listenerName} names ${named}; ${why}`);
 }

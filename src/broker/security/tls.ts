@@ -1,6 +1,6 @@
 import type { SecureContext } from 'node:tls';
 import { messageOf } from '../../base/errors.ts';
-import { KafkaError } from '../../base/kafka-error.ts';
+import { configError, KafkaError } from '../../base/kafka-error.ts';
 import { KEY_STORE_CONFIGS } from '../../configs/config-tables.ts';
 import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
 import type { NodeRoute } from '../../network/node-network.ts';
@@ -86,10 +86,6 @@ export class NodeTls {
   }
 }
 
-function invalid(message: string): KafkaError {
-  return new KafkaError('INVALID_CONFIG', message);
-}
-
 /** The stores of a listener, ready for use. */
 interface Loaded extends Stores {
   readonly server: SecureContext;
@@ -162,7 +158,7 @@ class ListenerTls {
   load(config: BrokerConfig): Loaded {
     const stores = this.#reader.read(listenerSettings(config, this.#name).string, this.#sourceOf(config));
     if (this.isServed && stores.identity === undefined) {
-      throw invalid(
+      throw configError(
         'TLS needs a key store; set ssl.keystore.location, or ssl.keystore.key and ssl.keystore.certificate.chain',
       );
     }
@@ -187,19 +183,19 @@ class ListenerTls {
   checkSuccessor(next: Stores): void {
     const present = this.#loaded;
     if (present.trusted === undefined && next.trusted !== undefined) {
-      throw invalid('a trust store cannot be added to a listener that started without one');
+      throw configError('a trust store cannot be added to a listener that started without one');
     }
     const [before, after] = [present.identity?.certificate, next.identity?.certificate];
     if ((before === undefined) !== (after === undefined))
-      throw invalid('a key store can only be replaced, not added or removed');
+      throw configError('a key store can only be replaced, not added or removed');
     if (before === undefined || after === undefined) return;
     const [oldName, newName] = [subjectName(before), subjectName(after)];
     if (oldName.toLowerCase() !== newName.toLowerCase() && this.#settings.string('ssl.allow.dn.changes') !== 'true') {
-      throw invalid(`the subject would change from ${oldName} to ${newName}, and ssl.allow.dn.changes is false`);
+      throw configError(`the subject would change from ${oldName} to ${newName}, and ssl.allow.dn.changes is false`);
     }
     const lost = alternativeNames(before).filter((name) => !alternativeNames(after).includes(name));
     if (lost.length > 0 && this.#settings.string('ssl.allow.san.changes') !== 'true') {
-      throw invalid(`the new certificate lacks ${lost.join(', ')}, and ssl.allow.san.changes is false`);
+      throw configError(`the new certificate lacks ${lost.join(', ')}, and ssl.allow.san.changes is false`);
     }
     this.#checkBrokersAgree(next, next);
     // The other brokers still have the present stores.
@@ -218,6 +214,6 @@ class ListenerTls {
     if (why === undefined) return;
     const remedy =
       "Kafka checks this for a single broker, too. The trust store must also accept the broker's own certificate; or name another listener in inter.broker.listener.name";
-    throw invalid(`brokers use this listener and could not connect to each other: ${why}. ${remedy}`);
+    throw configError(`brokers use this listener and could not connect to each other: ${why}. ${remedy}`);
   }
 }

@@ -1,5 +1,5 @@
 /** Checks and reads the fields of a StreamsGroupHeartbeat. A null field has not changed since the member's last heartbeat. */
-import { KafkaError } from '../../base/kafka-error.ts';
+import { invalidRequest } from '../../base/kafka-error.ts';
 import type { StreamsGroupHeartbeatRequest } from '../../protocol/messages/88-streams-group-heartbeat.ts';
 import { requireNotEmpty } from '../modern/refusals.ts';
 import { LEAVE_GROUP_STATIC_MEMBER_EPOCH } from '../modern/static-members.ts';
@@ -11,15 +11,11 @@ import { type ConfiguredTopology, invalidTopology, type Subtopology, type Topolo
 /** The id is a part of the name of each of its tasks. Kafka Streams uses small numbers. */
 const MAX_SUBTOPOLOGY_ID_LENGTH = 249;
 
-function invalid(message: string): KafkaError {
-  return new KafkaError('INVALID_REQUEST', message);
-}
-
 /** Throws INVALID_REQUEST or STREAMS_INVALID_TOPOLOGY. */
 export function validateHeartbeat(request: StreamsGroupHeartbeatRequest): void {
   const { memberEpoch, topology } = request;
   if (topology?.subtopologies.some((sub) => sub.sourceTopicRegex.length > 0)) {
-    throw invalid('Regular expressions for source topics are not supported yet.');
+    throw invalidRequest('Regular expressions for source topics are not supported yet.');
   }
   requireNotEmpty(request.memberId, 'MemberId');
   requireNotEmpty(request.groupId, 'GroupId');
@@ -27,34 +23,34 @@ export function validateHeartbeat(request: StreamsGroupHeartbeatRequest): void {
   requireNotEmpty(request.rackId, 'RackId');
   if (memberEpoch === 0) validateJoin(request);
   else if (memberEpoch < LEAVE_GROUP_STATIC_MEMBER_EPOCH) {
-    throw invalid(`MemberEpoch is ${memberEpoch}, but must be greater than or equal to -2.`);
+    throw invalidRequest(`MemberEpoch is ${memberEpoch}, but must be greater than or equal to -2.`);
   } else if (memberEpoch === LEAVE_GROUP_STATIC_MEMBER_EPOCH && request.instanceId === null) {
-    throw invalid("InstanceId can't be null.");
+    throw invalidRequest("InstanceId can't be null.");
   }
   const taskLists = TASK_ROLES.map((role) => request[role]);
   if (taskLists.includes(null) && taskLists.some((list) => list !== null)) {
-    throw invalid('If one task-type is non-null, all must be non-null.');
+    throw invalidRequest('If one task-type is non-null, all must be non-null.');
   }
-  if (memberEpoch !== 0 && topology !== null) throw invalid('Topology can only be provided when (re-)joining.');
+  if (memberEpoch !== 0 && topology !== null) throw invalidRequest('Topology can only be provided when (re-)joining.');
   if (request.clientTags !== null)
     requireUnique(
       request.clientTags.map(({ key }) => key),
       'Client tag',
-      invalid,
+      invalidRequest,
     );
   for (const list of [...taskLists, request.taskOffsets, request.taskEndOffsets, topology?.subtopologies]) {
     if (list?.some(({ subtopologyId }) => subtopologyId.length > MAX_SUBTOPOLOGY_ID_LENGTH)) {
-      throw invalid(`A subtopology id can't be longer than ${MAX_SUBTOPOLOGY_ID_LENGTH} characters.`);
+      throw invalidRequest(`A subtopology id can't be longer than ${MAX_SUBTOPOLOGY_ID_LENGTH} characters.`);
     }
   }
 }
 
 function validateJoin(request: StreamsGroupHeartbeatRequest): void {
-  if (request.rebalanceTimeoutMs === -1) throw invalid('RebalanceTimeoutMs must be provided in first request.');
-  if (request.activeTasks?.length !== 0) throw invalid('ActiveTasks must be empty when (re-)joining.');
-  if (request.standbyTasks?.length !== 0) throw invalid('StandbyTasks must be empty when (re-)joining.');
-  if (request.warmupTasks?.length !== 0) throw invalid('WarmupTasks must be empty when (re-)joining.');
-  if (request.topology === null) throw invalid('Topology must be non-null when (re-)joining.');
+  if (request.rebalanceTimeoutMs === -1) throw invalidRequest('RebalanceTimeoutMs must be provided in first request.');
+  if (request.activeTasks?.length !== 0) throw invalidRequest('ActiveTasks must be empty when (re-)joining.');
+  if (request.standbyTasks?.length !== 0) throw invalidRequest('StandbyTasks must be empty when (re-)joining.');
+  if (request.warmupTasks?.length !== 0) throw invalidRequest('WarmupTasks must be empty when (re-)joining.');
+  if (request.topology === null) throw invalidRequest('Topology must be non-null when (re-)joining.');
   validateTopology(request.topology);
 }
 
@@ -117,10 +113,10 @@ export function validateOwnedTasks(request: StreamsGroupHeartbeatRequest, { subt
   for (const role of TASK_ROLES) {
     for (const { subtopologyId, partitions } of request[role] ?? []) {
       const count = subtopologies.get(subtopologyId)?.taskCount;
-      if (count === undefined) throw invalid(`Subtopology ${subtopologyId} does not exist in the topology.`);
+      if (count === undefined) throw invalidRequest(`Subtopology ${subtopologyId} does not exist in the topology.`);
       const wrong = partitions.find((partition) => partition < 0 || partition >= count);
       if (wrong === undefined) continue;
-      throw invalid(
+      throw invalidRequest(
         `Task ${wrong} for subtopology ${subtopologyId} is invalid. Number of tasks for this subtopology: ${count}`,
       );
     }
@@ -134,7 +130,7 @@ export function readTaskOffsets(list: StreamsGroupHeartbeatRequest['taskOffsets'
   for (const { subtopologyId, partition, offset } of list) {
     const id = taskId(subtopologyId, partition);
     if (offsets.has(id)) {
-      throw invalid(
+      throw invalidRequest(
         `Task offsets contain a duplicate entry for subtopology ${subtopologyId} and partition ${partition}.`,
       );
     }

@@ -1,5 +1,5 @@
 /** The tasks of a streams group. A task runs one subtopology on the input partitions with one number. */
-import { getOrInsert } from '../../base/get-or-insert.ts';
+import { groupBy } from '../../base/get-or-insert.ts';
 
 /** The roles of a task, with the names of their fields. Active tasks process records; the others keep a copy of the state. */
 export const TASK_ROLES = ['activeTasks', 'standbyTasks', 'warmupTasks'] as const;
@@ -75,9 +75,7 @@ function sorted<T extends Task>(tasks: Iterable<T>): T[] {
 
 /** Sorts tasks and groups them by subtopology. */
 export function bySubtopology<T extends Task>(tasks: Iterable<T>): Map<string, T[]> {
-  const grouped = new Map<string, T[]>();
-  for (const task of sorted(tasks)) getOrInsert(grouped, task.subtopologyId, () => []).push(task);
-  return grouped;
+  return groupBy(sorted(tasks), ({ subtopologyId }) => subtopologyId);
 }
 
 /** Lists tasks in sorted order, for messages and records. */

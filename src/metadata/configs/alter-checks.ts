@@ -3,7 +3,7 @@
  * (Kafka's ConfigAdminManager).
  */
 
-import { KafkaError } from '../../base/kafka-error.ts';
+import { invalidRequest, KafkaError } from '../../base/kafka-error.ts';
 import { BROKER_TABLE } from '../../configs/config-tables.ts';
 import { LOG_LEVELS, ROOT_LOGGER } from '../../configs/loggers.ts';
 import {
@@ -35,10 +35,6 @@ export interface AlterCheckContext {
   readonly loggerNames: readonly string[];
   /** Checks the key stores of a change; set when the resource is this node, which alone can read its files. */
   readonly checkKeyStores?: (changed: BrokerConfig, names: readonly string[]) => void;
-}
-
-function invalidRequest(message: string): KafkaError {
-  return new KafkaError('INVALID_REQUEST', message);
 }
 
 /** Throws KafkaError INVALID_REQUEST or INVALID_CONFIG when the change is not valid. */

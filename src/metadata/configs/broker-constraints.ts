@@ -1,6 +1,6 @@
 /** Constraints between the configs of a node, with the texts of Kafka's KafkaConfig and GroupCoordinatorConfig. */
 
-import { KafkaError } from '../../base/kafka-error.ts';
+import { configError } from '../../base/kafka-error.ts';
 import type { BrokerConfig } from './broker-config.ts';
 
 const MIN_DEDUPE_BYTES_PER_CLEANER = 1024 * 1024;
@@ -19,12 +19,8 @@ export function checkBrokerConstraints(config: BrokerConfig): void {
   checkNetworkConstraints(config);
 }
 
-function invalid(message: string): KafkaError {
-  return new KafkaError('INVALID_CONFIG', message);
-}
-
 function refuseUnless(isMet: boolean, message: string): void {
-  if (!isMet) throw invalid(`requirement failed: ${message}`);
+  if (!isMet) throw configError(`requirement failed: ${message}`);
 }
 
 function checkGroupConstraints(config: BrokerConfig): void {
@@ -38,7 +34,7 @@ function checkGroupConstraints(config: BrokerConfig): void {
   }
   checkOrder(config, 'group.share.max.share.sessions', '>=', 'group.share.max.size');
   const codec = config.number('offsets.topic.compression.codec');
-  if (codec < 0 || codec > MAX_COMPRESSION_ID) throw invalid(`Unknown compression type id: ${codec}`);
+  if (codec < 0 || codec > MAX_COMPRESSION_ID) throw configError(`Unknown compression type id: ${codec}`);
 }
 
 function checkGroupTimes(config: BrokerConfig, group: string): void {
@@ -62,7 +58,7 @@ const ORDERS = {
 
 function checkOrder(config: BrokerConfig, left: string, order: keyof typeof ORDERS, right: string): void {
   const { isMet, text } = ORDERS[order];
-  if (!isMet(config.number(left), config.number(right))) throw invalid(`${left} must be ${text} ${right}`);
+  if (!isMet(config.number(left), config.number(right))) throw configError(`${left} must be ${text} ${right}`);
 }
 
 function checkLogConstraints(config: BrokerConfig): void {
@@ -133,10 +129,10 @@ function checkConnectionsPerIp(config: BrokerConfig): void {
     const colon = override.lastIndexOf(':');
     if (colon < 0) {
       const problem = `Range [0, -1) out of bounds for length ${override.length}`;
-      throw invalid(`Error parsing configuration property '${name}': ${problem}`);
+      throw configError(`Error parsing configuration property '${name}': ${problem}`);
     }
     const count = override.slice(colon + 1).trim();
-    if (!/^[+-]?\d+$/.test(count)) throw invalid(`For input string: "${count}"`);
+    if (!/^[+-]?\d+$/.test(count)) throw configError(`For input string: "${count}"`);
     return override.slice(0, colon).trim();
   });
   refuseUnless(
@@ -144,5 +140,5 @@ function checkConnectionsPerIp(config: BrokerConfig): void {
     `max.connections.per.ip can be set to zero only if ${name} property is set.`,
   );
   const wrong = addresses.filter((address) => !VALID_HOST.test(address));
-  if (wrong.length > 0) throw invalid(`${name} contains invalid addresses : ${wrong.join(',')}`);
+  if (wrong.length > 0) throw configError(`${name} contains invalid addresses : ${wrong.join(',')}`);
 }

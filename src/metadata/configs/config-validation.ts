@@ -1,6 +1,6 @@
 /** Checks of new configs, made by the controller and the brokers before the configs are written. */
 
-import { KafkaError } from '../../base/kafka-error.ts';
+import { configError, KafkaError } from '../../base/kafka-error.ts';
 import { type ConfigValue, readConfig } from '../../configs/config-definition.ts';
 import {
   BROKER_TABLE,
@@ -19,17 +19,13 @@ import { TopicConfig } from './topic-config.ts';
 
 type Properties = ReadonlyMap<string, string>;
 
-function invalid(message: string): KafkaError {
-  return new KafkaError('INVALID_CONFIG', message);
-}
-
 /**
  * Checks all configs that a topic will have of its own. Throws KafkaError INVALID_CONFIG with Kafka's text.
  * @param existing the topic's own configs before the change
  */
 export function checkTopicConfigs(configs: Properties, existing: Properties, broker: BrokerConfig): void {
   for (const name of configs.keys()) {
-    if (!TOPIC_TABLE.has(name)) throw invalid(`Unknown topic config name: ${name}`);
+    if (!TOPIC_TABLE.has(name)) throw configError(`Unknown topic config name: ${name}`);
   }
   for (const [name, value] of configs) {
     const definition = TOPIC_TABLE.get(name);
@@ -39,7 +35,7 @@ export function checkTopicConfigs(configs: Properties, existing: Properties, bro
   const minLag = effective.number('min.compaction.lag.ms');
   const maxLag = effective.number('max.compaction.lag.ms');
   if (minLag > maxLag) {
-    throw invalid(
+    throw configError(
       `conflict topic config setting min.compaction.lag.ms (${minLag}) > max.compaction.lag.ms (${maxLag})`,
     );
   }
@@ -49,7 +45,7 @@ export function checkTopicConfigs(configs: Properties, existing: Properties, bro
 function checkRemoteStorage(effective: TopicConfig, existing: Properties, broker: BrokerConfig): void {
   if (effective.boolean('remote.storage.enable')) {
     if (!broker.boolean('remote.log.storage.system.enable')) {
-      throw invalid(
+      throw configError(
         'Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage.',
       );
     }
@@ -58,7 +54,7 @@ function checkRemoteStorage(effective: TopicConfig, existing: Properties, broker
   }
   const wasEnabled = existing.get('remote.storage.enable')?.toLowerCase() === 'true';
   if (wasEnabled && !effective.boolean('remote.log.delete.on.disable')) {
-    throw invalid(
+    throw configError(
       'It is invalid to disable remote storage without deleting remote data. ' +
         'If you want to keep the remote data and turn to read only, please set ' +
         '`remote.storage.enable=true,remote.log.copy.disable=true`. ' +
@@ -136,7 +132,7 @@ export function groupConfigValue(name: string, configs: Properties, broker: Brok
 /** Checks all configs that a group will have of its own. Throws KafkaError INVALID_CONFIG with Kafka's text. */
 export function checkGroupConfigs(configs: Properties, broker: BrokerConfig): void {
   for (const name of configs.keys()) {
-    if (!GROUP_TABLE.has(name)) throw invalid(`Unknown group config name: ${name}`);
+    if (!GROUP_TABLE.has(name)) throw configError(`Unknown group config name: ${name}`);
   }
   for (const name of GROUP_TABLE.keys()) groupConfigValue(name, configs, broker);
   const ownNumber = (name: string): number | undefined =>
@@ -146,23 +142,23 @@ export function checkGroupConfigs(configs: Properties, broker: BrokerConfig): vo
     const min = broker.number(minName);
     const max = broker.number(maxName);
     if (value !== undefined && (value < min || value > max)) {
-      throw invalid(`${name} must be in the range ${min} to ${max} inclusive.`);
+      throw configError(`${name} must be in the range ${min} to ${max} inclusive.`);
     }
   }
   for (const [name, maxName] of GROUP_MAXIMA) {
     const value = ownNumber(name);
     const max = broker.number(maxName);
-    if (value !== undefined && value > max) throw invalid(`${name} must be less than or equal to ${max}`);
+    if (value !== undefined && value > max) throw configError(`${name} must be less than or equal to ${max}`);
   }
   for (const [name, minName] of GROUP_MINIMA) {
     const value = ownNumber(name);
     const min = broker.number(minName);
-    if (value !== undefined && value < min) throw invalid(`${name} must be greater than or equal to ${min}`);
+    if (value !== undefined && value < min) throw configError(`${name} must be greater than or equal to ${min}`);
   }
   for (const [session, heartbeat] of SESSION_AND_HEARTBEAT) {
     const sessionMs = Number(groupConfigValue(session, configs, broker));
     if (sessionMs <= Number(groupConfigValue(heartbeat, configs, broker))) {
-      throw invalid(`${session} must be greater than ${heartbeat}`);
+      throw configError(`${session} must be greater than ${heartbeat}`);
     }
   }
   checkNamesInGroupConfigs(configs, broker);
@@ -172,13 +168,13 @@ function checkNamesInGroupConfigs(configs: Properties, broker: BrokerConfig): vo
   const assignor = configs.get('streams.assignor.name');
   const assignors = broker.list('group.streams.assignors').map(taskAssignorName);
   if (assignor !== undefined && !assignors.includes(assignor)) {
-    throw invalid(
+    throw configError(
       `streams.assignor.name '${assignor}' is not a registered task assignor. ` +
         `Registered assignors are: [${assignors.join(', ')}].`,
     );
   }
   if (configs.get('errors.deadletterqueue.topic.name')?.startsWith('__')) {
-    throw invalid("errors.deadletterqueue.topic.name: DLQ topic name must not start with '__'");
+    throw configError("errors.deadletterqueue.topic.name: DLQ topic name must not start with '__'");
   }
 }
 
@@ -215,7 +211,7 @@ function checkMatchPattern(pattern: string): void {
   const [parameter = '', expression, more] = pattern.split('=');
   const isUsable =
     expression !== undefined && more === undefined && MATCH_PARAMETERS.has(parameter.trim()) && compiles(expression);
-  if (!isUsable) throw invalid(`Illegal client matching pattern: ${pattern}`);
+  if (!isUsable) throw configError(`Illegal client matching pattern: ${pattern}`);
 }
 
 function compiles(expression: string): boolean {
@@ -314,7 +310,7 @@ function checkCleanerThreads(value: number, current: number): void {
 
 function invalidDynamic(why: string): KafkaError {
   const exception = `org.apache.kafka.common.config.ConfigException: ${why}`;
-  return invalid(`Invalid value ${exception} for configuration Invalid dynamic configuration`);
+  return configError(`Invalid value ${exception} for configuration Invalid dynamic configuration`);
 }
 
 /**

@@ -1,4 +1,4 @@
-import { KafkaError } from '../../base/kafka-error.ts';
+import { configError, KafkaError } from '../../base/kafka-error.ts';
 import type { ConfigTable } from '../../configs/config-definition.ts';
 import { BROKER_TABLE, CLIENT_METRICS_TABLE, GROUP_TABLE } from '../../configs/config-tables.ts';
 import { METADATA_VERSION, metadataVersionName } from '../../configs/features.ts';
@@ -98,14 +98,14 @@ function checkSpecialConfig(
   isForwarded: boolean,
 ): void {
   if (resourceType !== RESOURCE_BROKER) return;
-  const refuse = (message: string): KafkaError => new KafkaError('INVALID_CONFIG', message);
+
   if (name === MIN_ISR && isElrEnabled(state.image)) {
-    if (resourceName !== '') throw refuse(`Broker-level ${MIN_ISR} cannot be altered while ELR is enabled.`);
-    if (value === null) throw refuse(`Cluster-level ${MIN_ISR} cannot be removed while ELR is enabled.`);
+    if (resourceName !== '') throw configError(`Broker-level ${MIN_ISR} cannot be altered while ELR is enabled.`);
+    if (value === null) throw configError(`Cluster-level ${MIN_ISR} cannot be removed while ELR is enabled.`);
   }
   if (name !== CORDONED) return;
   if (!supportsCordonedLogDirs(state.image.metadataVersion)) {
-    throw refuse(
+    throw configError(
       `The ${CORDONED} configuration value cannot be set because it requires ${METADATA_VERSION} >= ${metadataVersionName(30)}`,
     );
   }
@@ -113,7 +113,7 @@ function checkSpecialConfig(
   if (isForwarded || value === null || value.trim() === '') return;
   const current = (cordonedNow ?? '').split(',').map((directory) => directory.trim());
   if (value.split(',').every((directory) => current.includes(directory.trim()))) return;
-  throw refuse(
+  throw configError(
     `When updating ${CORDONED} via controllers,  the new value must be a subset of the current configuration value.`,
   );
 }

@@ -1,5 +1,5 @@
 /** Folds connections into applications. docs/internals/design-notes.md states the rule. */
-import { getOrInsert } from '../../base/get-or-insert.ts';
+import { getOrInsert, groupBy } from '../../base/get-or-insert.ts';
 import type { SeenConnection } from './api.ts';
 import { chosenName, withoutRole } from './names.ts';
 
@@ -85,8 +85,7 @@ function withGroups(
   members: readonly KnownMember[],
   groupTopics: ReadonlyMap<string, readonly string[]>,
 ): Client[] {
-  const byClient = new Map<string, KnownMember[]>();
-  for (const member of members) getOrInsert(byClient, keyOf(member.host, member.clientId), () => []).push(member);
+  const byClient = groupBy(members, ({ host, clientId }) => keyOf(host, clientId));
   const seenGroups = new Set(connections.flatMap(({ groups }) => groups));
   return connections.map((connection) => {
     const { summary, host, reads, writes, committedGroup, process } = connection;

@@ -1,4 +1,4 @@
-import { getOrInsert } from '../../base/get-or-insert.ts';
+import { groupBy } from '../../base/get-or-insert.ts';
 import { internalLast } from '../../base/internal-topics.ts';
 import { isSensitive } from '../../configs/config-definition.ts';
 import { BROKER_TABLE } from '../../configs/config-tables.ts';
@@ -29,9 +29,7 @@ function change(kind: Kind, before: string, subject = '', after = ''): Change {
 
 /** Joins changes that differ only in their subject, e.g. all partitions that got the same new leader. */
 export function changeTexts(changes: readonly Change[]): { readonly kind: Kind; readonly text: string }[] {
-  const groups = new Map<string, Change[]>();
-  for (const entry of changes)
-    getOrInsert(groups, `${entry.kind}\n${entry.before}\n${entry.after}`, () => []).push(entry);
+  const groups = groupBy(changes, ({ kind, before, after }) => `${kind}\n${before}\n${after}`);
   return [...groups.values()].flatMap((group) => {
     const [first] = group;
     if (first === undefined) return [];

@@ -1,3 +1,4 @@
+import type { JsonObject } from '../../base/json-object.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { plural } from '../../base/text/counts.ts';
 import { describeConsumerGroups, type GroupDescription } from '../../client/admin/groups/describe-groups.ts';
@@ -14,8 +15,6 @@ import type { Decoding } from '../records/schema-decoding.ts';
 
 /** The preview reads one record in each partition. */
 const MAX_PREVIEWS = 100;
-
-type JsonObject = Readonly<Record<string, unknown>>;
 
 /** Reads the body of a request. Throws {@link HttpError} with a text that names what is wrong. */
 export function parseReset({ topic = null, partition = null, to }: JsonObject): OffsetReset {

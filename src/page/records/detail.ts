@@ -1,6 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import { shellWord } from '../../base/system/shell-word.ts';
 import { safeLine } from '../../base/text/escape.ts';
+import { isJson } from '../../base/text/json-reader.ts';
 import { offeredCommand } from '../../base/text/offered-command.ts';
 import { listGroups } from '../../client/admin/groups/list-groups.ts';
 import type { KafkaClient } from '../../client/index.ts';
@@ -143,15 +144,6 @@ function contentOf(bytes: Buffer | null, decoded: DecodedRecord | undefined): Co
   if (!isText(head)) return { ...rest, format: 'binary', text: null, isCut: bytes.length > MAX_HEX_BYTES };
   const text = head.toString();
   return { ...rest, format: !isCut && isJson(text) ? 'json' : 'text', text, isCut };
-}
-
-function isJson(text: string): boolean {
-  try {
-    JSON.parse(text);
-    return true;
-  } catch {
-    return false;
-  }
 }
 
 /** The groups that have committed offsets in a topic, and whether they have read a record. */

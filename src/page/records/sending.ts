@@ -1,4 +1,5 @@
 import { messageOf } from '../../base/errors.ts';
+import { isObject, type JsonObject } from '../../base/json-object.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { counted } from '../../base/text/counts.ts';
 import { type BatchResult, Producer, type ProducerRecord } from '../../client/producer/producer.ts';
@@ -22,8 +23,6 @@ const MAX_PARTITION = 0x7fffffff;
 const MAX_SCHEMA_ID = 0x7fffffff;
 const PARTS = ['key', 'value'] as const;
 
-type Fields = Readonly<Record<string, unknown>>;
-
 /** A record to send, as the browser describes it, with the record that it was made from. */
 export interface RecordToSend {
   readonly topic: string;
@@ -32,13 +31,13 @@ export interface RecordToSend {
 
 export interface RecordSources {
   /** Finds the record that unchanged contents come from. */
-  findOriginal(original: Fields): Promise<LogRecord>;
+  findOriginal(original: JsonObject): Promise<LogRecord>;
   /** Loads the code that encodes JSON with a schema of the registry. */
   decoder(): Promise<RecordDecoder>;
 }
 
 /** Reads a `NewRecord`. Throws {@link HttpError} when a field is missing or wrong. */
-export async function readNewRecord(body: Fields, sources: RecordSources): Promise<RecordToSend> {
+export async function readNewRecord(body: JsonObject, sources: RecordSources): Promise<RecordToSend> {
   const { topic, partition = null, key = null, value = null, headers = [], original = null } = body;
   if (typeof topic !== 'string' || topic === '') throw wrong('topic', 'the name of a topic', topic);
   if (
@@ -48,11 +47,11 @@ export async function readNewRecord(body: Fields, sources: RecordSources): Promi
     throw wrong('partition', 'a number from 0, or null', partition);
   }
   if (!Array.isArray(headers)) throw wrong('headers', 'a list', headers);
-  const source = isFields(original) ? await sources.findOriginal(original) : undefined;
+  const source = isObject(original) ? await sources.findOriginal(original) : undefined;
   // Each context of the registry has its own ids, so an edit stays in the context of the schema that wrote the original.
   const decoderOf = async (part: 'key' | 'value'): Promise<RecordDecoder> => {
     const decoder = await sources.decoder();
-    const sourceTopic = isFields(original) ? String(original['topic']) : topic;
+    const sourceTopic = isObject(original) ? String(original['topic']) : topic;
     const found = source && (await decoder.decode(sourceTopic, part, source[part], source.headers));
     return found === undefined ? decoder : decoder.forSubject(found.subject);
   };
@@ -64,11 +63,11 @@ export async function readNewRecord(body: Fields, sources: RecordSources): Promi
     key: encoded.key ?? bytesOf('key', key, source?.key),
     value: encoded.value ?? bytesOf('value', value, source?.value),
     headers: headers.map((header: unknown, i) => {
-      if (!isFields(header) || typeof header['name'] !== 'string') {
+      if (!isObject(header) || typeof header['name'] !== 'string') {
         throw wrong(`headers[${i}]`, 'an object with a name and a value', header);
       }
       const content = header['value'] ?? null;
-      const unchanged = isFields(content) ? source?.headers[Number(content['originalIndex'])]?.value : undefined;
+      const unchanged = isObject(content) ? source?.headers[Number(content['originalIndex'])]?.value : undefined;
       return { key: header['name'], value: bytesOf(`headers[${i}].value`, content, unchanged) };
     }),
     partition: partition === null ? undefined : Number(partition),
@@ -79,7 +78,7 @@ export async function readNewRecord(body: Fields, sources: RecordSources): Promi
     if (!header) continue;
     if (!named) {
       // A plain text in place of the original would be misread with the original's header.
-      const isReplaced = isFields(body[part]) && body[part]['text'] !== undefined;
+      const isReplaced = isObject(body[part]) && body[part]['text'] !== undefined;
       const isInherited = source?.headers.some((one) => one.value?.equals(header));
       if (isReplaced && isInherited) record.headers = record.headers.filter((one) => one.key !== schemaHeader(part));
       continue;
@@ -99,7 +98,7 @@ async function encodedPart(
   original: LogRecord | undefined,
   decoder: () => Promise<RecordDecoder>,
 ): Promise<Buffer | undefined> {
-  if (!isFields(content) || content['schemaId'] === undefined) return undefined;
+  if (!isObject(content) || content['schemaId'] === undefined) return undefined;
   const { text, schemaId, message } = content;
   if (message !== undefined && typeof message !== 'string')
     throw wrong(`${part}.message`, 'the name of a Protobuf message', message);
@@ -118,10 +117,6 @@ async function encodedPart(
   }
 }
 
-function isFields(value: unknown): value is Fields {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
-
 function wrong(name: string, expected: string, received: unknown): HttpError {
   return new HttpError(
     400,
@@ -131,7 +126,7 @@ function wrong(name: string, expected: string, received: unknown): HttpError {
 
 function bytesOf(name: string, content: unknown, unchanged: Buffer | null | undefined): Buffer | null {
   if (content === null) return null;
-  if (isFields(content)) {
+  if (isObject(content)) {
     const { text, base64, isUnchanged } = content;
     // Node would replace half a surrogate pair, and pass over characters that are not base64.
     if (typeof text === 'string' && !/\p{Surrogate}/u.test(text)) return Buffer.from(text);

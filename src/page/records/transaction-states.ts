@@ -1,5 +1,5 @@
 /** Finds out whether the transaction of a record is open, committed or aborted. */
-import { getOrInsert } from '../../base/get-or-insert.ts';
+import { groupBy } from '../../base/get-or-insert.ts';
 import type { Slices } from '../../base/slices.ts';
 import { partitionName } from '../../client/index.ts';
 import { HttpError } from '../../http/answer.ts';
@@ -77,9 +77,7 @@ export async function presentStates(
       `records must list at most ${MAX_RECORDS} records with topic, partition, offset and producerId`,
     );
   }
-  const byPartition = new Map<string, TransactionalRecord[]>();
-  for (const record of asked)
-    getOrInsert(byPartition, partitionName(record.topic, record.partition), () => []).push(record);
+  const byPartition = groupBy(asked, ({ topic, partition }) => partitionName(topic, partition));
   const states = new Map<string, ReadonlyMap<number, TransactionState>>();
   for (const log of logs) {
     const name = partitionName(log.topic, log.partition);

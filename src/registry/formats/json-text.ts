@@ -1,6 +1,6 @@
 /** Reads the JSON texts of schemas and records, within their limits. */
 
-import { messageOf } from '../../base/errors.ts';
+import { attempt, messageOf } from '../../base/errors.ts';
 import { type JsonOptions, JsonReader } from '../../base/text/json-reader.ts';
 import { type Json, printString, readJson } from '../../base/text/json-values.ts';
 import { InvalidSchemaError, MAX_TEXT_LENGTH } from '../types.ts';
@@ -43,9 +43,5 @@ export function parseRecordJson(text: string): Json {
 
 /** Reads JSON of any length; undefined when the text is not JSON, or is nested too deeply. */
 export function tryParseJson(text: string): Json | undefined {
-  try {
-    return readAll(text);
-  } catch {
-    return undefined;
-  }
+  return attempt(() => readAll(text));
 }

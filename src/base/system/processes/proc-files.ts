@@ -1,13 +1,6 @@
 /** The facts about processes that Linux has in /proc. Other systems have no /proc, and a container may hide parts of it. */
 import { promises, readFileSync, readlinkSync, statSync } from 'node:fs';
-
-function attempt<T>(read: () => T): T | undefined {
-  try {
-    return read();
-  } catch {
-    return undefined;
-  }
-}
+import { attempt } from '../../errors.ts';
 
 /** The start of a process in ticks since the boot. Undefined without /proc, and when the process has ended or is a zombie. */
 export function startTicksOf(pid: number): string | undefined {

@@ -1,4 +1,4 @@
-import { getOrInsert } from '../../../base/get-or-insert.ts';
+import { groupBy } from '../../../base/get-or-insert.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import type { Uuid } from '../../../base/uuid.ts';
 import { ErrorCode, type ErrorName, errorNameOf } from '../../../protocol/error-codes.ts';
@@ -76,10 +76,7 @@ export class AlterPartitionSender {
     this.#isInFlight = true;
     const { nodeId, brokerEpoch, channel, clock, logger } = this.#options;
     const sent = [...this.#items.values()].slice(0, MAX_PER_REQUEST);
-    const byTopic = new Map<Uuid, Item[]>();
-    for (const item of sent) {
-      getOrInsert(byTopic, item.topicId, () => []).push(item);
-    }
+    const byTopic = groupBy(sent, ({ topicId }) => topicId);
     const topics = [...byTopic].map(([topicId, items]) => ({ topicId, partitions: items.map(partitionOf) }));
     channel.alterPartition({ brokerId: nodeId, brokerEpoch: brokerEpoch(), topics }, (result) => {
       this.#isInFlight = false;

@@ -1,4 +1,4 @@
-import { getOrInsert } from '../../../base/get-or-insert.ts';
+import { groupBy } from '../../../base/get-or-insert.ts';
 import type { NodeLink } from '../../../network/node-network.ts';
 import { ErrorCode } from '../../../protocol/error-codes.ts';
 import { fetchRequest, fetchResponse } from '../../../protocol/messages/01-fetch.ts';
@@ -105,10 +105,4 @@ function searchEpochs(
     },
     FIRST_VERSION_WITH_TOPIC_IDS,
   );
-}
-
-function groupBy<T>(items: readonly T[], keyOf: (item: T) => string): Map<string, T[]> {
-  const groups = new Map<string, T[]>();
-  for (const item of items) getOrInsert(groups, keyOf(item), () => []).push(item);
-  return groups;
 }

@@ -1,6 +1,6 @@
 import { createHash, createHmac } from 'node:crypto';
 import { isIP } from 'node:net';
-import { KafkaError } from '../../../base/kafka-error.ts';
+import { invalidRequest, KafkaError } from '../../../base/kafka-error.ts';
 import { IP_QUOTA_CONFIGS, USER_AND_CLIENT_QUOTA_CONFIGS } from '../../../configs/client-metrics-configs.ts';
 import type { ConfigDefinition } from '../../../configs/config-definition.ts';
 import type {
@@ -14,10 +14,6 @@ import type {
 import { type MetadataRecord, metadataRecord } from '../../metadata-record.ts';
 import type { QuotaEntityPart } from '../../security-image.ts';
 import { addRecords, apiError, type ControllerState, type Decision } from '../controller-state.ts';
-
-function invalid(message: string): KafkaError {
-  return new KafkaError('INVALID_REQUEST', message);
-}
 
 /** The request, with the host names in it that have an address. */
 export type QuotaAlterations = AlterClientQuotasRequest & { readonly knownHosts?: ReadonlySet<string> };
@@ -36,7 +32,7 @@ export function decideAlterClientQuotas(
       const shown = parts.map(({ entityType, entityName }) => `${entityType}=${entityName ?? 'null'}`).join(', ');
       const keys = ops.map(({ key }) => key);
       if (seen.has(shown) || new Set(keys).size !== keys.length) {
-        throw invalid(`Ignoring duplicate entity ClientQuotaEntity(entries={${shown}})`);
+        throw invalidRequest(`Ignoring duplicate entity ClientQuotaEntity(entries={${shown}})`);
       }
       seen.add(shown);
       const definitions = quotaDefinitions(parts, request.knownHosts);
@@ -60,20 +56,20 @@ function quotaDefinitions(
   entity: readonly QuotaEntityPart[],
   knownHosts: ReadonlySet<string> | undefined,
 ): readonly ConfigDefinition[] {
-  if (entity.length === 0) throw invalid('Invalid empty client quota entity');
+  if (entity.length === 0) throw invalidRequest('Invalid empty client quota entity');
   for (const { entityType, entityName } of entity) {
     if (!['user', 'client-id', 'ip'].includes(entityType)) {
-      throw invalid(`Unhandled client quota entity type: ${entityType}`);
+      throw invalidRequest(`Unhandled client quota entity type: ${entityType}`);
     }
-    if (entityName === '') throw invalid(`Empty ${entityType} not supported`);
+    if (entityName === '') throw invalidRequest(`Empty ${entityType} not supported`);
   }
   const ip = entity.find(({ entityType }) => entityType === 'ip');
   if (ip === undefined) return USER_AND_CLIENT_QUOTA_CONFIGS;
   if (entity.length > 1) {
-    throw invalid('Invalid quota entity combination, IP entity shouldnot be combined with User or ClientId');
+    throw invalidRequest('Invalid quota entity combination, IP entity shouldnot be combined with User or ClientId');
   }
   if (ip.entityName !== null && !isAddress(ip.entityName) && knownHosts?.has(ip.entityName) !== true) {
-    throw invalid(`${ip.entityName} is not a valid IP or resolvable host.`);
+    throw invalidRequest(`${ip.entityName} is not a valid IP or resolvable host.`);
   }
   return IP_QUOTA_CONFIGS;
 }
@@ -89,12 +85,12 @@ const INTEGRAL_LIMITS: ReadonlyMap<string, number> = new Map([
 
 function checkQuota(definitions: readonly ConfigDefinition[], key: string, value: number): void {
   const definition = definitions.find(({ name }) => name === key);
-  if (definition === undefined) throw invalid(`Invalid configuration key ${key}`);
-  if (!(value > 0)) throw invalid(`Quota ${key} must be greater than 0`);
+  if (definition === undefined) throw invalidRequest(`Invalid configuration key ${key}`);
+  if (!(value > 0)) throw invalidRequest(`Quota ${key} must be greater than 0`);
   const limit = INTEGRAL_LIMITS.get(definition.type);
   if (limit === undefined) return;
-  if (value > limit) throw invalid(`Proposed value for ${key} is too large for a ${definition.type}.`);
-  if (value % 1 > 1e-6) throw invalid(`${key} cannot be a fractional value.`);
+  if (value > limit) throw invalidRequest(`Proposed value for ${key} is too large for a ${definition.type}.`);
+  if (value % 1 > 1e-6) throw invalidRequest(`${key} cannot be a fractional value.`);
 }
 
 /** SCRAM mechanism number (KIP-554) -> hash algorithm. */

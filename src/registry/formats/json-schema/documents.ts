@@ -1,3 +1,4 @@
+import { attempt } from '../../../base/errors.ts';
 import type { Json } from '../../../base/text/json-values.ts';
 import { InvalidSchemaError } from '../../types.ts';
 
@@ -141,9 +142,5 @@ function withoutFragment(address: string): string {
 }
 
 function decode(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
+  return attempt(() => decodeURIComponent(text)) ?? text;
 }

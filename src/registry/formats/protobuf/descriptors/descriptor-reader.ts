@@ -1,6 +1,6 @@
 /** Reads a FileDescriptorProto as a `.proto` file, written as Confluent's registry writes it: full names, and maps as their entries. */
 
-import { getOrInsert } from '../../../../base/get-or-insert.ts';
+import { getOrInsert, groupBy } from '../../../../base/get-or-insert.ts';
 import {
   bytesOfText,
   type Enum,
@@ -93,8 +93,7 @@ class DescriptorReader {
     const nested = message.nested_type ?? [];
     const isInOneof = (field: FieldDescriptor) => field.oneof_index !== undefined && field.proto3_optional !== true;
     const fields = message.field ?? [];
-    const members = new Map<number | undefined, FieldDescriptor[]>();
-    for (const field of fields.filter(isInOneof)) getOrInsert(members, field.oneof_index, () => []).push(field);
+    const members = groupBy(fields.filter(isInOneof), (field) => field.oneof_index);
     const oneofs = (message.oneof_decl ?? []).map((oneof, index) => ({
       name: oneof.name ?? '',
       options: this.#readOptions('OneofOptions', oneof.options),

@@ -1,5 +1,6 @@
 /** Finds the declarations behind the names of a schema, in the schema itself and in the files that it imports. */
 
+import { getOrInsert } from '../../../../base/get-or-insert.ts';
 import { InvalidSchemaError } from '../../../types.ts';
 import { type Enum, type Field, isMapEntry, type Message, type ProtoFile, SCALAR_TYPES } from './model.ts';
 import { parseProtoFile } from './parser.ts';
@@ -57,11 +58,7 @@ export class LinkedFile {
   /** The type that a name means within a scope, e.g. within the message `shop.Order`. */
   findType(name: string, scope: string): TypeDeclaration | undefined {
     if (name.startsWith('.')) return this.#types.get(name.slice(1));
-    let found = this.#found.get(scope);
-    if (!found) {
-      found = new Map();
-      this.#found.set(scope, found);
-    }
+    const found = getOrInsert(this.#found, scope, () => new Map());
     if (!found.has(name)) {
       const around = scope.slice(0, Math.max(0, scope.lastIndexOf('.')));
       const type = this.#types.get(join(scope, name)) ?? (scope === '' ? undefined : this.findType(name, around));

@@ -1,6 +1,6 @@
 /** The message types of a schema, prepared for reading and writing messages. */
 
-import { getOrInsert } from '../../../../base/get-or-insert.ts';
+import { groupBy } from '../../../../base/get-or-insert.ts';
 import { type Features, featureOf, featuresIn } from '../schema/features.ts';
 import type { ExtensionDeclaration, LinkedFile } from '../schema/linker.ts';
 import { type Enum, type Field, findOption, type Message, textOfBytes } from '../schema/model.ts';
@@ -89,13 +89,10 @@ export class MessageTypes {
   }
 
   #extensionsOf(fullName: string): readonly ExtensionDeclaration[] {
-    if (!this.#extensions) {
-      this.#extensions = new Map();
-      for (const extension of this.#linked.extensions) {
-        const extended = this.#linked.findType(extension.type, extension.scope)?.fullName ?? '';
-        getOrInsert(this.#extensions, extended, () => []).push(extension);
-      }
-    }
+    this.#extensions ??= groupBy(
+      this.#linked.extensions,
+      ({ type, scope }) => this.#linked.findType(type, scope)?.fullName ?? '',
+    );
     return this.#extensions.get(fullName) ?? [];
   }
 

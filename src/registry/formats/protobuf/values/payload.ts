@@ -10,6 +10,7 @@
  * The descriptors are read and written by the same code, because their custom options are such messages.
  */
 
+import { attempt } from '../../../../base/errors.ts';
 import { ByteOutput } from '../../avro/output.ts';
 import { parseRecordJson } from '../../json-text.ts';
 import { join } from '../schema/linker.ts';
@@ -70,14 +71,6 @@ export function encodePayload(
   const isReadable = attempt(() => decodePayload(example, file, types)) !== undefined;
   const whole = isReadable ? withUnknownFields(types, type, bytes, example.subarray(earlier.length)) : bytes;
   return Buffer.concat([example.subarray(0, earlier.length), whole]);
-}
-
-function attempt<T>(work: () => T): T | undefined {
-  try {
-    return work();
-  } catch {
-    return undefined;
-  }
 }
 
 interface PlacedMessage {
