@@ -6,8 +6,8 @@ import {
   buildEndQuorumEpochRequest,
   buildVoteRequest,
   endPreVote,
-  handleBeginQuorumEpochResponse,
   handleEndQuorumEpochResponse,
+  handleLeadershipResponse,
   handleVoteResponse,
   logUnexpectedError,
 } from './election/elections.ts';
@@ -340,7 +340,7 @@ export class RaftDriver {
           destination,
           'BeginQuorumEpoch',
           () => buildBeginQuorumEpochRequest(core, voter),
-          (response) => handleBeginQuorumEpochResponse(core, response),
+          (response) => handleLeadershipResponse(core, 'BeginQuorumEpoch', response),
         ),
       );
     }

@@ -325,24 +325,16 @@ export class RaftNode {
     if (this.#core.isStopped) replyOnce({ errorCode: ErrorCode.BROKER_NOT_AVAILABLE });
   }
 
-  handleVote(request: VoteRequest, context: RaftRequestContext, reply: (response: VoteResponseInput) => void): void {
-    reply(this.#answer(() => handleVote(this.#core, request, context)));
+  handleVote(request: VoteRequest, context: RaftRequestContext): VoteResponseInput {
+    return this.#answer(() => handleVote(this.#core, request, context));
   }
 
-  handleBeginQuorumEpoch(
-    request: BeginQuorumEpochRequest,
-    context: RaftRequestContext,
-    reply: (response: BeginQuorumEpochResponseInput) => void,
-  ): void {
-    reply(this.#answer(() => handleBeginQuorumEpoch(this.#core, request, context)));
+  handleBeginQuorumEpoch(request: BeginQuorumEpochRequest, context: RaftRequestContext): BeginQuorumEpochResponseInput {
+    return this.#answer(() => handleBeginQuorumEpoch(this.#core, request, context));
   }
 
-  handleEndQuorumEpoch(
-    request: EndQuorumEpochRequest,
-    context: RaftRequestContext,
-    reply: (response: EndQuorumEpochResponseInput) => void,
-  ): void {
-    reply(this.#answer(() => handleEndQuorumEpoch(this.#core, request, context)));
+  handleEndQuorumEpoch(request: EndQuorumEpochRequest, context: RaftRequestContext): EndQuorumEpochResponseInput {
+    return this.#answer(() => handleEndQuorumEpoch(this.#core, request, context));
   }
 
   /** Handles a Fetch of the metadata topic. Without new data it waits up to maxWaitMs. */
@@ -352,20 +344,12 @@ export class RaftNode {
     );
   }
 
-  handleFetchSnapshot(
-    request: FetchSnapshotRequest,
-    context: RaftRequestContext,
-    reply: (response: FetchSnapshotResponseInput) => void,
-  ): void {
-    reply(this.#answer(() => handleFetchSnapshot(this.#core, request, context)));
+  handleFetchSnapshot(request: FetchSnapshotRequest, context: RaftRequestContext): FetchSnapshotResponseInput {
+    return this.#answer(() => handleFetchSnapshot(this.#core, request, context));
   }
 
-  handleDescribeQuorum(
-    request: DescribeQuorumRequest,
-    context: RaftRequestContext,
-    reply: (response: DescribeQuorumResponseInput) => void,
-  ): void {
-    reply(this.#answer(() => handleDescribeQuorum(this.#core, request, context)));
+  handleDescribeQuorum(request: DescribeQuorumRequest, context: RaftRequestContext): DescribeQuorumResponseInput {
+    return this.#answer(() => handleDescribeQuorum(this.#core, request, context));
   }
 
   /** Responds when the new voter set is committed or rejected. */
@@ -390,12 +374,8 @@ export class RaftNode {
     );
   }
 
-  handleUpdateRaftVoter(
-    request: UpdateRaftVoterRequest,
-    context: RaftRequestContext,
-    reply: (response: UpdateRaftVoterResponseInput) => void,
-  ): void {
-    reply(this.#answer(() => this.#voterChanges.handleUpdate(request, context)));
+  handleUpdateRaftVoter(request: UpdateRaftVoterRequest, context: RaftRequestContext): UpdateRaftVoterResponseInput {
+    return this.#answer(() => this.#voterChanges.handleUpdate(request, context));
   }
 }
 

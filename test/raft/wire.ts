@@ -64,15 +64,45 @@ function wired<Q extends Fields, S extends Fields>(
 }
 
 const DELIVERIES: { readonly [A in keyof WireApis]: Deliver<A> } = {
-  DescribeQuorum: wired(describeQuorumRequest, describeQuorumResponse, 2, (raft) => raft.handleDescribeQuorum),
-  Vote: wired(voteRequest, voteResponse, 2, (raft) => raft.handleVote),
-  BeginQuorumEpoch: wired(beginQuorumEpochRequest, beginQuorumEpochResponse, 1, (raft) => raft.handleBeginQuorumEpoch),
-  EndQuorumEpoch: wired(endQuorumEpochRequest, endQuorumEpochResponse, 1, (raft) => raft.handleEndQuorumEpoch),
+  DescribeQuorum: wired(
+    describeQuorumRequest,
+    describeQuorumResponse,
+    2,
+    (raft) => (request, context, reply) => reply(raft.handleDescribeQuorum(request, context)),
+  ),
+  Vote: wired(
+    voteRequest,
+    voteResponse,
+    2,
+    (raft) => (request, context, reply) => reply(raft.handleVote(request, context)),
+  ),
+  BeginQuorumEpoch: wired(
+    beginQuorumEpochRequest,
+    beginQuorumEpochResponse,
+    1,
+    (raft) => (request, context, reply) => reply(raft.handleBeginQuorumEpoch(request, context)),
+  ),
+  EndQuorumEpoch: wired(
+    endQuorumEpochRequest,
+    endQuorumEpochResponse,
+    1,
+    (raft) => (request, context, reply) => reply(raft.handleEndQuorumEpoch(request, context)),
+  ),
   Fetch: wired(fetchRequest, fetchResponse, 18, (raft) => raft.handleFetch),
-  FetchSnapshot: wired(fetchSnapshotRequest, fetchSnapshotResponse, 1, (raft) => raft.handleFetchSnapshot),
+  FetchSnapshot: wired(
+    fetchSnapshotRequest,
+    fetchSnapshotResponse,
+    1,
+    (raft) => (request, context, reply) => reply(raft.handleFetchSnapshot(request, context)),
+  ),
   AddRaftVoter: wired(addRaftVoterRequest, addRaftVoterResponse, 1, (raft) => raft.handleAddRaftVoter),
   RemoveRaftVoter: wired(removeRaftVoterRequest, removeRaftVoterResponse, 0, (raft) => raft.handleRemoveRaftVoter),
-  UpdateRaftVoter: wired(updateRaftVoterRequest, updateRaftVoterResponse, 0, (raft) => raft.handleUpdateRaftVoter),
+  UpdateRaftVoter: wired(
+    updateRaftVoterRequest,
+    updateRaftVoterResponse,
+    0,
+    (raft) => (request, context, reply) => reply(raft.handleUpdateRaftVoter(request, context)),
+  ),
   // In a real node the broker answers this request, not the raft node.
   ApiVersions: wired(apiVersionsRequest, apiVersionsResponse, 4, () => (_request, _context, reply) => {
     reply({ supportedFeatures: [{ name: 'kraft.version', minVersion: 0, maxVersion: 1 }] });

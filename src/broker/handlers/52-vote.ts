@@ -11,7 +11,7 @@ export const vote = defineHandler({
   listeners: ['controller'],
   needs: [onCluster('CLUSTER_ACTION')],
   handle(services, request, context, reply) {
-    services.kraft.raft.handleVote(request, raftContext(context), reply);
+    reply(services.kraft.raft.handleVote(request, raftContext(context)));
   },
   errorResponse: (error) => ({ errorCode: error.code }),
 });

@@ -12,7 +12,7 @@ export const describeQuorum = defineHandler({
   needs: [onCluster('DESCRIBE')],
   forwarded: true,
   handle(services, request, context, reply) {
-    services.kraft.raft.handleDescribeQuorum(request, raftContext(context), reply);
+    reply(services.kraft.raft.handleDescribeQuorum(request, raftContext(context)));
   },
   errorResponse: (error) => ({ errorCode: error.code, errorMessage: messageWithoutNeed(error) }),
 });

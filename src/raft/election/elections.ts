@@ -265,10 +265,6 @@ export function endPreVote(core: RaftCore): void {
   else core.becomeUnattached(epoch, leaderId);
 }
 
-export function handleBeginQuorumEpochResponse(core: RaftCore, response: BeginQuorumEpochResponse): boolean {
-  return handleLeadershipResponse(core, 'BeginQuorumEpoch', response);
-}
-
 export function handleEndQuorumEpochResponse(
   core: RaftCore,
   voterId: number,
@@ -279,7 +275,7 @@ export function handleEndQuorumEpochResponse(
   return true;
 }
 
-function handleLeadershipResponse(
+export function handleLeadershipResponse(
   core: RaftCore,
   api: string,
   response: BeginQuorumEpochResponse | EndQuorumEpochResponse | VoteResponse,
