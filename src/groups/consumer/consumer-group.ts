@@ -9,7 +9,7 @@ import { MemberCounts } from '../modern/member-counts.ts';
 import { NO_METADATA_HASH } from '../modern/metadata-hash.ts';
 import { ModernGroup } from '../modern/modern-group.ts';
 import { type OffsetOwner, validateMemberCommit, validateMemberFetch } from '../modern/offset-validation.ts';
-import { partitionsOfList, sortedNames, type TopicPartitions } from '../modern/partitions.ts';
+import { NO_PARTITIONS, partitionsOfList, sortedNames, type TopicPartitions } from '../modern/partitions.ts';
 import type { OffsetsToCommit } from '../offsets/commit.ts';
 import type { StoredOffset } from '../offsets/offset-store.ts';
 import type {
@@ -35,8 +35,6 @@ import {
 import { removeMembers } from './membership.ts';
 
 export type ConsumerGroupState = 'Empty' | 'Assigning' | 'Reconciling' | 'Stable';
-
-const NO_PARTITIONS: TopicPartitions = new Map();
 
 const countsBy = (keysOf: (member: ConsumerGroupMember) => readonly string[]) => new MemberCounts(keysOf);
 

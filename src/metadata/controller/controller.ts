@@ -67,7 +67,6 @@ export class Controller {
   #epoch = -1;
   #committedOffset = -1;
   #lastAppendedOffset = -1;
-  #lastAppendMs = 0;
   readonly #pending: PendingReply[] = [];
 
   constructor(options: ControllerOptions) {
@@ -88,11 +87,6 @@ export class Controller {
   /** The state of the active controller, including uncommitted records; undefined on other nodes. */
   get image(): MetadataImage | undefined {
     return this.#state?.image;
-  }
-
-  /** Time of the last append, from clock.monotonicMs(). */
-  get lastAppendMs(): number {
-    return this.#lastAppendMs;
   }
 
   /**
@@ -256,7 +250,6 @@ export class Controller {
       const batch = records.slice(from, from + MAX_RECORDS_PER_BATCH);
       const lastOffset = this.#options.append(this.#epoch, batch.map(encodeMetadataRecord));
       this.#lastAppendedOffset = lastOffset;
-      this.#lastAppendMs = this.#options.clock.monotonicMs();
       for (const [i, record] of batch.entries()) this.#apply(state, record, lastOffset - batch.length + 1 + i);
     }
   }

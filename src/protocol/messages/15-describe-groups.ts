@@ -32,6 +32,5 @@ export const describeGroupsResponse = response('DescribeGroups', 15, '0-6', '5+'
   }),
 }));
 
-export type DescribeGroupsRequest = Decoded<typeof describeGroupsRequest>;
 export type DescribeGroupsResponse = Decoded<typeof describeGroupsResponse>;
 export type DescribeGroupsResponseInput = Input<typeof describeGroupsResponse>;

@@ -60,6 +60,5 @@ export const consumerGroupDescribeResponse = response('ConsumerGroupDescribe', 6
   }),
 }));
 
-export type ConsumerGroupDescribeRequest = Decoded<typeof consumerGroupDescribeRequest>;
 export type ConsumerGroupDescribeResponse = Decoded<typeof consumerGroupDescribeResponse>;
 export type ConsumerGroupDescribeResponseInput = Input<typeof consumerGroupDescribeResponse>;

@@ -54,6 +54,5 @@ export const shareGroupDescribeResponse = response('ShareGroupDescribe', 77, '1'
   }),
 }));
 
-export type ShareGroupDescribeRequest = Decoded<typeof shareGroupDescribeRequest>;
 export type ShareGroupDescribeResponse = Decoded<typeof shareGroupDescribeResponse>;
 export type ShareGroupDescribeResponseInput = Input<typeof shareGroupDescribeResponse>;

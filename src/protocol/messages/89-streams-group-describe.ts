@@ -134,6 +134,5 @@ export const streamsGroupDescribeResponse = response('StreamsGroupDescribe', 89,
   }),
 }));
 
-export type StreamsGroupDescribeRequest = Decoded<typeof streamsGroupDescribeRequest>;
 export type StreamsGroupDescribeResponse = Decoded<typeof streamsGroupDescribeResponse>;
 export type StreamsGroupDescribeResponseInput = Input<typeof streamsGroupDescribeResponse>;
