@@ -22,12 +22,7 @@ import { bootstrapNodes } from './connections/bootstrap.ts';
 import { Network, SLOW_CONNECTION_MS } from './connections/network.ts';
 import { isAuthenticationFailure } from './connections/open-connection.ts';
 import { type ClientEnvironment, defaultEnvironment } from './environment.ts';
-import {
-  ClusterMetadata,
-  FIRST_VERSION_WITH_AUTO_TOPIC_CREATION,
-  FIRST_VERSION_WITH_NULL_TOPICS,
-  topicErrorsEvent,
-} from './metadata.ts';
+import { ClusterMetadata, FIRST_VERSION_WITH_NULL_TOPICS, metadataBody, topicErrorsEvent } from './metadata.ts';
 import { ClientTimers } from './timers.ts';
 
 /** The node for a call: any node, the controller (with KRaft any broker forwards the request), or the broker with an id. */
@@ -301,11 +296,8 @@ export class KafkaClient {
     await this.fetchMetadata([], deadlineMs);
   }
 
-  #anyConnection(deadlineMs: number): Promise<Connection> {
-    return this.#connectionTo(this.#nodes(), deadlineMs);
-  }
-
-  async #connectionTo(nodes: readonly Node[], deadlineMs: number): Promise<Connection> {
+  async #anyConnection(deadlineMs: number): Promise<Connection> {
+    const nodes = this.#nodes();
     for (;;) {
       const node = this.network.leastLoaded(nodes);
       const connection = node === undefined ? undefined : await this.#tryConnect(node, deadlineMs);
@@ -332,10 +324,7 @@ export class KafkaClient {
     const response = await connection.send(
       metadataRequest,
       metadataResponse,
-      (version) => ({
-        topics: topicsField(topics, version),
-        ...(version >= FIRST_VERSION_WITH_AUTO_TOPIC_CREATION ? { allowAutoTopicCreation } : {}),
-      }),
+      (version) => metadataBody(topicsField(topics, version), version, allowAutoTopicCreation),
       { timeoutMs: this.#attemptMs(deadlineMs) },
     );
     throwIfError(response.errorCode);

@@ -1,3 +1,4 @@
+import { getOrInsert } from '../base/get-or-insert.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import type { Connection } from '../network/connection.ts';
 import { isRetriable, isStaleMetadata, notServedByControllers, timeoutError } from '../network/errors.ts';
@@ -112,9 +113,7 @@ class KeyedRun<K, V> {
     const byBroker = new Map<number, Map<string, K>>();
     for (const [id, key] of this.#pending()) {
       const place = this.#places.get(id);
-      if (place === undefined) continue;
-      const keys = byBroker.get(place) ?? new Map<string, K>();
-      byBroker.set(place, keys.set(id, key));
+      if (place !== undefined) getOrInsert(byBroker, place, () => new Map()).set(id, key);
     }
     await Promise.all([...byBroker].map(([brokerId, keys]) => this.#askBroker(brokerId, keys)));
   }

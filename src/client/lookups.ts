@@ -6,7 +6,7 @@ import { findCoordinatorRequest, findCoordinatorResponse } from '../protocol/mes
 import type { KafkaClient } from './client.ts';
 import type { Places } from './keyed-call.ts';
 import { type KeyedCall, keyedCall } from './keyed-call.ts';
-import { FIRST_VERSION_WITH_AUTO_TOPIC_CREATION } from './metadata.ts';
+import { metadataBody } from './metadata.ts';
 import type { TopicPartition } from './types.ts';
 import { partitionName, type Results } from './types.ts';
 
@@ -60,16 +60,9 @@ function lookUpLeaders(client: KafkaClient) {
     connection: Connection,
     timeoutMs: number,
   ): Promise<Places> => {
-    const names = [...new Set([...keys.values()].map((key) => key.topic))];
-    const response = await connection.send(
-      metadataRequest,
-      metadataResponse,
-      (version) => ({
-        topics: names.map((name) => ({ name })),
-        ...(version >= FIRST_VERSION_WITH_AUTO_TOPIC_CREATION ? { allowAutoTopicCreation: false } : {}),
-      }),
-      { timeoutMs },
-    );
+    const named = [...new Set([...keys.values()].map((key) => key.topic))].map((name) => ({ name }));
+    const body = (version: number) => metadataBody(named, version);
+    const response = await connection.send(metadataRequest, metadataResponse, body, { timeoutMs });
     client.takeMetadata(response);
     const topics = new Map(
       response.topics.map(({ name, errorCode, partitions }) => {

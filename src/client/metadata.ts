@@ -8,6 +8,15 @@ import type { LogEvent } from './environment.ts';
 export const FIRST_VERSION_WITH_NULL_TOPICS = 1;
 export const FIRST_VERSION_WITH_AUTO_TOPIC_CREATION = 4;
 
+/** The body of a Metadata request. Older versions have no field for the creation of topics. */
+export function metadataBody(
+  topics: readonly { readonly name: string | null }[] | null,
+  version: number,
+  allowAutoTopicCreation = false,
+) {
+  return version >= FIRST_VERSION_WITH_AUTO_TOPIC_CREATION ? { topics, allowAutoTopicCreation } : { topics };
+}
+
 export interface PartitionMetadata {
   readonly partition: number;
   readonly errorCode: number;
@@ -37,8 +46,6 @@ export class ClusterMetadata {
   brokers: ReadonlyMap<number, Node> = new Map();
   readonly topics = new Map<string, TopicMetadata>();
   readonly #namesById = new Map<Uuid, string>();
-  /** Number of updates. */
-  updates = 0;
 
   get isReady(): boolean {
     return this.brokers.size > 0;
@@ -71,7 +78,6 @@ export class ClusterMetadata {
   }
 
   updateNodes(clusterId: string | null, controllerId: number, nodes: readonly Node[]): void {
-    this.updates++;
     this.clusterId = clusterId;
     this.controllerId = controllerId;
     this.brokers = new Map(nodes.map((node) => [node.id, node]));

@@ -1,6 +1,6 @@
 /** Ways to read the results of calls for many items, in which each item may have failed. */
 import { KafkaError } from '../base/kafka-error.ts';
-import type { Results } from './types.ts';
+import type { Result, Results } from './types.ts';
 
 /** The results without those that failed. */
 export function succeeded<K, V>(results: Results<K, V> | undefined): Map<K, V> {
@@ -17,10 +17,22 @@ export function allSucceeded<K, V>(results: Results<K, V>): Map<K, V> {
 
 /** The result of a call that not every Kafka answers, or not to every user; undefined after a KafkaError. */
 export async function ifAnswered<T>(call: Promise<T>): Promise<T | undefined> {
+  const result = await resultOf(call);
+  return result instanceof KafkaError ? undefined : result;
+}
+
+/** The value of a call, or the KafkaError with which it has failed. Other errors are passed on. */
+export async function resultOf<T>(call: Promise<T>): Promise<Result<T>> {
   try {
     return await call;
   } catch (error) {
-    if (error instanceof KafkaError) return undefined;
+    if (error instanceof KafkaError) return error;
     throw error;
   }
+}
+
+/** Waits for the results of a call. A refusal of the whole call becomes the result of every key. */
+export async function resultsFor<K, V>(keys: readonly K[], call: Promise<Results<K, V>>): Promise<Results<K, V>> {
+  const results = await resultOf(call);
+  return results instanceof KafkaError ? new Map(keys.map((key) => [key, results])) : results;
 }

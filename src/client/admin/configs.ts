@@ -10,7 +10,9 @@ import {
   listConfigResourcesResponse,
 } from '../../protocol/messages/74-list-config-resources.ts';
 import type { KafkaClient, NodeChoice } from '../client.ts';
+import { resultOf } from '../results.ts';
 import type { CallOptions } from '../types.ts';
+import { groupBy } from './by-topic.ts';
 
 const FIRST_VERSION_WITH_RESOURCE_TYPES = 1;
 
@@ -79,15 +81,6 @@ function nodeFor(resource: ConfigResource): NodeChoice {
   return isOfOneBroker ? Number(resource.name) : 'any';
 }
 
-function byNode<T>(items: readonly T[], nodeOf: (item: T) => NodeChoice): Map<NodeChoice, T[]> {
-  const nodes = new Map<NodeChoice, T[]>();
-  for (const item of items) {
-    const node = nodeOf(item);
-    nodes.set(node, [...(nodes.get(node) ?? []), item]);
-  }
-  return nodes;
-}
-
 function resourceKey(resource: ConfigResource): string {
   return `${resource.type}:${resource.name}`;
 }
@@ -109,19 +102,11 @@ export async function describeConfigs(
   resources: readonly ConfigResource[],
   options: DescribeConfigsOptions = {},
 ): Promise<DescribedConfigs[]> {
-  const described = new Map<string, DescribedConfigs>();
-  const groups = [...byNode(resources, (resource) => options.node ?? nodeFor(resource))];
-  await Promise.all(
-    groups.map(async ([node, group]) => {
-      try {
-        for (const result of await describeAt(client, node, group, options))
-          described.set(resourceKey(result.resource), result);
-      } catch (error) {
-        if (!(error instanceof KafkaError)) throw error;
-        for (const resource of group) described.set(resourceKey(resource), { resource, error, entries: [] });
-      }
-    }),
-  );
+  const answers = [...groupBy(resources, (resource) => options.node ?? nodeFor(resource))].map(async ([node, own]) => {
+    const answer = await resultOf(describeAt(client, node, own, options));
+    return answer instanceof KafkaError ? own.map((resource) => ({ resource, error: answer, entries: [] })) : answer;
+  });
+  const described = new Map((await Promise.all(answers)).flat().map((one) => [resourceKey(one.resource), one]));
   return resources.map((resource) => described.get(resourceKey(resource)) ?? unanswered(resource));
 }
 
@@ -186,21 +171,16 @@ export async function incrementalAlterConfigs(
     client.config.usesControllers && resource.type !== ConfigResourceType.BROKER_LOGGER
       ? 'controller'
       : nodeFor(resource);
-  const groups = [...byNode(alterations, nodeOf)];
-  await Promise.all(
-    groups.map(async ([node, group]) => {
-      try {
-        const response = await alterAt(client, node, group, options);
-        for (const result of response.responses) {
-          const resource = { type: result.resourceType, name: result.resourceName };
-          results.set(resourceKey(resource), errorOf(result.errorCode, result.errorMessage));
-        }
-      } catch (error) {
-        if (!(error instanceof KafkaError)) throw error;
-        for (const { resource } of group) results.set(resourceKey(resource), error);
+  const answers = [...groupBy(alterations, nodeOf)].map(async ([node, own]) => {
+    const answer = await resultOf(alterAt(client, node, own, options));
+    if (answer instanceof KafkaError) for (const { resource } of own) results.set(resourceKey(resource), answer);
+    else {
+      for (const { resourceType: type, resourceName: name, errorCode, errorMessage } of answer.responses) {
+        results.set(resourceKey({ type, name }), errorOf(errorCode, errorMessage));
       }
-    }),
-  );
+    }
+  });
+  await Promise.all(answers);
   return alterations.map(({ resource }) => results.get(resourceKey(resource)));
 }
 
@@ -234,22 +214,17 @@ export async function listConfigResources(
   types: readonly number[],
   options: CallOptions = {},
 ): Promise<ConfigResource[]> {
-  const response = await client.call({
+  // Version 0 lists only client metrics; it was the request ListClientMetricsResources.
+  const onlyMetrics = types.length === 1 && types[0] === ConfigResourceType.CLIENT_METRICS;
+  const response = await client.request({
     name: 'listConfigResources',
     node: 'any',
     timeoutMs: options.timeoutMs,
-    attempt: async (connection, timeoutMs) => {
-      // Version 0 lists only client metrics; it was the request ListClientMetricsResources.
-      const onlyMetrics = types.length === 1 && types[0] === ConfigResourceType.CLIENT_METRICS;
-      const answer = await connection.send(
-        listConfigResourcesRequest,
-        listConfigResourcesResponse,
-        (version) => (version < FIRST_VERSION_WITH_RESOURCE_TYPES ? {} : { resourceTypes: types }),
-        { timeoutMs, minVersion: onlyMetrics ? 0 : 1 },
-      );
-      throwIfError(answer.errorCode);
-      return answer;
-    },
+    minVersion: onlyMetrics ? 0 : 1,
+    request: listConfigResourcesRequest,
+    response: listConfigResourcesResponse,
+    body: (_timeoutMs, version) => (version < FIRST_VERSION_WITH_RESOURCE_TYPES ? {} : { resourceTypes: types }),
+    check: ({ errorCode }) => throwIfError(errorCode),
   });
   return response.configResources.map(({ resourceType, resourceName }) => ({ type: resourceType, name: resourceName }));
 }

@@ -1,4 +1,3 @@
-import { KafkaError } from '../../base/kafka-error.ts';
 import { errorOf, namedError, throwIfError } from '../../network/errors.ts';
 import { initProducerIdRequest, initProducerIdResponse } from '../../protocol/messages/22-init-producer-id.ts';
 import { writeTxnMarkersRequest, writeTxnMarkersResponse } from '../../protocol/messages/27-write-txn-markers.ts';
@@ -9,7 +8,8 @@ import {
 import { listTransactionsRequest, listTransactionsResponse } from '../../protocol/messages/66-list-transactions.ts';
 import type { KafkaClient } from '../client.ts';
 import { callCoordinators, callLeaders } from '../lookups.ts';
-import { type CallOptions, partitionName, type Result, type Results, type TopicPartition } from '../types.ts';
+import { resultOf } from '../results.ts';
+import { type CallOptions, partitionName, type Results, type TopicPartition } from '../types.ts';
 import { askEveryBroker } from './every-broker.ts';
 
 export interface TransactionListing {
@@ -31,40 +31,34 @@ export function listTransactions(
   client: KafkaClient,
   options: ListTransactionsOptions = {},
 ): Promise<Results<number, TransactionListing[]>> {
-  return askEveryBroker(client, (brokerId) => listAt(client, brokerId, options));
+  return askEveryBroker(client, (brokerId) => resultOf(listAt(client, brokerId, options)));
 }
 
 async function listAt(
   client: KafkaClient,
   brokerId: number,
   options: ListTransactionsOptions,
-): Promise<Result<TransactionListing[]>> {
+): Promise<TransactionListing[]> {
   const { durationMs = -1, transactionalIdPattern } = options;
-  try {
-    return await client.call({
-      name: 'listTransactions(api=LIST_TRANSACTIONS)',
-      node: brokerId,
-      timeoutMs: options.timeoutMs,
-      attempt: async (connection, timeoutMs) => {
-        const body = {
-          stateFilters: options.states ?? [],
-          producerIdFilters: options.producerIds ?? [],
-          ...(durationMs >= 0 ? { durationFilter: durationMs } : {}),
-          ...(transactionalIdPattern === undefined ? {} : { transactionalIdPattern }),
-        };
-        const answer = await connection.send(listTransactionsRequest, listTransactionsResponse, body, { timeoutMs });
-        throwIfError(answer.errorCode);
-        return answer.transactionStates.map(({ transactionalId, producerId, transactionState }) => ({
-          transactionalId,
-          producerId,
-          state: transactionState,
-        }));
-      },
-    });
-  } catch (error) {
-    if (error instanceof KafkaError) return error;
-    throw error;
-  }
+  const response = await client.request({
+    name: 'listTransactions(api=LIST_TRANSACTIONS)',
+    node: brokerId,
+    timeoutMs: options.timeoutMs,
+    request: listTransactionsRequest,
+    response: listTransactionsResponse,
+    body: () => ({
+      stateFilters: options.states ?? [],
+      producerIdFilters: options.producerIds ?? [],
+      ...(durationMs >= 0 ? { durationFilter: durationMs } : {}),
+      ...(transactionalIdPattern === undefined ? {} : { transactionalIdPattern }),
+    }),
+    check: ({ errorCode }) => throwIfError(errorCode),
+  });
+  return response.transactionStates.map(({ transactionalId, producerId, transactionState }) => ({
+    transactionalId,
+    producerId,
+    state: transactionState,
+  }));
 }
 
 export interface TransactionDescription {
@@ -120,13 +114,12 @@ type AbortSpec = TopicPartition & {
 };
 
 /** Writes an abort marker to the leader of a partition, to end a hanging transaction (KIP-664). */
-export async function abortTransaction(client: KafkaClient, spec: AbortSpec, options: CallOptions = {}): Promise<void> {
+export async function abortTransaction(client: KafkaClient, spec: AbortSpec): Promise<void> {
   const { topic, partition, producerId, producerEpoch, coordinatorEpoch } = spec;
   const name = partitionName(topic, partition);
   const results = await callLeaders(client, [spec], {
     name: 'abortTransaction',
     api: 'WRITE_TXN_MARKERS',
-    timeoutMs: options.timeoutMs,
     attempt: async (connection, _partitions, timeoutMs) => {
       const marker = {
         producerId,
@@ -155,12 +148,10 @@ export interface FencedProducer {
 export function fenceProducers(
   client: KafkaClient,
   transactionalIds: readonly string[],
-  options: CallOptions = {},
 ): Promise<Results<string, FencedProducer>> {
   return callCoordinators(client, 'TRANSACTION', transactionalIds, {
     name: 'fenceProducer',
     api: 'INIT_PRODUCER_ID',
-    timeoutMs: options.timeoutMs,
     attempt: async (connection, ids, timeoutMs) => {
       const results: Results<string, FencedProducer> = new Map();
       for (const transactionalId of ids) {

@@ -1,4 +1,5 @@
 import type { Timer } from '../../base/clock.ts';
+import { getOrInsert } from '../../base/get-or-insert.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { ZERO_UUID } from '../../base/uuid.ts';
 import type { Connection, Node } from '../../network/connection.ts';
@@ -116,9 +117,7 @@ export class ProducerSender {
         this.#refreshMetadata();
         continue;
       }
-      const queues = byLeader.get(leader);
-      if (queues === undefined) byLeader.set(leader, [queue]);
-      else queues.push(queue);
+      getOrInsert(byLeader, leader, () => []).push(queue);
     }
     return byLeader;
   }
@@ -206,9 +205,7 @@ export class ProducerSender {
       const { topic, partition: index } = batch.queue;
       batch.attempts++;
       const data = { index, records: batch.bytesFor(this.#config, batch.queue.identity) };
-      const known = topics.get(topic);
-      if (known === undefined) topics.set(topic, [data]);
-      else known.push(data);
+      getOrInsert(topics, topic, () => []).push(data);
     }
     return [...topics].map(([name, partitionData]) => ({
       name,

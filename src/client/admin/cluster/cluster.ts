@@ -139,15 +139,10 @@ export async function unregisterBroker(
 }
 
 /** Removes the registration of a controller that will not return (new in Kafka 4.4). */
-export async function unregisterController(
-  client: KafkaClient,
-  controllerId: number,
-  options: CallOptions = {},
-): Promise<void> {
+export async function unregisterController(client: KafkaClient, controllerId: number): Promise<void> {
   await client.request({
     ...UNREGISTRATION,
     name: 'unregisterController',
-    timeoutMs: options.timeoutMs,
     request: unregisterControllerRequest,
     response: unregisterControllerResponse,
     body: () => ({ controllerId }),

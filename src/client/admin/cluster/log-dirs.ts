@@ -1,4 +1,4 @@
-import { KafkaError } from '../../../base/kafka-error.ts';
+import type { KafkaError } from '../../../base/kafka-error.ts';
 import { errorOf, namedError } from '../../../network/errors.ts';
 import {
   alterReplicaLogDirsRequest,
@@ -10,8 +10,9 @@ import {
   describeLogDirsResponse,
 } from '../../../protocol/messages/35-describe-log-dirs.ts';
 import type { KafkaClient } from '../../client.ts';
-import type { CallOptions, Result, Results } from '../../types.ts';
-import { partitionsByTopic } from '../by-topic.ts';
+import { resultOf, resultsFor } from '../../results.ts';
+import type { CallOptions, Results, TopicPartition } from '../../types.ts';
+import { groupBy, partitionsByTopic } from '../by-topic.ts';
 
 interface ReplicaInfo {
   readonly sizeBytes: number;
@@ -39,7 +40,7 @@ export async function describeLogDirs(
   brokerIds: readonly number[],
   options: DescribeOptions = {},
 ): Promise<Results<number, LogDirDescription[]>> {
-  const described = brokerIds.map(async (id) => [id, await describeAt(client, id, options)] as const);
+  const described = brokerIds.map(async (id) => [id, await resultOf(describeAt(client, id, options))] as const);
   return new Map(await Promise.all(described));
 }
 
@@ -47,23 +48,18 @@ async function describeAt(
   client: KafkaClient,
   brokerId: number,
   options: DescribeOptions,
-): Promise<Result<LogDirDescription[]>> {
-  try {
-    const response = await client.request({
-      name: 'describeLogDirs',
-      node: brokerId,
-      timeoutMs: options.timeoutMs,
-      request: describeLogDirsRequest,
-      response: describeLogDirsResponse,
-      body: () => ({ topics: options.includeReplicas === false ? [] : null }),
-    });
-    // Up to version 2 a broker refuses the request with an empty response.
-    if (response.results.length > 0) return response.results.map(logDirDescription);
-    return errorOf(response.errorCode) ?? namedError('CLUSTER_AUTHORIZATION_FAILED');
-  } catch (error) {
-    if (error instanceof KafkaError) return error;
-    throw error;
-  }
+): Promise<LogDirDescription[]> {
+  const response = await client.request({
+    name: 'describeLogDirs',
+    node: brokerId,
+    timeoutMs: options.timeoutMs,
+    request: describeLogDirsRequest,
+    response: describeLogDirsResponse,
+    body: () => ({ topics: options.includeReplicas === false ? [] : null }),
+  });
+  // Up to version 2 a broker refuses the request with an empty response.
+  if (response.results.length > 0) return response.results.map(logDirDescription);
+  throw errorOf(response.errorCode) ?? namedError('CLUSTER_AUTHORIZATION_FAILED');
 }
 
 function logDirDescription(dir: DescribeLogDirsResponse['results'][number]): LogDirDescription {
@@ -82,57 +78,37 @@ function logDirDescription(dir: DescribeLogDirsResponse['results'][number]): Log
   return { logDir, error: errorOf(dir.errorCode), replicas, totalBytes, usableBytes, isCordoned };
 }
 
-interface ReplicaInDirectory {
-  readonly topic: string;
-  readonly partition: number;
-  readonly brokerId: number;
-}
-
-type ReplicaMove = ReplicaInDirectory & { readonly logDir: string };
+type ReplicaMove = TopicPartition & { readonly brokerId: number; readonly logDir: string };
 
 /** Moves replicas to log directories of their brokers; results by `topic-partition-broker`. */
 export async function alterReplicaLogDirs(
   client: KafkaClient,
   moves: readonly ReplicaMove[],
-  options: CallOptions = {},
 ): Promise<Results<string, undefined>> {
-  const results: Results<string, undefined> = new Map();
-  const brokerIds = [...new Set(moves.map((move) => move.brokerId))];
-  await Promise.all(
-    brokerIds.map(async (brokerId) => {
-      const brokerMoves = moves.filter((move) => move.brokerId === brokerId);
-      const keyOf = (topic: string, partition: number): string => `${topic}-${partition}-${brokerId}`;
-      try {
-        const response = await alterAt(client, brokerId, brokerMoves, options);
-        for (const { topicName, partitions } of response.results) {
-          for (const { partitionIndex, errorCode } of partitions) {
-            results.set(keyOf(topicName, partitionIndex), errorOf(errorCode));
-          }
-        }
-      } catch (error) {
-        if (!(error instanceof KafkaError)) throw error;
-        for (const { topic, partition } of brokerMoves) results.set(keyOf(topic, partition), error);
-      }
-    }),
-  );
-  return results;
+  const answers = [...groupBy(moves, ({ brokerId }) => brokerId)].map(([brokerId, own]) => {
+    const keys = own.map(({ topic, partition }) => `${topic}-${partition}-${brokerId}`);
+    return resultsFor(keys, alterAt(client, brokerId, own));
+  });
+  return new Map((await Promise.all(answers)).flatMap((results) => [...results]));
 }
 
-function alterAt(client: KafkaClient, brokerId: number, moves: readonly ReplicaMove[], options: CallOptions) {
-  const paths = [...new Set(moves.map((move) => move.logDir))];
-  const dirs = paths.map((path) => ({
+async function alterAt(client: KafkaClient, brokerId: number, moves: readonly ReplicaMove[]) {
+  const dirs = [...groupBy(moves, ({ logDir }) => logDir)].map(([path, own]) => ({
     path,
-    topics: partitionsByTopic(moves.filter((move) => move.logDir === path)).map(([name, partitions]) => ({
-      name,
-      partitions,
-    })),
+    topics: partitionsByTopic(own).map(([name, partitions]) => ({ name, partitions })),
   }));
-  return client.request({
+  const response = await client.request({
     name: 'alterReplicaLogDirs',
     node: brokerId,
-    timeoutMs: options.timeoutMs,
     request: alterReplicaLogDirsRequest,
     response: alterReplicaLogDirsResponse,
     body: () => ({ dirs }),
   });
+  const results: Results<string, undefined> = new Map();
+  for (const { topicName, partitions } of response.results) {
+    for (const { partitionIndex, errorCode } of partitions) {
+      results.set(`${topicName}-${partitionIndex}-${brokerId}`, errorOf(errorCode));
+    }
+  }
+  return results;
 }

@@ -32,11 +32,10 @@ export function removeGroupMembers(
   client: KafkaClient,
   groupId: string,
   removed: readonly GroupMember[],
-  options: CallOptions = {},
 ): Promise<Results<string, undefined>> {
   const reason = 'member was removed by an admin';
   const members = removed.map(({ memberId, groupInstanceId }) => ({ memberId, groupInstanceId, reason }));
-  return groupCall(client, 'leaveGroup', 'LEAVE_GROUP', groupId, options, async (connection, timeoutMs) => {
+  return groupCall(client, 'leaveGroup', 'LEAVE_GROUP', groupId, {}, async (connection, timeoutMs) => {
     const response = await connection.send(leaveGroupRequest, leaveGroupResponse, { groupId, members }, { timeoutMs });
     return (
       errorOf(response.errorCode) ??

@@ -1,8 +1,12 @@
-import type { Connection } from '../../../network/connection.ts';
 import { errorOf } from '../../../network/errors.ts';
 import { offsetCommitRequest, offsetCommitResponse } from '../../../protocol/messages/08-offset-commit.ts';
-import { offsetFetchRequest, offsetFetchResponse } from '../../../protocol/messages/09-offset-fetch.ts';
+import {
+  type OffsetFetchResponse,
+  offsetFetchRequest,
+  offsetFetchResponse,
+} from '../../../protocol/messages/09-offset-fetch.ts';
 import { offsetDeleteRequest, offsetDeleteResponse } from '../../../protocol/messages/47-offset-delete.ts';
+import type { Decoded } from '../../../protocol/schema.ts';
 import type { KafkaClient } from '../../client.ts';
 import { callCoordinators } from '../../lookups.ts';
 import { type CallOptions, partitionName, type Result, type Results, type TopicPartition } from '../../types.ts';
@@ -39,12 +43,19 @@ export function listConsumerGroupOffsets(
     name: 'listConsumerGroupOffsets',
     api: 'OFFSET_FETCH',
     timeoutMs: options.timeoutMs,
-    attempt: (connection, ids, timeoutMs) => {
-      const brokerGroups = new Map(ids.map((id) => [id, groups.get(id)]));
-      const version = connection.versions.choose(offsetFetchRequest, { maxVersion: LAST_VERSION_WITH_NAMES });
-      return version < FIRST_VERSION_WITH_SEVERAL_GROUPS
-        ? fetchOneByOne(connection, brokerGroups, timeoutMs)
-        : fetchBatched(connection, brokerGroups, timeoutMs);
+    attempt: async (connection, ids, timeoutMs) => {
+      const wanted = ids.map((groupId) => ({ groupId, topics: topicsToFetch(groups.get(groupId)) }));
+      const bounds = { timeoutMs, maxVersion: LAST_VERSION_WITH_NAMES };
+      if (connection.versions.choose(offsetFetchRequest, bounds) >= FIRST_VERSION_WITH_SEVERAL_GROUPS) {
+        const response = await connection.send(offsetFetchRequest, offsetFetchResponse, { groups: wanted }, bounds);
+        return new Map(response.groups.map((group) => [group.groupId, offsetsOf(group.errorCode, group.topics)]));
+      }
+      const results: Results<string, GroupOffsets> = new Map();
+      for (const body of wanted) {
+        const response = await connection.send(offsetFetchRequest, offsetFetchResponse, body, bounds);
+        results.set(body.groupId, offsetsOf(response.errorCode, response.topics));
+      }
+      return results;
     },
   });
 }
@@ -54,50 +65,7 @@ function topicsToFetch(partitions: readonly TopicPartition[] | undefined) {
   return partitionsByTopic(partitions).map(([name, partitionIndexes]) => ({ name, partitionIndexes }));
 }
 
-async function fetchBatched(
-  connection: Connection,
-  groups: ReadonlyMap<string, readonly TopicPartition[] | undefined>,
-  timeoutMs: number,
-): Promise<Results<string, GroupOffsets>> {
-  const response = await connection.send(
-    offsetFetchRequest,
-    offsetFetchResponse,
-    {
-      groups: [...groups].map(([groupId, partitions]) => ({ groupId, topics: topicsToFetch(partitions) })),
-    },
-    { timeoutMs, maxVersion: LAST_VERSION_WITH_NAMES },
-  );
-  return new Map(response.groups.map((group) => [group.groupId, offsetsOf(group.errorCode, group.topics)]));
-}
-
-async function fetchOneByOne(
-  connection: Connection,
-  groups: ReadonlyMap<string, readonly TopicPartition[] | undefined>,
-  timeoutMs: number,
-): Promise<Results<string, GroupOffsets>> {
-  const results: Results<string, GroupOffsets> = new Map();
-  for (const [groupId, partitions] of groups) {
-    const body = {
-      groupId,
-      topics: topicsToFetch(partitions),
-    };
-    const bounds = { timeoutMs, maxVersion: FIRST_VERSION_WITH_SEVERAL_GROUPS - 1 };
-    const response = await connection.send(offsetFetchRequest, offsetFetchResponse, body, bounds);
-    results.set(groupId, offsetsOf(response.errorCode, response.topics));
-  }
-  return results;
-}
-
-interface FetchedTopic {
-  readonly name: string;
-  readonly partitions: readonly {
-    readonly partitionIndex: number;
-    readonly committedOffset: number;
-    readonly committedLeaderEpoch: number;
-    readonly metadata: string | null;
-    readonly errorCode: number;
-  }[];
-}
+type FetchedTopic = Pick<OffsetFetchResponse['topics'][number], 'name' | 'partitions'>;
 
 // A partition with an error is left out, as in Kafka's Admin client, unless a retry may help.
 function offsetsOf(errorCode: number, topics: readonly FetchedTopic[]): Result<GroupOffsets> {
@@ -121,12 +89,7 @@ function offsetsOf(errorCode: number, topics: readonly FetchedTopic[]): Result<G
 const RETRIABLE_ERRORS = new Set(['COORDINATOR_LOAD_IN_PROGRESS', 'COORDINATOR_NOT_AVAILABLE', 'NOT_COORDINATOR']);
 
 /** Results by partition, or the error after which the whole group must be tried again. */
-function partitionResults(
-  topics: readonly {
-    readonly name: string;
-    readonly partitions: readonly { readonly partitionIndex: number; readonly errorCode: number }[];
-  }[],
-): Result<Results<string, undefined>> {
+function partitionResults(topics: Decoded<typeof offsetDeleteResponse>['topics']): Result<Results<string, undefined>> {
   const results: Results<string, undefined> = new Map();
   for (const { name, partitions } of topics) {
     for (const { partitionIndex, errorCode } of partitions) {

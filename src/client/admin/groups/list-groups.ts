@@ -52,20 +52,17 @@ export async function listGroups(client: KafkaClient, options: ListGroupsOptions
 
 async function listAt(client: KafkaClient, brokerId: number, options: ListGroupsOptions): Promise<GroupListing[]> {
   const { states = [], types = [], protocolTypes = [] } = options;
-  const response = await client.call({
+  const response = await client.request({
     name: options.callName ?? 'listGroups',
     node: brokerId,
     timeoutMs: options.timeoutMs,
-    attempt: async (connection, timeoutMs) => {
-      const version = connection.versions.choose(listGroupsRequest);
-      const body = {
-        ...(states.length > 0 ? { statesFilter: states } : {}),
-        ...(types.length > 0 ? { typesFilter: typesFor(version, types) } : {}),
-      };
-      const answer = await connection.send(listGroupsRequest, listGroupsResponse, body, { timeoutMs });
-      throwIfError(answer.errorCode);
-      return answer;
-    },
+    request: listGroupsRequest,
+    response: listGroupsResponse,
+    body: (_timeoutMs, version) => ({
+      ...(states.length > 0 ? { statesFilter: states } : {}),
+      ...(types.length > 0 ? { typesFilter: typesFor(version, types) } : {}),
+    }),
+    check: ({ errorCode }) => throwIfError(errorCode),
   });
   return response.groups
     .filter((group) => protocolTypes.length === 0 || protocolTypes.includes(group.protocolType))

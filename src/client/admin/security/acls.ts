@@ -68,15 +68,10 @@ export async function describeAcls(
 }
 
 /** Creates access control entries. Returns undefined or the error for each ACL, in order. */
-export async function createAcls(
-  client: KafkaClient,
-  acls: readonly Acl[],
-  options: CallOptions = {},
-): Promise<(KafkaError | undefined)[]> {
+export async function createAcls(client: KafkaClient, acls: readonly Acl[]): Promise<(KafkaError | undefined)[]> {
   const response = await client.request({
     name: 'createAcls',
     node: 'any',
-    timeoutMs: options.timeoutMs,
     servedByControllers: true,
     request: createAclsRequest,
     response: createAclsResponse,
@@ -99,15 +94,10 @@ export interface DeletedAcl {
 }
 
 /** Deletes the entries that match filters. Returns the matched entries or the error for each filter, in order. */
-export async function deleteAcls(
-  client: KafkaClient,
-  filters: readonly AclFilter[],
-  options: CallOptions = {},
-): Promise<Result<DeletedAcl[]>[]> {
+export async function deleteAcls(client: KafkaClient, filters: readonly AclFilter[]): Promise<Result<DeletedAcl[]>[]> {
   const response = await client.request({
     name: 'deleteAcls',
     node: 'any',
-    timeoutMs: options.timeoutMs,
     servedByControllers: true,
     request: deleteAclsRequest,
     response: deleteAclsResponse,

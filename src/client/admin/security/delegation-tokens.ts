@@ -98,16 +98,10 @@ export async function createDelegationToken(client: KafkaClient, token: NewToken
 }
 
 /** Renews a token, with -1 for the broker's `delegation.token.expiry.time.ms`. Resolves to the new expiry time. */
-export async function renewDelegationToken(
-  client: KafkaClient,
-  hmac: Uint8Array,
-  renewPeriodMs = -1,
-  options: CallOptions = {},
-): Promise<number> {
+export async function renewDelegationToken(client: KafkaClient, hmac: Uint8Array, renewPeriodMs = -1): Promise<number> {
   const response = await client.request({
     name: 'renewDelegationToken',
     node: 'any',
-    timeoutMs: options.timeoutMs,
     request: renewDelegationTokenRequest,
     response: renewDelegationTokenResponse,
     body: () => ({ hmac, renewPeriodMs }),
@@ -120,12 +114,10 @@ export async function expireDelegationToken(
   client: KafkaClient,
   hmac: Uint8Array,
   expiryTimePeriodMs = -1,
-  options: CallOptions = {},
 ): Promise<number> {
   const response = await client.request({
     name: 'expireDelegationToken',
     node: 'any',
-    timeoutMs: options.timeoutMs,
     request: expireDelegationTokenRequest,
     response: expireDelegationTokenResponse,
     body: () => ({ hmac, expiryTimePeriodMs }),
@@ -137,12 +129,10 @@ export async function expireDelegationToken(
 export async function describeDelegationTokens(
   client: KafkaClient,
   users?: readonly string[],
-  options: CallOptions = {},
 ): Promise<DelegationToken[]> {
   const response = await client.request({
     name: 'describeDelegationToken',
     node: 'any',
-    timeoutMs: options.timeoutMs,
     request: describeDelegationTokenRequest,
     response: describeDelegationTokenResponse,
     body: () => ({ owners: users?.map(toWire) ?? null }),

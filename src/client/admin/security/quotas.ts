@@ -74,7 +74,6 @@ function entityKey(entity: QuotaEntity): string {
 export async function alterClientQuotas(
   client: KafkaClient,
   alterations: readonly QuotaAlteration[],
-  options: CallOptions = {},
 ): Promise<(KafkaError | undefined)[]> {
   const entries = alterations.map(({ entity, ops }) => ({
     entity: [...entity].map(([entityType, entityName]) => ({ entityType, entityName })),
@@ -82,7 +81,6 @@ export async function alterClientQuotas(
   }));
   const response = await requestOfController(client, {
     name: 'alterClientQuotas',
-    timeoutMs: options.timeoutMs,
     request: alterClientQuotasRequest,
     response: alterClientQuotasResponse,
     body: () => ({ entries, validateOnly: false }),

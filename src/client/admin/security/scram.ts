@@ -10,7 +10,7 @@ import {
   alterUserScramCredentialsResponse,
 } from '../../../protocol/messages/51-alter-user-scram-credentials.ts';
 import type { KafkaClient } from '../../client.ts';
-import type { CallOptions, Results } from '../../types.ts';
+import type { Results } from '../../types.ts';
 import { requestOfController } from '../controller-call.ts';
 
 /** SCRAM mechanisms with Kafka's numbers. */
@@ -25,12 +25,10 @@ export interface ScramCredentialInfo {
 export async function describeUserScramCredentials(
   client: KafkaClient,
   users: readonly string[],
-  options: CallOptions = {},
 ): Promise<Results<string, ScramCredentialInfo[]>> {
   const response = await client.request({
     name: 'describeUserScramCredentials',
     node: 'any',
-    timeoutMs: options.timeoutMs,
     request: describeUserScramCredentialsRequest,
     response: describeUserScramCredentialsResponse,
     body: () => ({ users: users.length === 0 ? null : users.map((name) => ({ name })) }),
@@ -88,12 +86,10 @@ export async function alterUserScramCredentials(
   client: KafkaClient,
   upsertions: readonly (ScramUpsertion | StoredUpsertion)[],
   deletions: readonly ScramDeletion[],
-  options: CallOptions = {},
 ): Promise<Results<string, undefined>> {
   const upserted = await Promise.all(upsertions.map((upsertion) => salted(client, upsertion)));
   const response = await requestOfController(client, {
     name: 'alterUserScramCredentials',
-    timeoutMs: options.timeoutMs,
     request: alterUserScramCredentialsRequest,
     response: alterUserScramCredentialsResponse,
     body: () => ({

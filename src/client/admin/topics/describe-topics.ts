@@ -8,7 +8,7 @@ import {
   describeTopicPartitionsResponse,
 } from '../../../protocol/messages/75-describe-topic-partitions.ts';
 import type { KafkaClient } from '../../client.ts';
-import { FIRST_VERSION_WITH_AUTO_TOPIC_CREATION } from '../../metadata.ts';
+import { metadataBody } from '../../metadata.ts';
 import type { CallOptions, Results, Uuid } from '../../types.ts';
 
 export interface TopicPartitionInfo {
@@ -121,13 +121,12 @@ function mergeTopic(described: Map<string, DescribedTopic>, topic: DescribedTopi
 }
 
 /** Describes topics by id. An unknown id has the result UNKNOWN_TOPIC_ID. */
-export async function describeTopicsById(
+export function describeTopicsById(
   client: KafkaClient,
   topicIds: readonly Uuid[],
-  options: CallOptions = {},
 ): Promise<Results<Uuid, TopicDescription>> {
   const topics = topicIds.map((topicId) => ({ topicId, name: null }));
-  return describeThroughMetadata(client, topics, options, (topic) => topic.topicId);
+  return describeThroughMetadata(client, topics, {}, (topic) => topic.topicId);
 }
 
 async function describeThroughMetadata(
@@ -142,10 +141,7 @@ async function describeThroughMetadata(
     timeoutMs: options.timeoutMs,
     request: metadataRequest,
     response: metadataResponse,
-    body: (_timeoutMs, version) => ({
-      topics,
-      ...(version >= FIRST_VERSION_WITH_AUTO_TOPIC_CREATION ? { allowAutoTopicCreation: false } : {}),
-    }),
+    body: (_timeoutMs, version) => metadataBody(topics, version),
   });
   client.takeMetadata(response);
   const nodeOf = nodesOf(client);

@@ -4,7 +4,7 @@ import { errorOf, isRetriable, timeoutError } from '../../../network/errors.ts';
 import { listOffsetsRequest, listOffsetsResponse } from '../../../protocol/messages/02-list-offsets.ts';
 import { metadataRequest, metadataResponse } from '../../../protocol/messages/03-metadata.ts';
 import type { KafkaClient } from '../../client.ts';
-import { FIRST_VERSION_WITH_AUTO_TOPIC_CREATION } from '../../metadata.ts';
+import { metadataBody } from '../../metadata.ts';
 import type { CallOptions } from '../../types.ts';
 import { askEveryBroker } from '../every-broker.ts';
 import { OffsetSpec } from './offsets.ts';
@@ -62,15 +62,10 @@ async function findObstacle(
   names: readonly string[],
   timeoutMs: number,
 ): Promise<Obstacle | undefined> {
-  const metadata = await connection.send(
-    metadataRequest,
-    metadataResponse,
-    (version) => ({
-      topics: names.map((name) => ({ name })),
-      ...(version >= FIRST_VERSION_WITH_AUTO_TOPIC_CREATION ? { allowAutoTopicCreation: false } : {}),
-    }),
-    { timeoutMs },
-  );
+  const named = names.map((name) => ({ name }));
+  const metadata = await connection.send(metadataRequest, metadataResponse, (version) => metadataBody(named, version), {
+    timeoutMs,
+  });
   const topics = [];
   for (const { name, errorCode, partitions } of metadata.topics) {
     const error = errorOf(errorCode);

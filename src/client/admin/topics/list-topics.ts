@@ -15,20 +15,14 @@ export async function listTopics(
   client: KafkaClient,
   options: CallOptions & { readonly listInternal?: boolean } = {},
 ): Promise<TopicListing[]> {
-  const response = await client.call({
+  const response = await client.request({
     name: 'listTopics',
     node: 'any',
     timeoutMs: options.timeoutMs,
-    attempt: async (connection, timeoutMs) => {
-      const answer = await connection.send(
-        metadataRequest,
-        metadataResponse,
-        (version) => ({ topics: version < FIRST_VERSION_WITH_NULL_TOPICS ? [] : null }),
-        { timeoutMs },
-      );
-      throwIfError(answer.errorCode);
-      return answer;
-    },
+    request: metadataRequest,
+    response: metadataResponse,
+    body: (_timeoutMs, version) => ({ topics: version < FIRST_VERSION_WITH_NULL_TOPICS ? [] : null }),
+    check: ({ errorCode }) => throwIfError(errorCode),
   });
   client.takeMetadata(response);
   return response.topics

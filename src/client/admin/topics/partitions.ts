@@ -22,7 +22,6 @@ export async function electLeaders(
   client: KafkaClient,
   electionType: number,
   partitions: readonly TopicPartition[] | undefined,
-  options: CallOptions = {},
 ): Promise<Results<string, undefined>> {
   const topicPartitions =
     partitions === undefined
@@ -30,7 +29,6 @@ export async function electLeaders(
       : partitionsByTopic(partitions).map(([topic, numbers]) => ({ topic, partitions: numbers }));
   const response = await requestOfController(client, {
     name: 'electLeaders',
-    timeoutMs: options.timeoutMs,
     servedByControllers: true,
     request: electLeadersRequest,
     response: electLeadersResponse,
@@ -98,7 +96,6 @@ export interface PartitionReassignment extends TopicPartition {
 export async function listPartitionReassignments(
   client: KafkaClient,
   partitions?: readonly TopicPartition[] | undefined,
-  options: CallOptions = {},
 ): Promise<PartitionReassignment[]> {
   const topics =
     partitions === undefined
@@ -106,7 +103,6 @@ export async function listPartitionReassignments(
       : partitionsByTopic(partitions).map(([name, partitionIndexes]) => ({ name, partitionIndexes }));
   const response = await requestOfController(client, {
     name: 'listPartitionReassignments',
-    timeoutMs: options.timeoutMs,
     servedByControllers: true,
     request: listPartitionReassignmentsRequest,
     response: listPartitionReassignmentsResponse,

@@ -42,11 +42,11 @@ export interface TopicChangeOptions extends CallOptions {
 async function withQuotaRetries<T>(
   client: KafkaClient,
   options: TopicChangeOptions,
-  change: (isDue: (name: string) => boolean, options: TopicChangeOptions) => Promise<Results<string, T>>,
+  change: (isDue: (name: string) => boolean, timeoutMs: number | undefined) => Promise<Results<string, T>>,
 ): Promise<Results<string, T>> {
   const { clock } = client.environment;
   const deadlineMs = clock.nowMs() + (options.timeoutMs ?? client.config.defaultApiTimeoutMs);
-  const results = await change(() => true, options);
+  const results = await change(() => true, options.timeoutMs);
   const isThrottled = (name: string): boolean => isError(results.get(name), 'THROTTLING_QUOTA_EXCEEDED');
   while (options.retryOnQuotaViolation !== false && [...results.keys()].some(isThrottled)) {
     // The call itself waits for the pause that the response has named.
@@ -54,7 +54,7 @@ async function withQuotaRetries<T>(
     const timeoutMs = deadlineMs - clock.nowMs();
     if (timeoutMs <= 0) break;
     try {
-      for (const [name, result] of await change(isThrottled, { ...options, timeoutMs })) results.set(name, result);
+      for (const [name, result] of await change(isThrottled, timeoutMs)) results.set(name, result);
     } catch (error) {
       if (isError(error, 'REQUEST_TIMED_OUT')) break;
       throw error;
@@ -73,37 +73,22 @@ export function createTopics(
   topics: readonly NewTopic[],
   options: TopicChangeOptions = {},
 ): Promise<Results<string, CreatedTopic>> {
-  return withQuotaRetries(client, options, (isDue, attempt) =>
-    requestTopics(
-      client,
-      topics.filter(({ name }) => isDue(name)),
-      attempt,
-    ),
-  );
-}
-
-async function requestTopics(
-  client: KafkaClient,
-  topics: readonly NewTopic[],
-  options: TopicChangeOptions,
-): Promise<Results<string, CreatedTopic>> {
-  const response = await requestOfController(client, {
-    name: 'createTopics',
-    timeoutMs: options.timeoutMs,
-    request: createTopicsRequest,
-    response: createTopicsResponse,
-    body: (timeoutMs) => ({
-      topics: topics.map(creatableTopic),
-      timeoutMs,
-      validateOnly: false,
-    }),
-    errorCodes: (answer) => answer.topics.map((topic) => topic.errorCode),
+  return withQuotaRetries(client, options, async (isDue, callMs) => {
+    const due = topics.filter(({ name }) => isDue(name));
+    const response = await requestOfController(client, {
+      name: 'createTopics',
+      timeoutMs: callMs,
+      request: createTopicsRequest,
+      response: createTopicsResponse,
+      body: (timeoutMs) => ({ topics: due.map(creatableTopic), timeoutMs, validateOnly: false }),
+      errorCodes: (answer) => answer.topics.map((topic) => topic.errorCode),
+    });
+    const results = missingTopics<CreatedTopic>(due.map((topic) => topic.name));
+    for (const { name, errorCode, errorMessage, topicId, numPartitions, replicationFactor } of response.topics) {
+      results.set(name, errorOf(errorCode, errorMessage) ?? { topicId, numPartitions, replicationFactor });
+    }
+    return results;
   });
-  const results = missingTopics<CreatedTopic>(topics.map((topic) => topic.name));
-  for (const { name, errorCode, errorMessage, topicId, numPartitions, replicationFactor } of response.topics) {
-    results.set(name, errorOf(errorCode, errorMessage) ?? { topicId, numPartitions, replicationFactor });
-  }
-  return results;
 }
 
 function creatableTopic(topic: NewTopic) {
@@ -129,36 +114,29 @@ export function deleteTopics(
   topics: readonly string[],
   options: TopicChangeOptions & { readonly topicIds?: ReadonlyMap<string, Uuid> } = {},
 ): Promise<Results<string, undefined>> {
-  return withQuotaRetries(client, options, (isDue, attempt) =>
-    requestDeletion(client, topics.filter(isDue), options.topicIds, attempt),
-  );
-}
-
-async function requestDeletion(
-  client: KafkaClient,
-  topics: readonly string[],
-  topicIds: ReadonlyMap<string, Uuid> | undefined,
-  options: CallOptions,
-): Promise<Results<string, undefined>> {
+  const { topicIds } = options;
   const named = (name: string) => (topicIds ? { name: null, topicId: topicIds.get(name) ?? ZERO_UUID } : { name });
   const nameOfId = new Map(Array.from(topicIds ?? [], ([name, topicId]) => [topicId, name]));
-  const response = await requestOfController(client, {
-    name: 'deleteTopics',
-    timeoutMs: options.timeoutMs,
-    ...(topicIds && { minVersion: FIRST_VERSION_WITH_TOPIC_IDS }),
-    request: deleteTopicsRequest,
-    response: deleteTopicsResponse,
-    body: (timeoutMs, version) =>
-      version >= FIRST_VERSION_WITH_TOPIC_IDS
-        ? { topics: topics.map(named), timeoutMs }
-        : { topicNames: topics, timeoutMs },
-    errorCodes: (answer) => answer.responses.map((topic) => topic.errorCode),
+  return withQuotaRetries(client, options, async (isDue, callMs) => {
+    const due = topics.filter(isDue);
+    const response = await requestOfController(client, {
+      name: 'deleteTopics',
+      timeoutMs: callMs,
+      ...(topicIds && { minVersion: FIRST_VERSION_WITH_TOPIC_IDS }),
+      request: deleteTopicsRequest,
+      response: deleteTopicsResponse,
+      body: (timeoutMs, version) =>
+        version >= FIRST_VERSION_WITH_TOPIC_IDS
+          ? { topics: due.map(named), timeoutMs }
+          : { topicNames: due, timeoutMs },
+      errorCodes: (answer) => answer.responses.map((topic) => topic.errorCode),
+    });
+    const results = missingTopics<undefined>(due);
+    for (const { name, topicId, errorCode, errorMessage } of response.responses) {
+      results.set(nameOfId.get(topicId) ?? name ?? '', errorOf(errorCode, errorMessage));
+    }
+    return results;
   });
-  const results = missingTopics<undefined>(topics);
-  for (const { name, topicId, errorCode, errorMessage } of response.responses) {
-    results.set(nameOfId.get(topicId) ?? name ?? '', errorOf(errorCode, errorMessage));
-  }
-  return results;
 }
 
 /** Increases the number of partitions of topics; success is undefined. */
@@ -167,35 +145,28 @@ export function createPartitions(
   topics: ReadonlyMap<string, NewPartitions>,
   options: TopicChangeOptions = {},
 ): Promise<Results<string, undefined>> {
-  return withQuotaRetries(client, options, (isDue, attempt) =>
-    requestPartitions(client, new Map([...topics].filter(([name]) => isDue(name))), attempt),
-  );
-}
-
-async function requestPartitions(
-  client: KafkaClient,
-  topics: ReadonlyMap<string, NewPartitions>,
-  options: TopicChangeOptions,
-): Promise<Results<string, undefined>> {
-  const response = await requestOfController(client, {
-    name: 'createPartitions',
-    timeoutMs: options.timeoutMs,
-    request: createPartitionsRequest,
-    response: createPartitionsResponse,
-    body: (timeoutMs) => ({
-      topics: [...topics].map(([name, { totalCount, newAssignments }]) => ({
-        name,
-        count: totalCount,
-        assignments: newAssignments?.map((brokerIds) => ({ brokerIds })) ?? null,
-      })),
-      timeoutMs,
-      validateOnly: false,
-    }),
-    errorCodes: (answer) => answer.results.map((topic) => topic.errorCode),
+  return withQuotaRetries(client, options, async (isDue, callMs) => {
+    const due = [...topics].filter(([name]) => isDue(name));
+    const response = await requestOfController(client, {
+      name: 'createPartitions',
+      timeoutMs: callMs,
+      request: createPartitionsRequest,
+      response: createPartitionsResponse,
+      body: (timeoutMs) => ({
+        topics: due.map(([name, { totalCount, newAssignments }]) => ({
+          name,
+          count: totalCount,
+          assignments: newAssignments?.map((brokerIds) => ({ brokerIds })) ?? null,
+        })),
+        timeoutMs,
+        validateOnly: false,
+      }),
+      errorCodes: (answer) => answer.results.map((topic) => topic.errorCode),
+    });
+    const results = missingTopics<undefined>(due.map(([name]) => name));
+    for (const { name, errorCode, errorMessage } of response.results) {
+      results.set(name, errorOf(errorCode, errorMessage));
+    }
+    return results;
   });
-  const results = missingTopics<undefined>([...topics.keys()]);
-  for (const { name, errorCode, errorMessage } of response.results) {
-    results.set(name, errorOf(errorCode, errorMessage));
-  }
-  return results;
 }

@@ -78,10 +78,6 @@ export class ClassicMember implements Membership {
     return { memberId: this.#memberId, generationId: this.#generationId, groupInstanceId };
   }
 
-  get owned(): readonly TopicPartition[] {
-    return this.#owned;
-  }
-
   start(): void {
     this.#running = this.#run();
   }

@@ -1,7 +1,7 @@
-import { getOrInsert } from '../../../base/get-or-insert.ts';
 import { consumerProtocolAssignment, consumerProtocolSubscription } from '../../../protocol/consumer-protocol.ts';
 import { Reader } from '../../../protocol/reader.ts';
 import { Writer } from '../../../protocol/writer.ts';
+import { partitionsByTopic } from '../../admin/by-topic.ts';
 import type { KafkaClient } from '../../client.ts';
 import type { TopicPartition } from '../../types.ts';
 import type { Assignor, AssignorMember } from './assignors.ts';
@@ -11,11 +11,7 @@ const SUBSCRIPTION_VERSION = 3;
 const ASSIGNMENT_VERSION = 3;
 
 function grouped(partitions: readonly TopicPartition[]): { topic: string; partitions: number[] }[] {
-  const topics = new Map<string, number[]>();
-  for (const { topic, partition } of partitions) {
-    getOrInsert(topics, topic, () => []).push(partition);
-  }
-  return [...topics].map(([topic, numbers]) => ({ topic, partitions: numbers }));
+  return partitionsByTopic(partitions).map(([topic, numbers]) => ({ topic, partitions: numbers }));
 }
 
 function flat(topics: readonly { topic: string; partitions: readonly number[] }[]): TopicPartition[] {

@@ -89,10 +89,6 @@ export class ConsumerMember implements Membership {
     return { memberId: this.#memberId, generationId: this.#epoch, groupInstanceId };
   }
 
-  get owned(): readonly TopicPartition[] {
-    return this.#owned;
-  }
-
   start(): void {
     this.#running = this.#run();
   }

@@ -1,12 +1,12 @@
 import { messageOf } from '../../../base/errors.ts';
 import { ClientError, configError, isRetriable } from '../../../network/errors.ts';
-import type { RecordCursor } from '../../../records/record-cursor.ts';
 import type { KafkaClient } from '../../client.ts';
 import { type ConfigDefinitions, ConfigValues } from '../../config-parser.ts';
 import type { ClientEnvironment } from '../../environment.ts';
 import { isDenial } from '../../refusals/denials.ts';
 import { Pause } from '../../timers.ts';
 import { partitionName, type TopicPartition } from '../../types.ts';
+import type { RecordVisitor } from '../fetch-partition.ts';
 import { Fetcher } from '../fetcher.ts';
 import { ClassicMember } from './classic-member.ts';
 import { ConsumerMember } from './consumer-member.ts';
@@ -66,9 +66,6 @@ export interface GroupConsumerOptions {
   readonly mayCommit?: () => boolean;
 }
 
-/** Called for each record; the result false stops the poll after it. */
-export type VisitRecord = (cursor: RecordCursor, topic: string, partition: number) => unknown;
-
 /**
  * A consumer that shares topics with the other members of its group, like Java's KafkaConsumer with `subscribe`. It
  * supports the classic and the consumer protocol (`group.protocol`). Reading starts at the committed offsets, or by
@@ -88,7 +85,6 @@ export class GroupConsumer {
   readonly #stateChange: Pause;
   readonly #commitPause: Pause;
   #owned: readonly TopicPartition[] = [];
-  #isReading = false;
   /** Number of polls that delivered records, and how many of them a commit covers. */
   #pollCount = 0;
   #committedPollCount = 0;
@@ -160,10 +156,10 @@ export class GroupConsumer {
    * Calls `visit` for each available record and returns their number. Waits up to `timeoutMs` for the first record.
    * Rejects with KafkaError when the membership or a fetch has failed.
    */
-  async poll(timeoutMs: number, visit: VisitRecord, maxRecords?: number): Promise<number> {
-    if (this.#failure === undefined && !this.#isReading) await this.#stateChange.wait(timeoutMs);
+  async poll(timeoutMs: number, visit: RecordVisitor, maxRecords?: number): Promise<number> {
+    if (this.#failure === undefined && this.#owned.length === 0) await this.#stateChange.wait(timeoutMs);
     if (this.#failure !== undefined) throw this.#failure.error;
-    if (!this.#isReading) return 0;
+    if (this.#owned.length === 0) return 0;
     const count = await this.#fetcher.poll(timeoutMs, visit, maxRecords);
     if (count > 0) this.#pollCount++;
     return count;
@@ -246,14 +242,12 @@ export class GroupConsumer {
     this.#fetcher.assign(
       partitions.map(({ topic, partition }) => committed.get(partitionName(topic, partition)) ?? { topic, partition }),
     );
-    this.#isReading = partitions.length > 0;
     this.#listener.partitionsAssigned?.(added);
     this.#stateChange.wake();
   }
 
   #setOwned(partitions: readonly TopicPartition[]): void {
     this.#owned = partitions;
-    this.#isReading = partitions.length > 0;
     this.#fetcher.assign(partitions);
   }
 

@@ -19,7 +19,6 @@ export interface MembershipListener {
 /** Membership in a consumer group. Both protocols maintain it in the background. */
 export interface Membership {
   readonly generation: Generation;
-  readonly owned: readonly TopicPartition[];
   start(): void;
   /**
    * Leaves the group; a static member only stops. Resolves when the coordinator has answered, when no coordinator is

@@ -1,9 +1,9 @@
-import { getOrInsert } from '../../../base/get-or-insert.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { serverError } from '../../../network/errors.ts';
-import { ErrorCode, errorNameOf } from '../../../protocol/error-codes.ts';
+import { ErrorCode } from '../../../protocol/error-codes.ts';
 import { offsetCommitRequest, offsetCommitResponse } from '../../../protocol/messages/08-offset-commit.ts';
 import { offsetFetchRequest, offsetFetchResponse } from '../../../protocol/messages/09-offset-fetch.ts';
+import { byTopic, partitionsByTopic } from '../../admin/by-topic.ts';
 import type { KafkaClient } from '../../client.ts';
 import { withDeniedTopic } from '../../refusals/denials.ts';
 import { partitionName, type TopicPartition } from '../../types.ts';
@@ -29,14 +29,6 @@ const FIRST_VERSION_WITH_REQUIRE_STABLE = 7;
 const FIRST_VERSION_WITH_SEVERAL_GROUPS = 8;
 const FIRST_VERSION_WITH_MEMBER_EPOCH = 9;
 
-function byTopic<T extends TopicPartition, R>(items: readonly T[], make: (item: T) => R): Map<string, R[]> {
-  const topics = new Map<string, R[]>();
-  for (const item of items) {
-    getOrInsert(topics, item.topic, () => []).push(make(item));
-  }
-  return topics;
-}
-
 /** Reads and writes the committed offsets of a group that this client is a member of. */
 export class GroupOffsets {
   readonly #client: KafkaClient;
@@ -51,11 +43,14 @@ export class GroupOffsets {
   async commit(offsets: readonly PartitionOffset[], generation: Generation, timeoutMs: number): Promise<void> {
     if (offsets.length === 0) return;
     await this.#coordinator.retry(timeoutMs, async () => {
-      const topics = byTopic(offsets, ({ partition, offset, leaderEpoch = -1 }) => ({
-        partitionIndex: partition,
-        committedOffset: offset,
-        committedLeaderEpoch: leaderEpoch,
-        committedMetadata: '',
+      const topics = [...byTopic(offsets)].map(([name, own]) => ({
+        name,
+        partitions: own.map(({ partition, offset, leaderEpoch = -1 }) => ({
+          partitionIndex: partition,
+          committedOffset: offset,
+          committedLeaderEpoch: leaderEpoch,
+          committedMetadata: '',
+        })),
       }));
       const response = await this.#coordinator.send(
         offsetCommitRequest,
@@ -65,7 +60,7 @@ export class GroupOffsets {
           generationIdOrMemberEpoch: generation.generationId,
           memberId: generation.memberId,
           groupInstanceId: generation.groupInstanceId,
-          topics: [...topics].map(([name, partitions]) => ({ name, partitions })),
+          topics,
         },
         NAMES_ONLY,
       );
@@ -84,10 +79,7 @@ export class GroupOffsets {
   ): Promise<Map<string, PartitionOffset>> {
     const committed = new Map<string, PartitionOffset>();
     if (partitions.length === 0) return committed;
-    const topics = [...byTopic(partitions, ({ partition }) => partition)].map(([name, partitionIndexes]) => ({
-      name,
-      partitionIndexes,
-    }));
+    const topics = partitionsByTopic(partitions).map(([name, partitionIndexes]) => ({ name, partitionIndexes }));
     await this.#coordinator.retry(this.#client.config.defaultApiTimeoutMs, async () => {
       const groupId = this.#coordinator.key;
       const version = await this.#fetchVersion();
@@ -133,11 +125,4 @@ export function isFenced(error: unknown): boolean {
   return error instanceof KafkaError && FENCED.has(error.errorName);
 }
 
-const FENCED = new Set(
-  [
-    ErrorCode.UNKNOWN_MEMBER_ID,
-    ErrorCode.ILLEGAL_GENERATION,
-    ErrorCode.FENCED_MEMBER_EPOCH,
-    ErrorCode.STALE_MEMBER_EPOCH,
-  ].map((code): string => errorNameOf(code)),
-);
+const FENCED = new Set(['UNKNOWN_MEMBER_ID', 'ILLEGAL_GENERATION', 'FENCED_MEMBER_EPOCH', 'STALE_MEMBER_EPOCH']);

@@ -15,6 +15,7 @@ export class Subscription {
   readonly #request: SubscriptionRequest;
   readonly #allowAutoCreate: boolean;
   #topics: readonly string[];
+  /** Number of partitions of each topic that exists. */
   #partitionCounts = new Map<string, number>();
   #snapshot = '';
 
@@ -28,11 +29,6 @@ export class Subscription {
   /** The topic names; for a pattern, those that matched at the last refresh. */
   get topics(): readonly string[] {
     return this.#topics;
-  }
-
-  /** Number of partitions of each topic that exists. */
-  get partitionCounts(): ReadonlyMap<string, number> {
-    return this.#partitionCounts;
   }
 
   /** True when a topic with a given name does not exist yet. */

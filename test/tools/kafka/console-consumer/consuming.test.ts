@@ -1,7 +1,7 @@
 /** Goal: the console consumer ends when Kafka's does, with the same messages, and waits for a slow reader. */
 import { describe, expect, test } from 'vitest';
+import type { RecordVisitor } from '../../../../src/client/consumer/fetch-partition.ts';
 import type { RecordCursor } from '../../../../src/client/consumer/fetcher.ts';
-import type { VisitRecord } from '../../../../src/client/consumer/group/group-consumer.ts';
 import { namedError } from '../../../../src/network/errors.ts';
 import { BatchBuilder } from '../../../../src/records/batch-builder.ts';
 import { RecordCursor as Cursor } from '../../../../src/records/record-cursor.ts';
@@ -30,7 +30,7 @@ class ListedSource implements RecordSource {
     this.#cursor = cursor;
   }
 
-  async poll(timeoutMs: number, visit: VisitRecord, maxRecords = Number.POSITIVE_INFINITY): Promise<number> {
+  async poll(timeoutMs: number, visit: RecordVisitor, maxRecords = Number.POSITIVE_INFINITY): Promise<number> {
     this.polls++;
     let count = 0;
     while (!this.#isEmpty && count < maxRecords) {
