@@ -80,7 +80,7 @@ export interface Tool {
   /** The options of a tool whose parser, jopt-simple, ignores words that are left over. The other parsers refuse them. */
   readonly options?: OptionDeclarations;
   /** True when the tool answers `--output json` with a document. Other tools print records or a report line by line. */
-  readonly answersInJson?: true;
+  readonly answersInJson?: true | undefined;
   /** Runs with the arguments after the tool's name; resolves to the exit code. May throw {@link ToolExit}. */
   run(argv: readonly string[], io: ToolIo): Promise<number>;
 }

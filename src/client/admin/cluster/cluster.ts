@@ -149,18 +149,14 @@ export async function unregisterController(client: KafkaClient, controllerId: nu
   });
 }
 
-/** The ApiVersions response of a node. */
-export interface NodeApiVersionsDescription {
+export interface NodeApiVersions {
   readonly node: Node;
   /** API key -> versions, in the order of the response. */
-  readonly apiVersions: ReadonlyMap<number, { readonly minVersion: number; readonly maxVersion: number }>;
+  readonly versions: ReadonlyMap<number, { readonly minVersion: number; readonly maxVersion: number }> | Error;
 }
 
 /** The API versions of every node, or the error when it cannot be reached; sorted by node id. */
-export async function describeApiVersions(
-  client: KafkaClient,
-  options: CallOptions = {},
-): Promise<{ readonly node: Node; readonly versions: NodeApiVersionsDescription | Error }[]> {
+export async function describeApiVersions(client: KafkaClient, options: CallOptions = {}): Promise<NodeApiVersions[]> {
   const { nodes } = await describeCluster(client, options);
   if (!client.metadata.isReady) client.metadata.updateNodes(null, -1, nodes);
   client.adoptBootstrapConnections();
@@ -169,7 +165,7 @@ export async function describeApiVersions(
     sorted.map(async (node) => {
       try {
         const { versions } = await client.network.connect(node);
-        return { node, versions: { node, apiVersions: versions.apiVersions } };
+        return { node, versions: versions.apiVersions };
       } catch (error) {
         return { node, versions: asError(error) };
       }

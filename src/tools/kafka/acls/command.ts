@@ -1,12 +1,13 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { addressOf, withAdmin } from '../../shared/connection/admin-session.ts';
 import { javaMessageOf, javaTrace, reasonOf } from '../../shared/java/errors.ts';
-import { type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
-import { type Tool, ToolExit } from '../../shared/tool.ts';
+import { type CommandLineSpec, joptTool } from '../../shared/options/command-line.ts';
+import { ToolExit } from '../../shared/tool.ts';
 import { ACLS_OPTIONS, type AclsLine } from './options.ts';
 
 const SPEC: CommandLineSpec<typeof ACLS_OPTIONS> = {
   name: 'kafka-acls',
+  answersInJson: true,
   options: ACLS_OPTIONS,
   helpSentence: 'This tool helps to manage acls on kafka.',
   parserErrors: 'message and usage',
@@ -61,26 +62,20 @@ function reasonForPeople(error: unknown): string {
   return `this cluster does not check ACLs, so everybody may do everything. Start it with --acls, or with ${config}`;
 }
 
-export const tool: Tool = {
-  name: 'kafka-acls',
-  options: SPEC.options,
-  answersInJson: true,
-  async run(argv, io) {
-    const line = parseCommandLine(SPEC, argv, io);
-    check(line);
-    try {
-      await withAdmin(io, addressOf(line), async (admin) => {
-        const { addAcls, listAcls, removeAcls } = await import('./actions.ts');
-        const run = { admin, line, io };
-        if (line.has('add')) await addAcls(run);
-        else if (line.has('remove')) await removeAcls(run);
-        else await listAcls(run);
-      });
-      return 0;
-    } catch (error) {
-      if (error instanceof ToolExit) throw error;
-      const stdout = `Error while executing ACL command: ${javaMessageOf(error)}\n${javaTrace(error)}\n\n`;
-      throw new ToolExit(1, { stdout, reason: reasonForPeople(error) });
-    }
-  },
-};
+export const tool = joptTool(SPEC, async (line, io) => {
+  check(line);
+  try {
+    await withAdmin(io, addressOf(line), async (admin) => {
+      const { addAcls, listAcls, removeAcls } = await import('./actions.ts');
+      const run = { admin, line, io };
+      if (line.has('add')) await addAcls(run);
+      else if (line.has('remove')) await removeAcls(run);
+      else await listAcls(run);
+    });
+    return 0;
+  } catch (error) {
+    if (error instanceof ToolExit) throw error;
+    const stdout = `Error while executing ACL command: ${javaMessageOf(error)}\n${javaTrace(error)}\n\n`;
+    throw new ToolExit(1, { stdout, reason: reasonForPeople(error) });
+  }
+});

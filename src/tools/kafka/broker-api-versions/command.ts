@@ -1,18 +1,24 @@
 import { safeLine } from '../../../base/text/escape.ts';
 import { describeApiVersions } from '../../../client/admin/cluster/cluster.ts';
 import { orMessageAndTrace, withAdmin } from '../../shared/connection/admin-session.ts';
-import { JavaException, javaMessageOf } from '../../shared/java/errors.ts';
+import { JavaException } from '../../shared/java/errors.ts';
 import { printJson } from '../../shared/json-output.ts';
-import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
+import { type CommandLine, type CommandLineSpec, joptTool } from '../../shared/options/command-line.ts';
 import { draw, terminalTable } from '../../shared/terminal/terminal.ts';
-import type { Tool, ToolIo } from '../../shared/tool.ts';
-import { apiVersionsOf, apiVersionsText, type NodeVersionRanges } from '../../shared/versions/api-versions-text.ts';
+import type { ToolIo } from '../../shared/tool.ts';
+import {
+  apiVersionsOf,
+  nodeText,
+  nodeVersionsJson,
+  nodeVersionsText,
+} from '../../shared/versions/api-versions-text.ts';
 import { BROKER_API_VERSIONS_OPTIONS } from './options.ts';
 
 type ApiVersionsLine = CommandLine<typeof BROKER_API_VERSIONS_OPTIONS>;
 
 const SPEC: CommandLineSpec<typeof BROKER_API_VERSIONS_OPTIONS> = {
   name: 'kafka-broker-api-versions',
+  answersInJson: true,
   options: BROKER_API_VERSIONS_OPTIONS,
   helpSentence: 'This tool helps to retrieve broker version information.',
   parserErrors: 'message and trace',
@@ -33,35 +39,18 @@ async function printVersions(line: ApiVersionsLine, io: ToolIo): Promise<void> {
       const text = `Request METADATA failed on brokers [${addresses.join(', ')}]`;
       throw new JavaException('java.lang.RuntimeException', text, { cause: error });
     });
-    const documents: unknown[] = [];
+    if (line.output === 'json') return printJson(io, nodes.map(nodeVersionsJson));
     for (const { node, versions } of nodes) {
-      const name = `${node.host}:${node.port} (id: ${node.id} rack: ${node.rack ?? 'null'} isFenced: false)`;
-      if (versions instanceof Error) {
-        if (line.output === 'json') documents.push({ node, error: versions.message });
-        else io.stdout.write(`${name} -> ERROR: ${javaMessageOf(versions)}\n`);
-        continue;
-      }
-      const ranges: NodeVersionRanges = versions.apiVersions;
-      if (line.output === 'json') documents.push({ node, apis: apiVersionsOf(ranges) });
-      else if (io.terminal.stdout) {
-        const rows = apiVersionsOf(ranges).map((api) => [String(api.key), api.name, api.versions, api.usable]);
-        draw(
-          io,
-          `${safeLine(name)}\n${await terminalTable(['Key', 'Request', 'Versions', 'Usable'], rows, io.columns)}`,
-        );
-      } else io.stdout.write(`${name} -> ${apiVersionsText(ranges)}\n`);
+      if (io.terminal.stdout && !(versions instanceof Error)) {
+        const rows = apiVersionsOf(versions).map((api) => [String(api.key), api.name, api.versions, api.usable]);
+        const table = await terminalTable(['Key', 'Request', 'Versions', 'Usable'], rows, io.columns);
+        draw(io, `${safeLine(nodeText(node))}\n${table}`);
+      } else io.stdout.write(nodeVersionsText({ node, versions }));
     }
-    if (line.output === 'json') printJson(io, documents);
   });
 }
 
-export const tool: Tool = {
-  name: 'kafka-broker-api-versions',
-  options: SPEC.options,
-  answersInJson: true,
-  async run(argv, io) {
-    const line = parseCommandLine(SPEC, argv, io);
-    line.require('bootstrap-server');
-    return orMessageAndTrace(() => printVersions(line, io));
-  },
-};
+export const tool = joptTool(SPEC, async (line, io) => {
+  line.require('bootstrap-server');
+  return orMessageAndTrace(() => printVersions(line, io));
+});

@@ -8,13 +8,11 @@ import {
   listConfigResources,
 } from '../../../client/admin/configs.ts';
 import type { KafkaClient } from '../../../client/index.ts';
-import { type AdminRun, addressOf, messageAndTrace, openAdmin } from '../../shared/connection/admin-session.ts';
+import { type AdminRun, addressOf, messageAndTrace, runAdminCommand } from '../../shared/connection/admin-session.ts';
 import { illegalArgument } from '../../shared/java/errors.ts';
-import { commandFailed } from '../../shared/java/log-line.ts';
 import { printJson } from '../../shared/json-output.ts';
-import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
+import { type CommandLine, type CommandLineSpec, joptTool } from '../../shared/options/command-line.ts';
 import { writeTable } from '../../shared/terminal/terminal.ts';
-import type { Tool } from '../../shared/tool.ts';
 import { printLine } from '../../shared/tool.ts';
 import { CLIENT_METRICS_OPTIONS } from './options.ts';
 
@@ -22,6 +20,7 @@ type MetricsLine = CommandLine<typeof CLIENT_METRICS_OPTIONS>;
 
 const SPEC: CommandLineSpec<typeof CLIENT_METRICS_OPTIONS> = {
   name: 'kafka-client-metrics',
+  answersInJson: true,
   options: CLIENT_METRICS_OPTIONS,
   helpSentence: 'This tool helps to manipulate and describe client metrics configurations.',
   parserErrors: 'message and usage',
@@ -155,27 +154,19 @@ async function list({ admin, line, io }: Run): Promise<void> {
 
 const RUN = { alter, delete: remove, describe, list };
 
-export const tool: Tool = {
-  name: 'kafka-client-metrics',
-  options: SPEC.options,
-  answersInJson: true,
-  async run(argv, io) {
-    const line = parseCommandLine(SPEC, argv, io);
-    try {
-      check(line);
-    } catch (error) {
-      throw messageAndTrace(error);
-    }
-    const admin = await openAdmin(io, addressOf(line)).catch((error: unknown) => {
-      throw messageAndTrace(error);
-    });
-    try {
+export const tool = joptTool(SPEC, async (line, io) => {
+  try {
+    check(line);
+  } catch (error) {
+    throw messageAndTrace(error);
+  }
+  return runAdminCommand(
+    io,
+    addressOf(line),
+    'client metrics command',
+    'org.apache.kafka.tools.ClientMetricsCommand',
+    async (admin) => {
       await RUN[ACTIONS.find((action) => line.has(action)) ?? 'list']({ admin, line, io });
-      return 0;
-    } catch (error) {
-      return commandFailed(io, 'client metrics command', error, 'org.apache.kafka.tools.ClientMetricsCommand');
-    } finally {
-      admin.close();
-    }
-  },
-};
+    },
+  );
+});

@@ -6,6 +6,7 @@ import {
   unregisterController,
 } from '../../../client/admin/cluster/cluster.ts';
 import {
+  addressOf,
   asExecution,
   orMessageAndTrace,
   type SubcommandRun,
@@ -17,9 +18,10 @@ import { printJson } from '../../shared/json-output.ts';
 import { type ArgparseSpec, parseArgparse } from '../../shared/options/argparse/command.ts';
 import { argparseUsage } from '../../shared/options/argparse/help.ts';
 import type { ParsedArguments } from '../../shared/options/argparse/parser.ts';
+import { printDeprecation } from '../../shared/options/command-config.ts';
 import { writeTable } from '../../shared/terminal/terminal.ts';
 import { type Tool, ToolExit, type ToolIo } from '../../shared/tool.ts';
-import { apiVersionsOf, apiVersionsText } from '../../shared/versions/api-versions-text.ts';
+import { nodeVersionsJson, nodeVersionsText } from '../../shared/versions/api-versions-text.ts';
 import { CLUSTER_PARSER } from './options.ts';
 
 const SPEC: ArgparseSpec = {
@@ -119,23 +121,8 @@ async function listEndpoints({ admin, parsed, io }: SubcommandRun): Promise<void
 
 async function apiVersions({ admin, parsed, io }: SubcommandRun): Promise<void> {
   const nodes = await asExecution(describeApiVersions(admin));
-  if (parsed.output === 'json') {
-    printJson(
-      io,
-      nodes.map(({ node, versions }) =>
-        versions instanceof Error
-          ? { node, error: versions.message }
-          : { node, apis: apiVersionsOf(versions.apiVersions) },
-      ),
-    );
-    return;
-  }
-  for (const { node, versions } of nodes) {
-    const name = `${node.host}:${node.port} (id: ${node.id} rack: ${node.rack ?? 'null'} isFenced: false)`;
-    const text =
-      versions instanceof Error ? `ERROR: ${javaMessageOf(versions)}` : apiVersionsText(versions.apiVersions);
-    io.stdout.write(`${name} -> ${text}\n`);
-  }
+  if (parsed.output === 'json') printJson(io, nodes.map(nodeVersionsJson));
+  else for (const node of nodes) io.stdout.write(nodeVersionsText(node));
 }
 
 const RUN: Readonly<Record<string, (run: SubcommandRun) => Promise<void>>> = {
@@ -153,9 +140,7 @@ function configFileOf(parsed: ParsedArguments, io: ToolIo): string | undefined {
     const text = '--config and --command-config cannot be specified together.';
     throw new ToolExit(1, { stderr: `${argparseUsage(CLUSTER_PARSER)}kafka-cluster: error: ${text}\n` });
   }
-  io.stdout.write(
-    'Option --config has been deprecated and will be removed in a future version. Use --command-config instead.\n',
-  );
+  printDeprecation(io, 'config', 'command-config');
   return before;
 }
 
@@ -164,11 +149,7 @@ export const tool: Tool = {
   answersInJson: true,
   async run(argv, io) {
     const parsed = parseArgparse(SPEC, argv, io);
-    const address = {
-      bootstrapServer: parsed.valueOf('bootstrap-server'),
-      bootstrapController: parsed.valueOf('bootstrap-controller'),
-      commandConfig: configFileOf(parsed, io),
-    };
+    const address = { ...addressOf(parsed), commandConfig: configFileOf(parsed, io) };
     return orMessageAndTrace(() =>
       withAdmin(io, address, async (admin) => {
         await RUN[parsed.subcommand ?? '']?.({ admin, parsed, io });

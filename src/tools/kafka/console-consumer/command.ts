@@ -6,9 +6,9 @@ import type { RecordSource } from '../../shared/console/message-loop.ts';
 import { formatterOf } from '../../shared/formatters/formatters.ts';
 import { constructionFailure, illegalArgument, type JavaException } from '../../shared/java/errors.ts';
 import { javaRegex } from '../../shared/java/regex.ts';
-import { type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
+import { type CommandLineSpec, joptTool } from '../../shared/options/command-line.ts';
 import { watchOpenTransactions } from '../../shared/records/open-transactions.ts';
-import type { Tool, ToolIo } from '../../shared/tool.ts';
+import type { ToolIo } from '../../shared/tool.ts';
 import { CONSOLE_CONSUMER_OPTIONS } from './options.ts';
 import { type ConsumerSettings, readSettings } from './settings.ts';
 
@@ -88,22 +88,17 @@ async function openSource(settings: ConsumerSettings, io: ToolIo): Promise<Recor
 }
 
 /** kafka-console-consumer. A timeout and a failed poll are logged but still end with exit code 0, like in Kafka. */
-export const tool: Tool = {
-  name: 'kafka-console-consumer',
-  options: SPEC.options,
-  async run(argv, io) {
-    const line = parseCommandLine(SPEC, argv, io);
-    return runConsole(line, io, LOGGER, async () => {
-      const settings = readSettings(line, io);
-      const formatter = await formatterOf(line, io);
-      const { partition, properties, timeoutMs } = settings;
-      return async () => ({
-        source: await openConstructed(settings, io),
-        formatter,
-        timeoutMs,
-        onError: line.has('skip-message-on-error') ? 'skipping' : undefined,
-        commits: partition === undefined && properties.get('enable.auto.commit')?.trim().toLowerCase() !== 'false',
-      });
+export const tool = joptTool(SPEC, async (line, io) => {
+  return runConsole(line, io, LOGGER, async () => {
+    const settings = readSettings(line, io);
+    const formatter = await formatterOf(line, io);
+    const { partition, properties, timeoutMs } = settings;
+    return async () => ({
+      source: await openConstructed(settings, io),
+      formatter,
+      timeoutMs,
+      onError: line.has('skip-message-on-error') ? 'skipping' : undefined,
+      commits: partition === undefined && properties.get('enable.auto.commit')?.trim().toLowerCase() !== 'false',
     });
-  },
-};
+  });
+});

@@ -4,10 +4,10 @@ import { exceptionName } from '../../../network/errors.ts';
 import { clientEnvironment } from '../../shared/connection/client-logger.ts';
 import { EndRequest } from '../../shared/end-request.ts';
 import { constructionFailure, illegalArgument, JavaException, javaTrace } from '../../shared/java/errors.ts';
-import { type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
+import { type CommandLineSpec, joptTool } from '../../shared/options/command-line.ts';
 import { JoptError } from '../../shared/options/jopt-error.ts';
 import { NO_PROGRESS, type Progress, startProgress } from '../../shared/terminal/progress.ts';
-import type { Tool, ToolIo } from '../../shared/tool.ts';
+import type { ToolIo } from '../../shared/tool.ts';
 import { LineFormatError, LineMessageReader } from './line-message-reader.ts';
 import { CONSOLE_PRODUCER_OPTIONS } from './options.ts';
 import { DeliveryReport, LineProducer } from './producing.ts';
@@ -94,22 +94,17 @@ async function produceWithProgress(progress: Progress, line: ProducerLine, io: T
   return endRequest.exitCode ?? 1;
 }
 
-export const tool: Tool = {
-  name: 'kafka-console-producer',
-  options: SPEC.options,
-  async run(argv, io) {
-    const line = parseCommandLine(SPEC, argv, io);
-    try {
-      checkLine(line, io);
-      return await produce(line, io);
-    } catch (error) {
-      if (error instanceof JoptError) io.stderr.write(`${error.message}\n`);
-      else if (isExpected(error)) io.stderr.write(`${traceHead(error)}\n`);
-      else throw error;
-      return 1;
-    }
-  },
-};
+export const tool = joptTool(SPEC, async (line, io) => {
+  try {
+    checkLine(line, io);
+    return await produce(line, io);
+  } catch (error) {
+    if (error instanceof JoptError) io.stderr.write(`${error.message}\n`);
+    else if (isExpected(error)) io.stderr.write(`${traceHead(error)}\n`);
+    else throw error;
+    return 1;
+  }
+});
 
 function isExpected(error: unknown): boolean {
   return error instanceof Error && error.name !== 'ToolExit' && !(error instanceof TypeError);

@@ -8,8 +8,8 @@ import type { MessageFormatter } from '../../shared/formatters/formatter.ts';
 import { formatterOf } from '../../shared/formatters/formatters.ts';
 import { constructionFailure, illegalArgument } from '../../shared/java/errors.ts';
 import { clusterNames } from '../../shared/names/cluster-names.ts';
-import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
-import type { Tool, ToolIo } from '../../shared/tool.ts';
+import { type CommandLine, type CommandLineSpec, joptTool } from '../../shared/options/command-line.ts';
+import type { ToolIo } from '../../shared/tool.ts';
 import { ShareNotes } from './notes.ts';
 import { CONSOLE_SHARE_CONSUMER_OPTIONS } from './options.ts';
 
@@ -116,15 +116,10 @@ async function open(line: Line, properties: Properties, formatter: MessageFormat
   };
 }
 
-export const tool: Tool = {
-  name: 'kafka-console-share-consumer',
-  options: SPEC.options,
-  async run(argv, io) {
-    const line = parseCommandLine(SPEC, argv, io);
-    return runConsole(line, io, LOGGER, async () => {
-      const properties = propertiesOf(line, io);
-      const formatter = await formatterOf(line, io);
-      return () => open(line, properties, formatter, io);
-    });
-  },
-};
+export const tool = joptTool(SPEC, async (line, io) => {
+  return runConsole(line, io, LOGGER, async () => {
+    const properties = propertiesOf(line, io);
+    const formatter = await formatterOf(line, io);
+    return () => open(line, properties, formatter, io);
+  });
+});

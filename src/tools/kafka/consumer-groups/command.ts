@@ -14,9 +14,9 @@ import { noGroupsSentence } from '../../shared/groups/list.ts';
 import { timeProblem } from '../../shared/groups/times.ts';
 import { printJson } from '../../shared/json-output.ts';
 import { clusterNames } from '../../shared/names/cluster-names.ts';
-import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
+import { type CommandLine, type CommandLineSpec, joptTool } from '../../shared/options/command-line.ts';
 import { canAsk } from '../../shared/terminal/terminal.ts';
-import type { Tool, ToolIo } from '../../shared/tool.ts';
+import type { ToolIo } from '../../shared/tool.ts';
 import { deleteConsumerGroups, resetOffsets } from './changes.ts';
 import { describeOffsets, describeStates } from './describe.ts';
 import { listGroupIds, printGroups } from './list.ts';
@@ -27,6 +27,7 @@ type Line = CommandLine<typeof CONSUMER_GROUPS_OPTIONS>;
 
 const SPEC: CommandLineSpec<typeof CONSUMER_GROUPS_OPTIONS> = {
   name: 'kafka-consumer-groups',
+  answersInJson: true,
   options: CONSUMER_GROUPS_OPTIONS,
   helpSentence: 'This tool helps to list, describe, delete and manage the offsets of consumer groups.',
   parserErrors: 'uncaught',
@@ -147,22 +148,16 @@ async function runAction(context: GroupsContext, line: Line): Promise<void> {
 }
 
 /** kafka-consumer-groups. Errors from the cluster are printed on stdout, and the exit code is still 0, like in Kafka. */
-export const tool: Tool = {
-  name: 'kafka-consumer-groups',
-  options: SPEC.options,
-  answersInJson: true,
-  async run(argv, io) {
-    const line = parseCommandLine(SPEC, argv, io);
-    checkLine(line, io);
-    const regex = line.valueOf('validate-regex');
-    if (regex !== undefined) {
-      const { validateRegex } = await import('./validate-regex.ts');
-      const verdict = validateRegex(regex);
-      if (line.output === 'json') printJson(io, { regex, verdict: verdict.trim() });
-      else io.stdout.write(verdict);
-      return 0;
-    }
-    await runGroupsCommand('consumer', line, io, (context) => runAction(context, line));
+export const tool = joptTool(SPEC, async (line, io) => {
+  checkLine(line, io);
+  const regex = line.valueOf('validate-regex');
+  if (regex !== undefined) {
+    const { validateRegex } = await import('./validate-regex.ts');
+    const verdict = validateRegex(regex);
+    if (line.output === 'json') printJson(io, { regex, verdict: verdict.trim() });
+    else io.stdout.write(verdict);
     return 0;
-  },
-};
+  }
+  await runGroupsCommand('consumer', line, io, (context) => runAction(context, line));
+  return 0;
+});

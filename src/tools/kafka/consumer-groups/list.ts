@@ -37,8 +37,6 @@ async function consumerGroups(
   });
 }
 
-// Java's client first looks for all brokers. If that fails, this is its only message.
-
 /** The IDs of all consumer groups, of both protocols. */
 export async function listGroupIds(context: GroupsContext): Promise<string[]> {
   try {

@@ -1,13 +1,14 @@
 import { addressOf, orMessageAndTrace, withAdmin } from '../../shared/connection/admin-session.ts';
 import { commandConfigPath } from '../../shared/options/command-config.ts';
-import { type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
-import type { Tool, ToolIo } from '../../shared/tool.ts';
+import { type CommandLineSpec, joptTool } from '../../shared/options/command-line.ts';
+import type { ToolIo } from '../../shared/tool.ts';
 import { DELEGATION_TOKENS_OPTIONS, type TokensLine } from './options.ts';
 
 const LOGIN = '--bootstrap-server localhost:9092 --command-config client.properties';
 
 const SPEC: CommandLineSpec<typeof DELEGATION_TOKENS_OPTIONS> = {
   name: 'kafka-delegation-tokens',
+  answersInJson: true,
   options: DELEGATION_TOKENS_OPTIONS,
   helpSentence: 'This tool helps to create, renew, expire, or describe delegation tokens.',
   parserErrors: 'message and trace',
@@ -35,16 +36,10 @@ function check(line: TokensLine, io: ToolIo): void {
   line.forbidWith('describe', 'renew-time-period', 'max-life-time-period', 'hmac', 'expiry-time-period');
 }
 
-export const tool: Tool = {
-  name: 'kafka-delegation-tokens',
-  options: SPEC.options,
-  answersInJson: true,
-  async run(argv, io) {
-    const line = parseCommandLine(SPEC, argv, io);
-    check(line, io);
-    return orMessageAndTrace(async () => {
-      const { runAction } = await import('./actions.ts');
-      await withAdmin(io, addressOf(line), (admin) => runAction({ admin, line, io }));
-    });
-  },
-};
+export const tool = joptTool(SPEC, async (line, io) => {
+  check(line, io);
+  return orMessageAndTrace(async () => {
+    const { runAction } = await import('./actions.ts');
+    await withAdmin(io, addressOf(line), (admin) => runAction({ admin, line, io }));
+  });
+});

@@ -3,7 +3,7 @@ import { deleteRecords } from '../../../client/admin/topics/offsets.ts';
 import { partitionName } from '../../../client/index.ts';
 import { addressOf, orMessageAndTrace, withAdmin } from '../../shared/connection/admin-session.ts';
 import { chooseAddress } from '../../shared/connection/default-address.ts';
-import { JavaException, javaToString } from '../../shared/java/errors.ts';
+import { adminCommandFailed, javaToString } from '../../shared/java/errors.ts';
 import { logTwin } from '../../shared/java/log-line.ts';
 import { repeated } from '../../shared/json-file.ts';
 import { printJson } from '../../shared/json-output.ts';
@@ -37,10 +37,7 @@ function readDeletions(line: DeleteRecordsLine, io: ToolIo): Deletion[] {
   const names = deletions.map(({ topic, partition }) => partitionName(topic, partition));
   const duplicates = repeated(names);
   if (duplicates.length > 0) {
-    throw new JavaException(
-      'org.apache.kafka.tools.AdminCommandFailedException',
-      `Offset json file contains duplicate topic partitions: ${duplicates.join(',')}`,
-    );
+    throw adminCommandFailed(`Offset json file contains duplicate topic partitions: ${duplicates.join(',')}`);
   }
   return inPartitionHashOrder(deletions);
 }

@@ -5,8 +5,9 @@ import {
   FeatureUpgradeType,
   updateFeatures,
 } from '../../../client/admin/cluster/features.ts';
+import { resultsFor } from '../../../client/results.ts';
 import { METADATA_VERSION, metadataVersionName } from '../../../configs/features.ts';
-import { asExecution, type SubcommandRun, withAdmin } from '../../shared/connection/admin-session.ts';
+import { addressOf, asExecution, type SubcommandRun, withAdmin } from '../../shared/connection/admin-session.ts';
 import { javaMessageOf } from '../../shared/java/errors.ts';
 import { printJson } from '../../shared/json-output.ts';
 import { type ArgparseSpec, parseArgparse, type ToolArguments } from '../../shared/options/argparse/command.ts';
@@ -77,10 +78,7 @@ async function update(operation: Operation, { admin, parsed, io }: SubcommandRun
   const updates = requestedUpdates(operation, parsed, upgradeType, io);
   if (updates.size === 0) throw terse(`You must specify at least one feature to ${operation}`);
   const validateOnly = parsed.has('dry-run');
-  const results = await updateFeatures(admin, updates, { validateOnly }).catch((error: unknown) => {
-    if (!(error instanceof KafkaError)) throw error;
-    return new Map([...updates.keys()].map((name) => [name, error]));
-  });
+  const results = await resultsFor([...updates.keys()], updateFeatures(admin, updates, { validateOnly }));
   const sorted = [...results].sort(([a], [b]) => (a < b ? -1 : 1));
   const failures = sorted.filter(([, result]) => result instanceof KafkaError).length;
   if (parsed.output === 'json') {
@@ -107,12 +105,10 @@ function resultLine(
 }
 
 async function runWithAdmin(parsed: ToolArguments, io: ToolIo): Promise<void> {
-  const bootstrapServer = parsed.valueOf('bootstrap-server');
-  const bootstrapController = parsed.valueOf('bootstrap-controller');
-  if (bootstrapServer === undefined && bootstrapController === undefined) {
+  const address = addressOf(parsed);
+  if (address.bootstrapServer === undefined && address.bootstrapController === undefined) {
     throw commandLineError('You must specify either --bootstrap-controller or --bootstrap-server.');
   }
-  const address = { bootstrapServer, bootstrapController, commandConfig: parsed.valueOf('command-config') };
   await withAdmin(io, address, async (admin) => {
     const run = { admin, parsed, io };
     const { subcommand } = parsed;

@@ -1,27 +1,8 @@
-import { messageOf } from '../../../base/errors.ts';
 import { type FeatureUpdate, FeatureUpgradeType } from '../../../client/admin/cluster/features.ts';
-import { defaultLevel, FEATURES, METADATA_VERSION, metadataVersionOf } from '../../../configs/features.ts';
+import { defaultLevel, FEATURES, METADATA_VERSION } from '../../../configs/features.ts';
 import type { ParsedArguments } from '../../shared/options/argparse/parser.ts';
 import type { ToolIo } from '../../shared/tool.ts';
-import { terse } from '../../shared/versions/feature-commands.ts';
-
-function releaseLevel(release: string): number {
-  try {
-    return metadataVersionOf(release, true);
-  } catch (error) {
-    throw terse(messageOf(error));
-  }
-}
-
-function parseLevel(text: string): [name: string, level: number] {
-  const at = text.indexOf('=');
-  if (at < 0) throw terse(`Can't parse feature=level string ${text}: equals sign not found.`);
-  const level = text.slice(at + 1).trim();
-  if (!/^[+-]?\d{1,5}$/.test(level)) {
-    throw terse(`Can't parse feature=level string ${text}: unable to parse ${level} as a short.`);
-  }
-  return [text.slice(0, at).trim(), Number(level)];
-}
+import { parseLevel, releaseLevel, terse } from '../../shared/versions/feature-commands.ts';
 
 /** Reads the requested level of each feature from the command line. Throws ToolExit with Kafka's texts. */
 export function requestedUpdates(
@@ -59,6 +40,6 @@ export function requestedUpdates(
     io.stdout.write(' `metadata` flag is deprecated and may be removed in a future release.\n');
     add(METADATA_VERSION, releaseLevel(metadata));
   }
-  for (const text of features) add(...parseLevel(text));
+  for (const text of features) add(...parseLevel(text, terse));
   return updates;
 }

@@ -8,9 +8,9 @@ import { addressOf, asExecution, withAdmin } from '../../shared/connection/admin
 import { bootstrapAddressProblem } from '../../shared/connection/bootstrap-address.ts';
 import { executionException, javaMessageOf, javaToString, javaTrace, reasonOf } from '../../shared/java/errors.ts';
 import { printJson } from '../../shared/json-output.ts';
-import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
+import { type CommandLine, type CommandLineSpec, joptTool } from '../../shared/options/command-line.ts';
 import { writeTable } from '../../shared/terminal/terminal.ts';
-import { type Tool, ToolExit, type ToolIo } from '../../shared/tool.ts';
+import { ToolExit, type ToolIo } from '../../shared/tool.ts';
 import { parseTime, partitionFilterOf, TerseError } from './filters.ts';
 import { GET_OFFSETS_OPTIONS } from './options.ts';
 
@@ -18,6 +18,7 @@ type GetOffsetsLine = CommandLine<typeof GET_OFFSETS_OPTIONS>;
 
 const SPEC: CommandLineSpec<typeof GET_OFFSETS_OPTIONS> = {
   name: 'kafka-get-offsets',
+  answersInJson: true,
   options: GET_OFFSETS_OPTIONS,
   helpSentence: 'An interactive shell for getting topic-partition offsets.',
   parserErrors: 'error occurred',
@@ -91,22 +92,16 @@ async function print(offsets: readonly PartitionOffset[], line: GetOffsetsLine, 
   }
 }
 
-export const tool: Tool = {
-  name: 'kafka-get-offsets',
-  options: SPEC.options,
-  answersInJson: true,
-  async run(argv, io) {
-    const line = parseCommandLine(SPEC, argv, io);
-    line.require('bootstrap-server');
-    const problem = bootstrapAddressProblem(line.valueOf('bootstrap-server') ?? '');
-    if (problem !== undefined) line.refuse(problem);
-    try {
-      await print(await fetchOffsets(line, io), line, io);
-      return 0;
-    } catch (error) {
-      if (error instanceof ToolExit) throw error;
-      const trace = error instanceof TerseError ? '' : `${javaTrace(error)}\n\n`;
-      throw new ToolExit(1, { stderr: `Error occurred: ${javaMessageOf(error)}\n${trace}`, reason: reasonOf(error) });
-    }
-  },
-};
+export const tool = joptTool(SPEC, async (line, io) => {
+  line.require('bootstrap-server');
+  const problem = bootstrapAddressProblem(line.valueOf('bootstrap-server') ?? '');
+  if (problem !== undefined) line.refuse(problem);
+  try {
+    await print(await fetchOffsets(line, io), line, io);
+    return 0;
+  } catch (error) {
+    if (error instanceof ToolExit) throw error;
+    const trace = error instanceof TerseError ? '' : `${javaTrace(error)}\n\n`;
+    throw new ToolExit(1, { stderr: `Error occurred: ${javaMessageOf(error)}\n${trace}`, reason: reasonOf(error) });
+  }
+});

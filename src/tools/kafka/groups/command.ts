@@ -1,18 +1,18 @@
 import { type GroupListing, listGroups } from '../../../client/admin/groups/list-groups.ts';
-import { addressOf, messageAndTrace, openAdmin } from '../../shared/connection/admin-session.ts';
+import { addressOf, messageAndTrace, runAdminCommand } from '../../shared/connection/admin-session.ts';
 import { pointToTools } from '../../shared/groups/sibling-tools.ts';
 import { illegalArgument } from '../../shared/java/errors.ts';
-import { commandFailed } from '../../shared/java/log-line.ts';
 import { printJson } from '../../shared/json-output.ts';
-import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
+import { type CommandLine, type CommandLineSpec, joptTool } from '../../shared/options/command-line.ts';
 import { writeTable } from '../../shared/terminal/terminal.ts';
-import type { Tool, ToolIo } from '../../shared/tool.ts';
+import type { ToolIo } from '../../shared/tool.ts';
 import { GROUPS_OPTIONS } from './options.ts';
 
 type GroupsLine = CommandLine<typeof GROUPS_OPTIONS>;
 
 const SPEC: CommandLineSpec<typeof GROUPS_OPTIONS> = {
   name: 'kafka-groups',
+  answersInJson: true,
   options: GROUPS_OPTIONS,
   helpSentence: 'This tool helps to list groups of all types.',
   parserErrors: 'message and usage',
@@ -77,17 +77,14 @@ async function print(groups: readonly GroupListing[], line: GroupsLine, io: Tool
   for (const row of rows) io.stdout.write(`${row.map((cell) => `${cell.padEnd(width)} `).join('')}\n`);
 }
 
-export const tool: Tool = {
-  name: 'kafka-groups',
-  options: SPEC.options,
-  answersInJson: true,
-  async run(argv, io) {
-    const line = parseCommandLine(SPEC, argv, io);
-    check(line);
-    const admin = await openAdmin(io, addressOf(line)).catch((error: unknown) => {
-      throw messageAndTrace(error);
-    });
-    try {
+export const tool = joptTool(SPEC, async (line, io) => {
+  check(line);
+  return runAdminCommand(
+    io,
+    addressOf(line),
+    'groups command',
+    'org.apache.kafka.tools.GroupsCommand',
+    async (admin) => {
       const timeoutMs = Math.min(MAX_WAIT_MS, admin.config.defaultApiTimeoutMs);
       const { groups, errors } = await listGroups(admin, { timeoutMs });
       if (errors[0] !== undefined) throw errors[0];
@@ -96,11 +93,6 @@ export const tool: Tool = {
         line,
         io,
       );
-      return 0;
-    } catch (error) {
-      return commandFailed(io, 'groups command', error, 'org.apache.kafka.tools.GroupsCommand');
-    } finally {
-      admin.close();
-    }
-  },
-};
+    },
+  );
+});

@@ -2,21 +2,22 @@ import { KafkaError } from '../../../base/kafka-error.ts';
 import { ElectionType, electLeaders } from '../../../client/admin/topics/partitions.ts';
 import { partitionName, type TopicPartition } from '../../../client/index.ts';
 import { addressOf, messageAndTrace, orMessageAndTrace, withAdmin } from '../../shared/connection/admin-session.ts';
-import { executionException, JavaException, javaToString } from '../../shared/java/errors.ts';
+import { adminCommandFailed, executionException, JavaException, javaToString } from '../../shared/java/errors.ts';
 import { arrayIn, objectOf, operationFailed, partitionIn, readJsonFile, repeated } from '../../shared/json-file.ts';
 import { printJson } from '../../shared/json-output.ts';
 import { clusterNames } from '../../shared/names/cluster-names.ts';
-import { readCommandConfig } from '../../shared/options/command-config.ts';
-import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
+import { printDeprecation, readCommandConfig } from '../../shared/options/command-config.ts';
+import { type CommandLine, type CommandLineSpec, joptTool } from '../../shared/options/command-line.ts';
 import { JoptError } from '../../shared/options/jopt-error.ts';
 import { withProgress } from '../../shared/terminal/progress.ts';
-import { type Tool, ToolExit, type ToolIo } from '../../shared/tool.ts';
+import { ToolExit, type ToolIo } from '../../shared/tool.ts';
 import { LEADER_ELECTION_OPTIONS } from './options.ts';
 
 type ElectionLine = CommandLine<typeof LEADER_ELECTION_OPTIONS>;
 
 const SPEC: CommandLineSpec<typeof LEADER_ELECTION_OPTIONS> = {
   name: 'kafka-leader-election',
+  answersInJson: true,
   options: LEADER_ELECTION_OPTIONS,
   helpSentence:
     'This tool attempts to elect a new leader for a set of topic partitions. The type of elections supported are ' +
@@ -36,10 +37,6 @@ const SPEC: CommandLineSpec<typeof LEADER_ELECTION_OPTIONS> = {
 
 const TIMEOUT_MS = 30_000;
 
-function failed(message: string): JavaException {
-  return new JavaException('org.apache.kafka.tools.AdminCommandFailedException', message);
-}
-
 function asking(line: ElectionLine, io: ToolIo) {
   const names = clusterNames(io, addressOf(line));
   const choices = {
@@ -49,7 +46,7 @@ function asking(line: ElectionLine, io: ToolIo) {
   };
   const required = (...names: (keyof typeof LEADER_ELECTION_OPTIONS)[]) => {
     const missing = names.filter((name) => !line.has(name));
-    const end = messageAndTrace(failed(`Missing required option(s): ${missing.join(', ')}`));
+    const end = messageAndTrace(adminCommandFailed(`Missing required option(s): ${missing.join(', ')}`));
     if (missing.length > 0) throw line.orAsk(end, missing.slice(0, 1), choices);
   };
   return { required, choices };
@@ -61,11 +58,12 @@ function checkLine(line: ElectionLine, io: ToolIo): void {
   line.forbidWith('admin.config', 'command-config');
   const targets = ['topic', 'all-topic-partitions', 'path-to-json-file'] as const;
   if (line.count(...targets) !== 1) {
-    const end = failed(`One and only one of the following options is required: ${targets.join(', ')}`);
+    const end = adminCommandFailed(`One and only one of the following options is required: ${targets.join(', ')}`);
     throw line.count(...targets) === 0 ? line.orAsk(messageAndTrace(end), targets, choices) : end;
   }
   if (line.has('topic')) required('partition');
-  if (!line.has('topic') && line.has('partition')) throw failed('Option partition is only allowed if topic is used');
+  if (!line.has('topic') && line.has('partition'))
+    throw adminCommandFailed('Option partition is only allowed if topic is used');
 }
 
 function electionTypeOf(line: ElectionLine): 'PREFERRED' | 'UNCLEAN' {
@@ -107,7 +105,7 @@ function report(type: string, results: ReadonlyMap<string, KafkaError | undefine
   for (const [name, error] of broken) {
     io.stdout.write(`Error completing leader election (${type}) for partition: ${name}: ${javaToString(error)}\n`);
   }
-  if (broken.length > 0) throw failed(`${broken.length} replica(s) could not be elected`);
+  if (broken.length > 0) throw adminCommandFailed(`${broken.length} replica(s) could not be elected`);
 }
 
 /** Converts an error of the whole request. Kafka's tool prints some of these errors to stdout. */
@@ -122,18 +120,14 @@ function wholeFailure(error: unknown, io: ToolIo): unknown {
     return new JavaException('java.lang.RuntimeException', javaToString(executionException(error)), { cause: error });
   }
   io.stdout.write(`${message}\n`);
-  return failed(message);
+  return adminCommandFailed(message);
 }
 
 async function elect(line: ElectionLine, io: ToolIo): Promise<void> {
   checkLine(line, io);
   const type = electionTypeOf(line);
   const partitions = partitionsOf(line, io);
-  if (line.has('admin.config')) {
-    io.stdout.write(
-      'Option --admin.config has been deprecated and will be removed in a future version. Use --command-config instead.\n',
-    );
-  }
+  if (line.has('admin.config')) printDeprecation(io, 'admin.config', 'command-config');
   const file = line.valueOf('admin.config') ?? line.valueOf('command-config');
   const properties = new Map([
     ['default.api.timeout.ms', String(TIMEOUT_MS)],
@@ -159,12 +153,6 @@ async function elect(line: ElectionLine, io: ToolIo): Promise<void> {
   );
 }
 
-export const tool: Tool = {
-  name: 'kafka-leader-election',
-  options: SPEC.options,
-  answersInJson: true,
-  async run(argv, io) {
-    const line = parseCommandLine(SPEC, argv, io);
-    return orMessageAndTrace(() => elect(line, io));
-  },
-};
+export const tool = joptTool(SPEC, async (line, io) => {
+  return orMessageAndTrace(() => elect(line, io));
+});

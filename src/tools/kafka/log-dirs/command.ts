@@ -8,15 +8,16 @@ import { exceptionName } from '../../../network/errors.ts';
 import { addressOf, orMessageAndTrace, withAdmin } from '../../shared/connection/admin-session.ts';
 import { executionException, parseInteger } from '../../shared/java/errors.ts';
 import { printJson } from '../../shared/json-output.ts';
-import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
+import { type CommandLine, type CommandLineSpec, joptTool } from '../../shared/options/command-line.ts';
 import { writeTable } from '../../shared/terminal/terminal.ts';
-import { type Tool, ToolExit, type ToolIo } from '../../shared/tool.ts';
+import { ToolExit, type ToolIo } from '../../shared/tool.ts';
 import { LOG_DIRS_OPTIONS } from './options.ts';
 
 type LogDirsLine = CommandLine<typeof LOG_DIRS_OPTIONS>;
 
 const SPEC: CommandLineSpec<typeof LOG_DIRS_OPTIONS> = {
   name: 'kafka-log-dirs',
+  answersInJson: true,
   options: LOG_DIRS_OPTIONS,
   helpSentence: 'This tool helps to query log directory usage on the specified brokers.',
   parserErrors: 'message and trace',
@@ -132,13 +133,7 @@ function describe(line: LogDirsLine, io: ToolIo): Promise<void> {
   });
 }
 
-export const tool: Tool = {
-  name: 'kafka-log-dirs',
-  options: SPEC.options,
-  answersInJson: true,
-  async run(argv, io) {
-    const line = parseCommandLine(SPEC, argv, io);
-    line.require('bootstrap-server', 'describe');
-    return orMessageAndTrace(() => describe(line, io));
-  },
-};
+export const tool = joptTool(SPEC, async (line, io) => {
+  line.require('bootstrap-server', 'describe');
+  return orMessageAndTrace(() => describe(line, io));
+});

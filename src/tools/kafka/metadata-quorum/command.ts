@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { describeCluster, unregisterController } from '../../../client/admin/cluster/cluster.ts';
 import { addRaftVoter, describeMetadataQuorum, removeRaftVoter } from '../../../client/admin/cluster/quorum.ts';
 import type { KafkaClient } from '../../../client/index.ts';
-import { asExecution, orMessageAndTrace, withAdmin } from '../../shared/connection/admin-session.ts';
+import { addressOf, asExecution, orMessageAndTrace, withAdmin } from '../../shared/connection/admin-session.ts';
 import { javaMessageOf } from '../../shared/java/errors.ts';
 import { paddedTable } from '../../shared/java/padded-table.ts';
 import { uuidFromJavaText } from '../../shared/java/uuid.ts';
@@ -98,13 +98,8 @@ export const tool: Tool = {
     if (commandConfig !== undefined && !existsSync(resolve(io.cwd, commandConfig))) {
       throw terse(`Properties file ${commandConfig} does not exists!`);
     }
-    const address = {
-      bootstrapServer: parsed.valueOf('bootstrap-server'),
-      bootstrapController: parsed.valueOf('bootstrap-controller'),
-      commandConfig,
-    };
     return orMessageAndTrace(() =>
-      withAdmin(io, address, async (admin) => {
+      withAdmin(io, addressOf(parsed), async (admin) => {
         if (parsed.subcommand === 'add-controller') await addController(admin, parsed, io);
         else if (parsed.subcommand === 'remove-controller') await removeController(admin, parsed, io);
         else await describe(admin, parsed, io);

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { TextError } from '../../../base/text/decode.ts';
 import { isUuid, type Uuid } from '../../../base/uuid.ts';
 import type { RaftVoterEndpoint } from '../../../client/admin/cluster/quorum.ts';
-import { type Properties, readPropertiesFile } from '../../../configs/properties.ts';
+import { listOf, type Properties, readPropertiesFile } from '../../../configs/properties.ts';
 import { readSettingsFile } from '../../shared/options/command-config.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import { terse } from '../../shared/versions/feature-commands.ts';
@@ -17,13 +17,6 @@ export interface ControllerConfig {
 const HINT = 'Is this a valid controller configuration file?';
 const ENDPOINT = /^([A-Za-z0-9_-]+):\/\/\[?([0-9a-zA-Z\-%._:]*)\]?:(-?\d+)$/;
 
-function list(text: string | undefined): string[] {
-  return (text ?? '')
-    .split(',')
-    .map((part) => part.trim())
-    .filter((part) => part !== '');
-}
-
 function idOf(properties: Properties): number {
   const text = properties.get('node.id');
   if (text === undefined) throw terse(`node.id not found in configuration file. ${HINT}`);
@@ -36,7 +29,7 @@ function idOf(properties: Properties): number {
 }
 
 function directoryIdOf(properties: Properties, cwd: string): Uuid {
-  const directory = properties.get('metadata.log.dir') ?? list(properties.get('log.dirs'))[0];
+  const directory = properties.get('metadata.log.dir') ?? listOf(properties.get('log.dirs'))[0];
   if (directory === undefined) throw terse(`Neither metadata.log.dir nor log.dirs were found. ${HINT}`);
   let meta: Properties;
   try {
@@ -52,7 +45,7 @@ function directoryIdOf(properties: Properties, cwd: string): Uuid {
 
 function endpointsOf(properties: Properties): RaftVoterEndpoint[] {
   const listeners = new Map<string, RaftVoterEndpoint>();
-  for (const text of [...list(properties.get('listeners')), ...list(properties.get('advertised.listeners'))]) {
+  for (const text of [...listOf(properties.get('listeners')), ...listOf(properties.get('advertised.listeners'))]) {
     const match = ENDPOINT.exec(text);
     const listener = match?.[1]?.toUpperCase();
     if (listener === undefined) continue;
@@ -61,7 +54,7 @@ function endpointsOf(properties: Properties): RaftVoterEndpoint[] {
   }
   const names = properties.get('controller.listener.names');
   if (names === undefined) throw terse(`controller.listener.names was not found. ${HINT}`);
-  return list(names).map((name) => {
+  return listOf(names).map((name) => {
     const endpoint = listeners.get(name.toUpperCase());
     if (endpoint === undefined) {
       throw terse(`Cannot find information about controller listener name: ${name.toUpperCase()}`);

@@ -7,7 +7,7 @@ import type { Properties } from '../../../configs/properties.ts';
 import { illegalArgument } from '../../shared/java/errors.ts';
 import { argumentRefusal } from '../../shared/options/argparse/command.ts';
 import { ArgumentError, type ParsedArguments } from '../../shared/options/argparse/parser.ts';
-import { readCommandConfig } from '../../shared/options/command-config.ts';
+import { printDeprecation, readCommandConfig } from '../../shared/options/command-config.ts';
 import { withoutSecrets } from '../../shared/refusals/without-secrets.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import { PRODUCER_PERF_TEST_PARSER } from './options.ts';
@@ -108,8 +108,7 @@ function readPayloads(args: ParsedArguments, io: ToolIo): Buffer[] {
 
 function renamed(args: ParsedArguments, io: ToolIo, before: string, now: string): string {
   if (!args.has(before)) return now;
-  const text = `Option --${before} has been deprecated and will be removed in a future version. Use --${now} instead.`;
-  io.stdout.write(`${text}\n`);
+  printDeprecation(io, before, now);
   return before;
 }
 

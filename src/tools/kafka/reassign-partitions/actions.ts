@@ -6,10 +6,10 @@ import {
   listPartitionReassignments,
   type PartitionReassignment,
 } from '../../../client/admin/topics/partitions.ts';
-import { type KafkaClient, partitionName } from '../../../client/index.ts';
+import { type KafkaClient, partitionName, type TopicPartition } from '../../../client/index.ts';
 import { comparePartitions } from '../../../client/types.ts';
 import { asExecution } from '../../shared/connection/admin-session.ts';
-import { javaMessageOf } from '../../shared/java/errors.ts';
+import { adminCommandFailed, javaMessageOf } from '../../shared/java/errors.ts';
 import { operationFailed } from '../../shared/json-file.ts';
 import { printJson } from '../../shared/json-output.ts';
 import { withProgress } from '../../shared/terminal/progress.ts';
@@ -24,15 +24,7 @@ import {
 } from './directory-moves.ts';
 import type { ReassignRun } from './options.ts';
 import { placeReplicas } from './placement.ts';
-import {
-  ANY_LOG_DIR,
-  checkPlan,
-  commandFailed,
-  type PlannedPartition,
-  readBrokers,
-  readPlan,
-  readTopics,
-} from './plan-file.ts';
+import { ANY_LOG_DIR, checkPlan, type PlannedPartition, readBrokers, readPlan, readTopics } from './plan-file.ts';
 import { clearThrottles, throttleMoves } from './throttles.ts';
 import { tellTransfer } from './transfer.ts';
 
@@ -40,7 +32,7 @@ function terse(message: string): ToolExit {
   return new ToolExit(1, { stdout: `${message}\n` });
 }
 
-function names(partitions: readonly { readonly topic: string; readonly partition: number }[]): string {
+function names(partitions: readonly TopicPartition[]): string {
   return partitions
     .toSorted(comparePartitions)
     .map(({ topic, partition }) => partitionName(topic, partition))
@@ -96,7 +88,7 @@ async function checkBrokers(admin: KafkaClient, plan: readonly PlannedPartition[
   const { nodes } = await asExecution(describeCluster(admin));
   const known = nodes.map(({ id }) => id);
   const unknown = plan.flatMap(({ replicas }) => replicas).find((id) => !known.includes(id));
-  if (unknown !== undefined) throw commandFailed(`Unknown broker id ${unknown}`);
+  if (unknown !== undefined) throw adminCommandFailed(`Unknown broker id ${unknown}`);
 }
 
 async function execute(run: ReassignRun): Promise<void> {
@@ -129,7 +121,7 @@ async function execute(run: ReassignRun): Promise<void> {
 
 function throwFailures(
   title: string,
-  partitions: readonly { readonly topic: string; readonly partition: number }[],
+  partitions: readonly TopicPartition[],
   results: ReadonlyMap<string, KafkaError | undefined>,
 ): void {
   const lines = partitions.toSorted(comparePartitions).flatMap(({ topic, partition }) => {

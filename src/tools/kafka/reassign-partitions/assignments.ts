@@ -1,11 +1,11 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
-import { describeLogDirs } from '../../../client/admin/cluster/log-dirs.ts';
 import { describeTopics, type TopicDescription } from '../../../client/admin/topics/describe-topics.ts';
 import type { PartitionReassignment } from '../../../client/admin/topics/partitions.ts';
 import { type KafkaClient, partitionName, type TopicPartition } from '../../../client/index.ts';
 import { comparePartitions } from '../../../client/types.ts';
 import { asExecution } from '../../shared/connection/admin-session.ts';
 import { executionException } from '../../shared/java/errors.ts';
+import { directoriesOf } from './directory-moves.ts';
 import { ANY_LOG_DIR, type PlannedPartition } from './plan-file.ts';
 
 /** A partition and its present replicas. */
@@ -71,22 +71,12 @@ export async function logDirsOf(
   partitions: readonly CurrentPartition[],
 ): Promise<PlannedPartition[]> {
   const brokers = [...new Set(partitions.flatMap(({ replicas }) => replicas))];
-  const directories = new Map<string, string>();
-  for (const [broker, dirs] of await asExecution(describeLogDirs(admin, brokers))) {
-    if (dirs instanceof KafkaError) throw executionException(dirs);
-    for (const { logDir, replicas } of dirs) {
-      for (const [topic, infos] of replicas) {
-        for (const [partition, { isFuture }] of infos) {
-          if (!isFuture) directories.set(`${partitionName(topic, partition)}-${broker}`, logDir);
-        }
-      }
-    }
-  }
+  const directories = await directoriesOf(admin, brokers);
   return partitions.map(({ topic, partition, replicas }) => ({
     topic,
     partition,
     replicas,
-    logDirs: replicas.map((id) => directories.get(`${partitionName(topic, partition)}-${id}`) ?? ANY_LOG_DIR),
+    logDirs: replicas.map((id) => directories.get(`${partitionName(topic, partition)}-${id}`)?.current ?? ANY_LOG_DIR),
   }));
 }
 

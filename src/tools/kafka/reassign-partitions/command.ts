@@ -1,13 +1,14 @@
 import { addressOf, withAdmin } from '../../shared/connection/admin-session.ts';
 import { javaMessageOf, javaTrace, reasonOf } from '../../shared/java/errors.ts';
-import { type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
-import { type Tool, ToolExit } from '../../shared/tool.ts';
+import { type CommandLineSpec, joptTool } from '../../shared/options/command-line.ts';
+import { ToolExit } from '../../shared/tool.ts';
 import { REASSIGN_PARTITIONS_OPTIONS, type ReassignLine } from './options.ts';
 
 type Name = keyof typeof REASSIGN_PARTITIONS_OPTIONS & string;
 
 const SPEC: CommandLineSpec<typeof REASSIGN_PARTITIONS_OPTIONS> = {
   name: 'kafka-reassign-partitions',
+  answersInJson: true,
   options: REASSIGN_PARTITIONS_OPTIONS,
   helpSentence: 'This tool helps to move topic partitions between replicas.',
   parserErrors: 'uncaught',
@@ -68,25 +69,19 @@ function check(line: ReassignLine): Action {
   return action;
 }
 
-export const tool: Tool = {
-  name: 'kafka-reassign-partitions',
-  options: SPEC.options,
-  answersInJson: true,
-  async run(argv, io) {
-    const line = parseCommandLine(SPEC, argv, io);
-    const action = check(line);
-    try {
-      await withAdmin(io, addressOf(line), async (admin) => {
-        const { ACTION_RUNS } = await import('./actions.ts');
-        await ACTION_RUNS[action]({ admin, line, io });
-      });
-      return 0;
-    } catch (error) {
-      if (error instanceof ToolExit) throw error;
-      throw new ToolExit(1, {
-        stdout: `Error: ${javaMessageOf(error)}\n${javaTrace(error)}\n\n`,
-        reason: reasonOf(error),
-      });
-    }
-  },
-};
+export const tool = joptTool(SPEC, async (line, io) => {
+  const action = check(line);
+  try {
+    await withAdmin(io, addressOf(line), async (admin) => {
+      const { ACTION_RUNS } = await import('./actions.ts');
+      await ACTION_RUNS[action]({ admin, line, io });
+    });
+    return 0;
+  } catch (error) {
+    if (error instanceof ToolExit) throw error;
+    throw new ToolExit(1, {
+      stdout: `Error: ${javaMessageOf(error)}\n${javaTrace(error)}\n\n`,
+      reason: reasonOf(error),
+    });
+  }
+});

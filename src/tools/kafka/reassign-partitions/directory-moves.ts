@@ -4,11 +4,11 @@ import { alterReplicaLogDirs, describeLogDirs } from '../../../client/admin/clus
 import type { KafkaClient } from '../../../client/index.ts';
 import { comparePartitions } from '../../../client/types.ts';
 import { asExecution } from '../../shared/connection/admin-session.ts';
-import { executionException } from '../../shared/java/errors.ts';
+import { adminCommandFailed, executionException } from '../../shared/java/errors.ts';
 import { LOOKUP } from '../../shared/names/wrong-names.ts';
 import { ToolExit } from '../../shared/tool.ts';
 import type { ReassignRun } from './options.ts';
-import { ANY_LOG_DIR, commandFailed, type PlannedPartition } from './plan-file.ts';
+import { ANY_LOG_DIR, type PlannedPartition } from './plan-file.ts';
 
 /** A replica and the directory to which its broker must move it. */
 export interface DirectoryMove {
@@ -50,7 +50,11 @@ export function directoryMovesOf(plan: readonly PlannedPartition[]): DirectoryMo
   );
 }
 
-async function directoriesOf(admin: KafkaClient, brokers: readonly number[]): Promise<Map<string, ReplicaDirectories>> {
+/** The directories of all replicas of some brokers, by `topic-partition-broker`. */
+export async function directoriesOf(
+  admin: KafkaClient,
+  brokers: readonly number[],
+): Promise<Map<string, ReplicaDirectories>> {
   const found = new Map<string, ReplicaDirectories>();
   for (const [brokerId, directories] of await asExecution(describeLogDirs(admin, brokers))) {
     if (directories instanceof KafkaError) throw executionException(directories);
@@ -131,7 +135,7 @@ export async function startDirectoryMoves(
       if (error instanceof KafkaError) {
         if (error.errorName !== 'REPLICA_NOT_AVAILABLE') {
           const reason = io.terminal.stderr ? await refusalText(admin, move, error) : undefined;
-          throw commandFailed(`Failed to alter dir for ${replicaName(move)}`, reason);
+          throw adminCommandFailed(`Failed to alter dir for ${replicaName(move)}`, reason);
         }
         waiting.push(move);
       } else if (line.output === 'text') {

@@ -1,6 +1,6 @@
 import type { Json } from '../../../base/text/json-values.ts';
 import { partitionName, type TopicPartition } from '../../../client/index.ts';
-import { JavaException } from '../../shared/java/errors.ts';
+import { adminCommandFailed, parseInteger } from '../../shared/java/errors.ts';
 import {
   arrayIn,
   checkVersion,
@@ -23,11 +23,6 @@ export interface PlannedPartition extends TopicPartition {
 
 export const ANY_LOG_DIR = 'any';
 
-export function commandFailed(message: string, reasonForPeople?: string): JavaException {
-  const options = reasonForPeople === undefined ? {} : { cause: new Error(reasonForPeople) };
-  return new JavaException('org.apache.kafka.tools.AdminCommandFailedException', message, options);
-}
-
 function plannedPartition(item: Json): PlannedPartition {
   const entry = objectOf(item);
   const { topic, partition } = partitionIn(entry);
@@ -35,7 +30,7 @@ function plannedPartition(item: Json): PlannedPartition {
   const replicas = listIn('replicas').map(integerOf);
   const logDirs = entry.has('log_dirs') ? listIn('log_dirs').map(stringOf) : replicas.map(() => ANY_LOG_DIR);
   if (replicas.length !== logDirs.length) {
-    throw commandFailed(
+    throw adminCommandFailed(
       `Size of replicas list [${replicas.join(', ')}] is different from size of log dirs list ` +
         `[${logDirs.join(', ')}] for partition ${partitionName(topic, partition)}`,
     );
@@ -52,19 +47,19 @@ export function readPlan(path: string, io: FileReader): PlannedPartition[] {
 
 /** Checks a plan for `--execute`. Throws JavaException with Kafka's texts. */
 export function checkPlan(plan: readonly PlannedPartition[]): void {
-  if (plan.length === 0) throw commandFailed('Partition reassignment list cannot be empty');
+  if (plan.length === 0) throw adminCommandFailed('Partition reassignment list cannot be empty');
   const empty = plan.find(({ replicas }) => replicas.length === 0);
-  if (empty !== undefined) throw commandFailed('Partition replica list cannot be empty');
+  if (empty !== undefined) throw adminCommandFailed('Partition replica list cannot be empty');
   const duplicates = repeated(plan.map(({ topic, partition }) => partitionName(topic, partition)));
   if (duplicates.length > 0) {
-    throw commandFailed(`Partition reassignment contains duplicate topic partitions: ${duplicates.join(',')}`);
+    throw adminCommandFailed(`Partition reassignment contains duplicate topic partitions: ${duplicates.join(',')}`);
   }
   const doubled = plan.filter(({ replicas }) => repeated(replicas).length > 0);
   if (doubled.length > 0) {
     const texts = doubled.map(({ topic, partition, replicas }) => {
       return `${partitionName(topic, partition)} contains multiple entries for ${repeated(replicas).join(',')}`;
     });
-    throw commandFailed(`Partition replica lists may not contain duplicate entries: ${texts.join('. ')}`);
+    throw adminCommandFailed(`Partition replica lists may not contain duplicate entries: ${texts.join('. ')}`);
   }
 }
 
@@ -77,20 +72,16 @@ export function readTopics(path: string, io: FileReader): string[] {
     : [];
   const duplicates = repeated(topics);
   if (duplicates.length > 0) {
-    throw commandFailed(`List of topics to reassign contains duplicate entries: [${duplicates.join(', ')}]`);
+    throw adminCommandFailed(`List of topics to reassign contains duplicate entries: [${duplicates.join(', ')}]`);
   }
   return topics;
 }
 
 /** Reads `--broker-list`. */
 export function readBrokers(text: string): number[] {
-  const brokers = text.split(',').map((part) => {
-    if (!/^[+-]?\d+$/.test(part)) {
-      throw new JavaException('java.lang.NumberFormatException', `For input string: "${part}"`);
-    }
-    return Number(part);
-  });
+  const brokers = text.split(',').map(parseInteger);
   const duplicates = repeated(brokers);
-  if (duplicates.length > 0) throw commandFailed(`Broker list contains duplicate entries: [${duplicates.join(', ')}]`);
+  if (duplicates.length > 0)
+    throw adminCommandFailed(`Broker list contains duplicate entries: [${duplicates.join(', ')}]`);
   return brokers;
 }

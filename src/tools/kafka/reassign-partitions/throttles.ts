@@ -1,11 +1,6 @@
 import { plural } from '../../../base/text/counts.ts';
 import { describeCluster } from '../../../client/admin/cluster/cluster.ts';
-import {
-  type AlterConfigOp,
-  AlterConfigOpType,
-  ConfigResourceType,
-  incrementalAlterConfigs,
-} from '../../../client/admin/configs.ts';
+import { AlterConfigOpType, ConfigResourceType, incrementalAlterConfigs } from '../../../client/admin/configs.ts';
 import type { PartitionReassignment } from '../../../client/admin/topics/partitions.ts';
 import { type KafkaClient, partitionName } from '../../../client/index.ts';
 import { asExecution } from '../../shared/connection/admin-session.ts';
@@ -20,30 +15,24 @@ const LOG_DIRS_RATE = 'replica.alter.log.dirs.io.max.bytes.per.second';
 const LEADER_REPLICAS = 'leader.replication.throttled.replicas';
 const FOLLOWER_REPLICAS = 'follower.replication.throttled.replicas';
 
-interface Change {
-  readonly type: number;
-  readonly name: string;
-  readonly configs: ReadonlyMap<string, string | null>;
-}
-
-async function apply(admin: KafkaClient, changes: readonly Change[]): Promise<void> {
-  const alterations = changes.map(({ type, name, configs }) => ({
-    resource: { type, name },
-    ops: [...configs].map(
-      ([config, value]): AlterConfigOp => ({
-        name: config,
-        op: value === null ? AlterConfigOpType.DELETE : AlterConfigOpType.SET,
-        value,
-      }),
-    ),
+/** Sets configs of topics or brokers; null removes one. */
+async function apply(
+  admin: KafkaClient,
+  type: 'TOPIC' | 'BROKER',
+  names: readonly (string | number)[],
+  configsOf: (name: string) => Record<string, string | null>,
+): Promise<void> {
+  const alterations = names.map(String).map((name) => ({
+    resource: { type: ConfigResourceType[type], name },
+    ops: Object.entries(configsOf(name)).map(([config, value]) => ({
+      name: config,
+      op: value === null ? AlterConfigOpType.DELETE : AlterConfigOpType.SET,
+      value,
+    })),
   }));
   for (const error of await asExecution(incrementalAlterConfigs(admin, alterations))) {
     if (error !== undefined) await asExecution(Promise.reject(error));
   }
-}
-
-function removal(...names: string[]): Map<string, null> {
-  return new Map(names.map((name) => [name, null]));
 }
 
 /** Removes the throttles of a reassignment from all brokers and from its topics. */
@@ -59,17 +48,9 @@ export async function clearThrottles(
     if (line.output === 'text') io.stdout.write(text);
   };
   printText(`Clearing broker-level throttles on ${plural(brokers.length, 'broker')} ${brokers.join(',')}\n`);
-  const rates = removal(LEADER_RATE, FOLLOWER_RATE, LOG_DIRS_RATE);
-  await apply(
-    admin,
-    brokers.map((id) => ({ type: ConfigResourceType.BROKER, name: String(id), configs: rates })),
-  );
+  await apply(admin, 'BROKER', brokers, () => ({ [LEADER_RATE]: null, [FOLLOWER_RATE]: null, [LOG_DIRS_RATE]: null }));
   printText(`Clearing topic-level throttles on ${plural(topics.length, 'topic')} ${topics.join(',')}\n`);
-  const replicas = removal(LEADER_REPLICAS, FOLLOWER_REPLICAS);
-  await apply(
-    admin,
-    topics.map((name) => ({ type: ConfigResourceType.TOPIC, name, configs: replicas })),
-  );
+  await apply(admin, 'TOPIC', topics, () => ({ [LEADER_REPLICAS]: null, [FOLLOWER_REPLICAS]: null }));
 }
 
 interface Move {
@@ -118,19 +99,8 @@ export async function throttleMoves(
   if (rate >= 0) await throttleBetweenBrokers(run, rate, movesOf(plan, current, running));
   if (logDirRate < 0) return;
   const brokers = [...new Set(directoryMoves.map(({ brokerId }) => brokerId))];
-  await setOnBrokers(admin, brokers, new Map([[LOG_DIRS_RATE, String(logDirRate)]]));
+  await apply(admin, 'BROKER', brokers, () => ({ [LOG_DIRS_RATE]: String(logDirRate) }));
   if (line.output === 'text') io.stdout.write(`The replica-alter-dir throttle limit was set to ${logDirRate} B/s\n`);
-}
-
-function setOnBrokers(
-  admin: KafkaClient,
-  brokers: readonly number[],
-  configs: ReadonlyMap<string, string>,
-): Promise<void> {
-  return apply(
-    admin,
-    brokers.map((id) => ({ type: ConfigResourceType.BROKER, name: String(id), configs })),
-  );
 }
 
 async function throttleBetweenBrokers(
@@ -147,22 +117,11 @@ async function throttleBetweenBrokers(
       .sort()
       .join(',');
   const topics = [...new Set(moves.map(({ topic }) => topic))];
-  await apply(
-    admin,
-    topics.map((topic) => ({
-      type: ConfigResourceType.TOPIC,
-      name: topic,
-      configs: new Map([
-        [LEADER_REPLICAS, listOf(topic, 'sources')],
-        [FOLLOWER_REPLICAS, listOf(topic, 'destinations')],
-      ]),
-    })),
-  );
+  await apply(admin, 'TOPIC', topics, (topic) => ({
+    [LEADER_REPLICAS]: listOf(topic, 'sources'),
+    [FOLLOWER_REPLICAS]: listOf(topic, 'destinations'),
+  }));
   const brokers = [...new Set(moves.flatMap(({ sources, destinations }) => [...sources, ...destinations]))];
-  const rates = new Map([
-    [LEADER_RATE, String(rate)],
-    [FOLLOWER_RATE, String(rate)],
-  ]);
-  await setOnBrokers(admin, brokers, rates);
+  await apply(admin, 'BROKER', brokers, () => ({ [LEADER_RATE]: String(rate), [FOLLOWER_RATE]: String(rate) }));
   if (line.output === 'text') io.stdout.write(`The inter-broker throttle limit was set to ${rate} B/s\n`);
 }

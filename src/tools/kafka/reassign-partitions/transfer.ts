@@ -1,3 +1,4 @@
+import { getOrInsert } from '../../../base/get-or-insert.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { counted } from '../../../base/text/counts.ts';
 import { describeCluster } from '../../../client/admin/cluster/cluster.ts';
@@ -56,10 +57,11 @@ function sizesOf(
     if (dirs instanceof KafkaError) continue;
     for (const [topic, partitions] of dirs.flatMap(({ replicas }) => [...replicas])) {
       for (const [partition, { isFuture, sizeBytes }] of partitions) {
-        const name = partitionName(topic, partition);
-        const found = sizes.get(name) ?? new PartitionSizes();
-        found.add(broker, isFuture, sizeBytes);
-        sizes.set(name, found);
+        getOrInsert(sizes, partitionName(topic, partition), () => new PartitionSizes()).add(
+          broker,
+          isFuture,
+          sizeBytes,
+        );
       }
     }
   }

@@ -3,7 +3,7 @@ import { messageAndTrace } from '../../shared/connection/admin-session.ts';
 import { clientEnvironment } from '../../shared/connection/client-logger.ts';
 import { CLOSE_MS, EndRequest } from '../../shared/end-request.ts';
 import { constructionFailure, illegalArgument } from '../../shared/java/errors.ts';
-import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
+import { type CommandLine, type CommandLineSpec, joptTool } from '../../shared/options/command-line.ts';
 import { dateFormat } from '../../shared/perf-test/date-format.ts';
 import {
   BYTES_PER_MB,
@@ -20,7 +20,7 @@ import {
   warnIfIncomplete,
 } from '../../shared/perf-test/measuring.ts';
 import type { Progress } from '../../shared/terminal/progress.ts';
-import type { Tool, ToolIo } from '../../shared/tool.ts';
+import type { ToolIo } from '../../shared/tool.ts';
 import { SHARE_CONSUMER_PERF_TEST_OPTIONS } from './options.ts';
 
 type Line = CommandLine<typeof SHARE_CONSUMER_PERF_TEST_OPTIONS>;
@@ -154,29 +154,24 @@ class SharePerfRun {
   }
 }
 
-export const tool: Tool = {
-  name: 'kafka-share-consumer-perf-test',
-  options: SPEC.options,
-  async run(argv, io) {
-    const line = parseCommandLine(SPEC, argv, io);
-    line.require('topic', 'bootstrap-server');
-    checkCommonOptions(line, io);
-    let run: SharePerfRun | undefined;
-    // Members that do not leave would keep their partitions from the next run until their sessions end.
-    const endRequest = new EndRequest(
-      io,
-      () => void run?.close(CLOSE_MS),
-      () => void run?.close(0),
-    );
-    try {
-      run = new SharePerfRun(line, io);
-      await run.run();
-    } catch (error) {
-      throw messageAndTrace(constructionFailure('share consumer', error));
-    } finally {
-      await run?.close(CLOSE_MS);
-      endRequest.release();
-    }
-    return endRequest.exitCode ?? 0;
-  },
-};
+export const tool = joptTool(SPEC, async (line, io) => {
+  line.require('topic', 'bootstrap-server');
+  checkCommonOptions(line, io);
+  let run: SharePerfRun | undefined;
+  // Members that do not leave would keep their partitions from the next run until their sessions end.
+  const endRequest = new EndRequest(
+    io,
+    () => void run?.close(CLOSE_MS),
+    () => void run?.close(0),
+  );
+  try {
+    run = new SharePerfRun(line, io);
+    await run.run();
+  } catch (error) {
+    throw messageAndTrace(constructionFailure('share consumer', error));
+  } finally {
+    await run?.close(CLOSE_MS);
+    endRequest.release();
+  }
+  return endRequest.exitCode ?? 0;
+});

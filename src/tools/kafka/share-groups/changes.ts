@@ -7,7 +7,8 @@ import {
   describeShareGroups,
   listShareGroupOffsets,
 } from '../../../client/admin/groups/share-groups.ts';
-import { partitionName, type Results } from '../../../client/types.ts';
+import { resultsFor } from '../../../client/results.ts';
+import { partitionName } from '../../../client/types.ts';
 import { namedError } from '../../../network/errors.ts';
 import { type Column, printColumns } from '../../shared/groups/columns.ts';
 import { type GroupsContext, printError, throwableText } from '../../shared/groups/context.ts';
@@ -47,17 +48,6 @@ const STATUS_COLUMNS: readonly Column<{ topic: string; status: string }>[] = [
   { piped: ['TOPIC', 15], shown: 'Topic', cell: (row) => row.topic },
   { piped: ['STATUS', 0], shown: 'Status', cell: (row) => row.status },
 ];
-
-/** Waits for the results of a call. A refusal of the whole call becomes the result of every key. */
-function resultsFor(
-  keys: readonly string[],
-  call: Promise<Results<string, undefined>>,
-): Promise<Results<string, undefined>> {
-  return call.catch((error: unknown) => {
-    if (!(error instanceof KafkaError)) throw error;
-    return new Map(keys.map((key) => [key, error]));
-  });
-}
 
 /** Runs `--delete-offsets`. */
 export async function deleteOffsets(

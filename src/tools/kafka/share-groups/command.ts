@@ -9,9 +9,9 @@ import {
 import { groupsOfKind, printGroupsOfKind } from '../../shared/groups/list.ts';
 import { timeProblem } from '../../shared/groups/times.ts';
 import { clusterNames } from '../../shared/names/cluster-names.ts';
-import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
+import { type CommandLine, type CommandLineSpec, joptTool } from '../../shared/options/command-line.ts';
 import { canAsk } from '../../shared/terminal/terminal.ts';
-import type { Tool, ToolIo } from '../../shared/tool.ts';
+import type { ToolIo } from '../../shared/tool.ts';
 import { deleteOffsets, deleteShareGroups, resetOffsets } from './changes.ts';
 import { describeMembers, describeOffsets, describeStates } from './describe.ts';
 import { SHARE_GROUPS_OPTIONS } from './options.ts';
@@ -20,6 +20,7 @@ type Line = CommandLine<typeof SHARE_GROUPS_OPTIONS>;
 
 const SPEC: CommandLineSpec<typeof SHARE_GROUPS_OPTIONS> = {
   name: 'kafka-share-groups',
+  answersInJson: true,
   options: SHARE_GROUPS_OPTIONS,
   helpSentence: 'This tool helps to list, describe, delete and manage the offsets of share groups.',
   parserErrors: 'uncaught',
@@ -113,14 +114,8 @@ function runAction(context: GroupsContext, line: Line): Promise<void> {
 }
 
 /** kafka-share-groups. Errors from the cluster are printed on stdout, and the exit code is still 0, like in Kafka. */
-export const tool: Tool = {
-  name: 'kafka-share-groups',
-  options: SPEC.options,
-  answersInJson: true,
-  async run(argv, io) {
-    const line = parseCommandLine(SPEC, argv, io);
-    checkLine(line, io);
-    await runGroupsCommand('share', line, io, (context) => runAction(context, line));
-    return 0;
-  },
-};
+export const tool = joptTool(SPEC, async (line, io) => {
+  checkLine(line, io);
+  await runGroupsCommand('share', line, io, (context) => runAction(context, line));
+  return 0;
+});

@@ -1,4 +1,3 @@
-import { messageOf } from '../../../base/errors.ts';
 import {
   defaultLevel,
   dependenciesOf,
@@ -7,37 +6,19 @@ import {
   LATEST_METADATA_VERSION,
   METADATA_VERSION,
   metadataVersionName,
-  metadataVersionOf,
 } from '../../../configs/features.ts';
 import { illegalArgument, JavaException } from '../../shared/java/errors.ts';
-import { terse } from '../../shared/versions/feature-commands.ts';
+import { parseLevel, releaseLevel, terse } from '../../shared/versions/feature-commands.ts';
 
 /** The feature levels of a new directory, sorted by name; metadata.version and kraft.version are included. */
 export type FeatureLevels = ReadonlyMap<string, number>;
 
-function parseLevel(text: string): [name: string, level: number] {
-  const failed = (why: string) =>
-    new JavaException('java.lang.RuntimeException', `Can't parse feature=level string ${text}: ${why}`);
-  const at = text.indexOf('=');
-  if (at < 0) throw failed('equals sign not found.');
-  const level = text.slice(at + 1).trim();
-  if (!/^[+-]?\d{1,5}$/.test(level)) throw failed(`unable to parse ${level} as a short.`);
-  return [text.slice(0, at).trim(), Number(level)];
-}
-
-function releaseLevel(
+function metadataLevel(
   release: string | undefined,
   given: ReadonlyMap<string, number>,
   allowsUnstable: boolean,
 ): number {
-  let released: number | undefined;
-  if (release !== undefined) {
-    try {
-      released = metadataVersionOf(release, allowsUnstable);
-    } catch (error) {
-      throw terse(messageOf(error));
-    }
-  }
+  const released = release === undefined ? undefined : releaseLevel(release, allowsUnstable);
   const level = given.get(METADATA_VERSION);
   if (level === undefined) return released ?? LATEST_METADATA_VERSION;
   if (released !== undefined) {
@@ -85,8 +66,9 @@ export function featureLevels(
   isDynamicQuorum: boolean,
   allowsUnstable: boolean,
 ): FeatureLevels {
-  const given = new Map(features.map(parseLevel));
-  const metadataVersion = releaseLevel(release, given, allowsUnstable);
+  const failure = (message: string) => new JavaException('java.lang.RuntimeException', message);
+  const given = new Map(features.map((text) => parseLevel(text, failure)));
+  const metadataVersion = metadataLevel(release, given, allowsUnstable);
   const known = FEATURES.map(({ name }) => name).sort();
   for (const name of [...given.keys()].sort()) {
     if (name === METADATA_VERSION || known.includes(name)) continue;

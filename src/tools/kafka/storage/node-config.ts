@@ -1,4 +1,4 @@
-import type { Properties } from '../../../configs/properties.ts';
+import { listOf, type Properties } from '../../../configs/properties.ts';
 import { illegalArgument, JavaException } from '../../shared/java/errors.ts';
 import { readSettingsFile } from '../../shared/options/command-config.ts';
 import type { ToolIo } from '../../shared/tool.ts';
@@ -29,13 +29,6 @@ function required(properties: Properties, name: string): string {
   return value.trim();
 }
 
-function list(text: string | undefined): string[] {
-  return (text ?? '')
-    .split(',')
-    .map((part) => part.trim())
-    .filter((part) => part !== '');
-}
-
 const ENDPOINT = /^([A-Za-z0-9_-]+):\/\/\[?([0-9a-zA-Z\-%._:]*)\]?:(-?\d+)$/;
 
 function addressOf(listeners: readonly string[], name: string): { host: string; port: number } | undefined {
@@ -48,7 +41,7 @@ function addressOf(listeners: readonly string[], name: string): { host: string; 
 }
 
 function checkVoters(properties: Properties, nodeId: number, isController: boolean): boolean {
-  const voters = list(properties.get('controller.quorum.voters'));
+  const voters = listOf(properties.get('controller.quorum.voters'));
   if (voters.length === 0) return false;
   const ids = voters.map((voter) => voter.split('@')[0]);
   if (isController && !ids.includes(String(nodeId))) {
@@ -80,7 +73,7 @@ export function readNodeConfig(path: string, io: ToolIo): NodeConfig {
   if (nodeId < 0) {
     throw configException(`Invalid value ${nodeId} for configuration node.id: Value must be at least 0`);
   }
-  const roles = list(required(properties, 'process.roles'));
+  const roles = listOf(required(properties, 'process.roles'));
   for (const role of roles) {
     if (role !== 'broker' && role !== 'controller') {
       throw configException(
@@ -90,9 +83,9 @@ export function readNodeConfig(path: string, io: ToolIo): NodeConfig {
   }
   const isController = roles.includes('controller');
   const logDirs = logDirsOf(properties.get('log.dirs') ?? properties.get('log.dir') ?? '/tmp/kafka-logs');
-  const controllerListenerName = list(required(properties, 'controller.listener.names'))[0] ?? '';
-  const listeners = list(properties.get('listeners'));
-  const advertised = addressOf(list(properties.get('advertised.listeners')), controllerListenerName);
+  const controllerListenerName = listOf(required(properties, 'controller.listener.names'))[0] ?? '';
+  const listeners = listOf(properties.get('listeners'));
+  const advertised = addressOf(listOf(properties.get('advertised.listeners')), controllerListenerName);
   return {
     nodeId,
     isBroker: roles.includes('broker'),

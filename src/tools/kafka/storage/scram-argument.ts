@@ -1,5 +1,12 @@
-import { createHash, createHmac, pbkdf2Sync } from 'node:crypto';
+import { pbkdf2Sync } from 'node:crypto';
 import type { Random } from '../../../base/random.ts';
+import {
+  MIN_ITERATIONS,
+  SCRAM_HASHES,
+  type ScramHash,
+  signature,
+  storedKeyOf,
+} from '../../../security/sasl/scram-keys.ts';
 import { terse } from '../../shared/versions/feature-commands.ts';
 
 /** A SCRAM credential, as stored in the metadata log. */
@@ -13,18 +20,8 @@ export interface ScramCredential {
   readonly iterations: number;
 }
 
-interface Mechanism {
-  readonly number: number;
-  readonly digest: string;
-  readonly keyBytes: number;
-}
-
-const MECHANISMS: Readonly<Record<string, Mechanism>> = {
-  'SCRAM-SHA-256': { number: 1, digest: 'sha256', keyBytes: 32 },
-  'SCRAM-SHA-512': { number: 2, digest: 'sha512', keyBytes: 64 },
-};
+const MECHANISMS: Readonly<Record<string, ScramHash>> = SCRAM_HASHES;
 const DEFAULT_ITERATIONS = 4096;
-const MIN_ITERATIONS = 4096;
 const MAX_ITERATIONS = 16_384;
 const SALT_BITS = 130;
 
@@ -72,7 +69,7 @@ function iterationsOf(text: string | undefined, mechanismName: string): number {
   return iterations;
 }
 
-function split(argument: string): { mechanismName: string; mechanism: Mechanism; settings: string } {
+function split(argument: string): { mechanismName: string; mechanism: ScramHash; settings: string } {
   const text = argument.trim();
   const at = text.indexOf('=');
   if (at < 0) throw terse(`Failed to find equals sign in SCRAM argument '${text}'`);
@@ -105,18 +102,16 @@ export function parseScramArgument(argument: string, random: Random): ScramCrede
   if (parts.size > 0) throw terse(`Unknown SCRAM configurations: ${[...parts.keys()].sort().join(', ')}`);
   const iterations = iterationsOf(iterationsText, mechanismName);
   const salt = givenSalt ?? randomSalt(random);
-  const { digest, keyBytes } = mechanism;
   const salted =
     password === undefined
       ? decodeBase64(saltedText ?? '', 'saltedPassword')
-      : pbkdf2Sync(password, salt, iterations, keyBytes, digest);
-  const keyOf = (label: string) => createHmac(digest, salted).update(label).digest();
+      : pbkdf2Sync(password, salt, iterations, mechanism.sizeBytes, mechanism.algorithm);
   return {
     name,
-    mechanism: mechanism.number,
+    mechanism: mechanism.id,
     salt,
-    storedKey: createHash(digest).update(keyOf('Client Key')).digest(),
-    serverKey: keyOf('Server Key'),
+    storedKey: storedKeyOf(mechanism, signature(mechanism, salted, 'Client Key')),
+    serverKey: signature(mechanism, salted, 'Server Key'),
     iterations,
   };
 }

@@ -1,4 +1,5 @@
 import { isUuid, type Uuid } from '../../../base/uuid.ts';
+import { listOf } from '../../../configs/properties.ts';
 import { illegalArgument } from '../../shared/java/errors.ts';
 
 /** One of the first voters of a dynamic quorum (KIP-853). */
@@ -47,10 +48,7 @@ function parseVoter(text: string): VoterArgument {
 
 /** Reads `--initial-controllers`: `0@host:port:directory,1@…`; sorted by id. Throws with Kafka's texts. */
 export function parseVoters(text: string): VoterArgument[] {
-  const parts = text
-    .split(',')
-    .map((part) => part.trim())
-    .filter((part) => part !== '');
+  const parts = listOf(text);
   if (parts.length === 0) throw illegalArgument('No voters given.');
   const voters = parts.map(parseVoter);
   for (const [i, { id }] of voters.entries()) {

@@ -1,16 +1,16 @@
 import { withAdmin } from '../../shared/connection/admin-session.ts';
-import { throwableText } from '../../shared/groups/context.ts';
 import { readScenario } from '../../shared/groups/group-command.ts';
 import { javaClassOf, javaToString, javaTrace, reasonOf } from '../../shared/java/errors.ts';
-import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
-import { JoptError } from '../../shared/options/jopt-error.ts';
-import { type Tool, ToolExit, type ToolIo } from '../../shared/tool.ts';
+import { printDeprecation } from '../../shared/options/command-config.ts';
+import { type CommandLine, type CommandLineSpec, joptTool } from '../../shared/options/command-line.ts';
+import { ToolExit, type ToolIo } from '../../shared/tool.ts';
 import { IO_EXCEPTION, PARSE_EXCEPTION } from './offsets.ts';
 import { STREAMS_APPLICATION_RESET_OPTIONS } from './options.ts';
 import { resetApplication } from './reset.ts';
 
 const SPEC: CommandLineSpec<typeof STREAMS_APPLICATION_RESET_OPTIONS> = {
   name: 'kafka-streams-application-reset',
+  answersInJson: true,
   options: STREAMS_APPLICATION_RESET_OPTIONS,
   helpSentence:
     'This tool helps to quickly reset an application in order to reprocess its data from scratch.\n* This tool resets offsets of input topics to the earliest available offset (by default), or to a specific defined position* This tool deletes the internal topics that were created by Kafka Streams (topics starting with "<application.id>-").\nThe tool finds these internal topics automatically. If the topics flagged automatically for deletion by the dry-run are unsuitable, you can specify a subset with the "--internal-topics" option.\n* This tool will not delete output topics (if you want to delete them, you need to do it yourself with the bin/kafka-topics.sh command).\n* This tool will not clean up the local state on the stream application instances (the persisted stores used to cache aggregation results).\nYou need to call KafkaStreams#cleanUp() in your application or manually delete them from the directory specified by "state.dir" configuration ($' +
@@ -42,11 +42,7 @@ const SCENARIOS = [
 ] as const;
 
 async function reset(line: Line, io: ToolIo): Promise<number> {
-  if (line.has('config-file')) {
-    io.stdout.write(
-      'Option --config-file has been deprecated and will be removed in a future version. Use --command-config instead.\n',
-    );
-  }
+  if (line.has('config-file')) printDeprecation(io, 'config-file', 'command-config');
   const topicsOf = (kind: 'input' | 'intermediate' | 'internal') =>
     line.valuesOf(`${kind}-topics`).flatMap((list) => list.split(',').filter((topic) => topic !== ''));
   const request = {
@@ -76,21 +72,15 @@ function failure(thrown: unknown): ToolExit {
   // The group tools wrap the exception of a wrong time; this tool does not.
   const error = thrown instanceof Error && javaClassOf(thrown.cause) === PARSE_EXCEPTION ? thrown.cause : thrown;
   const lead = [PARSE_EXCEPTION, IO_EXCEPTION].includes(javaClassOf(error)) ? 'ERROR: Resetting offsets failed.\n' : '';
-  const text = error instanceof JoptError ? throwableText(error) : javaToString(error);
+  const text = javaToString(error);
   return new ToolExit(1, { stderr: `${lead}ERROR: ${text}\n${javaTrace(error, text)}\n`, reason: reasonOf(error) });
 }
 
 /** kafka-streams-application-reset, for applications of both group protocols. */
-export const tool: Tool = {
-  name: 'kafka-streams-application-reset',
-  options: SPEC.options,
-  answersInJson: true,
-  async run(argv, io) {
-    const line = parseCommandLine(SPEC, argv, io);
-    for (const name of SCENARIOS) line.forbidWith(name, ...SCENARIOS.filter((other) => other !== name));
-    line.forbidWith('config-file', 'command-config');
-    return reset(line, io).catch((error: unknown) => {
-      throw failure(error);
-    });
-  },
-};
+export const tool = joptTool(SPEC, async (line, io) => {
+  for (const name of SCENARIOS) line.forbidWith(name, ...SCENARIOS.filter((other) => other !== name));
+  line.forbidWith('config-file', 'command-config');
+  return reset(line, io).catch((error: unknown) => {
+    throw failure(error);
+  });
+});

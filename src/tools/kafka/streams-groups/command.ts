@@ -1,5 +1,5 @@
 import { addressOf } from '../../shared/connection/admin-session.ts';
-import { futureException, type GroupsContext, runtimeException } from '../../shared/groups/context.ts';
+import type { GroupsContext } from '../../shared/groups/context.ts';
 import { deleteOffsets } from '../../shared/groups/delete.ts';
 import {
   checkDescribe,
@@ -10,11 +10,12 @@ import {
   scenarioOf,
 } from '../../shared/groups/group-command.ts';
 import { groupsOfKind, printGroupsOfKind } from '../../shared/groups/list.ts';
+import { orRuntimeException } from '../../shared/groups/offsets.ts';
 import { timeProblem } from '../../shared/groups/times.ts';
 import { clusterNames } from '../../shared/names/cluster-names.ts';
-import { type CommandLine, type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
+import { type CommandLine, type CommandLineSpec, joptTool } from '../../shared/options/command-line.ts';
 import { canAsk } from '../../shared/terminal/terminal.ts';
-import { type Tool, ToolExit, type ToolIo } from '../../shared/tool.ts';
+import { ToolExit, type ToolIo } from '../../shared/tool.ts';
 import { deleteStreamsGroups, inputPartitions, resetOffsets } from './changes.ts';
 import { describeGroups, VIEWS } from './describe.ts';
 import { STREAMS_GROUPS_OPTIONS } from './options.ts';
@@ -23,6 +24,7 @@ type Line = CommandLine<typeof STREAMS_GROUPS_OPTIONS>;
 
 const SPEC: CommandLineSpec<typeof STREAMS_GROUPS_OPTIONS> = {
   name: 'kafka-streams-groups',
+  answersInJson: true,
   options: STREAMS_GROUPS_OPTIONS,
   helpSentence: 'This tool helps to list, describe, delete and manage the offsets of streams groups.',
   parserErrors: 'message',
@@ -101,9 +103,7 @@ function checkLine(line: Line, io: ToolIo): void {
 
 async function groupIdsOf(context: GroupsContext, line: Line): Promise<readonly string[]> {
   if (!line.has('all-groups')) return line.valuesOf('group');
-  const groups = await groupsOfKind(context, 'streams').catch((error: unknown) => {
-    throw runtimeException(futureException(error));
-  });
+  const groups = await orRuntimeException(groupsOfKind(context, 'streams'));
   return groups.map(({ groupId }) => groupId);
 }
 
@@ -146,18 +146,12 @@ async function runAction(context: GroupsContext, line: Line): Promise<void> {
 }
 
 /** kafka-streams-groups. Unlike the tools for other groups, it ends with exit code 1 when its action fails. */
-export const tool: Tool = {
-  name: 'kafka-streams-groups',
-  options: SPEC.options,
-  answersInJson: true,
-  async run(argv, io) {
-    const line = parseCommandLine(SPEC, argv, io);
-    checkLine(line, io);
-    let exitCode = 1;
-    await runGroupsCommand('streams', line, io, async (context) => {
-      await runAction(context, line);
-      exitCode = 0;
-    });
-    return exitCode;
-  },
-};
+export const tool = joptTool(SPEC, async (line, io) => {
+  checkLine(line, io);
+  let exitCode = 1;
+  await runGroupsCommand('streams', line, io, async (context) => {
+    await runAction(context, line);
+    exitCode = 0;
+  });
+  return exitCode;
+});

@@ -14,9 +14,8 @@ import {
   type NewPartitions,
 } from '../../../client/admin/topics/topic-changes.ts';
 import { allSucceeded } from '../../../client/results.ts';
-import { type AdminRun, addressOf, messageAndTrace, openAdmin } from '../../shared/connection/admin-session.ts';
+import { type AdminRun, addressOf, runAdminCommand } from '../../shared/connection/admin-session.ts';
 import { illegalArgument, JavaException } from '../../shared/java/errors.ts';
-import { commandFailed } from '../../shared/java/log-line.ts';
 import { uuidFromJavaText } from '../../shared/java/uuid.ts';
 import { printJson } from '../../shared/json-output.ts';
 import { withProgress } from '../../shared/terminal/progress.ts';
@@ -189,15 +188,7 @@ const RUN: Readonly<Record<TopicsAction, (run: Run) => Promise<void>>> = {
 
 /** Runs the action. An error is printed on stdout and logged on stderr, like in Kafka's tool. */
 export async function runAction(action: TopicsAction, line: TopicsLine, io: ToolIo): Promise<number> {
-  const admin = await openAdmin(io, addressOf(line)).catch((error: unknown) => {
-    throw messageAndTrace(error);
-  });
-  try {
+  return runAdminCommand(io, addressOf(line), 'topic command', 'org.apache.kafka.tools.TopicCommand', async (admin) => {
     await RUN[action]({ line, admin, io });
-    return 0;
-  } catch (error) {
-    return commandFailed(io, 'topic command', error, 'org.apache.kafka.tools.TopicCommand');
-  } finally {
-    admin.close();
-  }
+  });
 }

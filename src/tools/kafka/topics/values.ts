@@ -1,4 +1,4 @@
-import { illegalArgument, JavaException, parseInteger } from '../../shared/java/errors.ts';
+import { adminCommandFailed, illegalArgument, JavaException, parseInteger } from '../../shared/java/errors.ts';
 
 /** Parses `1:2,2:3`: the replicas of each partition, the preferred leader first. Throws with Kafka's texts. */
 export function parseReplicaAssignment(text: string): Map<number, number[]> {
@@ -7,8 +7,7 @@ export function parseReplicaAssignment(text: string): Map<number, number[]> {
     const brokers = list.split(':').map((broker) => parseInteger(broker.trim()));
     const repeated = brokers.filter((broker, i) => brokers.indexOf(broker) !== i);
     if (repeated.length > 0) {
-      throw new JavaException(
-        'org.apache.kafka.tools.AdminCommandFailedException',
+      throw adminCommandFailed(
         `Partition replica lists may not contain duplicate entries: ${[...new Set(repeated)].join(',')}`,
       );
     }

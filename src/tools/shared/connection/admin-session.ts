@@ -2,10 +2,9 @@ import { KafkaError } from '../../../base/kafka-error.ts';
 import { KafkaClient } from '../../../client/index.ts';
 import type { Properties } from '../../../configs/properties.ts';
 import { executionException, JavaException, javaMessageOf, javaTrace, reasonOf } from '../java/errors.ts';
+import { commandFailed } from '../java/log-line.ts';
 import type { ToolArguments } from '../options/argparse/command.ts';
 import { readCommandConfig } from '../options/command-config.ts';
-import type { CommandLine } from '../options/command-line.ts';
-import type { OptionDeclarations } from '../options/option-types.ts';
 import { ToolExit, type ToolIo } from '../tool.ts';
 import { clientEnvironment } from './client-logger.ts';
 
@@ -32,7 +31,7 @@ export interface SubcommandRun extends Omit<AdminRun<never>, 'line'> {
 }
 
 /** Reads the usual options for the address. A tool need not have all of them. */
-export function addressOf(line: CommandLine<OptionDeclarations>): AdminAddress {
+export function addressOf(line: { valueOf(name: string): string | undefined }): AdminAddress {
   return {
     bootstrapServer: line.valueOf('bootstrap-server'),
     bootstrapController: line.valueOf('bootstrap-controller'),
@@ -44,7 +43,7 @@ export function addressOf(line: CommandLine<OptionDeclarations>): AdminAddress {
  * Creates an admin client. Throws Node's system error for a missing file, and `KafkaException: Failed to create new
  * KafkaAdminClient` when a setting is wrong.
  */
-export async function openAdmin(io: ToolIo, address: AdminAddress): Promise<KafkaClient> {
+async function openAdmin(io: ToolIo, address: AdminAddress): Promise<KafkaClient> {
   const properties = readCommandConfig(address.commandConfig, io);
   for (const [name, value] of address.properties ?? []) properties.set(name, value);
   if (address.bootstrapServer !== undefined) {
@@ -98,6 +97,27 @@ export async function orMessageAndTrace(work: () => Promise<void>): Promise<0> {
     return 0;
   } catch (error) {
     throw messageAndTrace(error);
+  }
+}
+
+/** Runs `use` with an admin client, and returns the exit code. A failure ends the tool with {@link commandFailed}. */
+export async function runAdminCommand(
+  io: ToolIo,
+  address: AdminAddress,
+  command: string,
+  logger: string,
+  use: (admin: KafkaClient) => Promise<void>,
+): Promise<number> {
+  const admin = await openAdmin(io, address).catch((error: unknown) => {
+    throw messageAndTrace(error);
+  });
+  try {
+    await use(admin);
+    return 0;
+  } catch (error) {
+    return commandFailed(io, command, error, logger);
+  } finally {
+    admin.close();
   }
 }
 

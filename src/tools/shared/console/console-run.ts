@@ -3,7 +3,6 @@ import type { Properties } from '../../../configs/properties.ts';
 import { CLOSE_MS, EndRequest } from '../end-request.ts';
 import type { MessageFormatter } from '../formatters/formatter.ts';
 import { javaTrace, reasonOf } from '../java/errors.ts';
-import { JoptError } from '../options/jopt-error.ts';
 import { ToolExit, type ToolIo } from '../tool.ts';
 import { type ConsumeOptions, logError, MessageLoop, type RecordSource } from './message-loop.ts';
 import type { ConsoleLine } from './settings.ts';
@@ -74,8 +73,7 @@ export async function runConsole(
 ): Promise<number> {
   const open = await prepare().catch((error: unknown) => {
     if (error instanceof ToolExit) throw error;
-    const text = error instanceof JoptError ? `${error.className}: ${error.message}` : javaTrace(error);
-    throw new ToolExit(1, { stderr: `Exception in thread "main" ${text}\n`, reason: reasonOf(error) });
+    throw new ToolExit(1, { stderr: `Exception in thread "main" ${javaTrace(error)}\n`, reason: reasonOf(error) });
   });
   try {
     return await consume(line, await open(), logger, io);

@@ -1,7 +1,6 @@
 import type { KafkaClient } from '../../../client/client.ts';
 import { exceptionName } from '../../../network/errors.ts';
 import { JavaException, javaMessageOf, javaTrace, reasonOf } from '../java/errors.ts';
-import { JoptError } from '../options/jopt-error.ts';
 import { plainError } from '../plain-error.ts';
 import { sayFailure, type ToolIo } from '../tool.ts';
 
@@ -20,7 +19,6 @@ export const MISSING = '-';
 
 /** Formats a failure like Java's Throwable.toString. */
 export function throwableText(error: unknown): string {
-  if (error instanceof JoptError) return `${error.className}: ${error.message}`;
   const className = error instanceof JavaException ? error.className : exceptionName(error);
   return `${className}: ${javaMessageOf(error)}`;
 }

@@ -2,6 +2,7 @@ import { inHashMapOrder } from '../../../base/java/hash.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { deleteConsumerGroupOffsets } from '../../../client/admin/groups/group-offsets.ts';
 import { describeTopics } from '../../../client/admin/topics/describe-topics.ts';
+import { resultOf } from '../../../client/results.ts';
 import { partitionName, type TopicPartition } from '../../../client/types.ts';
 import { namedError } from '../../../network/errors.ts';
 import { JavaException, reasonOf } from '../java/errors.ts';
@@ -86,23 +87,12 @@ export async function deleteOffsets(context: GroupsContext, group: string, topic
     if (result instanceof KafkaError) outcomes.push({ topic, partition: -1, error: result });
     else for (const { partition } of result.partitions) add({ topic, partition });
   }
-  const { groupError, results } = await requestDeletion(context, group, [...partitions.values()]);
+  const results = await resultOf(deleteConsumerGroupOffsets(client, group, [...partitions.values()], { timeoutMs }));
   for (const [name, { topic, partition }] of partitions) {
-    outcomes.push({ topic, partition, error: groupError ?? results.get(name) });
+    outcomes.push({ topic, partition, error: results instanceof KafkaError ? results : results.get(name) });
   }
-  const first = groupError ?? [...results.values()].find((error) => error !== undefined);
+  const first = results instanceof KafkaError ? results : [...results.values()].find((error) => error !== undefined);
   report(context, group, first, outcomes);
-}
-
-async function requestDeletion(context: GroupsContext, group: string, partitions: readonly TopicPartition[]) {
-  const { client, timeoutMs } = context;
-  try {
-    const results = await deleteConsumerGroupOffsets(client, group, partitions, { timeoutMs });
-    return { groupError: undefined, results };
-  } catch (error) {
-    if (!(error instanceof KafkaError)) throw error;
-    return { groupError: error, results: new Map<string, KafkaError | undefined>() };
-  }
 }
 
 export const GROUP_ERRORS = [

@@ -93,6 +93,7 @@ export async function listedGroups(
   }
 }
 
+// Java's client first looks for all brokers. If that fails, this is its only message.
 const NO_BROKERS = new ClientError(
   'org.apache.kafka.common.KafkaException',
   'BROKER_NOT_AVAILABLE',

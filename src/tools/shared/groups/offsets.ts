@@ -15,7 +15,7 @@ export interface Committed extends TopicPartition {
   readonly committed: OffsetAndMetadata;
 }
 
-async function orRuntimeException<T>(call: Promise<T>): Promise<T> {
+export async function orRuntimeException<T>(call: Promise<T>): Promise<T> {
   try {
     return await call;
   } catch (error) {

@@ -25,6 +25,12 @@ export function illegalArgument(message: string): JavaException {
   return new JavaException('java.lang.IllegalArgumentException', message);
 }
 
+/** @param reasonForPeople replaces Kafka's message at a terminal */
+export function adminCommandFailed(message: string, reasonForPeople?: string): JavaException {
+  const options = reasonForPeople === undefined ? {} : { cause: new Error(reasonForPeople) };
+  return new JavaException('org.apache.kafka.tools.AdminCommandFailedException', message, options);
+}
+
 /** The exception that Java's Integer.parseInt throws for `text`. */
 export function numberFormat(text: string): JavaException {
   return new JavaException('java.lang.NumberFormatException', `For input string: "${text}"`);

@@ -30,3 +30,8 @@ export function readCommandConfig(given: string | undefined, io: Place & Reader)
   const path = commandConfigPath(given, io);
   return path === undefined ? new Map() : readSettingsFile(path, io);
 }
+
+/** Prints Kafka's note about the old name of an option, such as one for the file of settings. */
+export function printDeprecation({ stdout }: ToolIo, old: string, now: string): void {
+  stdout.write(`Option --${old} has been deprecated and will be removed in a future version. Use --${now} instead.\n`);
+}

@@ -1,8 +1,17 @@
 import { KAFKA_VERSION } from '../java/kafka-version.ts';
 import { LOCAL_BROKER } from '../local-nodes/local-broker.ts';
 import { withTypedOptions } from '../plain-error.ts';
-import { type AskableOption, type HowToAsk, MissingOption, OldAddress, ToolExit, type ToolIo } from '../tool.ts';
+import {
+  type AskableOption,
+  type HowToAsk,
+  MissingOption,
+  OldAddress,
+  type Tool,
+  ToolExit,
+  type ToolIo,
+} from '../tool.ts';
 import { JoptError, unrecognizedOption } from './jopt-error.ts';
+import type { TokenizedLine } from './jopt-tokens.ts';
 import { joptUsage } from './jopt-usage.ts';
 import type { OptionDeclarations } from './option-types.ts';
 import { type OptionName, ParsedOptions, parseOptions } from './options.ts';
@@ -29,8 +38,7 @@ type ParserErrorShape =
   | 'error occurred';
 
 /** A tool with a jopt-simple command line. */
-export interface CommandLineSpec<D extends OptionDeclarations> {
-  readonly name: string;
+export interface CommandLineSpec<D extends OptionDeclarations> extends Pick<Tool, 'name' | 'answersInJson'> {
   readonly options: D;
   /** Kafka's sentence above the usage table. */
   readonly helpSentence: string;
@@ -77,27 +85,11 @@ function inShort(description: string): string {
 
 /** A parsed command line with the checks that Kafka's tools make. A failed check throws {@link ToolExit}. */
 export class CommandLine<D extends OptionDeclarations> extends ParsedOptions<D> {
-  readonly #usage: () => string;
   /** The format from `--output`, an option that ottla adds to every tool. */
   readonly output: 'text' | 'json';
 
-  constructor(
-    declarations: D,
-    parsed: ParsedOptions<OptionDeclarations>,
-    usage: () => string,
-    output: 'text' | 'json',
-  ) {
-    super(
-      declarations,
-      new Map(
-        Object.keys(declarations)
-          .filter((name) => parsed.has(name))
-          .map((name) => [name, parsed.valuesGiven(name)]),
-      ),
-      parsed.occurrences,
-      parsed.words,
-    );
-    this.#usage = usage;
+  constructor(declarations: D, parsed: TokenizedLine, output: 'text' | 'json') {
+    super(declarations, parsed);
     this.output = output;
   }
 
@@ -107,7 +99,10 @@ export class CommandLine<D extends OptionDeclarations> extends ParsedOptions<D> 
   }
 
   #refusal(message: string): ToolExit {
-    return new ToolExit(1, { stderr: `${message}\n${this.#usage()}`, reason: withTypedOptions(message) });
+    return new ToolExit(1, {
+      stderr: `${message}\n${joptUsage(this.declarations)}`,
+      reason: withTypedOptions(message),
+    });
   }
 
   /** Refuses the command line like {@link refuse}. At a terminal the user is asked for one of `names` instead. */
@@ -175,15 +170,15 @@ export class CommandLine<D extends OptionDeclarations> extends ParsedOptions<D> 
   }
 }
 
-function parserFailure(shape: ParserErrorShape, error: JoptError, usage: () => string): ToolExit {
+function parserFailure({ parserErrors, options }: CommandLineSpec<OptionDeclarations>, error: JoptError): ToolExit {
   const first = `${error.className}: ${error.message}`;
   const stderr = {
     'message and trace': () => `${error.message}\n${first}\n\n`,
-    'message and usage': () => `${error.message}\n${usage()}`,
+    'message and usage': () => `${error.message}\n${joptUsage(options)}`,
     message: () => `${error.message}\n`,
     uncaught: () => `Exception in thread "main" ${first}\n`,
     'error occurred': () => `Error occurred: ${error.message}\n`,
-  }[shape]();
+  }[parserErrors]();
   return new ToolExit(1, { stderr, reason: error.reason });
 }
 
@@ -206,17 +201,16 @@ function withoutZookeeper(argv: readonly string[]): string[] {
  */
 function replaceOldAddress(
   argv: readonly string[],
-  { options, parserErrors }: CommandLineSpec<OptionDeclarations>,
+  spec: CommandLineSpec<OptionDeclarations>,
   io: ToolIo,
 ): readonly string[] {
+  const { options } = spec;
   if (!('bootstrap-server' in options)) return argv;
   const given = (name: string) => argv.some((word) => word === `--${name}` || word.startsWith(`--${name}=`));
   if (!('zookeeper' in options) && given('zookeeper')) {
     const rest = withoutZookeeper(argv);
     if (!given('bootstrap-server')) {
-      const refusal = parserFailure(parserErrors, unrecognizedOption('zookeeper', Object.keys(options)), () =>
-        joptUsage(options),
-      );
+      const refusal = parserFailure(spec, unrecognizedOption('zookeeper', Object.keys(options)));
       const warning = `${ZOOKEEPER_WARNING}using the local broker ${LOCAL_BROKER} instead. ${ADDRESS_ADVICE}`;
       throw new OldAddress(refusal, [...rest, '--bootstrap-server', LOCAL_BROKER], warning);
     }
@@ -251,12 +245,11 @@ export function parseCommandLine<D extends OptionDeclarations>(
   argv: readonly string[],
   io: ToolIo,
 ): CommandLine<D> {
-  const usage = () => joptUsage(spec.options);
   let parsed: ParsedOptions<OptionDeclarations>;
   try {
     parsed = parseOptions(acceptedOptions(spec.options, io), replaceOldAddress(argv, spec, io));
   } catch (error) {
-    if (error instanceof JoptError) throw parserFailure(spec.parserErrors, error, usage);
+    if (error instanceof JoptError) throw parserFailure(spec, error);
     throw error;
   }
   if (argv.length === 0 && spec.runsWithoutArguments !== true) {
@@ -267,5 +260,14 @@ export function parseCommandLine<D extends OptionDeclarations>(
   }
   if (parsed.has('help')) printHelp(spec, spec.helpSentence, io);
   if (parsed.has('version')) throw new ToolExit(0, { stdout: `${KAFKA_VERSION}\n` });
-  return new CommandLine<D>(spec.options, parsed, usage, readOutput(parsed.valueOf('output')));
+  return new CommandLine<D>(spec.options, parsed, readOutput(parsed.valueOf('output')));
+}
+
+/** Makes a tool that parses its command line with {@link parseCommandLine}, and passes it to `run`. */
+export function joptTool<D extends OptionDeclarations>(
+  spec: CommandLineSpec<D>,
+  run: (line: CommandLine<D>, io: ToolIo) => Promise<number>,
+): Tool {
+  const { name, options, answersInJson } = spec;
+  return { name, options, answersInJson, run: async (argv, io) => run(parseCommandLine(spec, argv, io), io) };
 }

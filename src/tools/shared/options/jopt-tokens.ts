@@ -10,9 +10,9 @@ export interface OptionToken {
 
 /** A command line that was split by the rules of jopt-simple. */
 export interface TokenizedLine {
-  readonly options: OptionToken[];
+  readonly options: readonly OptionToken[];
   /** Words that belong to no option. */
-  readonly words: string[];
+  readonly words: readonly string[];
 }
 
 function looksLikeOption(text: string): boolean {
@@ -26,7 +26,7 @@ function isNumber(text: string): boolean {
 class Tokenizer {
   readonly #declarations: OptionDeclarations;
   readonly #rest: string[];
-  readonly #line: TokenizedLine = { options: [], words: [] };
+  readonly #line: { options: OptionToken[]; words: string[] } = { options: [], words: [] };
 
   constructor(declarations: OptionDeclarations, argv: readonly string[]) {
     this.#declarations = declarations;

@@ -1,65 +1,34 @@
-import { Command, Option } from 'commander';
 import { JoptError } from './jopt-error.ts';
-import { type OptionToken, tokenize } from './jopt-tokens.ts';
+import { type OptionToken, type TokenizedLine, tokenize } from './jopt-tokens.ts';
 import type { OptionDeclarations } from './option-types.ts';
 
 /** The name of an option in `D`. */
 export type OptionName<D extends OptionDeclarations> = keyof D & string;
 
-function flagsOf(name: string, takes: OptionDeclarations[string]['takes']): string {
-  const flags = name.length === 1 ? `-${name}` : `--${name}`;
-  if (takes === 'nothing') return flags;
-  return takes === 'argument' ? `${flags} <value>` : `${flags} [value]`;
-}
-
-/** Creates a commander command with all options of a tool. It parses command lines that are already normalised. */
-export function commanderOf(name: string, declarations: OptionDeclarations): Command {
-  const command = new Command(name).allowExcessArguments().exitOverride().helpOption(false);
-  for (const [option, declaration] of Object.entries(declarations)) {
-    const { takes, description, defaults, hidden } = declaration;
-    const declared = new Option(flagsOf(option, takes), description).hideHelp(hidden === true);
-    if (defaults !== undefined) declared.default(undefined, defaults.join(', '));
-    command.addOption(declared);
-  }
-  return command;
-}
-
-function normalised(tokens: readonly OptionToken[]): string[] {
-  return tokens.map(({ name, value }) => {
-    const flag = name.length === 1 ? `-${name}` : `--${name}`;
-    return value === undefined ? flag : `${flag}=${value}`;
-  });
-}
-
 /** The parsed options of a command line. Each value is checked only when it is read, like in jopt-simple. */
 export class ParsedOptions<D extends OptionDeclarations> {
   readonly declarations: D;
-  readonly #given: Map<string, (string | undefined)[]>;
   /** The names of the options in the order of the command line, with repetitions. */
   readonly occurrences: readonly string[];
+  readonly options: readonly OptionToken[];
   /** Words that belong to no option. */
   readonly words: readonly string[];
 
-  constructor(
-    declarations: D,
-    given: Map<string, (string | undefined)[]>,
-    occurrences: readonly string[],
-    words: readonly string[],
-  ) {
+  constructor(declarations: D, { options, words }: TokenizedLine) {
     this.declarations = declarations;
-    this.#given = given;
-    this.occurrences = occurrences;
+    this.occurrences = options.map(({ name }) => name);
+    this.options = options;
     this.words = words;
   }
 
   /** True when the option is on the command line. */
   has(name: OptionName<D>): boolean {
-    return this.#given.has(name);
+    return this.occurrences.includes(name);
   }
 
   /** The values on the command line, without defaults. */
   valuesGiven(name: OptionName<D>): string[] {
-    return (this.#given.get(name) ?? []).filter((value) => value !== undefined);
+    return this.options.flatMap((option) => (option.name === name ? (option.value ?? []) : []));
   }
 
   /** The values on the command line, or the defaults when there are none. */
@@ -101,14 +70,14 @@ export class ParsedOptions<D extends OptionDeclarations> {
   }
 }
 
-function checkRequired(declarations: OptionDeclarations, given: ReadonlyMap<string, unknown>): void {
+function checkRequired(declarations: OptionDeclarations, given: ParsedOptions<OptionDeclarations>): void {
   const missing = Object.keys(declarations).filter((name) => declarations[name]?.required === true && !given.has(name));
   if (missing.length > 0) {
     throw new JoptError('MissingRequiredOptionsException', `Missing required option(s) [${missing.join(', ')}]`);
   }
 }
 
-function checkAvailable(declarations: OptionDeclarations, given: ReadonlyMap<string, unknown>): void {
+function checkAvailable(declarations: OptionDeclarations, given: ParsedOptions<OptionDeclarations>): void {
   const unavailable = Object.keys(declarations).filter((name) => {
     if (!given.has(name)) return false;
     const { onlyWith, notWith } = declarations[name] ?? {};
@@ -125,21 +94,10 @@ function checkAvailable(declarations: OptionDeclarations, given: ReadonlyMap<str
 
 /** Parses a command line with the rules and messages of jopt-simple. Throws {@link JoptError}. */
 export function parseOptions<D extends OptionDeclarations>(declarations: D, argv: readonly string[]): ParsedOptions<D> {
-  const { options, words } = tokenize(declarations, argv);
-  const command = commanderOf('tool', declarations);
-  const given = new Map<string, (string | undefined)[]>();
-  for (const name of Object.keys(declarations)) {
-    command.on(`option:${name}`, (value: string | null | undefined) => {
-      const values = given.get(name) ?? [];
-      values.push(value ?? undefined);
-      given.set(name, values);
-    });
-  }
-  command.parse([...normalised(options), '--', ...words], { from: 'user' });
+  const given = new ParsedOptions(declarations, tokenize(declarations, argv));
   if (!given.has('help') && !given.has('version')) {
     checkRequired(declarations, given);
     checkAvailable(declarations, given);
   }
-  const occurrences = options.map(({ name }) => name);
-  return new ParsedOptions(declarations, given, occurrences, command.args);
+  return given;
 }

@@ -1,9 +1,8 @@
-import { Help } from 'commander';
+import { Command, Help, Option } from 'commander';
 import { wrapped } from '../terminal/table-width.ts';
 import type { ToolIo } from '../tool.ts';
 import type { CommandLineSpec } from './command-line.ts';
 import type { OptionDeclarations } from './option-types.ts';
-import { commanderOf } from './options.ts';
 
 /** The part of the window's width for the option names. A longer option has its description on the next line. */
 const TERM_PART = 0.35;
@@ -28,17 +27,20 @@ export function terminalHelp<D extends OptionDeclarations>(
   spec: CommandLineSpec<D>,
   { calledAs, columns }: Pick<ToolIo, 'calledAs' | 'columns'>,
 ): string {
-  const command = commanderOf(calledAs, spec.options);
-  for (const option of command.options) {
-    const declaration = spec.options[option.long?.slice(2) ?? ''];
-    if (declaration === undefined) continue;
-    const argument = declaration.argument || 'value';
-    option.flags = option.flags.replace(/(?<=[<[])value(?=[>\]])/, () => argument);
-    // The parser's own options have no defaults, because it must know which options were given. They are added here.
-    const defaults = declaration.defaults?.join(', ');
-    if (defaults !== undefined) option.default(defaults, defaults);
+  const command = new Command(calledAs).helpOption(false);
+  for (const [name, { takes, argument, description, defaults, hidden }] of Object.entries(spec.options)) {
+    const value = {
+      nothing: '',
+      argument: ` <${argument || 'value'}>`,
+      'optional argument': ` [${argument || 'value'}]`,
+    };
     // Kafka's long lists of valid names are left out.
-    option.description = declaration.description.replace(/[\n\t]+/g, ' ').replace(/ The following is a list.*$/s, '');
+    const text = description.replace(/[\n\t]+/g, ' ').replace(/ The following is a list.*$/s, '');
+    const option = new Option(`--${name}${takes === 'nothing' ? '' : ' <value>'}`, text).hideHelp(hidden === true);
+    // Commander would take the words in the name of an argument for more flags.
+    option.flags = `--${name}${value[takes]}`;
+    if (defaults !== undefined) option.default(defaults.join(', '), defaults.join(', '));
+    command.addOption(option);
   }
   command.usage(spec.usage ?? '[options]');
   command.option('--output <text|json>', 'Print text or JSON.', 'text');

@@ -3,6 +3,7 @@
 import { argumentRefusal } from '../options/argparse/command.ts';
 import { ArgumentError, type ParsedArguments } from '../options/argparse/parser.ts';
 import type { ArgumentDeclaration, ArgumentGroup, ArgumentParser } from '../options/argparse/types.ts';
+import { printDeprecation } from '../options/command-config.ts';
 import type { ToolIo } from '../tool.ts';
 
 export const CONNECTION_GROUP: ArgumentGroup = {
@@ -39,7 +40,6 @@ export function configFileOf(
     const message = `Options --${oldName} and --command-config are mutually exclusive.`;
     throw argumentRefusal(parser, new ArgumentError(message, undefined));
   }
-  const advice = 'will be removed in a future version. Use --command-config instead.';
-  io.stdout.write(`Option --${oldName} has been deprecated and ${advice}\n`);
+  printDeprecation(io, oldName, 'command-config');
   return args.valueOf(oldName);
 }

@@ -1,7 +1,9 @@
+import type { NodeApiVersions } from '../../../client/admin/cluster/cluster.ts';
+import { javaMessageOf } from '../java/errors.ts';
 import { KNOWN_APIS } from './known-apis.ts';
 
 /** The version ranges that a node accepts, by the number of the request type. */
-export type NodeVersionRanges = ReadonlyMap<number, { readonly minVersion: number; readonly maxVersion: number }>;
+type NodeVersionRanges = Exclude<NodeApiVersions['versions'], Error>;
 
 /** One request type of a node, as it is printed. */
 export interface PrintedApi {
@@ -34,11 +36,20 @@ export function apiVersionsOf(ranges: NodeVersionRanges): PrintedApi[] {
   return keys.map((key) => printedApi(key, ranges));
 }
 
-/** The text that Kafka's tools print for a node, without a line end. */
-export function apiVersionsText(ranges: NodeVersionRanges): string {
+export function nodeText({ host, port, id, rack }: NodeApiVersions['node']): string {
+  return `${host}:${port} (id: ${id} rack: ${rack ?? 'null'} isFenced: false)`;
+}
+
+export function nodeVersionsJson({ node, versions }: NodeApiVersions): unknown {
+  return versions instanceof Error ? { node, error: versions.message } : { node, apis: apiVersionsOf(versions) };
+}
+
+/** The lines that Kafka's tools print for a node. */
+export function nodeVersionsText({ node, versions: ranges }: NodeApiVersions): string {
+  if (ranges instanceof Error) return `${nodeText(node)} -> ERROR: ${javaMessageOf(ranges)}\n`;
   const lines = apiVersionsOf(ranges).map(({ key, name, versions, usable }) => {
     const use = usable === '' ? '' : /^\d+$/.test(usable) ? ` [usable: ${usable}]` : ` [unusable: ${usable}]`;
     return `${name}(${key}): ${versions}${use}`;
   });
-  return `(\n\t${lines.join(',\n\t')}\n)`;
+  return `${nodeText(node)} -> (\n\t${lines.join(',\n\t')}\n)\n`;
 }

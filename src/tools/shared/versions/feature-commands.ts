@@ -16,15 +16,29 @@ export function terse(message: string): ToolExit {
   return new ToolExit(1, { stderr: `${message}\n` });
 }
 
-/** Prints the feature levels of a release: `version-mapping` of kafka-storage and kafka-features. */
-export function printVersionMapping(release: string | undefined, output: 'text' | 'json', io: ToolIo): void {
-  const shown = release ?? metadataVersionName(LATEST_METADATA_VERSION) ?? '';
-  let level: number;
+/** The level of metadata.version for the name of a release. Throws ToolExit with Kafka's text. */
+export function releaseLevel(release: string, allowsUnstable = true): number {
   try {
-    level = metadataVersionOf(shown, true);
+    return metadataVersionOf(release, allowsUnstable);
   } catch (error) {
     throw terse(messageOf(error));
   }
+}
+
+/** Reads `feature=level`. The two tools throw Kafka's text with different errors, which `failure` makes. */
+export function parseLevel(text: string, failure: (message: string) => Error): [name: string, level: number] {
+  const failed = (why: string) => failure(`Can't parse feature=level string ${text}: ${why}`);
+  const at = text.indexOf('=');
+  if (at < 0) throw failed('equals sign not found.');
+  const level = text.slice(at + 1).trim();
+  if (!/^[+-]?\d{1,5}$/.test(level)) throw failed(`unable to parse ${level} as a short.`);
+  return [text.slice(0, at).trim(), Number(level)];
+}
+
+/** Prints the feature levels of a release: `version-mapping` of kafka-storage and kafka-features. */
+export function printVersionMapping(release: string | undefined, output: 'text' | 'json', io: ToolIo): void {
+  const shown = release ?? metadataVersionName(LATEST_METADATA_VERSION) ?? '';
+  const level = releaseLevel(shown);
   const levels = FEATURES.map((feature) => [feature.name, defaultLevel(feature, level)] as const);
   if (output === 'json') {
     printJson(io, { [METADATA_VERSION]: level, ...Object.fromEntries(levels) });
