@@ -56,6 +56,10 @@ export interface NamedListener {
   readonly advertisedHost?: string;
 }
 
+export function isBroker({ port }: NodeSpec): boolean {
+  return port !== undefined;
+}
+
 /** The address at which the launcher reaches a node: that of its controller listener when it is no broker. */
 export function launcherAddress({ host, internalPort, port, controllerPort }: NodeSpec): string {
   return `${host}:${internalPort ?? port ?? controllerPort}`;

@@ -4,6 +4,7 @@ import { describeCluster } from '../client/admin/cluster/cluster.ts';
 import { describeFeatures } from '../client/admin/cluster/features.ts';
 import { waitUntilTopicsKnown } from '../client/admin/topics/known-topics.ts';
 import type { KafkaClient } from '../client/index.ts';
+import { ifAnswered } from '../client/results.ts';
 import type { Cluster } from './cluster.ts';
 import { clientOf } from './cluster-client.ts';
 import { reachableBrokers, unavailableNodes } from './faults/unavailable-nodes.ts';
@@ -98,14 +99,8 @@ export async function waitForMetadata(cluster: Cluster): Promise<void> {
 /** The offset of the last metadata record that a node has applied, which is its epoch of features; -1 when it does not answer. */
 async function metadataOffset(cluster: Cluster, node: NodeSpec): Promise<number> {
   const client = await clientOf(cluster, node);
-  try {
-    return (await describeFeatures(client)).finalizedFeaturesEpoch ?? -1;
-  } catch (error) {
-    if (!(error instanceof KafkaError)) throw error;
-    return -1;
-  } finally {
-    client.close();
-  }
+  const features = await ifAnswered(describeFeatures(client)).finally(() => client.close());
+  return features?.finalizedFeaturesEpoch ?? -1;
 }
 
 function throwIfEnded(cluster: Cluster, id: number): void {

@@ -131,12 +131,8 @@ async function replicasFrom(cluster: Cluster, { node, unfenced }: Answer, timeou
   const replicas = noReplicas();
   if (unfenced === undefined) return replicas;
   const client = await clientOf(cluster, node, timeoutMs);
-  try {
-    await countReplicas(client, replicas);
-    return replicas;
-  } finally {
-    client.close();
-  }
+  await countReplicas(client, replicas).finally(() => client.close());
+  return replicas;
 }
 
 interface Knowledge extends Replicas {

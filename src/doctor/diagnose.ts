@@ -1,6 +1,6 @@
-import { getOrInsert } from '../base/get-or-insert.ts';
 import { OFFSETS_TOPIC } from '../base/internal-topics.ts';
 import { similarName } from '../base/text/closest.ts';
+import { groupBy } from '../client/admin/by-topic.ts';
 import { listGroups } from '../client/admin/groups/list-groups.ts';
 import type { KafkaClient } from '../client/index.ts';
 import { NO_ACCOUNTS } from '../inspect/accounts.ts';
@@ -301,8 +301,7 @@ export function sorted(findings: readonly Finding[]): Finding[] {
 
 /** Replaces many findings of one rule by the first ones and a summary. */
 function condensed(findings: readonly Finding[]): Finding[] {
-  const byRule = new Map<string, Finding[]>();
-  for (const finding of findings) getOrInsert(byRule, `${finding.rule} ${finding.severity}`, () => []).push(finding);
+  const byRule = groupBy(findings, ({ rule, severity }) => `${rule} ${severity}`);
   return [...byRule.values()].flatMap((similar) => {
     const [first] = similar;
     if (first === undefined || similar.length <= MAX_SIMILAR) return similar;

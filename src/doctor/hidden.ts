@@ -73,7 +73,7 @@ export async function collectHidden(
   if (refusal !== undefined && !isCluster) return undefined;
   // The folders of the brokers list all topics.
   const dirs = isCluster ? [] : [...succeeded(await describeLogDirs(client, answering, OPTIONS)).values()].flat();
-  const stored = new Set(dirs.flatMap(({ replicas }) => [...replicas.keys()]));
+  const stored = new Set(dirs.flatMap(({ replicas }) => replicas.map(({ topic }) => topic)));
   const unlisted = [...stored].filter((name) => !topics.has(name));
   const topicCount = (await refusedTopics(client, unlisted)).size;
   const groupCount = (await refusedGroups(client, missingGroupIds)).length;

@@ -17,7 +17,7 @@ import {
   type Results,
   type TopicPartition,
 } from '../client/index.ts';
-import { succeeded } from '../client/results.ts';
+import { resultOf, succeeded } from '../client/results.ts';
 import { describeStreamsMembers } from './streams-groups.ts';
 import type { LogOffsets } from './topics.ts';
 
@@ -117,7 +117,8 @@ export async function withOffsets(
   return Promise.all(
     groups.map(async (group) => {
       const { groupId, groupType } = group;
-      const offsets = groupType === 'share' ? await startOffsets(client, groupId, options) : committedOffsets(groupId);
+      const offsets =
+        groupType === 'share' ? await resultOf(startOffsets(client, groupId, options)) : committedOffsets(groupId);
       if (offsets instanceof KafkaError) return { ...group, partitions: withMembers(group, []), offsetsError: offsets };
       return { ...group, partitions: withMembers(group, offsets) };
     }),
@@ -128,15 +129,10 @@ async function startOffsets(
   client: KafkaClient,
   groupId: string,
   options: CallOptions,
-): Promise<Result<GroupPartitionFacts[]>> {
-  try {
-    return (await listShareGroupOffsets(client, groupId, options)).map(({ topic, partition, startOffset, lag }) => {
-      return { topic, partition, committed: startOffset ?? null, unfinishedCount: lag };
-    });
-  } catch (error) {
-    if (error instanceof KafkaError) return error;
-    throw error;
-  }
+): Promise<GroupPartitionFacts[]> {
+  return (await listShareGroupOffsets(client, groupId, options)).map(({ topic, partition, startOffset, lag }) => {
+    return { topic, partition, committed: startOffset ?? null, unfinishedCount: lag };
+  });
 }
 
 function withMembers({ members }: DescribedGroup, offsets: readonly GroupPartitionFacts[]): GroupPartitionFacts[] {

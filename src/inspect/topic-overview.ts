@@ -13,6 +13,7 @@ import { RecordCounter } from './record-counter.ts';
 import { readAllTopics, readLogOffsets, readReplicaSizes } from './topics.ts';
 import { openTransactions, transactionalProducers } from './transactions.ts';
 import { troubledTopics } from './verdict/kinds.ts';
+import { sumOf } from './verdict/marks.ts';
 import type { GroupObserver } from './verdict/observer.ts';
 import type { Verdict } from './verdict/types.ts';
 
@@ -103,16 +104,6 @@ async function readersOf(
   return readers;
 }
 
-function sumOf(partitions: readonly string[], sizeOf: (name: string) => number | undefined): number | null {
-  let sum = 0;
-  for (const name of partitions) {
-    const value = sizeOf(name);
-    if (value === undefined) return null;
-    sum += value;
-  }
-  return sum;
-}
-
 /** The error for topics that do not exist, with similar names. */
 export function missingTopics(missing: readonly string[], existing: readonly string[]): KafkaError {
   const similar = [...new Set(missing.flatMap((name) => similarName(name, existing) ?? []))];
@@ -163,7 +154,7 @@ export async function topicOverviews(
   const readers = await readersOf(admin, logs, counter, observer);
   const logsByTopic = byTopic(counted);
   return topics.map(({ name, partitions: facts }) => {
-    const partitionNames = facts.map((_, partition) => partitionName(name, partition));
+    const ownSizes = facts.flatMap((_, partition) => sizeOf(partitionName(name, partition)) ?? []);
     const config = configs.get(name);
     const open = producers.has(name) ? openTransactions(producers.get(name) ?? []) : undefined;
     const own = logsByTopic.get(name) ?? [];
@@ -174,7 +165,7 @@ export async function topicOverviews(
       records: own.length === facts.length ? count : null,
       ...(open === undefined ? {} : { openTransactions: new Set(open.map(({ producerId }) => producerId)).size }),
       ...(isExact && !open?.length ? {} : { isEstimate: true as const }),
-      sizeBytes: sumOf(partitionNames, sizeOf),
+      sizeBytes: ownSizes.length === facts.length ? sumOf(ownSizes, (size) => size) : null,
       cleanupPolicy: config?.get('cleanup.policy') ?? '',
       retentionMs: Number(config?.get('retention.ms') ?? Number.NaN),
       retentionBytes: Number(config?.get('retention.bytes') ?? Number.NaN),

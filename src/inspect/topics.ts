@@ -109,10 +109,8 @@ export async function readReplicaSizes(
 ): Promise<Map<string, Map<number, number>>> {
   const sizes = new Map<string, Map<number, number>>();
   for (const [brokerId, directories] of succeeded(await describeLogDirs(client, brokerIds, options))) {
-    for (const [topic, partitions] of directories.flatMap(({ replicas }) => [...replicas])) {
-      for (const [partition, { sizeBytes, isFuture }] of partitions) {
-        if (!isFuture) getOrInsert(sizes, partitionName(topic, partition), () => new Map()).set(brokerId, sizeBytes);
-      }
+    for (const { topic, partition, sizeBytes, isFuture } of directories.flatMap(({ replicas }) => replicas)) {
+      if (!isFuture) getOrInsert(sizes, partitionName(topic, partition), () => new Map()).set(brokerId, sizeBytes);
     }
   }
   return sizes;

@@ -78,11 +78,7 @@ export class FetchSession<T extends FetchTarget> {
   /** The next request; undefined when there is nothing to fetch or to forget. */
   next(partitionMaxBytes: number): SessionRequest | undefined {
     const isFull = this.#epoch === INITIAL_EPOCH;
-    const topics = new Batches<TopicInput, PartitionInput>((topicId, topic, partitions) => ({
-      topicId,
-      topic,
-      partitions,
-    }));
+    const topics = new Batches<PartitionInput>();
     for (const [target, position] of isFull ? this.#positions : this.#changed) {
       topics.add(target, { partition: target.partition, ...position, partitionMaxBytes });
     }
@@ -94,11 +90,7 @@ export class FetchSession<T extends FetchTarget> {
   }
 
   #forgottenTopics(): ForgottenInput[] {
-    const forgotten = new Batches<ForgottenInput, number>((topicId, topic, partitions) => ({
-      topicId,
-      topic,
-      partitions,
-    }));
+    const forgotten = new Batches<number>();
     // A partition that was removed and added again, perhaps as a new object, must not be forgotten: the leader would do so
     // after storing its new position.
     const added = new Set(Array.from(this.#changed.keys(), nameOf));
@@ -138,14 +130,9 @@ function isSame(a: FetchPosition, b: FetchPosition): boolean {
 }
 
 /** Collects partitions by topic. */
-class Batches<T, P> {
-  readonly topics: T[] = [];
+class Batches<P> {
+  readonly topics: { topicId: Uuid; topic: string; partitions: P[] }[] = [];
   readonly #partitions = new Map<string, P[]>();
-  readonly #make: (topicId: Uuid, topic: string, partitions: P[]) => T;
-
-  constructor(make: (topicId: Uuid, topic: string, partitions: P[]) => T) {
-    this.#make = make;
-  }
 
   add(target: FetchTarget, partition: P): void {
     const key = topicKey(target);
@@ -156,6 +143,6 @@ class Batches<T, P> {
     }
     const partitions = [partition];
     this.#partitions.set(key, partitions);
-    this.topics.push(this.#make(target.topicId, target.topic, partitions));
+    this.topics.push({ topicId: target.topicId, topic: target.topic, partitions });
   }
 }

@@ -3,6 +3,7 @@ import { requestOfController } from '../../client/admin/controller-call.ts';
 import { ScramMechanism } from '../../client/admin/security/scram.ts';
 import { listTopics } from '../../client/admin/topics/list-topics.ts';
 import { KafkaClient } from '../../client/index.ts';
+import { resultOf } from '../../client/results.ts';
 import {
   describeUserScramCredentialsRequest,
   describeUserScramCredentialsResponse,
@@ -34,16 +35,11 @@ export async function usersWithOtherPassword(cluster: Cluster, users: readonly U
       'admin',
       new Map([...login, LAUNCHER_CLIENT, ['bootstrap.servers', launcherAddress(broker)]]),
     );
-    try {
-      await listTopics(client);
-    } catch (error) {
-      if (!(error instanceof KafkaError)) throw error;
-      if (error.errorName !== 'SASL_AUTHENTICATION_FAILED')
-        throw new ClusterError(`the user ${user.name} cannot be checked: ${error.message}`, { cause: error });
-      names.push(user.name);
-    } finally {
-      client.close();
-    }
+    const answer = await resultOf(listTopics(client)).finally(() => client.close());
+    if (!(answer instanceof KafkaError)) continue;
+    if (answer.errorName !== 'SASL_AUTHENTICATION_FAILED')
+      throw new ClusterError(`the user ${user.name} cannot be checked: ${answer.message}`, { cause: answer });
+    names.push(user.name);
   }
   return names;
 }

@@ -1,8 +1,7 @@
 import type { Random } from '../../base/random.ts';
 import { counted } from '../../base/text/counts.ts';
 import { isSecretProperty } from '../../configs/properties.ts';
-import type { ClusterSpec, NodeSpec } from '../layout.ts';
-import { ClusterError } from '../layout.ts';
+import { ClusterError, type ClusterSpec, isBroker, type NodeSpec } from '../layout.ts';
 import { changedSecurity } from '../security/access.ts';
 import { containerPortsOf, withContainerPorts } from './container-ports.ts';
 import { type ClusterPlan, checkOverrides, choosePorts, withFlags } from './plan.ts';
@@ -63,10 +62,6 @@ export async function changeSpec(spec: ClusterSpec, plan: ClusterPlan, random: R
     },
     changes,
   };
-}
-
-function isBroker(node: NodeSpec): boolean {
-  return node.port !== undefined;
 }
 
 function portsOf(nodes: readonly NodeSpec[]): string {

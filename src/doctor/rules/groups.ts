@@ -1,8 +1,9 @@
 import { isNamedLikeStreamsTopic } from '../../base/internal-topics.ts';
 import { count, counted, plural } from '../../base/text/counts.ts';
-import { topicPattern } from '../../base/text/offered-command.ts';
+import { byTopic } from '../../client/admin/by-topic.ts';
 import type { GroupMember } from '../../client/admin/groups/describe-groups.ts';
-import type { GroupFacts, GroupPartitionFacts } from '../../inspect/groups.ts';
+import type { GroupFacts } from '../../inspect/groups.ts';
+import { addPartitionsCommand, describeCommand, partitionText } from '../../inspect/verdict/phrases.ts';
 import { REBALANCING } from '../../inspect/verdict/verdict.ts';
 import { commandLine, listed, nameText } from '../../inspect/words.ts';
 import type { Facts } from '../facts.ts';
@@ -12,10 +13,6 @@ import { INTERNAL_TOPIC_ADVICE } from './streams.ts';
 /** The topics that members want to read. */
 function subscriptions({ members }: GroupFacts): string[] {
   return [...new Set(members.flatMap(({ subscribedTopics }) => subscribedTopics))];
-}
-
-function partitionText({ topic, partition }: GroupPartitionFacts): string {
-  return `${topic}-${partition}`;
 }
 
 function memberText({ clientId, host }: GroupMember): string {
@@ -61,15 +58,7 @@ export function* misspelledTopics(group: GroupFacts, { terminal, similarTopic }:
       about: { group: group.groupId, topic },
       sentence: `Group ${nameText(group.groupId)} reads ${topic}, where no record was ever written. There is also a topic ${similar}: is it a typing mistake?`,
       evidence: listReaders(group, topic),
-      command: commandLine(
-        terminal,
-        group.groupType === 'classic' ? 'consumer-groups' : `${group.groupType}-groups`,
-        '--describe',
-        '--group',
-        group.groupId,
-        '--members',
-        '--verbose',
-      ),
+      command: describeCommand(terminal, group, '--members', '--verbose'),
     };
   }
 }
@@ -89,17 +78,7 @@ export function* idleMembers(group: GroupFacts, { cluster, terminal }: Facts): G
     sentence: `${count(idle.length)} of the ${count(members.length)} members of group ${nameText(groupId)} will never get records: a partition is read by one member, and there ${partitionCount === 1 ? 'is only 1 partition' : `are only ${count(partitionCount)} partitions`}.`,
     evidence: [`without a partition: ${listed(idle, memberText)}`],
     command:
-      topic === undefined || others.length > 0
-        ? null
-        : commandLine(
-            terminal,
-            'topics',
-            '--alter',
-            '--topic',
-            topicPattern(topic.name),
-            '--partitions',
-            String(members.length),
-          ),
+      topic === undefined || others.length > 0 ? null : addPartitionsCommand(terminal, topic.name, members.length),
   };
 }
 
@@ -126,14 +105,10 @@ export function* differentSubscriptions({ groupId, members }: GroupFacts): Gener
 /** Committed offsets where no record is any more, or not yet. */
 export function* offsetsOutOfRange(group: GroupFacts, { terminal }: Facts): Generator<Finding> {
   const { groupId, members } = group;
-  const byTopic = new Map<string, GroupPartitionFacts[]>();
-  for (const entry of group.partitions) {
-    const { committed, log, topic } = entry;
-    if (committed === null || log === undefined) continue;
-    if (committed < log.startOffset || committed > log.endOffset)
-      byTopic.set(topic, [...(byTopic.get(topic) ?? []), entry]);
-  }
-  for (const [topic, partitions] of byTopic) {
+  const outOfRange = group.partitions.filter(
+    ({ committed, log }) => committed !== null && log && (committed < log.startOffset || committed > log.endOffset),
+  );
+  for (const [topic, partitions] of byTopic(outOfRange)) {
     const isBehind = partitions.some(({ committed, log }) => (committed ?? 0) < (log?.startOffset ?? 0));
     const reason = isBehind
       ? 'continues at records that were deleted, by retention or by hand'

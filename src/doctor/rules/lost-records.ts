@@ -1,6 +1,6 @@
-import { getOrInsert } from '../../base/get-or-insert.ts';
 import { plural } from '../../base/text/counts.ts';
 import type { ReplicaLoss } from '../../broker/broker-view.ts';
+import { groupBy } from '../../client/admin/by-topic.ts';
 import { listed } from '../../inspect/words.ts';
 import type { Facts } from '../facts.ts';
 import type { Finding } from '../types.ts';
@@ -12,10 +12,8 @@ const MAX_EVIDENCE = 5;
 /** Replicas that a broker has found without records that they had. Only that broker knows. */
 export function* lostRecords({ inside }: Facts): Generator<Finding> {
   if (inside === undefined) return;
-  const groups = new Map<string, ReplicaLoss[]>();
   // Each topic gets its own findings, so that the question about one topic shows them.
-  for (const loss of inside.lostReplicas()) getOrInsert(groups, `${loss.topic} ${loss.state}`, () => []).push(loss);
-  for (const losses of groups.values()) {
+  for (const losses of groupBy(inside.lostReplicas(), ({ topic, state }) => `${topic} ${state}`).values()) {
     const [first] = losses.sort((a, b) => a.partition - b.partition);
     if (first === undefined) continue;
     const { topic, partition, state } = first;

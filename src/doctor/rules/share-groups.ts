@@ -1,6 +1,7 @@
 import { count, counted } from '../../base/text/counts.ts';
 import type { GroupFacts } from '../../inspect/groups.ts';
-import { commandLine, consumeLine, listed, nameText } from '../../inspect/words.ts';
+import { showRecordCommand } from '../../inspect/verdict/phrases.ts';
+import { commandLine, listed, nameText } from '../../inspect/words.ts';
 import { DEAD_LETTERS_AUTO_CREATE, DEAD_LETTERS_ENABLE, type ExaminedGroup, type Facts } from '../facts.ts';
 import type { Finding } from '../types.ts';
 
@@ -58,14 +59,13 @@ export function* returningRecords({ groupId, share }: ExaminedGroup, { inside, t
     const [first] = returning;
     if (first === undefined) continue;
     const recordCount = returning.reduce((sum, { firstOffset, lastOffset }) => sum + lastOffset - firstOffset + 1, 0);
-    const place = ['--partition', String(partition), '--offset', String(first.firstOffset), '--max', '1'];
     yield {
       rule: 'record-comes-back',
       severity: 'warning',
       about: { group: groupId, topic, partition },
       sentence: `The record at offset ${count(first.firstOffset)} of ${topic}-${partition} keeps coming back to share group ${nameText(groupId)}: it was delivered ${first.deliveryCount} of ${deliveryCountLimit} times. Members release it, crash, or work on it for longer than share.record.lock.duration.ms. After the last delivery ${end}. Look at the record.`,
       evidence: [`${counted(recordCount, 'record')} with ${leastCount} or more deliveries`],
-      command: consumeLine(terminal, topic, ...place),
+      command: showRecordCommand(terminal, { topic, partition, offset: first.firstOffset }),
     };
   }
 }

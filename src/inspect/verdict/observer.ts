@@ -1,6 +1,7 @@
 /** Gathers the evidence about groups: what every Kafka tells, the accounts of ottla's brokers, and otherwise its own earlier looks. */
-import { getOrInsert } from '../../base/get-or-insert.ts';
+
 import type { BrokerAccount, CoordinatedGroup, Life, Mark, SeenReading } from '../../broker/operations.ts';
+import { groupBy } from '../../client/admin/by-topic.ts';
 import { comparePartitions, type KafkaClient, partitionName, type TopicPartition } from '../../client/index.ts';
 import { allowedTo } from '../../client/refusals/allowed.ts';
 import { ifAnswered, succeeded } from '../../client/results.ts';
@@ -15,6 +16,7 @@ import type { Terminal } from '../words.ts';
 import { readHolders, readPendingOffsets, sharesCommitted } from './holders.ts';
 import { Looks } from './looks.ts';
 import { firstArrival, isWaiting, maxOf } from './marks.ts';
+import { topicsOf } from './phrases.ts';
 import { isOpenedBy, livesById } from './readers.ts';
 import type { GroupEvidence, PartitionEvidence, Verdict } from './types.ts';
 import { verdictOf } from './verdict.ts';
@@ -35,12 +37,6 @@ export interface LookOptions {
 }
 
 const nameOf = ({ topic, partition }: TopicPartition): string => partitionName(topic, partition);
-
-function byPartition<T extends TopicPartition>(items: readonly T[]): Map<string, T[]> {
-  const found = new Map<string, T[]>();
-  for (const item of items) getOrInsert(found, nameOf(item), () => []).push(item);
-  return found;
-}
 
 export class GroupObserver {
   readonly #source: AccountSource;
@@ -84,10 +80,12 @@ export class GroupObserver {
     const hasRecords = ({ log, lag }: GroupPartitionFacts): boolean =>
       (lag ?? (log ? log.endOffset - log.startOffset : 0)) > 0;
     const growing = had.flatMap((group) => (group.partitions.some(hasRecords) ? group.partitions : []));
-    const topicsOf = (entries: readonly TopicPartition[]): string[] => [...new Set(entries.map(({ topic }) => topic))];
     const question = { topics: topicsOf(partitions), growingTopics: topicsOf(growing) };
     const led = coordinated.groups.length === 0 ? coordinated : await readAccounts(this.#source, question);
-    const seen = { readings: byPartition(led.readings), ends: new Map(led.ends.map((it) => [nameOf(it), it.marks])) };
+    const seen = {
+      readings: groupBy(led.readings, nameOf),
+      ends: new Map(led.ends.map((it) => [nameOf(it), it.marks])),
+    };
     const accounts = new Map(coordinated.groups.map((account) => [account.groupId, account]));
     const found = had.map((group) => {
       const evidence = evidenceOf(group, accounts.get(group.groupId), seen, nowMs);

@@ -1,8 +1,7 @@
 /** Decides whether a reader falls behind. It compares from commit to commit, because the lag always grows between two of them. */
 import { count, counted } from '../../base/text/counts.ts';
 import { durationText } from '../../base/text/durations.ts';
-import { topicPattern } from '../../base/text/offered-command.ts';
-import { commandLine, type Terminal } from '../words.ts';
+import type { Terminal } from '../words.ts';
 import { endAt, firstArrival, isWaiting, lagMsOf, lastMoveMs, maxOf, offsetAt, sumOf } from './marks.ts';
 import * as say from './phrases.ts';
 import { type GroupReader, openReadings } from './readers.ts';
@@ -116,15 +115,7 @@ export function fallingBehind(
       counted(partitions.length, 'partition'),
     ],
     command: needsPartitions
-      ? commandLine(
-          terminal,
-          'topics',
-          '--alter',
-          '--topic',
-          topicPattern(topic),
-          '--partitions',
-          String(2 * partitionCount),
-        )
+      ? say.addPartitionsCommand(terminal, topic, 2 * partitionCount)
       : say.describeCommand(terminal, evidence),
   };
 }

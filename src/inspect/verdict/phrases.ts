@@ -1,6 +1,8 @@
 /** The words and commands that several verdicts share. */
+
 import { count, counted, plural } from '../../base/text/counts.ts';
 import { durationText } from '../../base/text/durations.ts';
+import { topicPattern } from '../../base/text/offered-command.ts';
 import type { TopicPartition } from '../../client/index.ts';
 import { commandLine, consumeLine, listed, nameText, type Terminal } from '../words.ts';
 import { lagMsOf, maxOf, sumOf, type Waiting } from './marks.ts';
@@ -72,9 +74,13 @@ export function showRecordCommand(terminal: Terminal, { topic, partition, offset
 
 export function describeCommand(
   terminal: Terminal,
-  { groupId, groupType }: GroupEvidence,
+  { groupId, groupType }: Pick<GroupEvidence, 'groupId' | 'groupType'>,
   ...options: string[]
 ): string {
   const tool = groupType === 'classic' ? 'consumer' : groupType;
   return commandLine(terminal, `${tool}-groups`, '--describe', '--group', groupId, ...options);
+}
+
+export function addPartitionsCommand(terminal: Terminal, topic: string, total: number): string {
+  return commandLine(terminal, 'topics', '--alter', '--topic', topicPattern(topic), '--partitions', String(total));
 }

@@ -1,6 +1,7 @@
 /** Finds out who reads for a group. A Fetch names no group, so a connection belongs to a member by its client id, host and age. */
-import { getOrInsert } from '../../base/get-or-insert.ts';
+
 import type { Life, SeenReading } from '../../broker/operations.ts';
+import { groupBy } from '../../client/admin/by-topic.ts';
 import { maxOf } from './marks.ts';
 import type { GroupEvidence, PartitionEvidence } from './types.ts';
 
@@ -52,8 +53,7 @@ export function readersOf(evidence: GroupEvidence): GroupReader[] {
   const { members, partitions, account } = evidence;
   if (members.length === 0) return outsideReader(evidence);
   const lives = livesById(account?.lives);
-  const owned = new Map<string | null, PartitionEvidence[]>();
-  for (const partition of partitions) getOrInsert(owned, partition.memberId, () => []).push(partition);
+  const owned = groupBy(partitions, ({ memberId }) => memberId);
   return members.map(({ memberId, clientId, host }) => {
     return { memberId, clientId, host, life: lives.get(memberId), partitions: owned.get(memberId) ?? [] };
   });

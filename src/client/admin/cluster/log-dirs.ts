@@ -14,7 +14,7 @@ import { resultOf, resultsFor } from '../../results.ts';
 import type { CallOptions, Results, TopicPartition } from '../../types.ts';
 import { groupBy, partitionsByTopic } from '../by-topic.ts';
 
-interface ReplicaInfo {
+export interface ReplicaInfo extends TopicPartition {
   readonly sizeBytes: number;
   readonly offsetLag: number;
   readonly isFuture: boolean;
@@ -23,8 +23,7 @@ interface ReplicaInfo {
 export interface LogDirDescription {
   readonly logDir: string;
   readonly error: KafkaError | undefined;
-  /** Topic -> partition -> replica. */
-  readonly replicas: ReadonlyMap<string, ReadonlyMap<number, ReplicaInfo>>;
+  readonly replicas: readonly ReplicaInfo[];
   /** -1 when the broker did not report it. */
   readonly totalBytes: number;
   readonly usableBytes: number;
@@ -63,16 +62,10 @@ async function describeAt(
 }
 
 function logDirDescription(dir: DescribeLogDirsResponse['results'][number]): LogDirDescription {
-  const replicas = new Map(
-    dir.topics.map(({ name, partitions }) => [
-      name,
-      new Map(
-        partitions.map(({ partitionIndex, partitionSize, offsetLag, isFutureKey }) => [
-          partitionIndex,
-          { sizeBytes: partitionSize, offsetLag, isFuture: isFutureKey },
-        ]),
-      ),
-    ]),
+  const replicas = dir.topics.flatMap(({ name: topic, partitions }) =>
+    partitions.map(({ partitionIndex: partition, partitionSize: sizeBytes, offsetLag, isFutureKey: isFuture }) => {
+      return { topic, partition, sizeBytes, offsetLag, isFuture };
+    }),
   );
   const { logDir, totalBytes, usableBytes, isCordoned } = dir;
   return { logDir, error: errorOf(dir.errorCode), replicas, totalBytes, usableBytes, isCordoned };

@@ -1,5 +1,6 @@
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import { stringify } from 'yaml';
+import { getOrInsert } from '../../../base/get-or-insert.ts';
 import { MAX_DEPTH } from '../../../base/text/tree.ts';
 import { ClusterError } from '../../layout.ts';
 import { checkLayer, isFirstFormat } from './checks.ts';
@@ -100,8 +101,7 @@ export class DocumentReader {
     const replaced = new Map<string, Path[]>();
     for (const [section, name = '', ...rest] of places) {
       if (section !== 'services' || rest.length === 0) continue;
-      if (!replaced.has(name)) replaced.set(name, []);
-      replaced.get(name)?.push(rest);
+      getOrInsert(replaced, name, () => []).push(rest);
     }
     return { path, source, byName: mapOf(content['services']), replaced };
   }

@@ -1,6 +1,6 @@
 /** Chooses the ports of `up --containers`, so that the other services of the file need few changes. */
 import { CONTAINER_HOST, CONTAINER_HOSTS, usualContainerPort } from '../../../configs/container-listener.ts';
-import type { NodeSpec } from '../../layout.ts';
+import { isBroker, type NodeSpec } from '../../layout.ts';
 import { containerListenerOf, containerPortsOf, withoutContainerPort } from '../../spec/container-ports.ts';
 import type { ComposeService } from '../project/service.ts';
 import type { ClientListener } from './listeners.ts';
@@ -96,8 +96,4 @@ export async function placeContainerPorts<F extends FormerCluster>(
       );
   }
   return { ...planned, addresses, spec: { ...planned.spec, nodes } };
-}
-
-function isBroker({ port }: NodeSpec): boolean {
-  return port !== undefined;
 }

@@ -1,3 +1,4 @@
+import { groupBy } from '../../../client/admin/by-topic.ts';
 import { kindOf } from '../container/images.ts';
 import type { ComposeService } from '../project/service.ts';
 
@@ -49,12 +50,7 @@ export function clustersOf(
     for (const key of keysOf(broker, settingsOf(broker))) union.join(`broker ${broker.name}`, key);
   for (const { name, hostNames } of brokers)
     for (const host of hostNames) union.join(`broker ${host}`, `broker ${name}`);
-  const clusters = new Map<string, ComposeService[]>();
-  for (const broker of brokers) {
-    const key = union.find(`broker ${broker.name}`);
-    clusters.set(key, [...(clusters.get(key) ?? []), broker]);
-  }
-  return [...clusters.values()];
+  return [...groupBy(brokers, ({ name }) => union.find(`broker ${name}`)).values()];
 }
 
 /** Returns keys that identify a cluster's quorum. Brokers of another file with one of these keys belong to it too. */

@@ -1,5 +1,5 @@
-import { getOrInsert } from '../../../base/get-or-insert.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
+import { groupBy } from '../../../client/admin/by-topic.ts';
 import {
   type Acl,
   type AclFilter,
@@ -142,9 +142,7 @@ export async function removeAcls(run: Run): Promise<void> {
 }
 
 function printBlocks(acls: readonly Acl[], io: ToolIo): void {
-  const blocks = new Map<string, Acl[]>();
-  for (const acl of acls) getOrInsert(blocks, patternText(acl), () => []).push(acl);
-  for (const [pattern, block] of blocks) {
+  for (const [pattern, block] of groupBy(acls, patternText)) {
     io.stdout.write(`Current ACLs for resource \`${pattern}\`:\n${entryLines(block)}\n\n`);
   }
 }

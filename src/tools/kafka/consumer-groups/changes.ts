@@ -8,7 +8,6 @@ import { printDeletions } from '../../shared/groups/delete.ts';
 import { requireConsumerGroup } from '../../shared/groups/describe.ts';
 import { committedOffsets } from '../../shared/groups/offsets.ts';
 import {
-  askBeforeReset,
   checkPartitions,
   currentOffsets,
   type GroupPlan,
@@ -17,6 +16,7 @@ import {
   planOffsets,
   printPlans,
   type ResetRequest,
+  setAfterAsking,
   setOffsets,
 } from '../../shared/groups/reset.ts';
 import { type Progress, withProgress } from '../../shared/terminal/progress.ts';
@@ -41,9 +41,7 @@ export async function resetOffsets(context: GroupsContext, request: ResetRequest
     }
   });
   await printPlans(context, request, plans);
-  if (!request.asksBack || plans.every(({ offsets }) => offsets.length === 0)) return;
-  await askBeforeReset(io);
-  for (const { group, offsets } of plans) if (offsets.length > 0) await setOffsets(context, group, offsets);
+  if (request.asksBack) await setAfterAsking(context, plans);
 }
 
 async function planOf(

@@ -1,4 +1,4 @@
-import { RESET_OPTIONS } from '../../shared/groups/options.ts';
+import { MODE_OPTIONS, SCENARIO_OPTIONS } from '../../shared/groups/options.ts';
 import { flag, HELP_AND_VERSION, long, type OptionDeclarations, text } from '../../shared/options/option-types.ts';
 
 /** The options of kafka-consumer-groups in Kafka 4.4. */
@@ -35,15 +35,8 @@ export const CONSUMER_GROUPS_OPTIONS = {
   'delete-offsets': flag(
     'Delete offsets of consumer group. Supports one consumer group at a time, and multiple topics.',
   ),
-  ...RESET_OPTIONS,
-  'by-duration': text('duration', "Reset offsets by duration from current timestamp. Format: 'PnDTnHnMnS'"),
-  'to-earliest': flag('Reset offsets to earliest offset.'),
-  'to-latest': flag('Reset offsets to latest offset.'),
-  'to-current': flag('Reset offsets to current offset.'),
-  'shift-by': long(
-    'number-of-offsets',
-    "Reset offsets shifting current offset by 'n', where 'n' can be positive or negative.",
-  ),
+  ...MODE_OPTIONS,
+  ...SCENARIO_OPTIONS,
   members: flag(
     'Describe members of the group. This option may be used with the --describe option only.\nExample: --bootstrap-server localhost:9092 --describe --group group1 --members',
     { onlyWith: ['describe'] },

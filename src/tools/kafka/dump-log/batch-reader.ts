@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { type FileHandle, nodeFileSystem } from '../../../base/system/files/file-system.ts';
 import * as batch from '../../../records/record-batch.ts';
@@ -19,6 +20,16 @@ export interface FileBatch {
 export function openForReading(path: string, cwd: string): FileHandle {
   try {
     return nodeFileSystem.open(resolve(cwd, path), 'read');
+  } catch (error) {
+    if (error instanceof Error) Object.assign(error, { path });
+    throw error;
+  }
+}
+
+/** Reads a whole file, with the same error as {@link openForReading}. */
+export function readWhole(path: string, cwd: string): Buffer {
+  try {
+    return readFileSync(resolve(cwd, path));
   } catch (error) {
     if (error instanceof Error) Object.assign(error, { path });
     throw error;

@@ -1,11 +1,10 @@
-import { readFileSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import type { FileHandle } from '../../../base/system/files/file-system.ts';
 import * as batch from '../../../records/record-batch.ts';
 import { RecordCursor } from '../../../records/record-cursor.ts';
 import { JavaException } from '../../shared/java/errors.ts';
 import type { ToolIo } from '../../shared/tool.ts';
-import { batchesOf, openForReading } from './batch-reader.ts';
+import { batchesOf, openForReading, readWhole } from './batch-reader.ts';
 import type { Findings } from './findings.ts';
 import { noSuchElement, startOffsetOf } from './log-file.ts';
 import type { DumpOptions } from './options.ts';
@@ -21,15 +20,6 @@ interface OffsetEntry {
 interface TimeEntry {
   readonly timestamp: number;
   readonly offset: number;
-}
-
-function readIndex(file: string, cwd: string): Buffer {
-  try {
-    return readFileSync(resolve(cwd, file));
-  } catch (error) {
-    if (error instanceof Error) Object.assign(error, { path: file });
-    throw error;
-  }
 }
 
 function beside(file: string, suffix: string): string {
@@ -74,7 +64,7 @@ export function dumpOffsetIndex(file: string, options: DumpOptions, findings: Fi
   const log = openForReading(beside(file, '.log'), io.cwd);
   try {
     const path = resolve(io.cwd, file);
-    const bytes = readIndex(file, io.cwd);
+    const bytes = readWhole(file, io.cwd);
     if (bytes.length < OFFSET_ENTRY_BYTES) {
       io.stdout.write(`${file} is empty.\n`);
       return;
@@ -138,8 +128,8 @@ export function dumpTimeIndex(file: string, options: DumpOptions, findings: Find
   const path = resolve(io.cwd, file);
   const log = openForReading(beside(file, '.log'), io.cwd);
   try {
-    const positions = offsetEntries(readIndex(beside(file, '.index'), io.cwd), baseOffset);
-    const bytes = readIndex(file, io.cwd);
+    const positions = offsetEntries(readWhole(beside(file, '.index'), io.cwd), baseOffset);
+    const bytes = readWhole(file, io.cwd);
     if (options.sanityOnly) {
       checkTimeIndex(path, bytes, baseOffset);
       io.stdout.write(`${file} passed sanity check.\n`);

@@ -1,8 +1,7 @@
-import { readFileSync } from 'node:fs';
-import { resolve } from 'node:path';
 import { decodeProducerSnapshot } from '../../../log/producers/producer-snapshot.ts';
 import { crc32c, readInt64 } from '../../../records/record-batch.ts';
 import type { ToolIo } from '../../shared/tool.ts';
+import { readWhole } from './batch-reader.ts';
 import { startOffsetOf } from './log-file.ts';
 
 const TRANSACTION_ENTRY_BYTES = 34;
@@ -12,18 +11,9 @@ const VERSION_BYTES = 2;
 const SNAPSHOT_COUNT_AT = 6;
 const SNAPSHOT_HEADER_BYTES = 10;
 
-function read(file: string, cwd: string): Buffer {
-  try {
-    return readFileSync(resolve(cwd, file));
-  } catch (error) {
-    if (error instanceof Error) Object.assign(error, { path: file });
-    throw error;
-  }
-}
-
 /** Dumps a `.snapshot` file: the state of the producers in a log. Problems with the file are reported on stderr. */
 export function dumpProducerSnapshot(file: string, io: ToolIo): void {
-  const bytes = read(file, io.cwd);
+  const bytes = readWhole(file, io.cwd);
   const entries = decodeProducerSnapshot(bytes);
   if (entries === undefined) {
     io.stderr.write(`${snapshotProblem(bytes)}\n`);
@@ -67,7 +57,7 @@ function snapshotProblem(bytes: Buffer): string {
 /** Dumps a `.txnindex` file: the aborted transactions of a segment. */
 export function dumpTransactionIndex(file: string, io: ToolIo): void {
   startOffsetOf(file);
-  const bytes = read(file, io.cwd);
+  const bytes = readWhole(file, io.cwd);
   for (let at = 0; at + TRANSACTION_ENTRY_BYTES <= bytes.length; at += TRANSACTION_ENTRY_BYTES) {
     io.stdout.write(
       `version: ${bytes.readInt16BE(at)} producerId: ${readInt64(bytes, at + 2)} ` +

@@ -1,7 +1,6 @@
-import { inHashOrder, topicPartitionHash } from '../../../base/java/hash.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { describeCluster } from '../../../client/admin/cluster/cluster.ts';
-import { describeLogDirs, type LogDirDescription } from '../../../client/admin/cluster/log-dirs.ts';
+import { describeLogDirs, type LogDirDescription, type ReplicaInfo } from '../../../client/admin/cluster/log-dirs.ts';
 import { partitionName } from '../../../client/index.ts';
 import { comparePartitions } from '../../../client/types.ts';
 import { exceptionName } from '../../../network/errors.ts';
@@ -11,6 +10,7 @@ import { printJson } from '../../shared/json-output.ts';
 import { type CommandLine, type CommandLineSpec, joptTool } from '../../shared/options/command-line.ts';
 import { writeTable } from '../../shared/terminal/terminal.ts';
 import { ToolExit, type ToolIo } from '../../shared/tool.ts';
+import { inPartitionHashOrder } from '../../shared/topics/partitions.ts';
 import { LOG_DIRS_OPTIONS } from './options.ts';
 
 type LogDirsLine = CommandLine<typeof LOG_DIRS_OPTIONS>;
@@ -31,28 +31,8 @@ function list(text: string | undefined): string[] {
   return (text ?? '').split(',').filter((part) => part !== '');
 }
 
-interface PrintedReplica {
-  readonly topic: string;
-  readonly number: number;
-  readonly partition: string;
-  readonly size: number;
-  readonly offsetLag: number;
-  readonly isFuture: boolean;
-}
-
-function replicasOf(dir: LogDirDescription, topics: ReadonlySet<string>): PrintedReplica[] {
-  const replicas = [...dir.replicas].flatMap(([topic, partitions]) =>
-    [...partitions].map(([number, { sizeBytes, offsetLag, isFuture }]) => ({
-      topic,
-      number,
-      partition: partitionName(topic, number),
-      size: sizeBytes,
-      offsetLag,
-      isFuture,
-    })),
-  );
-  const shown = replicas.filter(({ topic }) => topics.size === 0 || topics.has(topic));
-  return inHashOrder(shown, ({ topic, number }) => topicPartitionHash(topic, number));
+function replicasOf(dir: LogDirDescription, topics: ReadonlySet<string>): ReplicaInfo[] {
+  return inPartitionHashOrder(dir.replicas.filter(({ topic }) => topics.size === 0 || topics.has(topic)));
 }
 
 function document(brokers: ReadonlyMap<number, readonly LogDirDescription[]>, topics: ReadonlySet<string>): unknown {
@@ -60,9 +40,9 @@ function document(brokers: ReadonlyMap<number, readonly LogDirDescription[]>, to
     brokers: [...brokers].map(([broker, dirs]) => ({
       broker,
       logDirs: dirs.map((dir) => ({
-        partitions: replicasOf(dir, topics).map(({ partition, size, offsetLag, isFuture }) => ({
-          partition,
-          size,
+        partitions: replicasOf(dir, topics).map(({ topic, partition, sizeBytes, offsetLag, isFuture }) => ({
+          partition: partitionName(topic, partition),
+          size: sizeBytes,
           offsetLag,
           isFuture,
         })),
@@ -85,13 +65,12 @@ async function print(
     const rows = [...brokers].flatMap(([broker, dirs]) =>
       dirs.flatMap((dir) =>
         replicasOf(dir, topics)
-          .map((replica) => ({ ...replica, partition: replica.number }))
           .sort(comparePartitions)
-          .map(({ topic, number, size, offsetLag }) => [
+          .map(({ topic, partition, sizeBytes, offsetLag }) => [
             String(broker),
             dir.logDir,
-            partitionName(topic, number),
-            String(size),
+            partitionName(topic, partition),
+            String(sizeBytes),
             String(offsetLag),
           ]),
       ),

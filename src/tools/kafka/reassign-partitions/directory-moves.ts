@@ -59,12 +59,10 @@ export async function directoriesOf(
   for (const [brokerId, directories] of await asExecution(describeLogDirs(admin, brokers))) {
     if (directories instanceof KafkaError) throw executionException(directories);
     for (const { logDir, replicas } of directories) {
-      for (const [topic, partitions] of replicas) {
-        for (const [partition, { isFuture }] of partitions) {
-          const name = replicaName({ topic, partition, brokerId });
-          const known = found.get(name) ?? { current: undefined, future: undefined };
-          found.set(name, isFuture ? { ...known, future: logDir } : { ...known, current: logDir });
-        }
+      for (const { topic, partition, isFuture } of replicas) {
+        const name = replicaName({ topic, partition, brokerId });
+        const known = found.get(name) ?? { current: undefined, future: undefined };
+        found.set(name, isFuture ? { ...known, future: logDir } : { ...known, current: logDir });
       }
     }
   }

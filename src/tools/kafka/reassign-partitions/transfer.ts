@@ -55,14 +55,8 @@ function sizesOf(
   const sizes = new Map<string, PartitionSizes>();
   for (const [broker, dirs] of directories) {
     if (dirs instanceof KafkaError) continue;
-    for (const [topic, partitions] of dirs.flatMap(({ replicas }) => [...replicas])) {
-      for (const [partition, { isFuture, sizeBytes }] of partitions) {
-        getOrInsert(sizes, partitionName(topic, partition), () => new PartitionSizes()).add(
-          broker,
-          isFuture,
-          sizeBytes,
-        );
-      }
+    for (const { topic, partition, isFuture, sizeBytes } of dirs.flatMap(({ replicas }) => replicas)) {
+      getOrInsert(sizes, partitionName(topic, partition), () => new PartitionSizes()).add(broker, isFuture, sizeBytes);
     }
   }
   return sizes;

@@ -15,12 +15,12 @@ import { type GroupsContext, printError, throwableText } from '../../shared/grou
 import type { PlannedOffset } from '../../shared/groups/csv.ts';
 import { deletionPlan, GROUP_ERRORS, printDeletions } from '../../shared/groups/delete.ts';
 import {
-  askBeforeReset,
   checkPartitions,
   partitionsOfTopics,
   planOffsets,
   printPlans,
   type ResetScenario,
+  setAfterAsking,
 } from '../../shared/groups/reset.ts';
 import { printJson } from '../../shared/json-output.ts';
 import { missingGroup } from '../../shared/names/wrong-names.ts';
@@ -105,7 +105,8 @@ export async function resetOffsets(context: GroupsContext, request: ShareReset):
   });
   const missing = isWatched(io) && offsets.length > 0 ? await missingGroup(client, group, ['share']) : undefined;
   if (request.execute) await setOffsets(context, group, offsets);
-  await printPlans(context, { groupOptions, exportCsv }, offsets.length === 0 ? [] : [{ group, before, offsets }]);
+  const plans = offsets.length === 0 ? [] : [{ group, before, offsets }];
+  await printPlans(context, { groupOptions, exportCsv }, plans);
   if (missing !== undefined) {
     const name = JSON.stringify(group);
     const text = request.execute
@@ -113,9 +114,7 @@ export async function resetOffsets(context: GroupsContext, request: ShareReset):
       : `there is no share group ${name}, so this reset would create it`;
     sayFailure(io, text + missing.suggestion);
   }
-  if (!request.asksBack || offsets.length === 0) return;
-  await askBeforeReset(io);
-  await setOffsets(context, group, offsets);
+  if (request.asksBack) await setAfterAsking(context, plans, setOffsets);
 }
 
 /** False when there is no such share group. Ends the tool when the group has members or cannot be described. */

@@ -1,5 +1,7 @@
-import { ADMIN_OPTIONS, RESET_OPTIONS } from '../../shared/groups/options.ts';
+import { ADMIN_OPTIONS, MODE_OPTIONS, SCENARIO_OPTIONS } from '../../shared/groups/options.ts';
 import { flag, HELP_AND_VERSION, type OptionDeclarations, text } from '../../shared/options/option-types.ts';
+
+const { 'by-duration': _, 'shift-by': __, ...SHARE_SCENARIOS } = SCENARIO_OPTIONS;
 
 export const SHARE_GROUPS_OPTIONS = {
   ...HELP_AND_VERSION,
@@ -19,10 +21,8 @@ export const SHARE_GROUPS_OPTIONS = {
     'Reset offsets of share group. Supports one share group at a time, and instances must be inactive.\nHas 2 execution options: --dry-run to plan which offsets to reset, and --execute to reset the offsets. \nAdditionally, the --export option can be used to generate the offsets in CSV format for export to a file.\nYou must choose one of the following reset specifications: --to-datetime, --to-earliest, --to-latest, --from-file, --to-current, --to-offset.\nTo define the scope, use --all-topics or --topic. The scope must be specified unless you use --from-file.\nFails if neither --dry-run nor --execute is specified.',
   ),
   'delete-offsets': flag('Delete offsets of share group. Supports one share group at a time, and multiple topics.'),
-  ...RESET_OPTIONS,
-  'to-earliest': flag('Reset offsets to earliest offset.'),
-  'to-latest': flag('Reset offsets to latest offset.'),
-  'to-current': flag('Reset offsets to current offset.'),
+  ...MODE_OPTIONS,
+  ...SHARE_SCENARIOS,
   members: flag('Describe members of the group. This option may be used with the --describe option only.'),
   offsets: flag(
     'Describe the group and list all topic partitions in the group along with their offset information. This is the default sub-action and may be used with the --describe option only.',

@@ -17,7 +17,6 @@ import {
 import { deletionPlan, printDeletions, quoted } from '../../shared/groups/delete.ts';
 import { committedOffsets } from '../../shared/groups/offsets.ts';
 import {
-  askBeforeReset,
   checkPartitions,
   currentOffsets,
   type GroupPlan,
@@ -26,6 +25,7 @@ import {
   planOffsets,
   printPlans,
   type ResetRequest,
+  setAfterAsking,
   setOffsets,
 } from '../../shared/groups/reset.ts';
 import { illegalArgument } from '../../shared/java/errors.ts';
@@ -125,10 +125,7 @@ export async function resetOffsets(context: GroupsContext, request: StreamsReset
   for (const group of inHashMapOrder([...new Set(request.groups)], (name) => name))
     plans.push(await resetGroup(context, request, group));
   await printPlans(context, request, plans, PLAN_WIDTHS);
-  const changed = plans.filter(({ offsets }) => offsets.length > 0);
-  if (!request.asksBack || changed.length === 0) return;
-  await askBeforeReset(context.io);
-  for (const { group, offsets } of changed) await setOffsets(context, group, offsets);
+  if (request.asksBack) await setAfterAsking(context, plans);
 }
 
 async function resetGroup(context: GroupsContext, request: StreamsReset, group: string): Promise<GroupPlan> {

@@ -1,5 +1,5 @@
-import { ADMIN_OPTIONS } from '../../shared/groups/options.ts';
-import { flag, HELP_AND_VERSION, long, type OptionDeclarations, text } from '../../shared/options/option-types.ts';
+import { ADMIN_OPTIONS, MODE_OPTIONS, SCENARIO_OPTIONS } from '../../shared/groups/options.ts';
+import { flag, HELP_AND_VERSION, type OptionDeclarations, text } from '../../shared/options/option-types.ts';
 
 export const STREAMS_GROUPS_OPTIONS = {
   ...HELP_AND_VERSION,
@@ -39,17 +39,7 @@ export const STREAMS_GROUPS_OPTIONS = {
   'reset-offsets': flag(
     'Reset offsets of streams group. The instances should be inactive.\nHas 2 execution options: --dry-run to plan which offsets to reset, and --execute to update the offsets.\nIf you use --execute, all internal topics linked to the group will also be deleted.\nAdditionally, the --export option can be used to generate the offsets in CSV format for export to a file.\nYou must choose one of the following reset specifications: --to-datetime, --by-duration, --to-earliest, --to-latest, --shift-by, --from-file, --to-current, --to-offset.\nTo define the scope, use --all-input-topics or --input-topic. The scope must be specified unless you use --from-file.\nFails if neither --dry-run nor --execute is specified.',
   ),
-  'to-offset': long('offset', 'Reset offsets to a specific offset.'),
-  'from-file': text('path to CSV file', 'Reset offsets to values defined in CSV file.'),
-  'to-datetime': text('datetime', "Reset offsets to offset from datetime. Format: 'YYYY-MM-DDThh:mm:ss.sss'"),
-  'by-duration': text('duration', "Reset offsets by duration from current timestamp. Format: 'PnDTnHnMnS'"),
-  'to-earliest': flag('Reset offsets to earliest offset.'),
-  'to-latest': flag('Reset offsets to latest offset.'),
-  'to-current': flag('Reset offsets to current offset.'),
-  'shift-by': long(
-    'number-of-offsets',
-    "Reset offsets shifting current offset by 'n', where 'n' can be positive or negative.",
-  ),
+  ...SCENARIO_OPTIONS,
   'delete-internal-topic': text(
     '',
     'Delete specified internal topic of the streams group. Supported operation: reset-offsets.This option is applicable only when --execute is used.',
@@ -61,9 +51,6 @@ export const STREAMS_GROUPS_OPTIONS = {
     'Use with --describe --state to show group epoch and target assignment epoch.\nUse with --describe --members to show for each member the member epoch, target assignment epoch, current assignment, target assignment, and whether member is still using the classic rebalance protocol.\nUse with --describe --offsets and --describe to show leader epochs for each partition.',
     { onlyWith: ['describe'] },
   ),
+  ...MODE_OPTIONS,
   'dry-run': flag('Only show results without executing changes on streams group. Supported operation: reset-offsets.'),
-  execute: flag('Execute the offset reset operation. Supported operation: reset-offsets.'),
-  export: flag(
-    'Generate offset reset information in CSV format for export to a file. Supported operation: reset-offsets.',
-  ),
 } satisfies OptionDeclarations;

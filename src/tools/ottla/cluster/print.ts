@@ -12,7 +12,7 @@ import {
   protectionText,
 } from '../../shared/local-nodes/client-access.ts';
 import { containerAddressesOf, containersText } from '../../shared/local-nodes/container-access.ts';
-import { type TableColumn, wrapped } from '../../shared/terminal/table-width.ts';
+import { plainTable, type TableColumn, wrapped } from '../../shared/terminal/table-width.ts';
 import { type Cell, loadChalk, terminalTable } from '../../shared/terminal/terminal.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 
@@ -152,17 +152,7 @@ const COLUMNS: readonly (string | TableColumn)[] = [
 /** The status as a table: coloured and fitted to the window at a terminal, in plain columns for a pipe. */
 export async function statusTable(status: ClusterStatus, io: ToolIo): Promise<string> {
   const rows = status.nodes.map(row);
-  if (!io.terminal.stdout) {
-    const widths = HEADINGS.map((heading, i) =>
-      Math.max(heading.length, ...rows.map((cells) => (cells[i] ?? '').length)),
-    );
-    const line = (cells: readonly string[]) =>
-      `${cells
-        .map((cell, i) => cell.padEnd(widths[i] ?? 0))
-        .join('  ')
-        .trimEnd()}\n`;
-    return `${line(HEADINGS)}${rows.map(line).join('')}${summary(status)}`;
-  }
+  if (!io.terminal.stdout) return plainTable([HEADINGS, ...rows]) + summary(status);
   const chalk = await loadChalk();
   const coloured = status.nodes.map((node, i) => {
     const isSlow = node.state === 'paused' || node.isFenced === true;

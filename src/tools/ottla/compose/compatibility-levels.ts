@@ -60,14 +60,7 @@ async function pageOf({ port, broker }: ServedRegistry): Promise<HttpTarget> {
   const { cluster } = broker.of;
   const node = cluster.node(broker.id);
   const client = await clientOf(cluster, node);
-  try {
-    const own = cluster.spec.security === undefined ? undefined : parseHostPort(launcherAddress(node));
-    return {
-      address: own ?? { host: 'localhost', port },
-      route: await routeOf(client),
-      clock: client.environment.clock,
-    };
-  } finally {
-    client.close();
-  }
+  const route = await routeOf(client).finally(() => client.close());
+  const own = cluster.spec.security === undefined ? undefined : parseHostPort(launcherAddress(node));
+  return { address: own ?? { host: 'localhost', port }, route, clock: client.environment.clock };
 }

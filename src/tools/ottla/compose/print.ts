@@ -1,6 +1,7 @@
 import { safeLine } from '../../../base/text/escape.ts';
 import type { NodeState } from '../../../cluster/processes/node-process.ts';
 import { CONTAINER_HOST } from '../../../configs/container-listener.ts';
+import { plainTable } from '../../shared/terminal/table-width.ts';
 import { terminalTable } from '../../shared/terminal/terminal.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import { pageText } from '../cluster/print.ts';
@@ -78,12 +79,5 @@ export async function columns(
   io: ToolIo,
 ): Promise<string> {
   const rows = cells.map((row) => row.map(safeLine));
-  if (io.terminal.stdout) return terminalTable(head, rows, io.columns);
-  const widths = head.map((_, i) => Math.max(...[head, ...rows].map((row) => (row[i] ?? '').length)));
-  const line = (row: readonly string[]) =>
-    row
-      .map((cell, i) => cell.padEnd(widths[i] ?? 0))
-      .join('  ')
-      .trimEnd();
-  return [head, ...rows].map((row) => `${line(row)}\n`).join('');
+  return io.terminal.stdout ? terminalTable(head, rows, io.columns) : plainTable([head, ...rows]);
 }

@@ -1,6 +1,8 @@
 /** The verbs of `ottla compose` except up, logs and exec. Each returns its exit code. */
+
 import { leftAlone } from '../../../base/system/files/safe-removal.ts';
 import { safeLine, unicodeEscape } from '../../../base/text/escape.ts';
+import { groupBy } from '../../../client/admin/by-topic.ts';
 import { kindOf } from '../../../cluster/compose/container/images.ts';
 import { documentText } from '../../../cluster/compose/document/document.ts';
 import { mapOf } from '../../../cluster/compose/document/yaml-values.ts';
@@ -143,8 +145,8 @@ export async function changeState(
   verb: keyof typeof DONE,
 ): Promise<number> {
   const nodes = startedNodes(context, services);
-  for (const of of new Set(nodes.map((node) => node.of))) {
-    const ids = nodes.filter((node) => node.of === of).map(({ id }) => id);
+  for (const [of, own] of groupBy(nodes, (node) => node.of)) {
+    const ids = own.map(({ id }) => id);
     const { cluster } = of;
     const isWhole = ids.length === cluster.nodes.length;
     if (verb !== 'start') await (isWhole ? cluster.stop() : Promise.all(ids.map((id) => cluster.stopNode(id))));
@@ -208,11 +210,8 @@ export async function list(
   folder: string,
 ): Promise<number> {
   const { io, output, environment } = context;
-  const projects = new Map<string, ProjectCluster[]>();
-  for (const found of findClusters(folder, environment)) {
-    const key = `${found.notes.project ?? found.directory} ${found.notes.folder ?? ''}`;
-    projects.set(key, [...(projects.get(key) ?? []), found]);
-  }
+  const keyOf = ({ notes, directory }: ProjectCluster) => `${notes.project ?? directory} ${notes.folder ?? ''}`;
+  const projects = groupBy(findClusters(folder, environment), keyOf);
   const rows = [...projects.values()].map((clusters) => {
     const running = clusters.flatMap(({ cluster }) => cluster.runningIds()).length;
     const [first] = clusters;

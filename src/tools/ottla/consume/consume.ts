@@ -87,12 +87,8 @@ export async function consume(topics: readonly string[], options: ConsumeOptions
     unhook();
   }
   if (reading.failure !== undefined) throw failureOf(COMMAND, reading.failure);
-  if (io.terminal.stderr) io.stderr.write(`${countText(reading.count)}\n`);
+  if (io.terminal.stderr) io.stderr.write(`${counted(reading.count, 'record', String)}\n`);
   return exitCode;
-}
-
-function countText(count: number): string {
-  return counted(count, 'record', String);
 }
 
 /** Short intervals: members notice changes in the group sooner, and fewer records are read again when the broker fails. */

@@ -1,4 +1,5 @@
 import type { ChalkInstance } from 'chalk';
+import { logDate } from '../../../base/java/log-date.ts';
 import { safeLine, safeText } from '../../../base/text/escape.ts';
 import { recordToJson } from '../../../client/record-json.ts';
 import { schemaHeader } from '../../../registry/serde/schema-marks.ts';
@@ -64,17 +65,11 @@ export interface TerminalSettings {
   readonly hasManyTopics: boolean;
 }
 
-function twoDigits(value: number): string {
-  return String(value).padStart(2, '0');
-}
-
 /** Formats a time in the local time zone; today's times have no date. */
 function timeText(timestampMs: number, nowMs: number): string {
-  const date = new Date(timestampMs);
-  const millis = String(date.getMilliseconds()).padStart(3, '0');
-  const time = `${twoDigits(date.getHours())}:${twoDigits(date.getMinutes())}:${twoDigits(date.getSeconds())}.${millis}`;
-  if (date.toDateString() === new Date(nowMs).toDateString()) return time;
-  return `${date.getFullYear()}-${twoDigits(date.getMonth() + 1)}-${twoDigits(date.getDate())} ${time}`;
+  const text = logDate(timestampMs).replace(',', '.');
+  const isToday = new Date(timestampMs).toDateString() === new Date(nowMs).toDateString();
+  return isToday ? text.slice(text.indexOf(' ') + 1) : text;
 }
 
 /**

@@ -47,20 +47,18 @@ export class RangeSource implements Source {
   readonly #fetcher: Fetcher;
   readonly #ranges: readonly OffsetRange[];
   readonly #ends: ReadonlyMap<string, number>;
-  readonly #isEmpty: boolean;
 
   constructor(fetcher: Fetcher, ranges: readonly OffsetRange[]) {
     this.#fetcher = fetcher;
     this.#ranges = ranges.filter(({ from, to }) => from < to);
     this.#ends = new Map(ranges.map(({ topic, partition, to }) => [partitionName(topic, partition), to]));
-    this.#isEmpty = this.#ranges.length === 0;
     fetcher.assign(this.#ranges.map(({ topic, partition, from }) => ({ topic, partition, offset: from })));
     // A partition that was read before is still paused.
     fetcher.resume(this.#ranges);
   }
 
   async poll(timeoutMs: number, visit: VisitReadRecord): Promise<void> {
-    if (this.#isEmpty) return;
+    if (this.#ranges.length === 0) return;
     await this.#fetcher.poll(timeoutMs, (cursor, topic, partition) => {
       const end = this.#ends.get(partitionName(topic, partition)) ?? 0;
       return cursor.offset >= end || visit(recordOf(cursor, topic, partition));

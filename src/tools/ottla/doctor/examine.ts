@@ -1,6 +1,5 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { silentLogger } from '../../../base/logger.ts';
-import { parseHostPort } from '../../../client/connections/bootstrap.ts';
 import type { NodeNews } from '../../../client/environment.ts';
 import { KafkaClient } from '../../../client/index.ts';
 import { Doctor, type Examination, INSIDE_STATES, sorted, withInsideFindings } from '../../../doctor/diagnose.ts';
@@ -12,9 +11,9 @@ import { GroupObserver } from '../../../inspect/verdict/observer.ts';
 import { WATCH_MS } from '../../../inspect/verdict/standing.ts';
 import type { GroupEvidence, Verdict } from '../../../inspect/verdict/types.ts';
 import { chooseAddress } from '../../shared/connection/default-address.ts';
+import { isAnyListening } from '../../shared/connection/ottla-session.ts';
 import { printJson } from '../../shared/json-output.ts';
 import { localAccounts } from '../../shared/local-nodes/local-accounts.ts';
-import { isListening } from '../../shared/local-nodes/local-broker.ts';
 import { readCommandConfig } from '../../shared/options/command-config.ts';
 import { principalOf } from '../../shared/refusals/missing-permissions.ts';
 import type { ToolIo } from '../../shared/tool.ts';
@@ -110,11 +109,6 @@ function withInside(findings: readonly Finding[], inside: readonly Finding[]): F
       : finding;
   });
   return withInsideFindings(better, inside);
-}
-
-async function isAnyListening(addresses: string): Promise<boolean> {
-  const places = addresses.split(',').flatMap((address) => parseHostPort(address) ?? []);
-  return (await Promise.all(places.map(({ host, port }) => isListening(host, port)))).some(Boolean);
 }
 
 /** Another Kafka keeps no account, and one look cannot tell whether a group advances. So the doctor looks again after some seconds. */

@@ -4,11 +4,10 @@ import { KafkaError } from '../../../base/kafka-error.ts';
 import { silentLogger } from '../../../base/logger.ts';
 import { describeTopics } from '../../../client/admin/topics/describe-topics.ts';
 import { listTopics } from '../../../client/admin/topics/list-topics.ts';
-import { parseHostPort } from '../../../client/connections/bootstrap.ts';
 import { KafkaClient } from '../../../client/index.ts';
 import type { Properties } from '../../../configs/properties.ts';
 import { defaultAddress } from '../../shared/connection/default-address.ts';
-import { isListening } from '../../shared/local-nodes/local-broker.ts';
+import { isAnyListening } from '../../shared/connection/ottla-session.ts';
 import { isSeeding } from '../../shared/local-nodes/seeding-note.ts';
 import { readCommandConfig } from '../../shared/options/command-config.ts';
 import { failedLoginText } from '../../shared/refusals/failed-login.ts';
@@ -39,9 +38,7 @@ async function problemOf(
   topics: readonly string[],
   io: ToolIo,
 ): Promise<string | undefined> {
-  const places = addresses.split(',').flatMap((address) => parseHostPort(address) ?? []);
-  const answers = await Promise.all(places.map(({ host, port }) => isListening(host, port)));
-  if (!answers.some(Boolean)) return 'no broker is running';
+  if (!(await isAnyListening(addresses))) return 'no broker is running';
   const properties = new Map([
     ['client.id', 'ottla-ready'],
     ...settings,

@@ -1,4 +1,5 @@
 import type { Clock, Timer } from '../../../base/clock.ts';
+import { parseObject } from '../../../base/json-object.ts';
 import { nodeFileSystem, watchFile } from '../../../base/system/files/file-system.ts';
 
 const POLL_MS = 100;
@@ -44,10 +45,6 @@ export function watchFaultFile(
 
 // The launcher replaces the file atomically, so it is always complete. Any other content means that there is no cut.
 function cutOffFrom(text: string): number[] {
-  try {
-    const value = JSON.parse(text) as { cutOffFrom?: unknown };
-    return Array.isArray(value.cutOffFrom) ? value.cutOffFrom.filter((id) => typeof id === 'number') : [];
-  } catch {
-    return [];
-  }
+  const ids = parseObject(text)?.['cutOffFrom'];
+  return Array.isArray(ids) ? ids.filter((id) => typeof id === 'number') : [];
 }

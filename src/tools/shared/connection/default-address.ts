@@ -1,4 +1,4 @@
-import { getOrInsert } from '../../../base/get-or-insert.ts';
+import { groupBy } from '../../../client/admin/by-topic.ts';
 import { LOCAL_BROKER } from '../local-nodes/local-broker.ts';
 import { type RunningNode, runningNodes } from '../local-nodes/running-nodes.ts';
 import { commandConfigPath, readCommandConfig } from '../options/command-config.ts';
@@ -17,10 +17,8 @@ const USUAL_PORT = /:9092$/;
 
 /** Groups the running brokers by cluster. The cluster that the user most likely means comes first. */
 function clustersOf(brokers: readonly RunningNode[]): RunningNode[][] {
-  const clusters = new Map<string, RunningNode[]>();
-  for (const broker of [...brokers].sort((a, b) => a.startedAtMs - b.startedAtMs)) {
-    getOrInsert(clusters, broker.clusterId, () => []).push(broker);
-  }
+  const oldestFirst = brokers.toSorted((a, b) => a.startedAtMs - b.startedAtMs);
+  const clusters = groupBy(oldestFirst, ({ clusterId }) => clusterId);
   const isUsual = (cluster: readonly RunningNode[]) =>
     cluster.some(({ bootstrapServers }) => USUAL_PORT.test(bootstrapServers));
   const newestFirst = [...clusters.values()].reverse();

@@ -12,15 +12,22 @@ import { chooseAddress } from './default-address.ts';
 /** A running broker answers within milliseconds, so a minute would be too long to wait for a missing one. */
 const TIMEOUT_MS = '10000';
 
+function endpointsOf(addresses: string): { host: string; port: number }[] {
+  return addresses.split(',').flatMap((address) => parseHostPort(address) ?? []);
+}
+
+export async function isAnyListening(addresses: string): Promise<boolean> {
+  return (await Promise.all(endpointsOf(addresses).map(({ host, port }) => isListening(host, port)))).some(Boolean);
+}
+
 /** Refuses addresses where nothing listens, so that no client keeps retrying them. Throws ToolExit. */
 export async function checkReachable(command: string, addresses: string, io: ToolIo): Promise<void> {
-  const endpoints = addresses.split(',').flatMap((address) => parseHostPort(address.trim()) ?? []);
+  const endpoints = endpointsOf(addresses);
   if (endpoints.length === 0) {
     const received = JSON.stringify(addresses);
     throw new ToolExit(1, { stderr: `${command}: a broker's address is HOST:PORT, received ${received}\n` });
   }
-  const answers = await Promise.all(endpoints.map(({ host, port }) => isListening(host, port)));
-  if (answers.some(Boolean)) return;
+  if (await isAnyListening(addresses)) return;
   const { lookup } = await import('node:dns/promises');
   const hosts = [...new Set(endpoints.map(({ host }) => host))];
   const found = await Promise.all(hosts.map((host) => lookup(host).catch(() => undefined)));

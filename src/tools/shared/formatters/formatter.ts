@@ -34,6 +34,8 @@ export interface MessageFormatter {
 /** Reports an ERROR line of a Java logger and the exception that follows it. */
 export type ReportError = (message: string, loggerClass: string, exception: string) => void;
 
+type WriteField = MessageFormatter['writeTo'];
+
 const LINE_FEED = 0x0a;
 const FORMATTER_LOGGER = 'org.apache.kafka.tools.consumer.DefaultMessageFormatter';
 
@@ -46,50 +48,42 @@ function isTrue(value: string): boolean {
  * between them and line.separator at the end.
  */
 export class DefaultMessageFormatter implements MessageFormatter {
-  readonly #printTimestamp: boolean;
-  readonly #printPartition: boolean;
-  readonly #printOffset: boolean;
-  readonly #printDelivery: boolean;
-  readonly #printEpoch: boolean;
-  readonly #printHeaders: boolean;
-  readonly #printKey: boolean;
-  readonly #printValue: boolean;
-  readonly #keySeparator: Buffer;
-  readonly #lineSeparator: Buffer;
+  /** The printed fields in their order, each with the separator that follows it. */
+  readonly #fields: readonly { readonly write: WriteField; readonly separator: Buffer }[];
   readonly #headersSeparator: Buffer;
   readonly #nullLiteral: Buffer;
-  readonly #keyDeserializer: Deserializer | undefined;
-  readonly #valueDeserializer: Deserializer | undefined;
-  readonly #headersDeserializer: Deserializer | undefined;
   readonly #isPlain: boolean;
 
   constructor(properties: ReadonlyMap<string, string>, reportError: ReportError) {
-    const flag = (name: string, byDefault = false) => {
-      const value = properties.get(name);
-      return value === undefined ? byDefault : isTrue(value);
-    };
     const bytes = (name: string, byDefault: string) => Buffer.from(properties.get(name) ?? byDefault);
-    this.#printTimestamp = flag('print.timestamp');
-    this.#printPartition = flag('print.partition');
-    this.#printOffset = flag('print.offset');
-    this.#printDelivery = flag('print.delivery');
-    this.#printEpoch = flag('print.epoch');
-    this.#printHeaders = flag('print.headers');
-    this.#printKey = flag('print.key');
-    this.#printValue = flag('print.value', true);
-    this.#keySeparator = bytes('key.separator', '\t');
-    this.#lineSeparator = bytes('line.separator', '\n');
+    const keySeparator = bytes('key.separator', '\t');
+    const lineSeparator = bytes('line.separator', '\n');
     this.#headersSeparator = bytes('headers.separator', ',');
     this.#nullLiteral = bytes('null.literal', 'null');
-    this.#keyDeserializer = deserializerOf(properties, 'key', reportError);
-    this.#valueDeserializer = deserializerOf(properties, 'value', reportError);
-    this.#headersDeserializer = deserializerOf(properties, 'headers', reportError);
-    this.#isPlain =
-      this.#printValue &&
-      !this.#printsBefore('value') &&
-      this.#valueDeserializer === undefined &&
-      this.#lineSeparator.length === 1 &&
-      this.#lineSeparator[0] === LINE_FEED;
+    const keyDeserializer = deserializerOf(properties, 'key', reportError);
+    const valueDeserializer = deserializerOf(properties, 'value', reportError);
+    const headersDeserializer = deserializerOf(properties, 'headers', reportError);
+    const writers: Record<string, WriteField> = {
+      timestamp: (record, { timestampType }, output) =>
+        output.text(timestampType === 'NoTimestampType' ? 'NO_TIMESTAMP' : `${timestampType}:${record.timestamp}`),
+      partition: (_record, origin, output) => output.text(`Partition:${origin.partition}`),
+      offset: (record, _origin, output) => output.text(`Offset:${record.offset}`),
+      delivery: (_record, origin, output) => output.text(`Delivery:${origin.deliveryCount ?? 'NOT_PRESENT'}`),
+      // Kafka's tool does not pass the leader epoch to the formatter, not even in Kafka 4.4.
+      epoch: (_record, _origin, output) => output.text('Epoch:NOT_PRESENT'),
+      headers: (record, _origin, output) => this.#writeHeaders(record, headersDeserializer, output),
+      key: (record, _origin, output) => this.#writeBytes(record.key(), keyDeserializer, output),
+      value: (record, _origin, output) => this.#writeBytes(record.value(), valueDeserializer, output),
+    };
+    const printed = Object.entries(writers).filter(([name]) =>
+      isTrue(properties.get(`print.${name}`) ?? String(name === 'value')),
+    );
+    this.#fields = printed.map(([, write], i) => ({
+      write,
+      separator: i === printed.length - 1 ? lineSeparator : keySeparator,
+    }));
+    const isValueAlone = printed[0]?.[0] === 'value';
+    this.#isPlain = isValueAlone && valueDeserializer === undefined && lineSeparator.toString() === '\n';
   }
 
   writeTo(record: RecordView, origin: RecordOrigin, output: OutputBuffer): void {
@@ -98,66 +92,19 @@ export class DefaultMessageFormatter implements MessageFormatter {
       output.sliceAndByte(record.buffer, record.valueStart, record.valueStart + record.valueLength, LINE_FEED);
       return;
     }
-    this.#writeOrigin(record, origin, output);
-    if (this.#printHeaders) {
-      this.#writeHeaders(record, output);
-      this.#separate(output, this.#printKey || this.#printValue);
-    }
-    if (this.#printKey) {
-      this.#writeBytes(record.key(), this.#keyDeserializer, output);
-      this.#separate(output, this.#printValue);
-    }
-    if (this.#printValue) {
-      this.#writeBytes(record.value(), this.#valueDeserializer, output);
-      output.write(this.#lineSeparator);
+    for (const { write, separator } of this.#fields) {
+      write(record, origin, output);
+      output.write(separator);
     }
   }
 
-  #writeOrigin(record: RecordView, origin: RecordOrigin, output: OutputBuffer): void {
-    if (this.#printTimestamp) {
-      const { timestampType } = origin;
-      output.text(timestampType === 'NoTimestampType' ? 'NO_TIMESTAMP' : `${timestampType}:${record.timestamp}`);
-      this.#separate(output, this.#printPartition || this.#printsBefore('partition') || this.#printValue);
-    }
-    if (this.#printPartition) {
-      output.text(`Partition:${origin.partition}`);
-      this.#separate(output, this.#printsBefore('partition') || this.#printValue);
-    }
-    if (this.#printOffset) {
-      output.text(`Offset:${record.offset}`);
-      this.#separate(output, this.#printDelivery || this.#printsBefore('delivery') || this.#printValue);
-    }
-    if (this.#printDelivery) {
-      output.text(`Delivery:${origin.deliveryCount ?? 'NOT_PRESENT'}`);
-      this.#separate(output, this.#printsBefore('delivery') || this.#printValue);
-    }
-    if (this.#printEpoch) {
-      // Kafka's tool does not pass the leader epoch to the formatter, not even in Kafka 4.4.
-      output.text('Epoch:NOT_PRESENT');
-      this.#separate(output, this.#printHeaders || this.#printKey || this.#printValue);
-    }
-  }
-
-  // True when a field is printed between the named one and the value.
-  #printsBefore(field: 'partition' | 'delivery' | 'value'): boolean {
-    const afterDelivery = this.#printEpoch || this.#printHeaders || this.#printKey;
-    if (field === 'delivery') return afterDelivery;
-    const afterPartition = this.#printOffset || this.#printDelivery || afterDelivery;
-    if (field === 'partition') return afterPartition;
-    return this.#printTimestamp || this.#printPartition || afterPartition;
-  }
-
-  #separate(output: OutputBuffer, isFieldNext: boolean): void {
-    output.write(isFieldNext ? this.#keySeparator : this.#lineSeparator);
-  }
-
-  #writeHeaders(record: RecordView, output: OutputBuffer): void {
+  #writeHeaders(record: RecordView, deserializer: Deserializer | undefined, output: OutputBuffer): void {
     const headers = record.headers();
     if (headers.length === 0) output.text('NO_HEADERS');
     headers.forEach((header, i) => {
       if (i > 0) output.write(this.#headersSeparator);
       output.text(`${header.key}:`);
-      this.#writeBytes(header.value, this.#headersDeserializer, output);
+      this.#writeBytes(header.value, deserializer, output);
     });
   }
 

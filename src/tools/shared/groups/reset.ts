@@ -12,7 +12,7 @@ import { readToolFile } from '../json-file.ts';
 import { printJson } from '../json-output.ts';
 import { warnOfFile } from '../options/command-config.ts';
 import { askYesNo, writeTable } from '../terminal/terminal.ts';
-import { ToolExit, type ToolIo } from '../tool.ts';
+import { ToolExit } from '../tool.ts';
 import { inPartitionHashOrder } from '../topics/partitions.ts';
 import { columnWidth, type GroupsContext, MISSING, printError, runtimeException } from './context.ts';
 import { csvLine, type PlannedOffset, parsePlan } from './csv.ts';
@@ -73,9 +73,12 @@ export interface GroupPlan {
   readonly offsets: readonly PlannedOffset[];
 }
 
-/** Asks a person who has seen the plan. The answer no ends the tool. */
-export async function askBeforeReset(io: ToolIo): Promise<void> {
-  if (!(await askYesNo(io, 'Set these offsets?'))) throw new ToolExit(1, { reason: 'no offsets were changed' });
+/** Asks a person who has seen the plans, and then sets their offsets. The answer no ends the tool. */
+export async function setAfterAsking(context: GroupsContext, plans: readonly GroupPlan[], set = setOffsets) {
+  const changed = plans.filter(({ offsets }) => offsets.length > 0);
+  if (changed.length === 0) return;
+  if (!(await askYesNo(context.io, 'Set these offsets?'))) throw new ToolExit(1, { reason: 'no offsets were changed' });
+  for (const { group, offsets } of changed) await set(context, group, offsets);
 }
 
 export async function currentOffsets(context: GroupsContext, group: string): Promise<OffsetsByPartition> {

@@ -1,19 +1,3 @@
-const DAYS = ['Sunday', 'Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday'];
-const MONTHS = [
-  'January',
-  'February',
-  'March',
-  'April',
-  'May',
-  'June',
-  'July',
-  'August',
-  'September',
-  'October',
-  'November',
-  'December',
-];
-
 function zone(date: Date, separator: string): string {
   const minutes = -date.getTimezoneOffset();
   const two = (value: number) => String(value).padStart(2, '0');
@@ -21,8 +5,8 @@ function zone(date: Date, separator: string): string {
   return `${minutes < 0 ? '-' : '+'}${two(Math.floor(size / 60))}${separator}${two(size % 60)}`;
 }
 
-function text(names: readonly string[], index: number, width: number): string {
-  const name = names[index] ?? '';
+function nameOf(date: Date, part: 'month' | 'weekday', width: number): string {
+  const name = date.toLocaleDateString('en-US', { [part]: 'long' });
   return width >= 4 ? name : name.slice(0, 3);
 }
 
@@ -31,10 +15,9 @@ const FIELDS: Readonly<Record<string, (date: Date, width: number) => string>> = 
     const year = String(date.getFullYear());
     return width === 2 ? year.slice(-2) : year.padStart(width, '0');
   },
-  M: (date, width) =>
-    width >= 3 ? text(MONTHS, date.getMonth(), width) : String(date.getMonth() + 1).padStart(width, '0'),
+  M: (date, width) => (width >= 3 ? nameOf(date, 'month', width) : String(date.getMonth() + 1).padStart(width, '0')),
   d: (date, width) => String(date.getDate()).padStart(width, '0'),
-  E: (date, width) => text(DAYS, date.getDay(), width),
+  E: (date, width) => nameOf(date, 'weekday', width),
   u: (date, width) => String(date.getDay() === 0 ? 7 : date.getDay()).padStart(width, '0'),
   a: (date) => (date.getHours() < 12 ? 'AM' : 'PM'),
   H: (date, width) => String(date.getHours()).padStart(width, '0'),

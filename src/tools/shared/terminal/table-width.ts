@@ -126,3 +126,10 @@ export function wrappedLines(text: string, width: number): string[] {
   }
   return lines;
 }
+
+/** Formats rows for a pipe: each column is as wide as its longest cell. */
+export function plainTable(rows: readonly (readonly string[])[]): string {
+  const widths = (rows[0] ?? []).map((_, i) => Math.max(...rows.map((row) => (row[i] ?? '').length)));
+  const lines = rows.map((row) => row.map((cell, i) => cell.padEnd(widths[i] ?? 0)).join('  '));
+  return lines.map((line) => `${line.trimEnd()}\n`).join('');
+}

@@ -2,11 +2,6 @@ import { INTERNAL_TOPICS } from '../../../base/internal-topics.ts';
 import { JavaException } from '../java/errors.ts';
 import { javaRegex } from '../java/regex.ts';
 
-/** True when Kafka uses the topic itself. */
-function isInternalTopic(topic: string): boolean {
-  return INTERNAL_TOPICS.has(topic);
-}
-
 /** The topics that a `--topic` pattern matches. The pattern is a regular expression for the whole name; a comma means "or". */
 export class TopicFilter {
   /** The pattern after Kafka has removed spaces and quotes. */
@@ -30,6 +25,6 @@ export class TopicFilter {
 
   /** True when the whole name matches. Internal topics never match when they are excluded. */
   allows(topic: string, excludeInternal: boolean): boolean {
-    return this.#expression.test(topic) && !(excludeInternal && isInternalTopic(topic));
+    return this.#expression.test(topic) && !(excludeInternal && INTERNAL_TOPICS.has(topic));
   }
 }

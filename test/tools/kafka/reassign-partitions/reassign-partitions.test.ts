@@ -111,7 +111,7 @@ describe('at a terminal', () => {
   const directory = (logDir: string, isFuture: boolean, sizeBytes: number): LogDirDescription => ({
     logDir,
     error: undefined,
-    replicas: new Map([['t', new Map([[0, { isFuture, sizeBytes, offsetLag: 0 }]])]]),
+    replicas: [{ topic: 't', partition: 0, isFuture, sizeBytes, offsetLag: 0 }],
     totalBytes: -1,
     usableBytes: -1,
     isCordoned: false,
