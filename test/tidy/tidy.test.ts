@@ -184,7 +184,7 @@ describe('sizes', () => {
   /** Files that are tables of data, with one line for each entry. */
   const TABLES = /^(page\/api|tools\/.*options)\.ts$/;
 
-  test('a file has about 400 lines at most', () => {
+  test('a file has 450 lines at most', () => {
     const offenders = sourceFiles
       .filter((file) => !TABLES.test(file.path))
       .map((file) => ({ path: file.path, lines: file.text.split('\n').length }))
@@ -192,7 +192,7 @@ describe('sizes', () => {
     expect(offenders).toEqual([]);
   });
 
-  test('a function has about 70 lines at most', () => {
+  test('a function has 80 lines at most', () => {
     expect(sourceFiles.flatMap((file) => longFunctions(file, 80))).toEqual([]);
   });
 });
