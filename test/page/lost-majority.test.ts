@@ -1,14 +1,14 @@
-/** Goal: when controllers die, the page and `ottla doctor` say so, claim nothing that they do not know, and let nobody wait. */
+/**
+ * Goal: when controllers die, the page and `ottla doctor` say so, and claim nothing that they do not know.
+ * `refused-changes.test.ts` checks how long a person waits for a refusal.
+ */
 import { afterEach, expect, test } from 'vitest';
 import { type RunningCluster, startCluster } from '../../src/index.ts';
 import type { ClusterView, Diagnosis } from '../../src/page/api.ts';
 import { tool } from '../../src/tools/ottla/doctor/command.ts';
-import { expectFigureBelow } from '../support/figures.ts';
 import { runCaptured } from '../support/tool-io.ts';
 import { until } from '../support/wait.ts';
 import { EventReader } from './event-reader.ts';
-
-const SOON_MS = 10_000;
 
 let cluster: RunningCluster | undefined;
 afterEach(async () => {
@@ -79,9 +79,7 @@ test('one controller dies, then the majority, then one comes back', { timeout: 1
   );
   expect(lost.findings[0]?.command).toContain('cluster start --data-dir ');
 
-  const askedMs = performance.now();
   const response = await fetch(`http://${address}/_/topics`, { method: 'POST', body: '{"name":"late"}' });
-  expectFigureBelow('ms until the refusal', performance.now() - askedMs, SOON_MS);
   expect([response.status, await response.json()]).toEqual([
     503,
     { error: 'No controller leads the cluster, so nothing can be changed. See Doctor.' },

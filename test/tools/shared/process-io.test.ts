@@ -1,11 +1,12 @@
 /** Goal: every tool ends at the second signal at the latest, or two seconds after the first, whatever it is doing. */
 
 import { EventEmitter } from 'node:events';
-import { describe, expect, test } from 'vitest';
-import { type GuardedProcess, InterruptGuard } from '../../../src/tools/shared/process-io.ts';
+import { describe, expect, test, vi } from 'vitest';
+import { EndRequest } from '../../../src/tools/shared/end-request.ts';
+import { endSoon, type GuardedProcess, InterruptGuard } from '../../../src/tools/shared/process-io.ts';
 import type { Interrupt } from '../../../src/tools/shared/tool.ts';
 import { ManualClock } from '../../support/clock.ts';
-import { KeptOutput } from '../../support/tool-io.ts';
+import { KeptOutput, TestIo } from '../../support/tool-io.ts';
 
 function guarded() {
   const signals = new EventEmitter();
@@ -90,4 +91,24 @@ test('when no tool listens, a signal has its default effect', () => {
   const { guard, signals } = guarded();
   guard.listen(() => {}, undefined)();
   expect(signals.eventNames()).toEqual([]);
+});
+
+test('clients that do not finish are abandoned before the process would be ended by force', () => {
+  const { guard, clock, ends, send } = guarded();
+  const io = Object.assign(new TestIo(), { clock, onInterrupt: (run: () => void) => guard.listen(run, undefined) });
+  const events: string[] = [];
+  const note = (event: string) => () => void events.push(`${event} after ${ends.length} ends`);
+  new EndRequest(io, note('stopped'), note('abandoned'));
+  send('SIGINT');
+  clock.advance(2000);
+  expect(events).toEqual(['stopped after 0 ends', 'abandoned after 0 ends']);
+});
+
+test('what a finished tool has left open keeps its process for half a second at most', () => {
+  const exit = vi.spyOn(process, 'exit').mockReturnValue(undefined as never);
+  const clock = new ManualClock();
+  endSoon(Object.assign(new TestIo(), { clock }), 3);
+  expect(exit).not.toHaveBeenCalled();
+  clock.advance(500);
+  expect(exit.mock.calls).toEqual([[3]]);
 });

@@ -1,0 +1,62 @@
+/**
+ * Goal: without a controller, the page refuses a change within ten seconds. The page has a clock of its own, on which no more
+ * time than that ever passes.
+ */
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { silentLogger } from '../../src/base/logger.ts';
+import { systemRandom } from '../../src/base/random.ts';
+import type { BrokerServer } from '../../src/broker/broker-server.ts';
+import { HttpEntry } from '../../src/node/http/entry.ts';
+import { clusters } from '../broker/cluster-harness.ts';
+import { ManualClock } from '../support/clock.ts';
+import { until } from '../support/wait.ts';
+
+const SOON_MS = 10_000;
+const REFUSAL = [503, { error: 'No controller leads the cluster, so nothing can be changed. See Doctor.' }];
+
+const { startAll } = clusters();
+
+async function brokerWithPage() {
+  const broker = (await startAll([{ id: 1, roles: 'broker,controller' }])).get(1) as BrokerServer;
+  const clock = new ManualClock();
+  const http = { isForEverybody: false, allowedHosts: [], command: () => 'ottla' };
+  const entry = new HttpEntry(broker, { ...http, clock, random: systemRandom, logger: silentLogger });
+  onTestFinished(() => entry.close());
+  entry.open();
+  const { controller } = broker.internals;
+  if (controller === undefined) throw new Error('the node is no controller');
+  const creations = vi.spyOn(controller, 'createTopics').mockReturnValue();
+  const loseController = () => vi.spyOn(broker.view, 'activeController').mockReturnValue(undefined);
+  const whileTimeStands = <T>(what: string, probe: () => T | undefined | false) =>
+    until(what, () => {
+      clock.turn();
+      return probe();
+    });
+  let answer: unknown[] | undefined;
+  const askForTopic = async (): Promise<void> => {
+    const response = await fetch(`${entry.url}/_/topics`, { method: 'POST', body: '{"name":"late"}' });
+    answer = [response.status, await response.json()];
+  };
+  const answerSoon = () => {
+    clock.advance(SOON_MS);
+    return whileTimeStands('the page has answered', () => answer);
+  };
+  return { creations, loseController, whileTimeStands, askForTopic, answerSoon };
+}
+
+test('a broker that knows no controller waits for an election, and never sends the change', async () => {
+  const { creations, loseController, whileTimeStands, askForTopic, answerSoon } = await brokerWithPage();
+  const looks = loseController();
+  void askForTopic();
+  await whileTimeStands('the page looks for the controller', () => looks.mock.calls.length > 0);
+  expect(await answerSoon()).toEqual(REFUSAL);
+  expect(creations).not.toHaveBeenCalled();
+});
+
+test('a change whose controller is lost on the way is refused, too', async () => {
+  const { creations, loseController, whileTimeStands, askForTopic, answerSoon } = await brokerWithPage();
+  void askForTopic();
+  await whileTimeStands('the controller has the change', () => creations.mock.calls.length > 0);
+  loseController();
+  expect(await answerSoon()).toEqual(REFUSAL);
+});
