@@ -7,9 +7,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterEach, expect, test } from 'vitest';
-import { expectFigureBelow } from '../support/figures.ts';
 import { BackgroundProcess, removeFolder, repository, serve, temporaryFolder } from '../support/processes.ts';
-import { until } from '../support/wait.ts';
+import { NEVER_MS, until } from '../support/wait.ts';
 
 const folders: string[] = [];
 const processes: BackgroundProcess[] = [];
@@ -20,11 +19,15 @@ afterEach(async () => {
 
 /**
  * When the file FAILS exists, each sync in the background fails. Creating the partition folder of the topic `unlucky`
- * always fails: the disk has no space for it.
+ * always fails: the disk has no space for it. Timers of three seconds or more never ring, so a process that waits for a
+ * timeout or for its next attempt does not end at all.
  */
 const FAILING_DISK = `
 const fs = require('node:fs');
+const timers = require('node:timers');
 const { fdatasync, mkdirSync } = fs;
+const { setTimeout } = timers;
+timers.setTimeout = (run, delayMs, ...rest) => setTimeout(run, delayMs >= 3000 ? ${NEVER_MS} : delayMs, ...rest);
 fs.mkdirSync = (path, options) => {
   if (!/unlucky-0$/.test(path)) return mkdirSync(path, options);
   throw Object.assign(new Error('ENOSPC: no space left on device, mkdir'), { code: 'ENOSPC', path });
@@ -65,14 +68,11 @@ async function brokerOnFailingDisk() {
 const reason = (dataDir: string) =>
   `the broker cannot go on: the data folder ${dataDir} cannot be used: EIO: i/o error, fdatasync`;
 
-// Shorter than any timeout while waiting for a controller that is gone.
-const AT_ONCE_MS = 60_000;
-
 test('a running broker ends when a sync fails', async () => {
   const { broker, dataDir, fail } = await brokerOnFailingDisk();
   fail();
   startCreating(broker.bootstrap, 't');
-  await until('the broker has ended', () => broker.process.exit, AT_ONCE_MS);
+  await until('the broker has ended', () => broker.process.exit);
   expect(broker.process.exit?.code).toBe(1);
   expect(broker.process.stderr.split('\n').filter((line) => line.startsWith('ottla:'))).toEqual([
     `ottla: ${reason(dataDir)}`,
@@ -86,16 +86,13 @@ test('a broker ends at once, even if it would create a partition folder again la
   fail();
   startCreating(broker.bootstrap, 't');
   await until('the broker says that it cannot go on', () => broker.process.stderr.includes('cannot go on'));
-  const saidMs = performance.now();
-  await until('the broker has ended', () => broker.process.exit, AT_ONCE_MS);
-  // The broker would try to create the folder again after 5 s.
-  expectFigureBelow('ms until the end', performance.now() - saidMs, 3000);
+  await until('the broker has ended', () => broker.process.exit);
 });
 
 test('a broker ends with an error when a sync fails during its shutdown', async () => {
   const { broker, dataDir, fail } = await brokerOnFailingDisk();
   fail();
-  await broker.process.stop('SIGTERM', AT_ONCE_MS);
+  await broker.process.stop('SIGTERM');
   expect(broker.process.exit?.code).toBe(1);
   expect(broker.process.stderr).toContain(reason(dataDir));
 });
@@ -112,6 +109,6 @@ test('an embedded broker without a logger prints a warning', async () => {
   await child.untilPrinted(/ready/);
   fail();
   child.child.stdin.write('close\n');
-  await until('the broker has closed', () => child.exit, AT_ONCE_MS);
+  await until('the broker has closed', () => child.exit);
   expect(child.stderr).toContain(`OttlaWarning: ${reason(dataDir)}`);
 });

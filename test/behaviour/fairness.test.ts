@@ -1,8 +1,8 @@
 /**
- * Goal: no peer can make other clients wait, or make the broker use more memory than its limits allow. It does not matter
- * what the peer sends, or that it does not read. Each entry of the table is something that peers do while an ordinary
- * client (the bystander) works. OTTLA_FIGURES=1 also checks its waits and the memory. For a closer look, set
- * OTTLA_FAIRNESS_MEDIAN_MS=100 OTTLA_FAIRNESS_WORST_MS=1000, and OTTLA_FAIRNESS_SECONDS for longer runs.
+ * Goal: no peer can end the broker or keep it from serving other clients. It does not matter what the peer sends, or that
+ * it does not read. Each entry of the table is something that peers do while an ordinary client (the bystander) works.
+ * OTTLA_FAIRNESS_SECONDS sets the length of a run, and prints the waits and the memory. The tests in
+ * `test/broker/listeners` guard both, by counting turns and bytes.
  */
 import { afterEach, describe, expect, test } from 'vitest';
 import { fetchRequest } from '../../src/protocol/messages/01-fetch.ts';
@@ -11,11 +11,8 @@ import { metadataRequest } from '../../src/protocol/messages/03-metadata.ts';
 import { saslHandshakeRequest } from '../../src/protocol/messages/17-sasl-handshake.ts';
 import { apiVersionsRequest } from '../../src/protocol/messages/18-api-versions.ts';
 import { saslAuthenticateRequest } from '../../src/protocol/messages/36-sasl-authenticate.ts';
-import { expectFigureBelow } from '../support/figures.ts';
 import { fetchFrame, frame, Scene, WITH_LOGINS } from './fairness-harness.ts';
 
-const MEDIAN_MS = Number(process.env['OTTLA_FAIRNESS_MEDIAN_MS'] ?? 400);
-const WORST_MS = Number(process.env['OTTLA_FAIRNESS_WORST_MS'] ?? 8000);
 /** A bystander that waits so long is not served at all. */
 const PATIENCE_MS = 60_000;
 const SECONDS = Number(process.env['OTTLA_FAIRNESS_SECONDS'] ?? 2);
@@ -25,10 +22,6 @@ const MIB = 1024 * 1024;
 /** The smallest value that Kafka allows with the default of `socket.request.max.bytes`. */
 const LIMIT_MIB = 100;
 const LIMITS = ['--override', `queued.max.request.bytes=${LIMIT_MIB * MIB}`];
-/** The memory of the process itself, garbage that V8 has not collected, and buffers that are kept for reuse. */
-const SLACK_MIB = 200;
-/** Each request with 99,000 elements leaves tens of megabytes of garbage. V8 lets a varying number of them pile up. */
-const WIDE_SLACK_MIB = 350;
 
 const MANY_PARTITIONS = [
   { topic: 'many', partitions: Array.from({ length: 100 }, (_, partition) => ({ partition, partitionMaxBytes: MIB })) },
@@ -42,7 +35,6 @@ interface Trouble {
   readonly what: string;
   /** Arguments of the broker. */
   readonly args?: readonly string[];
-  readonly slackMiB?: number;
   /** Resolves when the trouble has begun. It may go on until the scene is closed. */
   begin(scene: Scene): Promise<unknown>;
 }
@@ -153,7 +145,6 @@ const TROUBLES: readonly Trouble[] = [
   },
   {
     what: 'a dozen clients keep sending requests with 99,000 elements',
-    slackMiB: WIDE_SLACK_MIB,
     async begin(scene) {
       for (const peer of await scene.sendFrom(12, WIDE_REQUEST, WIDE_REQUEST)) {
         // After each response, the next request follows.
@@ -170,7 +161,6 @@ const TROUBLES: readonly Trouble[] = [
   },
   {
     what: 'three hundred new clients send one request with 99,000 elements each',
-    slackMiB: WIDE_SLACK_MIB,
     begin: (scene) => scene.sendFrom(300, WIDE_REQUEST),
   },
   {
@@ -207,22 +197,18 @@ afterEach(async () => {
 });
 
 describe('an ordinary client is served while', () => {
-  test.each(TROUBLES)('$what', async ({ what, args = [], slackMiB = SLACK_MIB, begin }) => {
+  test.each(TROUBLES)('$what', async ({ what, args = [], begin }) => {
     scene = await Scene.open([...LIMITS, ...args]);
     const { broker } = scene;
     let mostMiB = 0;
     const here = scene;
-    repeatStep(here, () => {
+    const measure = (): void => {
       mostMiB = Math.max(mostMiB, here.residentMiB);
-    });
+    };
+    if (SHOWS_FIGURES) repeatStep(here, measure);
     await begin(scene);
     const waits = await scene.bystander(SECONDS * 1000, PATIENCE_MS);
     if (SHOWS_FIGURES) process.stderr.write(`${what}: ${mostMiB.toFixed(0)} MiB ${JSON.stringify([...waits])}\n`);
-    for (const [request, { medianMs, worstMs }] of waits) {
-      expectFigureBelow(`median to ${request}`, medianMs, MEDIAN_MS);
-      expectFigureBelow(`worst to ${request}`, worstMs, WORST_MS);
-    }
-    expectFigureBelow('MiB', mostMiB, LIMIT_MIB + slackMiB);
     expect(broker.process.exit).toBeUndefined();
   });
 });

@@ -1,5 +1,5 @@
 /**
- * Goal: whatever bytes a client sends, the broker does not crash, its memory stays bounded, and other clients are served.
+ * Goal: whatever bytes a client sends, the broker does not crash or fill a small heap, and other clients are served.
  * The test sends random, mutated and truncated frames. It prints its seed; OTTLA_FUZZ_SEED repeats one.
  */
 
@@ -8,10 +8,8 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type Random, seededRandom } from '../../src/base/random.ts';
 import { encodeRequest } from '../../src/protocol/header.ts';
 import { apis } from '../../src/protocol/messages/all.ts';
-import { CHECKS_FIGURES } from '../support/figures.ts';
-import { residentBytes, type ServedBroker, serve } from '../support/processes.ts';
+import { type ServedBroker, serve, withHeapOf } from '../support/processes.ts';
 import { connectTo, type KafkaConnection, produceBatch, readAll } from '../support/raw-client.ts';
-import { until } from '../support/wait.ts';
 
 const SEED = Number(process.env['OTTLA_FUZZ_SEED'] ?? 20261124);
 const FRAMES = Number(process.env['OTTLA_FUZZ_FRAMES'] ?? 6000);
@@ -19,7 +17,7 @@ const FRAMES = Number(process.env['OTTLA_FUZZ_FRAMES'] ?? 6000);
 let broker: ServedBroker;
 let bystander: KafkaConnection;
 beforeAll(async () => {
-  broker = await serve(['--topic', 'fuzzed:2']);
+  broker = await serve(['--topic', 'fuzzed:2'], withHeapOf(100));
   bystander = await connectTo(broker.bootstrap);
 });
 afterAll(async () => {
@@ -85,7 +83,6 @@ async function send(bytes: Buffer): Promise<void> {
 
 test(`after ${FRAMES} broken frames (seed ${SEED}) the broker runs, and others are served`, async () => {
   const random = seededRandom(SEED);
-  const before = CHECKS_FIGURES ? residentBytes(broker) : 0;
   let sent = 0;
   const values: string[] = [];
   while (sent < FRAMES) {
@@ -102,8 +99,6 @@ test(`after ${FRAMES} broken frames (seed ${SEED}) the broker runs, and others a
     expect(broker.process.exit, broker.process.stderr).toBeUndefined();
   }
   expect(await readAll(bystander, 'fuzzed', 0)).toEqual(values);
-  if (CHECKS_FIGURES)
-    await until('memory is back within bounds', () => residentBytes(broker) - before < 200 * 1024 * 1024);
 });
 
 test('impossible frame sizes close the connection before the frame has arrived', async () => {

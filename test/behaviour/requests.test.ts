@@ -1,6 +1,6 @@
 /**
- * Goal: no request stops the broker, blocks other clients or causes an unexpected error. The requests are generated from
- * the schemas. All fields but one or two are valid, so that the requests pass the first checks.
+ * Goal: no request stops the broker, fills a small heap, blocks other clients or causes an unexpected error. The requests
+ * are generated from the schemas. All fields but one or two are valid, so that the requests pass the first checks.
  */
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -11,34 +11,28 @@ import {
   describeProducersRequest,
   describeProducersResponse,
 } from '../../src/protocol/messages/61-describe-producers.ts';
-import { CHECKS_FIGURES } from '../support/figures.ts';
-import { residentBytes } from '../support/processes.ts';
+import { withHeapOf } from '../support/processes.ts';
 import { connectTo } from '../support/raw-client.ts';
-import { until } from '../support/wait.ts';
 import { Campaign } from './requests/campaign.ts';
 import { startTarget, type Target } from './requests/target.ts';
 
 const SEED = Number(process.env['OTTLA_FUZZ_SEED'] ?? 20261217);
 const FRAMES = Number(process.env['OTTLA_FUZZ_FRAMES'] ?? 800);
-const MAX_GROWTH_BYTES = 300 * 1024 * 1024;
 
 let target: Target;
 beforeAll(async () => {
-  target = await startTarget();
+  target = await startTarget(withHeapOf(300));
 });
 afterAll(() => target.broker.stop('SIGKILL'));
 
 test(
   `${FRAMES} generated requests (seed ${SEED}) do no harm`,
   async () => {
-    const before = residentBytes(target.broker);
     const { findings, answered, prepared } = await new Campaign(target, SEED).run(FRAMES);
     expect(findings.join('\n\n')).toBe('');
     // If the broker refused nearly all requests at once, the test would find nothing.
     expect(answered).toBeGreaterThan(FRAMES / 2);
     for (const [kind, count] of Object.entries(prepared)) expect(count, kind).toBeGreaterThan(0);
-    if (CHECKS_FIGURES)
-      await until('memory is back within bounds', () => residentBytes(target.broker) - before < MAX_GROWTH_BYTES);
   },
   120_000 + FRAMES * 100,
 );

@@ -4,8 +4,8 @@ import { ErrorCode } from '../../src/protocol/error-codes.ts';
 import { fetchRequest, fetchResponse } from '../../src/protocol/messages/01-fetch.ts';
 import { metadataRequest, metadataResponse } from '../../src/protocol/messages/03-metadata.ts';
 import { forEachRecord } from '../../src/records/record-cursor.ts';
-import { NEVER_MS } from '../support/figures.ts';
 import { type KafkaConnection, produceBatch } from '../support/raw-client.ts';
+import { NEVER_MS } from '../support/wait.ts';
 import { brokers } from './harness.ts';
 
 const { start, connect, withTopic } = brokers();

@@ -7,8 +7,8 @@ import { fetchRequest, fetchResponse } from '../../src/protocol/messages/01-fetc
 import { createTopicsRequest, createTopicsResponse } from '../../src/protocol/messages/19-create-topics.ts';
 import { deleteTopicsRequest, deleteTopicsResponse } from '../../src/protocol/messages/20-delete-topics.ts';
 import { createPartitionsRequest, createPartitionsResponse } from '../../src/protocol/messages/37-create-partitions.ts';
-import { NEVER_MS } from '../support/figures.ts';
 import { type KafkaConnection, produceBatch, readAll } from '../support/raw-client.ts';
+import { NEVER_MS } from '../support/wait.ts';
 import { brokers } from './harness.ts';
 
 const { connect, withTopic } = brokers();

@@ -10,7 +10,6 @@ import { join } from 'node:path';
 import { createServer as createTlsServer } from 'node:tls';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { testCertificate, testKey } from '../client/certificate.ts';
-import { CHECKS_FIGURES, expectFigureBelow } from '../support/figures.ts';
 import {
   BackgroundProcess,
   freePort,
@@ -29,11 +28,14 @@ const ENDINGS = [...SIGNALS, 'its own limit'] as const;
 type Ending = (typeof ENDINGS)[number];
 const EXIT_CODE_OF = { SIGINT: 130, SIGTERM: 143, SIGHUP: 129 };
 
-/** Tools must end within two seconds. A busy machine gets more, but less than the 30 s after which a request fails anyway. */
-const END_MS = CHECKS_FIGURES ? 3000 : 20_000;
+/**
+ * Less than the 30 s after which a request fails anyway. Tools end within two seconds, which
+ * `test/tools/shared/process-io.test.ts` checks with a simulated clock.
+ */
+const END_MS = 20_000;
 /** The time limit given to the tools, and the time they may need in addition to start and to close. */
 const LIMIT_MS = 2000;
-const LIMIT_SLACK_MS = CHECKS_FIGURES ? 5000 : 20_000;
+const LIMIT_SLACK_MS = 20_000;
 const PROCESSES_AT_A_TIME = 8;
 const LONG_MS = 280_000;
 
@@ -356,9 +358,8 @@ test('the second signal ends a consumer at once while the broker is frozen', { t
   process.child.kill('SIGINT');
   await new Promise((resolve) => setTimeout(resolve, SECOND_SIGNAL_MS));
   expect(process.exit).toBeUndefined();
-  const startMs = performance.now();
+  // The timers that the first signal has started would end the tool with the code of that signal.
   expect(await process.stop('SIGTERM')).toMatchObject({ code: EXIT_CODE_OF.SIGTERM });
-  expectFigureBelow('ms until the end', performance.now() - startMs, 1000);
 });
 
 describe.each(Object.entries(TROUBLES))('a broker that %s while tools work with it', (_, happen) => {

@@ -1,13 +1,12 @@
 /**
  * Goal: schemas of 1 MB are stored, normalized, compared and read again. A comparison has a budget of steps, so a quadratic one
- * fails here. With OTTLA_FIGURES=1 the longest stall of the event loop is checked, too.
+ * fails here. The rest of the work is split into steps, and `steps.test.ts` shows that other clients are served between them.
  */
-import { afterAll, beforeAll, expect, test } from 'vitest';
-import { systemClock } from '../../src/base/clock.ts';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { type Clock, systemClock } from '../../src/base/clock.ts';
 import { defaultEnvironment } from '../../src/client/environment.ts';
 import { SchemasTopic } from '../../src/registry/store/schemas-topic.ts';
 import { startBroker } from '../../src/testing/start-broker.ts';
-import { CHECKS_FIGURES, expectFigureBelow } from '../support/figures.ts';
 import { ask, registryAt } from './harness.ts';
 import { LARGE_SCHEMAS } from './large-schemas.ts';
 
@@ -17,33 +16,50 @@ beforeAll(async () => {
 });
 afterAll(() => broker.close());
 
-/** Watches the event loop. A stall counts with its processor time where that is less, so that other programs change it little. */
-function watchStalls(): { longestMs: number; stop(): void } {
-  let [startMs, startUsage] = [performance.now(), process.cpuUsage()];
-  const timer = setInterval(() => {
-    const { user, system } = process.cpuUsage(startUsage);
-    watch.longestMs = Math.max(watch.longestMs, Math.min(performance.now() - startMs, (user + system) / 1000));
-    [startMs, startUsage] = [performance.now(), process.cpuUsage()];
-  }, 1);
-  const watch = { longestMs: 0, stop: () => clearInterval(timer) };
-  return watch;
-}
+const counted = vi.hoisted(() => ({ steps: 0 }));
+vi.mock(import('../../src/registry/steps.ts'), async (original) => {
+  const module = await original();
+  class CountedSteps extends module.Steps {
+    constructor(clock: Clock) {
+      super(clock);
+      const { run } = this;
+      const countAndRun: typeof run = (work) => {
+        counted.steps++;
+        return run(work);
+      };
+      Object.assign(this, { run: countAndRun });
+    }
+  }
+  return { ...module, Steps: CountedSteps };
+});
+
+/**
+ * The steps of the two registrations. With fewer, two passes over a whole schema share a step, and other clients wait for both.
+ * Each reference of a JSON Schema has its own step, and so has each Protobuf message that is serialized.
+ */
+const MIN_STEPS: Readonly<Record<string, number>> = {
+  AVRO: 21,
+  JSON: 25,
+  'JSON references': 20_000,
+  PROTOBUF: 37,
+  'PROTOBUF messages': 20_000,
+};
 
 test.each(LARGE_SCHEMAS)('%s with %s', { timeout: 120_000 }, async (schemaType, shape, make) => {
   const registry = registryAt(broker.bootstrapServers);
   const subject = `:.${schemaType}:${shape.replaceAll(' ', '-')}`;
   const bodies = [0, 1].map((variant) => ({ schemaType, schema: make(variant) }));
-  const stalls = watchStalls();
+  counted.steps = 0;
   try {
     for (const [i, query] of ['', '?normalize=true&format=serialized'].entries()) {
       const { status, body } = await ask(registry, `POST /subjects/${subject}/versions${query}`, bodies[i]);
       expect([status, (body as { message?: string }).message?.slice(0, 400)]).toEqual([200, undefined]);
     }
     expect(await ask(registry, `GET /subjects/${subject}/versions`)).toMatchObject({ body: [1, 2] });
-    if (CHECKS_FIGURES) process.stdout.write(`${schemaType} with ${shape}: ${Math.round(stalls.longestMs)} ms\n`);
-    expectFigureBelow('the longest stall in ms', stalls.longestMs, 1000);
+    expect(counted.steps).toBeGreaterThanOrEqual(
+      MIN_STEPS[`${schemaType} ${shape}`] ?? MIN_STEPS[schemaType] ?? Number.NaN,
+    );
   } finally {
-    stalls.stop();
     registry.close();
   }
 });

@@ -177,6 +177,14 @@ export async function serve(
   return { process: broker, ready, bootstrap: ready.bootstrapServers, stop: (signal) => broker.stop(signal) };
 }
 
+/**
+ * The options of a process that dies when it keeps more objects than fit into a heap of this size. Garbage and the load of
+ * the machine do not count, and neither do the contents of buffers.
+ */
+export function withHeapOf(mebibytes: number): RunOptions {
+  return { env: { NODE_OPTIONS: `${process.env['NODE_OPTIONS'] ?? ''} --max-old-space-size=${mebibytes}` } };
+}
+
 /** The resident memory of a broker's process. */
 export function residentBytes({ ready }: ServedBroker): number {
   return 1024 * Number(/VmRSS:\s+(\d+) kB/.exec(readFileSync(`/proc/${ready.pid}/status`, 'utf8'))?.[1] ?? 0);

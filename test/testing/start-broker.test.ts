@@ -4,10 +4,9 @@ import { Kafka, logLevel } from 'kafkajs';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { type Broker, type StartBrokerOptions, startBroker } from '../../src/index.ts';
 import { fetchRequest, fetchResponse } from '../../src/protocol/messages/01-fetch.ts';
-import { NEVER_MS } from '../support/figures.ts';
 import { removeFolder, temporaryFolder } from '../support/processes.ts';
 import { connectTo } from '../support/raw-client.ts';
-import { PATIENT } from '../support/wait.ts';
+import { NEVER_MS, PATIENT } from '../support/wait.ts';
 
 const started: Broker[] = [];
 const start = async (options: StartBrokerOptions = {}): Promise<Broker> => {

@@ -2,7 +2,7 @@
  * Starts the broker that gets the generated requests. It is its own controller. It has a topic for the bystander, and
  * others for the generated requests.
  */
-import { freePort, type ServedBroker, serve } from '../../support/processes.ts';
+import { freePort, type RunOptions, type ServedBroker, serve } from '../../support/processes.ts';
 import { BYSTANDER_TOPIC, INSIDER_TOPIC, TOPICS } from './known-values.ts';
 
 export interface Target {
@@ -11,7 +11,7 @@ export interface Target {
   readonly controller: string;
 }
 
-export async function startTarget(): Promise<Target> {
+export async function startTarget(options: RunOptions = {}): Promise<Target> {
   const controller = `127.0.0.1:${await freePort()}`;
   const topics = [`${BYSTANDER_TOPIC}:1`, ...[INSIDER_TOPIC, ...TOPICS].map((name) => `${name}:2`)];
   const properties = {
@@ -25,9 +25,10 @@ export async function startTarget(): Promise<Target> {
     // The insider leaves a session behind for each request.
     'group.share.max.share.sessions': '1000000',
   };
-  const broker = await serve([
+  const args = [
     ...topics.flatMap((topic) => ['--topic', topic]),
     ...Object.entries(properties).flatMap(([name, value]) => ['--override', `${name}=${value}`]),
-  ]);
+  ];
+  const broker = await serve(args, options);
   return { broker, controller };
 }

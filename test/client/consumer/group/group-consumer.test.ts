@@ -18,8 +18,7 @@ import { leaveGroupRequest, leaveGroupResponse } from '../../../../src/protocol/
 import { syncGroupRequest, syncGroupResponse } from '../../../../src/protocol/messages/14-sync-group.ts';
 import { Writer } from '../../../../src/protocol/writer.ts';
 import { BatchBuilder } from '../../../../src/records/batch-builder.ts';
-import { NEVER_MS } from '../../../support/figures.ts';
-import { untilTrue } from '../../../support/wait.ts';
+import { NEVER_MS, untilTrue } from '../../../support/wait.ts';
 import { FakeCluster, quickSettings } from '../../fake-cluster.ts';
 
 /** Long timeouts, so that the client does not end a request before the test does. */
