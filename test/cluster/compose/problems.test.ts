@@ -85,7 +85,7 @@ test.each<[string, string | Buffer, Files?]>([
   ['"x" is not a port', `${APP}    ports: [x]`],
   ['unknown key "restrat"', `${KAFKA}    restrat: always`],
   ['unknown key "common"', `common: &c { image: apache/kafka }\nservices: { kafka: *c }`],
-  ['ports is another text, but must be a list', `${KAFKA}    ports: "1:1"`],
+  ['ports is a text, but must be a list', `${KAFKA}    ports: "1:1"`],
   ['environment is empty', `${KAFKA}    environment:`],
   ['the variable word is not set', `${KAFKA}    environment: { KAFKA_A: pa$word }`],
   ['.env, line 1: it is not NAME=value', USES_A, { '.env': 'B 1\nA=1' }],
@@ -128,6 +128,11 @@ test('a project keeps the data that it has under the name of an included file', 
   expect((await compose('ps', '--services')).stdout).toBe('kafka\n');
   write({ 'compose.yaml': `name: other\n${KAFKA}` });
   expect((await compose('create')).stderr).toMatch(/has data of kafka.* ottla compose -p inner-\w{8} up/);
+});
+
+test('create does not call a broker ready that it has not started', async () => {
+  write({ 'compose.yaml': KAFKA });
+  expect((await compose('create')).stdout).toBe('kafka is created, and not started\n');
 });
 
 test('up names a variable that is not set before the failure that it causes', async () => {

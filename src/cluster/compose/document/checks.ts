@@ -101,7 +101,7 @@ class Check {
     const found =
       value === null ? 'is empty' : isScalar ? `is a ${typeof value}` : `is a ${isMap(value) ? 'map' : 'list'}`;
     const hint = path[2] === 'environment' && path[3]?.startsWith('[') ? '; in a list, write NAME=value' : '';
-    const why = `${typeof value === 'string' ? 'is another text' : found}, but must be ${formsOf(shape)}${hint}`;
+    const why = `${typeof value === 'string' ? `is ${shape.choices ? 'another' : 'a'} text` : found}, but must be ${formsOf(shape)}${hint}`;
     this.#note(path, why, !isUnderstood && this.#isDecisive(path));
   }
 

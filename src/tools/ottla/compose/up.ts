@@ -179,11 +179,11 @@ async function startAll(
   for (const problem of [...grants, ...topics.problems, ...levels]) warn(context, problem);
   for (const { found, wasRunning } of started) {
     const containers = composeContainers(found, file, plan.notRun);
-    io.stdout.write(
-      context.output === 'json'
-        ? startedJson(found.cluster, containers?.addresses)
-        : startedLines(found, wasRunning) + (containers?.text ?? ''),
-    );
+    if (context.output === 'json') io.stdout.write(startedJson(found.cluster, containers?.addresses));
+    else if (options.start === false && !wasRunning)
+      for (const name of found.serviceNames.values())
+        io.stdout.write(`${safeLine(name)} is created, and not started\n`);
+    else io.stdout.write(startedLines(found, wasRunning) + (containers?.text ?? ''));
   }
   if (topics.created.length > 0 && context.output === 'text') {
     io.stdout.write(`topics created: ${safeLine(topics.created.join(', '))}\n`);

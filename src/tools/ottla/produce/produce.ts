@@ -275,6 +275,8 @@ class Sending {
       }
       stdout.write(`Each line${form} becomes a record of ${this.#topic} (${size}). Ctrl-D ends.\n`);
     }
+    // A remark that is still buffered would appear behind the prompt.
+    await this.#io.stderr.drained();
     const typed = new TypedLines(this.#io, '> ');
     this.#typed = typed;
     for await (const lines of typed.read()) {

@@ -4,7 +4,8 @@ import { type Broker, startBroker } from '../../../../src/index.ts';
 import { tool as consumeTool } from '../../../../src/tools/ottla/consume/command.ts';
 import { tool as produceTool } from '../../../../src/tools/ottla/produce/command.ts';
 import type { Tool } from '../../../../src/tools/shared/tool.ts';
-import { type CapturedOptions, runCaptured, type ToolResult } from '../../../support/tool-io.ts';
+import { type CapturedOptions, runCaptured, runTool, type ToolResult, TypingIo } from '../../../support/tool-io.ts';
+import { PATIENT } from '../../../support/wait.ts';
 
 let broker: Broker;
 beforeAll(async () => {
@@ -108,4 +109,15 @@ describe('consume', () => {
       '',
     ]);
   });
+});
+
+test('at a terminal the hint has left its buffer before the prompt appears', async () => {
+  const io = new TypingIo();
+  const atDrains: string[] = [];
+  io.stderr.drained = async () => void atDrains.push(io.stderr.text + io.stdout.text);
+  const running = runTool(produceTool, ['--bootstrap-server', broker.bootstrapServers, 'hints'], io);
+  await expect.poll(() => io.stdout.text, PATIENT).toContain('> ');
+  io.stdin.end();
+  await running;
+  expect(atDrains).toContainEqual(expect.stringMatching(/has a schema[^>]*$/));
 });
