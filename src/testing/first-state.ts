@@ -18,7 +18,7 @@ export interface SeedOptions {
 /** The topics exist already. They count as a seed when one of them has records, or when there is a seed. */
 export async function writeFirstState(
   session: Session,
-  topics: readonly (TopicDefinition | string)[] = [],
+  topics: readonly (TopicDefinition | string)[],
   seed: SeedSource | undefined,
 ): Promise<void> {
   await writeFirstRecords(suiteHelpers(session), topics);

@@ -7,7 +7,13 @@ import { BROKER_TABLE, isBrokerProperty } from '../configs/config-tables.ts';
 import { checkFields } from '../control/call.ts';
 import { flag, mapOf, wholeNumber } from '../control/fields.ts';
 import { shown, unknownOptions } from '../control/options.ts';
-import { optionsTakenBy, type StartFunction, type StartOptions, type ValueType } from '../node/options/table.ts';
+import {
+  type OptionName,
+  optionsTakenBy,
+  type StartFunction,
+  type StartOptions,
+  type ValueType,
+} from '../node/options/table.ts';
 import type { User } from '../security/setup/choice.ts';
 import { aclsOfRule } from './acl-rules.ts';
 import type { AclRule } from './security-options.ts';
@@ -112,19 +118,23 @@ export function asWrongOption(error: unknown): never {
   throw error;
 }
 
+/** Programs in JavaScript write `null`, `onFatal: isDebug && callback` and `ephemeral: process.env.CI`. */
+function forgiven(starter: StartFunction, name: OptionName, value: unknown): unknown {
+  if (value === undefined || value === null || (name === 'onFatal' && !value)) return undefined;
+  return name === 'ephemeral' && starter === 'startCluster' ? Boolean(value) : value;
+}
+
 /** Checks the options, and reads the seed, before anything starts. Throws KafkaError INVALID_CONFIG. */
 export async function readOptions(starter: StartFunction, object: unknown): Promise<StartOptions> {
   if (typeof object !== 'object' || object === null) refuse(`${starter} takes an object, received ${shown(object)}`);
   const given = object as Readonly<Record<string, unknown>>;
   const values: Record<string, unknown> = {};
   for (const [name, { type, mayBeSecret, advice }] of optionsTakenBy(starter)) {
-    if (given[name] === undefined) continue;
-    const show = mayBeSecret ? (value: unknown) => `a value of the type ${typeof value}` : shown;
+    const value = forgiven(starter, name, given[name]);
+    if (value === undefined) continue;
+    const show = mayBeSecret ? (wrong: unknown) => `a value of the type ${typeof wrong}` : shown;
     try {
-      Object.assign(
-        values,
-        checkFields(starter, { [name]: SCHEMAS[type] ?? v.never() }, { [name]: given[name] }, show),
-      );
+      Object.assign(values, checkFields(starter, { [name]: SCHEMAS[type] ?? v.never() }, { [name]: value }, show));
     } catch (error) {
       refuse(advice === undefined ? messageOf(error) : `${messageOf(error)}; ${advice}`);
     }

@@ -120,7 +120,7 @@ export function startBroker(options: StartBrokerOptions = {}): Promise<Broker> {
 async function start(given: StartBrokerOptions): Promise<Broker> {
   const options = await readOptions('startBroker', given);
   if (process.env['OTTLA_USE'])
-    return (await (await import('./real-kafka.ts')).useRealKafka('broker', options, given.topics)) as Broker;
+    return (await (await import('./real-kafka.ts')).useRealKafka('broker', options, given.topics ?? [])) as Broker;
   if (options.logger !== undefined) warnOfMissingNatives(options.logger);
   const properties = brokerProperties(options);
   const node = await startNode(nodeOptions(options, properties));
@@ -128,7 +128,7 @@ async function start(given: StartBrokerOptions): Promise<Broker> {
     const hold = new ProcessHold();
     const { broker, session } = embeddedBroker(node, hold);
     await createRules(broker, given.acls);
-    await writeFirstState(session, given.topics, options.seed);
+    await writeFirstState(session, given.topics ?? [], options.seed);
     if (options.keepAlive === undefined && hasFixedPort(properties) && !isInTestRunner()) hold.start();
     return broker;
   } catch (error) {

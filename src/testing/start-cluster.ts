@@ -59,7 +59,7 @@ export async function startCluster(options: StartClusterOptions = {}): Promise<R
   const { seed } = checked;
   if (process.env['OTTLA_USE']) {
     const { useRealKafka } = await import('./real-kafka.ts');
-    return (await useRealKafka('cluster', checked, options.topics).catch(asClusterError)) as RunningCluster;
+    return (await useRealKafka('cluster', checked, options.topics ?? []).catch(asClusterError)) as RunningCluster;
   }
   const { running, cluster } = await launchAlone(checked);
   const closeNodes = running.close.bind(running);
@@ -72,7 +72,7 @@ export async function startCluster(options: StartClusterOptions = {}): Promise<R
   const whole = Object.assign(running, { ...helpers, close, [Symbol.asyncDispose]: close });
   try {
     await createRules(whole, options.acls);
-    await writeFirstState(session, options.topics, seed).catch(seed ? asClusterError : undefined);
+    await writeFirstState(session, options.topics ?? [], seed).catch(seed ? asClusterError : undefined);
   } catch (error) {
     await close();
     throw error;

@@ -3,7 +3,9 @@ import { existsSync } from 'node:fs';
 import { Kafka, logLevel } from 'kafkajs';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { type Broker, type StartBrokerOptions, startBroker } from '../../src/index.ts';
+import { optionsTakenBy } from '../../src/node/options/table.ts';
 import { fetchRequest, fetchResponse } from '../../src/protocol/messages/01-fetch.ts';
+import { readOptions } from '../../src/testing/options.ts';
 import { removeFolder, temporaryFolder } from '../support/processes.ts';
 import { connectTo } from '../support/raw-client.ts';
 import { NEVER_MS, PATIENT } from '../support/wait.ts';
@@ -45,6 +47,23 @@ describe('options', () => {
   ];
   test.each(mistakes)('%j is refused, and the error names the mistake', async (options, message) => {
     await expect(start(options)).rejects.toThrow(message);
+  });
+
+  test('null counts as no value for every option, and so does the false of `isDebug && onFatal`', async () => {
+    const nulls = Object.fromEntries(optionsTakenBy('startBroker').map(([name]) => [name, null]));
+    expect(await (await start(nulls)).topics()).toEqual([]);
+    const options: object = { onFatal: false };
+    expect(await (await start(options)).topics()).toEqual([]);
+  });
+
+  test('startCluster takes any value as `ephemeral`, such as a variable of the environment', async () => {
+    expect(await readOptions('startCluster', { ephemeral: 'true' })).toEqual({ ephemeral: true });
+    expect(await readOptions('startCluster', { ephemeral: '', likeKafka: null })).toEqual({ ephemeral: false });
+  });
+
+  test('half a surrogate pair in the name of a header is written as U+FFFD, as in a value', async () => {
+    const broker = await start({ topics: [{ name: 'a', records: [{ headers: { 'x\ud83d': 'y\ud83d' } }] }] });
+    expect(await broker.records('a')).toMatchObject([{ headers: { 'x\ufffd': 'y\ufffd' } }]);
   });
 
   test('unknown options and properties are ignored, each with a warning that names the nearest one', async () => {

@@ -73,7 +73,8 @@ export function recordToProduce(record: string | RecordToWrite): RecordToProduce
   if (typeof record === 'string') return { key: null, value: Buffer.from(record), headers: [], needsSchema: false };
   if (typeof record !== 'object' || record === null)
     throw new KafkaError('INVALID_RECORD', `a record is a text or { key, value, … }, received ${shown(record)}`);
-  const headers = new Map(Object.entries(record.headers ?? {}).map(([name, value]) => [name, bytesOf(value)]));
+  const entries = Object.entries(record.headers ?? {});
+  const headers = new Map(entries.map(([name, value]) => [name.toWellFormed(), bytesOf(value)]));
   // The fields are named, because a spread leaves out the getters of a class.
   const { key, value, partition, timestamp, schema } = record;
   const given = { ...record, key: bytesOf(key), value: bytesOf(value), headers, partition, timestamp, schema };

@@ -130,10 +130,10 @@ function variableOfRun(name: string): string {
 }
 
 function accessOfRun(): Access {
-  const { users = {}, tls = false }: RunOptions = JSON.parse(process.env[OPTIONS] ?? '{}');
+  const { users, tls }: RunOptions = JSON.parse(process.env[OPTIONS] ?? '{}');
   return {
-    users: Object.entries(users).map(([name, password]) => ({ name, password })),
-    tls,
+    users: Object.entries(users ?? {}).map(([name, password]) => ({ name, password })),
+    tls: tls === true,
     caFile: process.env[CA_FILE] || undefined,
   };
 }
