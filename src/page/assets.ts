@@ -8,18 +8,13 @@ import { type AccessRule, asksForJson, type Mount } from '../http/mount.ts';
 
 const SCRIPT = 'text/javascript; charset=utf-8';
 
-/** The scripts are those that screens load with `import()`. */
+/** A page of an earlier release loads these scripts. An empty one makes it ask for a reload, while 404 would make it retry. */
+const FORMER_SCRIPTS = ['cluster', 'curves', 'flow', 'clients', 'groups', 'schemas', 'topics', 'log-bars'];
+
 export const CONTENT_TYPES: Readonly<Record<string, string>> = {
   '/index.html': 'text/html; charset=utf-8',
   '/favicon.svg': 'image/svg+xml',
-  '/cluster.js': SCRIPT,
-  '/curves.js': SCRIPT,
-  '/flow.js': SCRIPT,
-  '/clients.js': SCRIPT,
-  '/groups.js': SCRIPT,
-  '/schemas.js': SCRIPT,
-  '/topics.js': SCRIPT,
-  '/log-bars.js': SCRIPT,
+  ...Object.fromEntries(FORMER_SCRIPTS.map((name) => [`/${name}.js`, SCRIPT])),
 };
 
 /** The first parts of the addresses that people see. The registry has other ones, such as /schemas. */
@@ -44,7 +39,7 @@ interface Asset {
 
 /** The build writes these beside the files. */
 interface Hashes {
-  /** `script-src` and `style-src`, with the hash of each script and of the styles. */
+  /** `script-src` and `style-src`, with the hashes of the script and of the styles. */
   readonly sources: string;
   /** A hash of all files. */
   readonly version: string;
@@ -99,6 +94,7 @@ function fileAnswer(request: RequestHead): Answer {
   const { headers } = request;
   const name = fileNameOf(request);
   const contentType = CONTENT_TYPES[name] ?? '';
+  if (contentType === SCRIPT) return { content: '', contentType };
   const { content, headers: common } = load(name);
   if (headers['if-none-match'] === common['ETag']) return { content: '', contentType, status: 304, headers: common };
   if (/\bgzip\b/.test(String(headers['accept-encoding'] ?? ''))) {

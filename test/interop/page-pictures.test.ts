@@ -77,8 +77,8 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
     onTestFinished(() => page.close());
     await page.addInitScript(script);
     await page.goto(`${own.url}/topics/tea`);
-    await page.locator(shown).or(page.getByText('another version')).first().waitFor();
-    expect(await page.getByText('another version').count()).toBe(0);
+    await page.locator(shown).first().waitFor();
+    expect(await page.locator('.lost').count()).toBe(shown === '.uplot' ? 0 : 1);
   });
 
   /** Joins the group `invoices`, and hangs in the first record until `release`. */

@@ -7,12 +7,11 @@ import { repository } from '../support/processes.ts';
 
 const { start } = brokers();
 
-test('the first screen has at most 35 KB, and all files of the page together 140 KB, compressed', () => {
+test('all files of the page together have at most 120 KB, compressed', () => {
   const folder = join(repository, 'dist/page');
-  expect(statSync(join(folder, 'index.html.gz')).size).toBeLessThan(35_000);
   const sizes = readdirSync(folder).map((name) => statSync(join(folder, name)).size);
   expect(sizes.length).toBeGreaterThan(1);
-  expect(sizes.reduce((sum, size) => sum + size, 0)).toBeLessThan(140_000);
+  expect(sizes.reduce((sum, size) => sum + size, 0)).toBeLessThan(120_000);
 });
 
 test('a browser that has a file is told so, and one that cannot decompress gets plain text', async () => {
@@ -24,4 +23,10 @@ test('a browser that has a file is told so, and one that cannot decompress gets 
   const plain = await fetch(`${url}/`, { headers: { 'Accept-Encoding': 'identity' } });
   expect(plain.headers.get('content-encoding')).toBeNull();
   expect(await plain.text()).toBe(await first.text());
+});
+
+test('an open page of an earlier release gets an empty script, which makes it ask for a reload', async () => {
+  const { url } = await start({ page: true });
+  const answer = await fetch(`${url}/flow.js`);
+  expect([answer.status, await answer.text()]).toEqual([200, '']);
 });

@@ -1,4 +1,4 @@
-/** The pictures of topics and groups. They are loaded when a screen first shows them. */
+/** The pictures of topics and groups. Their modules run when a screen first shows them. */
 import { later } from '../parts/later.tsx';
 
 export const LogBars = later(async () => (await import('./log-bars.tsx')).LogBars);
