@@ -15,7 +15,7 @@ const NODE_CALLS = ['kill', 'stop', 'start', 'restart', 'pause', 'resume', 'part
 export async function useRealKafka(
   kind: 'broker' | 'cluster',
   options: StartOptions,
-  givenTopics: readonly (TopicDefinition | string)[] | undefined,
+  givenTopics: readonly (TopicDefinition | string)[],
 ): Promise<unknown> {
   const settings = settingsOf(process.env, process.cwd());
   const refusal = (what: string): KafkaError => notWithRealKafka(settings, what);

@@ -5,7 +5,7 @@ import { tool as consumeTool } from '../../../../src/tools/ottla/consume/command
 import { tool as produceTool } from '../../../../src/tools/ottla/produce/command.ts';
 import type { Tool } from '../../../../src/tools/shared/tool.ts';
 import { type CapturedOptions, runCaptured, runTool, type ToolResult, TypingIo } from '../../../support/tool-io.ts';
-import { PATIENT } from '../../../support/wait.ts';
+import { untilTrue } from '../../../support/wait.ts';
 
 let broker: Broker;
 beforeAll(async () => {
@@ -116,7 +116,7 @@ test('at a terminal the hint has left its buffer before the prompt appears', asy
   const atDrains: string[] = [];
   io.stderr.drained = async () => void atDrains.push(io.stderr.text + io.stdout.text);
   const running = runTool(produceTool, ['--bootstrap-server', broker.bootstrapServers, 'hints'], io);
-  await expect.poll(() => io.stdout.text, PATIENT).toContain('> ');
+  await untilTrue(() => io.stdout.text.includes('> '));
   io.stdin.end();
   await running;
   expect(atDrains).toContainEqual(expect.stringMatching(/has a schema[^>]*$/));
