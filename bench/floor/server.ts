@@ -10,6 +10,7 @@ import { type AddressInfo, createServer as createPlainServer, type Socket } from
 import { join } from 'node:path';
 import { createServer as createTlsServer } from 'node:tls';
 import { getOrInsert } from '../../src/base/get-or-insert.ts';
+import { receiveBuffer } from '../../src/broker/listeners/frame-reader.ts';
 import { type ByteReader, directSocket } from '../../src/broker/listeners/tcp-server.ts';
 import { encodeResponse, readRequestHeader, skipTags } from '../../src/protocol/header.ts';
 import { produceRequest, produceResponse } from '../../src/protocol/messages/00-produce.ts';
@@ -133,7 +134,16 @@ function serve(accepted: Socket): void {
   const direct = keyStoreFile === undefined ? directSocket(accepted) : undefined;
   const socket = direct ?? accepted;
   const reader = readerOf(socket);
-  direct?.readInto?.(reader);
+  let isFirst = true;
+  direct?.readInto?.({
+    target: reader.target,
+    received: (count) => {
+      // The socket has chosen the buffer of its first read before it got this reader.
+      if (isFirst) receiveBuffer.copy(reader.target(), 0, 0, count);
+      isFirst = false;
+      reader.received(count);
+    },
+  });
   socket.on('data', (chunk: Buffer) => {
     for (let at = 0, count = 0; at < chunk.length; at += count) {
       count = chunk.copy(reader.target(), 0, at);

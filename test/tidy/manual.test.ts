@@ -31,7 +31,7 @@ function linksOf(page: string, text = read(page)): { path: string; anchor: strin
 test('the manual has at most 35 pages, each in one of its four groups', () => {
   const pages = PAGES.filter((page) => page.startsWith('docs')).map((page) => page.replaceAll('\\', '/'));
   expect(pages.length).toBeLessThanOrEqual(35);
-  const inGroup = /^docs\/(?:tutorial|tools|ARCHITECTURE|BENCHMARKS|(?:guides|reference|internals)\/[\w-]+)\.md$/;
+  const inGroup = /^docs\/(?:tutorial|ARCHITECTURE|BENCHMARKS|(?:guides|reference|internals)\/[\w-]+)\.md$/;
   expect(pages.filter((page) => !inGroup.test(page))).toEqual([]);
 });
 
