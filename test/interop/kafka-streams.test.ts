@@ -138,22 +138,36 @@ describe.skipIf(isMissing('javac', 'mvn'))('Kafka Streams 4.4 with exactly_once_
     }
     for (const protocol of PROTOCOLS) {
       // A word that is counted twice could still be on its way, so the applications must have read all their input.
-      await until(`${protocol} has read everything`, () => hasReadEverything(protocol), WAIT_MS);
+      await untilAllIsRead(protocol);
       const counted = new Map<string, number[]>();
       for (const [word = '', count] of printed(protocol)) getOrInsert(counted, word, () => []).push(Number(count));
       expect(counted, protocol).toEqual(expected);
     }
   });
 
-  // The marker of a transaction can follow the last record.
-  async function hasReadEverything(protocol: string): Promise<boolean> {
-    const isClassic = protocol === 'classic';
-    const table = await tool(
-      isClassic ? 'kafka-consumer-groups' : 'kafka-streams-groups',
-      `--describe --group ${protocol}`,
-    );
-    const rows = table.split('\n').filter((line) => line.startsWith(protocol));
-    return rows.length === 6 && rows.every((row) => Number(row.split(/\s+/)[isClassic ? 5 : 3]) <= 2);
+  /** Waits until the six input partitions of an application have their tasks, and no record follows their committed offsets. */
+  async function untilAllIsRead(protocol: string): Promise<void> {
+    const name = protocol === 'classic' ? 'kafka-consumer-groups' : 'kafka-streams-groups';
+    let table = '';
+    const isAllRead = async (): Promise<boolean> => {
+      table = await tool(name, `--describe --group ${protocol} --verbose`);
+      const [head = [], ...rows] = table
+        .split('\n')
+        .filter((line) => line.startsWith('GROUP') || line.startsWith(protocol))
+        .map((line) => line.split(/\s+/));
+      for (const row of rows) {
+        const [, topic = '', partition = ''] = row;
+        const offset = row[head.indexOf('CURRENT-OFFSET')] ?? '-';
+        // Markers can follow the last record, so the lag need not be 0.
+        const rest = ['consume', topic, '--partition', partition, '--offset', offset, '--exit', '--output', 'json'];
+        const { stdout, code } = await ottla('ottla', [...rest, '--bootstrap-server', cluster.bootstrap]);
+        if (code !== 0 || stdout !== '') return false;
+      }
+      return rows.length === 6;
+    };
+    await until(`${protocol} has read everything`, isAllRead, WAIT_MS).catch((error) => {
+      throw new Error(`${error}\n${table}`);
+    });
   }
 
   test('an interactive query finds the active and the standby copy of a count', { timeout: WAIT_MS }, async () => {

@@ -24,7 +24,7 @@ import {
 import { newCurrentAssignmentRecord, newMemberMetadataRecord, newTopologyRecord } from './streams-records.ts';
 import { type GroupDraft, nextEpoch, scheduleFirstAssignment, type Target, updateTarget } from './target-assignment.ts';
 import { taskSettingsOf } from './task-settings.ts';
-import { bySubtopology, hasSameTasks, listTasks, NO_TASKS, type TaskOffsets } from './tasks.ts';
+import { bySubtopology, hasSameTasks, listTasks, NO_TASKS, readTasks, type TaskOffsets } from './tasks.ts';
 import { type InternalTopic, inputTopics, type Status, StatusCode, sortedById, type Topology } from './topology.ts';
 
 const FIRST_VERSION_WITH_MISSING_CLIENT_TAGS = 1;
@@ -51,7 +51,7 @@ interface Step extends GroupDraft {
   readonly target: Target;
   readonly taskOffsets: TaskOffsets | undefined;
   readonly taskEndOffsets: TaskOffsets | undefined;
-  /** True when the member must hear its tasks. */
+  /** True when the member has got other tasks, or has not yet heard of its epoch. */
   readonly hasNewTasks: boolean;
   readonly endpointInformationEpoch: number;
 }
@@ -162,8 +162,14 @@ function responseOf(ctx: ShardContext, step: Step, apiVersion: number): Heartbea
     partitionsByUserEndpoint:
       endpointInformationEpoch === request.endpointInformationEpoch ? null : endpointsOf(ctx, step),
     missingTopics: fitted.missingTopics,
-    ...(step.hasNewTasks ? listTasks(after.tasks) : {}),
+    ...(step.hasNewTasks || runsOtherTasks(step) ? listTasks(after.tasks) : {}),
   };
+}
+
+// Tasks can also change within an epoch. After a lost response a member reports what it runs, and only that shows what it has missed.
+function runsOtherTasks({ request, after }: Step): boolean {
+  const owned = ownedTasks(request);
+  return owned !== undefined && !hasSameTasks(readTasks(owned), after.tasks);
 }
 
 function statusesOf({ group, fitted, settings, request, after, target }: Step, apiVersion: number): Status[] {

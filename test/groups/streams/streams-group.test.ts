@@ -101,6 +101,28 @@ describe('tasks', () => {
     expect(h.beat(a, { memberEpoch: 2 }).errorCode).toBe(ErrorCode.FENCED_MEMBER_EPOCH);
   });
 
+  // In these two steps the epoch of the member stays, so only its reported tasks show that it has missed something.
+  test.each([false, true])(
+    'a member that missed a revocation or a released task is told again (new coordinator: %s)',
+    (moves) => {
+      const h = new StreamsHarness().load();
+      const [a, b] = [thread('a'), thread('b')];
+      const loseResponse = (member: StreamThread) => {
+        h.streamsHeartbeat(1, member.request());
+        if (moves) h.load();
+      };
+      for (const member of [a, b]) h.beat(member);
+      loseResponse(a);
+      h.beat(a);
+      expect(active(a)).toEqual(['0_0', '0_1']);
+      h.beat(a);
+      loseResponse(b);
+      h.beat(b);
+      expect([active(b), h.group?.groupState]).toEqual([['0_2', '0_3'], 'Stable']);
+      expect([h.beat(a).activeTasks, h.beat(b).activeTasks]).toEqual([null, null]);
+    },
+  );
+
   test('a warm-up task of a stored target is handed out, and becomes active without a pause', () => {
     const h = new StreamsHarness().load();
     const [a, b] = [thread('a'), thread('b')];

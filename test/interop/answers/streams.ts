@@ -1,5 +1,6 @@
 /** The requests of streams groups. */
 
+import { isDeepStrictEqual } from 'node:util';
 import { beforeAll, test } from 'vitest';
 import { seededRandom } from '../../../src/base/random.ts';
 import type { ListGroupsResponse } from '../../../src/protocol/messages/16-list-groups.ts';
@@ -35,6 +36,7 @@ const STATEFUL = topologyOf(
   { sourceTopics: [FOUR, TWO], stateChangelogTopics: [{ name: LOG }] },
 );
 const GROUP_RESOURCE = 32;
+const UNREPORTED = { activeTasks: null, standbyTasks: null, warmupTasks: null };
 
 /** One group on one broker. Its responses are noted for the comparison. */
 class Talk {
@@ -73,7 +75,16 @@ class Talk {
         list.sort((a, b) => `${a.topic} ${a.partitions}`.localeCompare(`${b.topic} ${b.partitions}`));
       }
     }
-    this.note(JSON.stringify(request), thread.accept(response));
+    const known = thread.owned;
+    const { memberEpoch } = thread;
+    thread.accept(response);
+    // Only ottla repeats the tasks to a member that reports others. A repetition tells it nothing new, so it is not compared.
+    const isRepeated =
+      Array.isArray(fields.activeTasks) &&
+      memberEpoch > 0 &&
+      response.errorCode === 0 &&
+      isDeepStrictEqual(thread.owned, known);
+    this.note(JSON.stringify(request), isRepeated ? { ...response, ...UNREPORTED } : response);
   }
 
   async describe(version = 1): Promise<void> {
@@ -334,8 +345,7 @@ const SCRIPTS: Record<string, (talk: Talk) => Promise<void>> = {
     for (let step = 0; step < 300; step++) {
       const thread = threads[random.int(threads.length)];
       const offsets = { taskOffsets: [{ subtopologyId: '1', partition: step % 4, offset: step }] };
-      const unreported = { activeTasks: null, standbyTasks: null, warmupTasks: null };
-      const fields = [{ memberEpoch: -1 }, OWNS_NOTHING, unreported, offsets][random.int(10)];
+      const fields = [{ memberEpoch: -1 }, OWNS_NOTHING, UNREPORTED, offsets][random.int(10)];
       if (thread !== undefined) await talk.beat(thread, thread.memberEpoch === 0 ? {} : fields);
       if (step % 10 === 0) await talk.describe();
     }
