@@ -4,6 +4,8 @@ import type { ClusterSpec } from '../../../cluster/layout.ts';
 import { containerListenerOf, containerPortsOf } from '../../../cluster/spec/container-ports.ts';
 import { CONTAINER_HOST } from '../../../configs/container-listener.ts';
 
+const HOST_ENTRY = `${CONTAINER_HOST}:host-gateway`;
+
 /** The field `containers` of a ready line. */
 export interface ContainerAddresses {
   readonly bootstrapServers: string;
@@ -18,7 +20,7 @@ export function containerAddresses(ports: readonly number[], hasTls: boolean, ha
   return {
     bootstrapServers: ports.map((port) => `${CONTAINER_HOST}:${port}`).join(','),
     registryUrl: hasHttp ? `${hasTls ? 'https' : 'http'}://${CONTAINER_HOST}:${ports[0]}` : undefined,
-    extraHosts: [`${CONTAINER_HOST}:host-gateway`],
+    extraHosts: [HOST_ENTRY],
     bridges: containerBridges(),
   };
 }
@@ -41,11 +43,13 @@ export function missingBridgeText({ bridges }: ContainerAddresses): string | und
 /** The lines to paste into a service of a compose file. Each sentence begins with `prefix`. */
 export function containersText(addresses: ContainerAddresses | undefined, prefix = ''): string {
   if (addresses === undefined) return '';
-  const { bootstrapServers, registryUrl, extraHosts } = addresses;
+  const { bootstrapServers, registryUrl } = addresses;
+  // An engine in a virtual machine knows the name. With the entry, some lead it to that machine instead, or refuse to start.
+  const extraHosts = addresses.extraHosts.filter((entry) => MAY_HAVE_BRIDGES || entry !== HOST_ENTRY);
   const missingBridge = missingBridgeText(addresses);
   return [
     `${prefix}for a container, put this into its service in the compose file:`,
-    '    extra_hosts:',
+    ...(extraHosts.length === 0 ? [] : ['    extra_hosts:']),
     ...extraHosts.map((entry) => `      - ${JSON.stringify(entry)}`),
     '    environment:',
     `      KAFKA_BOOTSTRAP_SERVERS: ${bootstrapServers}`,
