@@ -3,7 +3,8 @@
 
 ci_folder="$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)"
 results="$(mktemp -d)"
-trap 'rm -rf "$results"' EXIT
+folders=("$results")
+trap 'rm -rf "${folders[@]}"' EXIT
 step_count=0
 # The number of steps that run side by side.
 lanes=1
