@@ -34,7 +34,9 @@ function controllerEndpoint(
   name = node.controllerListenerName,
 ): RaftEndpoint {
   const listener = node.listeners.find((config) => config.name === name);
-  const host = listener?.advertised?.host || listener?.boundHost || 'localhost';
+  // A listener on all addresses has no host. The other nodes reach it at the one in `controller.quorum.voters`.
+  const voter = node.quorumVoters.find(({ id }) => id === node.nodeId);
+  const host = listener?.advertised?.host || listener?.boundHost || voter?.host || 'localhost';
   const port = listener?.advertised?.port || boundPort(name) || portBeside(node);
   return { name, host, port };
 }
