@@ -231,6 +231,8 @@ const TABLE = {
   keepAlive: option('switch', '', ['startBroker'], { withRealKafka: 'ignored' }),
   onFatal: option('callback', '', ['startBroker']),
 
+  /** The address of the registry's own ports. The image gives it, because `--host` would replace the listeners. */
+  registryHost: option('text', '--schema-registry-host <host>', ['serve']),
   // Only the launcher of a cluster gives the remaining options, to its nodes.
   /** Ports of the registry that are as open as the broker's PLAINTEXT listener. */
   openRegistryPorts: option('ports', '--open-schema-registry <port>', ['serve']),

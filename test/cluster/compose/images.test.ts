@@ -196,3 +196,8 @@ test('a broker takes the port that a proxy publishes for it, also when only the 
   expect(clusters[0]?.spec.nodes[0]).toMatchObject({ port, extraPorts: [expect.any(Number)] });
   expect(remarks).toEqual([`kafka listens on the port ${port} of proxy itself`]);
 });
+
+test("a service with ottla's own image is a broker, also without variables", async () => {
+  const { clusters } = await planOf({ services: { kafka: { image: 'ottla:8.4.0' } } });
+  expect(clusters.map(({ spec }) => spec.nodes.length)).toEqual([1]);
+});

@@ -163,6 +163,7 @@ const UNDOING: Partial<Record<Starter, OptionName[]>> = { cluster: ['noUsers', '
 /** Options that mean something only beside another one. */
 const BESIDE: Partial<Record<OptionName, Given>> = {
   acls: { object: { users: { alice: 'secret' } }, words: ['--user', 'alice:secret'] },
+  registryHost: { object: {}, words: ['--schema-registry'] },
   ephemeral: { object: { dataDir: join(folder, 'kept') }, words: [] },
   allowControl: { object: { dataDir: join(folder, 'allowed') }, words: [] },
 };

@@ -10,6 +10,9 @@ import { CannotHonour, type MountedFiles } from './mounted-files.ts';
 const IMAGE_VARIABLES =
   /^KAFKA_(?:HEAP_OPTS|OPTS|JVM_\w+|GC_\w+|JMX_\w+|\w*LOG4J_\w+|VERSION|HOME|DEBUG|ENABLE_KRAFT|KRAFT_\w+|SKIP_KRAFT_\w+|INITIAL_CONTROLLERS|MOUNTED_CONF_DIR|CLUSTER_ID|CREATE_TOPICS\w*|CLIENT_(?!QUOTA_)\w+|INTER_BROKER_(?:USER|PASSWORD)|CONTROLLER_(?:USER|PASSWORD)|CERTIFICATE_PASSWORD|TLS_\w+|ZOOKEEPER_(?!CONNECT)\w+|\w+_(?:FILENAME|CREDENTIALS)|REST_\w+|CONFLUENT_\w+|METRIC_REPORTERS)$/;
 
+/** Properties for features that ottla does not have: plug-ins, tiered storage, Confluent's own features. */
+export const UNSERVED_PROPERTY = /^(?:metric\.reporters|remote\.log\.|confluent\.|zookeeper\.|password\.encoder\.)/;
+
 /** Old names in bitnami's image. Each wins over the variable that it stands for (libkafka.sh). */
 const BITNAMI_ALIASES = new Map([
   ['KAFKA_LOGS_DIRS', 'KAFKA_CFG_LOG_DIRS'],

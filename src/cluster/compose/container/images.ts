@@ -5,7 +5,7 @@ export type ServiceKind = 'broker' | 'zookeeper' | 'registry' | 'command' | 'oth
 
 /** Names of Kafka images. The registry before the name does not matter. */
 const KAFKA =
-  /(?:^|\/)(?:kafka|kafka-native|cp-kafka|cp-server|cp-enterprise-kafka|confluent-local|fast-data-dev|kafka-lenses-dev)$/;
+  /(?:^|\/)(?:ottla|kafka|kafka-native|cp-kafka|cp-server|cp-enterprise-kafka|confluent-local|fast-data-dev|kafka-lenses-dev)$/;
 const ZOOKEEPER = /(?:^|\/)(?:cp-)?zookeeper$/;
 
 const REGISTRY = /(?:^|\/)(?:(?:cp-)?schema-registry|karapace)$/;
@@ -46,6 +46,11 @@ export function nodeIdOf(service: ComposeService, properties: ReadonlyMap<string
   const text = properties.get('node.id') ?? properties.get('broker.id') ?? NODE_ID ?? BROKER_ID;
   const id = Number(text);
   return text !== undefined && text !== '' && Number.isInteger(id) && id >= 0 ? id : undefined;
+}
+
+/** The cluster id in the image's own variables. */
+export function clusterIdVariable({ environment }: ComposeService): string | undefined {
+  return environment['CLUSTER_ID'] ?? environment['KAFKA_KRAFT_CLUSTER_ID'] ?? environment['KAFKA_CLUSTER_ID'];
 }
 
 /** Folders of the images that hold secrets, settings and programs, but no records. */

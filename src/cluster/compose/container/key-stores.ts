@@ -37,14 +37,15 @@ function inSecrets(container: Container, variable: string): string | undefined {
 }
 
 /** These images take a password from a file, and then treat it like a variable. */
-function passwordOf(container: Container, store: 'KEY' | 'KEYSTORE' | 'TRUSTSTORE'): string | undefined {
+export function passwordOf(container: Container, store: 'KEY' | 'KEYSTORE' | 'TRUSTSTORE'): string | undefined {
   const path = inSecrets(container, `${store}_CREDENTIALS`);
   if (path === undefined) return undefined;
   const text = withoutLineEnds(container.files.require('password file', path));
   return entriesOf(container.service, path, 'password', text, (why) => container.warn(why)).get('password');
 }
 
-function secretsOfImage(container: Container): [string, string][] {
+/** The `ssl.*` properties that these variables stand for. Only some listeners need the trust store's password, so it is left out. */
+export function secretsOfImage(container: Container): [string, string][] {
   const settings = {
     'ssl.keystore.location': inSecrets(container, 'KEYSTORE_FILENAME'),
     'ssl.keystore.password': passwordOf(container, 'KEYSTORE'),

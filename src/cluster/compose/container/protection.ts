@@ -12,7 +12,7 @@ import { loginSettings } from './logins.ts';
 import { CannotHonour } from './mounted-files.ts';
 
 /** Kafka's authorizers for ZooKeeper have the same rules as the one for KRaft. */
-const AUTHORIZERS = [
+export const AUTHORIZERS = [
   STANDARD_AUTHORIZER,
   'kafka.security.authorizer.AclAuthorizer',
   'kafka.security.auth.SimpleAclAuthorizer',

@@ -155,7 +155,7 @@ interface Endpoint {
 }
 
 /** Reads a list like `PLAINTEXT://:9092,CONTROLLER://kafka:9093`. */
-function endpointsOf(text = ''): Map<string, Endpoint> {
+export function endpointsOf(text = ''): Map<string, Endpoint> {
   return new Map(
     text.split(',').flatMap((listener) => {
       const [, name, host = '', port] = /^\s*([\w.-]+):\/\/(.*):(\d+)\s*$/.exec(listener) ?? [];

@@ -8,7 +8,8 @@ import { makeNodePassword } from '../../../security/setup/choice.ts';
 import { ClusterError, type ClusterSecurity, type ClusterSpec, type NodeSpec } from '../../layout.ts';
 import { makeNode } from '../../spec/plan.ts';
 import type { Container } from '../container/container.ts';
-import { keepsData, nodeIdOf } from '../container/images.ts';
+import { UNSERVED_PROPERTY } from '../container/image-variables.ts';
+import { clusterIdVariable, keepsData, nodeIdOf } from '../container/images.ts';
 import { authorizerOf, isProtected, SECURITY_PROPERTY } from '../container/protection.ts';
 import type { ComposeService } from '../project/service.ts';
 import type { ServicePorts } from './listeners.ts';
@@ -231,10 +232,7 @@ async function planNode(
   };
 }
 
-/** Properties for features that ottla does not have: plug-ins, tiered storage, Confluent's own features. */
-const UNSERVED_PROPERTY = /^(?:metric\.reporters|remote\.log\.|confluent\.|zookeeper\.|password\.encoder\.)/;
-
-function clusterIdOf({ service: { environment } }: Member): string | undefined {
-  const id = environment['CLUSTER_ID'] ?? environment['KAFKA_KRAFT_CLUSTER_ID'] ?? environment['KAFKA_CLUSTER_ID'];
+function clusterIdOf({ service }: Member): string | undefined {
+  const id = clusterIdVariable(service);
   return id !== undefined && isUuid(id) ? id : undefined;
 }

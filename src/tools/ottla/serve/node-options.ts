@@ -46,7 +46,8 @@ export function nodeOptions(options: StartOptions, logger: Logger, io: ToolIo): 
 }
 
 function httpOptions(options: StartOptions, io: ToolIo): NodeOptions['http'] {
-  const { host = DEFAULT_HOST, registryPorts = [], openRegistryPorts = [], clusterDir, cutsFile } = options;
+  const { registryPorts = [], openRegistryPorts = [], clusterDir, cutsFile } = options;
+  const host = options.registryHost ?? options.host ?? DEFAULT_HOST;
   return {
     isForEverybody: options.page === true,
     allowedHosts: otherHostsOf(options),
