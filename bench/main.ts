@@ -21,6 +21,7 @@ import { costOfFaults } from './faults.ts';
 import { idleCluster } from './idle/cluster.ts';
 import { hugeBroker } from './idle/huge.ts';
 import { idleBroker } from './idle/one-broker.ts';
+import { imageFigures } from './image.ts';
 import { junitTimes } from './junit/measure.ts';
 import { endToEndLatency } from './latency.ts';
 import { firstScreenAlone, flow, pageAndFriends } from './page.ts';
@@ -70,6 +71,7 @@ const groups: Record<string, (runs: number) => Promise<Row[]>> = {
   'first-screen': firstScreenAlone,
   page: pageAndFriends,
   flow,
+  image: imageFigures,
   junit: junitTimes,
   pytest: pytestTimes,
   calls: testCalls,

@@ -27,7 +27,10 @@ export const SLOW = [
 ];
 
 /** `npm run test:interop` */
-export const WITH_FOREIGN_PROGRAMS = ['test/{ci,interop,platforms,releases}/**/*.test.ts', 'test/scenes/live.test.ts'];
+export const WITH_FOREIGN_PROGRAMS = [
+  'test/{ci,image,interop,platforms,releases}/**/*.test.ts',
+  'test/scenes/live.test.ts',
+];
 
 /** `npm run test:strict-disk` runs these, and many tests of the other commands again. */
 export const ON_STRICT_DISK = ['test/platforms/strict-disk/**'];

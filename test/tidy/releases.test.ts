@@ -44,8 +44,10 @@ test('the changelog has a section for this version and for each earlier release'
 test('the pages and the Java projects name the version of the package', () => {
   const named = /(?:\bottla(?:-node-[\w-]+)?[-:]|<artifactId>ottla[^<]*<\/artifactId>\s*<version>)(\d+\.\d+\.\d+)/g;
   const versions = [...PAGES, ...git('ls-files', '*pom.xml', '*.gradle')].flatMap((path) =>
-    Array.from(read(path).matchAll(named), ([, found]) => ({ path, found })),
+    Array.from(read(path).matchAll(named), ([text, found]) => ({ path, text, found })),
   );
+  // The image also has a tag that Testcontainers takes for Confluent's version.
+  const image = `ottla:${/CONFLUENT_TAG: (\S+)/.exec(read('.github/workflows/image.yml'))?.[1]}`;
   expect(versions.length).toBeGreaterThan(8);
-  expect(versions.filter(({ found }) => found !== version)).toEqual([]);
+  expect(versions.filter(({ text, found }) => found !== version && text !== image)).toEqual([]);
 });

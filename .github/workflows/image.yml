@@ -1,0 +1,107 @@
+# Builds the image with Docker, and starts it with the real Kafka modules of Testcontainers. The release calls this workflow with
+# `publish`, which needs the variable IMAGE_NAME and the secrets IMAGE_USER and IMAGE_TOKEN.
+name: image
+
+on:
+  push:
+    branches: [main]
+  workflow_call:
+    inputs:
+      publish:
+        description: Push the image after the modules have passed
+        type: boolean
+        default: false
+    secrets:
+      IMAGE_USER:
+        required: false
+      IMAGE_TOKEN:
+        required: false
+
+permissions:
+  contents: read
+
+env:
+  # Modules read the tag as the version of Confluent's platform, whose 8.4 has Kafka 4.4.
+  CONFLUENT_TAG: 8.4.0
+
+jobs:
+  modules:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: '24'
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: '17'
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: test/image/modules/go/go.mod
+          cache: false
+      - uses: actions/setup-python@v6
+        with:
+          python-version: '3.13'
+      - uses: actions/setup-dotnet@v5
+        with:
+          dotnet-version: '8.0'
+      - run: sudo apt-get update -qq && sudo apt-get install -y -qq kcat
+      # With the second tag, Node's module takes its way for ZooKeeper.
+      - run: docker build -f image/Containerfile -t "ottla:$CONFLUENT_TAG" -t ottla:7.9.0 .
+      - name: Without variables, and a clean stop
+        run: |
+          docker run -d --name kafka -p 9092:9092 "ottla:$CONFLUENT_TAG"
+          docker exec kafka cub kafka-ready -b localhost:9092 1 60
+          test/image/modules/round-trip localhost:9092
+          docker stop kafka
+          test "$(docker wait kafka)" = 0
+      - name: Java
+        working-directory: test/image/modules/java
+        run: mvn -q -B dependency:copy-dependencies && java -cp 'target/dependency/*' Modules.java
+      - name: Go
+        working-directory: test/image/modules/go
+        run: go run .
+      - name: Python
+        working-directory: test/image/modules/python
+        run: pip install testcontainers==4.15.0 && python main.py
+      - name: Node
+        working-directory: test/image/modules/node
+        run: npm install --no-audit --no-fund && node main.mjs
+      - name: .NET
+        working-directory: test/image/modules/dotnet
+        run: dotnet run
+
+  publish:
+    if: inputs.publish
+    needs: modules
+    runs-on: ubuntu-latest
+    timeout-minutes: 45
+    env:
+      IMAGE_NAME: ${{ vars.IMAGE_NAME }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: docker/setup-qemu-action@v3
+      - uses: docker/setup-buildx-action@v3
+      - name: Log in
+        env:
+          IMAGE_USER: ${{ secrets.IMAGE_USER }}
+          IMAGE_TOKEN: ${{ secrets.IMAGE_TOKEN }}
+        run: |
+          : "${IMAGE_NAME:?set this repository variable}" "${IMAGE_USER:?set this secret}" "${IMAGE_TOKEN:?set this secret}"
+          # The first part of a name is a registry if it has a dot or a port. Other names belong to Docker's default one.
+          registry=()
+          if [[ ${IMAGE_NAME%%/*} == *[.:]* ]]; then registry=("${IMAGE_NAME%%/*}"); fi
+          docker login --username "$IMAGE_USER" --password-stdin "${registry[@]}" <<<"$IMAGE_TOKEN"
+      - name: Push
+        run: |
+          version="$(jq -r .version package.json)"
+          docker buildx build --push --platform linux/amd64,linux/arm64 -f image/Containerfile \
+            --label "org.opencontainers.image.version=$version" \
+            --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" \
+            -t "$IMAGE_NAME:$version" -t "$IMAGE_NAME:$CONFLUENT_TAG" -t "$IMAGE_NAME:latest" .

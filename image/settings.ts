@@ -1,0 +1,109 @@
+/** Turns the variables and mounted files of a container into the properties and options of `ottla serve`. */
+import { existsSync } from 'node:fs';
+import { hostname } from 'node:os';
+import { join } from 'node:path';
+import { nodeFileSystem } from '../src/base/system/files/file-system.ts';
+import { Container } from '../src/cluster/compose/container/container.ts';
+import { UNSERVED_PROPERTY } from '../src/cluster/compose/container/image-variables.ts';
+import { clusterIdVariable } from '../src/cluster/compose/container/images.ts';
+import { passwordOf, secretsOfImage } from '../src/cluster/compose/container/key-stores.ts';
+import { AUTHORIZERS } from '../src/cluster/compose/container/protection.ts';
+import { endpointsOf } from '../src/cluster/compose/planning/listeners.ts';
+import { topicsOfVariable } from '../src/cluster/compose/planning/topics.ts';
+import { splitWords } from '../src/cluster/compose/shell/shell.ts';
+import { listOf, type Properties } from '../src/configs/properties.ts';
+import { STANDARD_AUTHORIZER } from '../src/security/setup/node-properties.ts';
+
+/** The nodes of a cluster must agree on an id, also when no variable gives one. */
+const DEFAULT_CLUSTER_ID = 'b3R0bGEtY29udGFpbmVycw';
+/** Properties of old brokers, for which there are listeners now. */
+const OLD_ADDRESS = /^(?:advertised\.)?(?:host\.name|port)$/;
+
+/** This container, seen as a service of a compose file that has all files mounted. */
+export function thisContainer(environment: Readonly<Record<string, string>>): Container {
+  const mounts = [{ source: '/', target: '/', isReadOnly: false, isExternal: true }];
+  const unused = {
+    ports: [],
+    isOnHostNetwork: false,
+    hostNames: [],
+    profiles: [],
+    command: [],
+    dependsOn: [],
+    scale: 1,
+  };
+  return new Container({ name: 'the broker', image: 'ottla', environment, mounts, ...unused }, nodeFileSystem);
+}
+
+/** The content of kafka.properties. Throws an Error that names the wrong variable or file. */
+export function brokerProperties(container: Container): Properties {
+  const given = new Map([...container.properties, ...secretsOfImage(container)]);
+  const properties = new Map([...given].filter(([name]) => !UNSERVED_PROPERTY.test(name) && !OLD_ADDRESS.test(name)));
+  const byDefault = (name: string, value: string | undefined): void => {
+    if (!properties.get(name) && value) properties.set(name, value);
+  };
+  // ZooKeeper chose the id of a broker with -1.
+  if (['-1', ''].includes(properties.get('broker.id') ?? '')) properties.delete('broker.id');
+  byDefault('node.id', properties.get('broker.id') ?? '1');
+  if (given.get('zookeeper.connect') && !given.get('process.roles')) checkIsOnlyBroker(container, properties);
+  byDefault('process.roles', 'broker,controller');
+  byDefault('controller.listener.names', 'CONTROLLER');
+  byDefault('log.dirs', given.get('log.dir') || (container.isBitnami ? '/bitnami/kafka/data' : '/var/lib/kafka/data'));
+  byDefault('ssl.truststore.password', passwordOf(container, 'TRUSTSTORE'));
+  if (AUTHORIZERS.includes(given.get('authorizer.class.name') ?? ''))
+    properties.set('authorizer.class.name', STANDARD_AUTHORIZER);
+
+  const port = Number(given.get('port')) || 9092;
+  const oldHost = given.get('advertised.host.name');
+  const address = `PLAINTEXT://${oldHost || 'localhost'}:${given.get('advertised.port') || port}`;
+  if (!given.get('listeners') && !given.get('advertised.listeners')) byDefault('listeners', `PLAINTEXT://:${port}`);
+  if (!given.get('listeners') || oldHost) byDefault('advertised.listeners', address);
+  // Confluent's image listens on all addresses, at the ports that it advertises.
+  byDefault('listeners', properties.get('advertised.listeners')?.replaceAll(/:\/\/[^,]*:/g, '://:'));
+  // confluent-local knows the name PLAINTEXT_HOST.
+  const protocols = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'].map((name) => `${name}:${name}`);
+  byDefault('listener.security.protocol.map', [...protocols, 'PLAINTEXT_HOST:PLAINTEXT'].join(','));
+  // Testcontainers for .NET ends a list with a comma, which Kafka 4 refuses.
+  for (const name of ['listeners', 'advertised.listeners'])
+    if (properties.has(name)) properties.set(name, listOf(properties.get(name)).join(','));
+  return properties;
+}
+
+/**
+ * Brokers find each other through their ZooKeeper, and here each would be a cluster of its own. A container does not see the
+ * others. But their ids differ, so at most one of them has the id 1.
+ */
+function checkIsOnlyBroker(container: Container, properties: Properties): void {
+  const id = properties.get('node.id');
+  const factor = ['offsets.topic', 'default']
+    .map((prefix) => `${prefix}.replication.factor`)
+    .find((name) => Number(properties.get(name)) > 1);
+  const remedy = 'Several brokers form a cluster only with KAFKA_PROCESS_ROLES and KAFKA_CONTROLLER_QUORUM_VOTERS';
+  if (id === '1' && factor === undefined) {
+    container.warn(`ZooKeeper is not used, so this broker is a cluster of its own. ${remedy}`);
+    return;
+  }
+  const [sign, name] = factor === undefined ? [`the id ${id}`, 'KAFKA_BROKER_ID'] : [`a ${factor} above 1`, 'that'];
+  throw container.files.failure(
+    `it names a ZooKeeper, which is not used, and has ${sign}, so it seems to be one of several. ${remedy}. ` +
+      `If it is the only one, set ${name} to 1`,
+  );
+}
+
+/** The options of `ottla serve` beside the file with these properties. */
+export function serveOptions(container: Container, properties: Properties): string[] {
+  const { service } = container;
+  // A start script may have formatted the folder with an id of its own.
+  const isFormatted = listOf(properties.get('log.dirs')).some((folder) => existsSync(join(folder, 'meta.properties')));
+  const hosts = [...endpointsOf(properties.get('advertised.listeners')).values()].map(({ host }) => host);
+  const topics = topicsOfVariable(service).map(({ name, partitions, replicationFactor, configs }) =>
+    [name, partitions, replicationFactor, Object.entries(configs).map((entry) => entry.join('='))].join(':'),
+  );
+  return [
+    ...(isFormatted ? [] : [`--cluster-id=${clusterIdVariable(service) || DEFAULT_CLUSTER_ID}`]),
+    ...[hostname(), ...hosts].flatMap((host) => (host === '' ? [] : `--allowed-host=${host}`)),
+    ...topics.map((topic) => `--topic=${topic}`),
+    '--schema-registry-host=0.0.0.0',
+    ...splitWords(container.variable('OTTLA_OPTIONS') ?? ''),
+    '--output=json',
+  ];
+}
