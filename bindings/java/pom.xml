@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- `npm run build:java` packs ottla into target/packed, and then runs Maven with this file. -->
+<!-- `npm run build:java` packs ottla and its licenses into target/packed, and then runs Maven with this file. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>dev.ottla</groupId>
@@ -10,6 +10,8 @@
   <licenses>
     <license>
       <name>Apache-2.0</name>
+      <url>https://www.apache.org/licenses/LICENSE-2.0.txt</url>
+      <comments>META-INF/LICENSES.txt has the licenses of the packages in the jar.</comments>
     </license>
   </licenses>
 
@@ -74,6 +76,10 @@
         <version>3.6.1</version>
       </plugin>
       <plugin>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <version>3.11.0</version>
+      </plugin>
+      <plugin>
         <artifactId>maven-install-plugin</artifactId>
         <version>3.2.0</version>
       </plugin>
@@ -92,7 +98,9 @@
         <artifactId>maven-source-plugin</artifactId>
         <version>3.3.1</version>
         <configuration>
-          <excludeResources>true</excludeResources>
+          <excludes>
+            <exclude>dev/ottla/ottla.*</exclude>
+          </excludes>
         </configuration>
         <executions>
           <execution>

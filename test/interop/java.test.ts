@@ -204,16 +204,26 @@ describe.skipIf(isMissing('javac', 'mvn'))('the jar for Java', { timeout: WAIT_M
     expect(stderr).toContain(`other users can write to ${shared}/ottla-java-anna;`);
   });
 
-  test('has one sentence for a missing Node, and one for an old Node', async () => {
+  test('names the remedy for a missing Node, a wrong OTTLA_NODE and an old Node', async () => {
     expect((await runMain({ PATH: withoutNode })).stderr).toContain(
-      `OttlaException: ottla needs Node 20 or newer, but PATH has none: add the test dependency dev.ottla:ottla-node-${PLATFORM}, install Node, or set OTTLA_NODE to its path.\n`,
+      'OttlaException: ottla needs Node 20 or newer, but PATH has none. Install Node, or set OTTLA_NODE to its path. An IDE or a Gradle daemon may have another PATH than your terminal.\n',
+    );
+    expect((await runMain({ OTTLA_NODE: folder })).stderr).toContain(
+      `OTTLA_NODE names ${folder}, which cannot be run. Set it to the program of Node 20 or newer, or unset it.\n`,
     );
     const old = join(folder, 'old-node');
     writeFileSync(`${old}.cjs`, "Object.defineProperty(process.versions, 'node', { value: '18.19.0' });");
     writeFileSync(old, `#!/bin/sh\nexec '${process.execPath}' -r '${old}.cjs' "$@"\n`, { mode: 0o755 });
     expect((await runMain({ OTTLA_NODE: old })).stderr).toContain(
-      'OttlaException: ottla needs Node 20 or newer, but this is Node 18.19.0.\n',
+      `OttlaException: ottla needs Node 20 or newer, but this is Node 18.19.0.\nIts path is ${process.execPath}. Set OTTLA_NODE to the path of a newer one,`,
     );
+  });
+
+  test("has LICENSE, NOTICE and Node's license in the artifact with Node", async () => {
+    const read = (name: string): Promise<string> => succeed('unzip', ['-p', nodeJar, `META-INF/${name}`]);
+    for (const name of ['LICENSE', 'NOTICE'])
+      expect(await read(name)).toBe(readFileSync(join(repository, name), 'utf8'));
+    expect(await read('LICENSES.txt')).toMatch(/Copyright Node\.js contributors.*- V8, located at/s);
   });
 
   test("ignores the JVM's proxies, and the variables of the user's application", async () => {

@@ -1,20 +1,11 @@
-import {
-  chmodSync,
-  cpSync,
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  realpathSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
+import { chmodSync, cpSync, existsSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
 import { cached } from '../support/cached.ts';
 import {
   type Finished,
   forRegistry,
+  isInstalled,
   type RunOptions,
   removeFolder,
   repository,
@@ -63,25 +54,48 @@ export async function copySources(folder: string): Promise<void> {
   for (const path of await sourceFiles()) cpSync(join(repository, path), join(folder, path));
 }
 
-/** The path of the file that `npm pack` writes. It is packed in a copy, because other tests use the checkout's dist/. */
-export async function tarball(): Promise<string> {
-  const folder = await cached('ottla-tarball', await sourceFiles(), async (destination) => {
-    const copy = temporaryFolder();
-    try {
-      await copySources(copy);
-      mkdirSync(join(copy, 'node_modules'));
-      const { bundleDependencies } = JSON.parse(readFileSync(join(copy, 'package.json'), 'utf8'));
-      for (const name of readdirSync(join(repository, 'node_modules')).filter((other) => !other.startsWith('.'))) {
-        const [from, to] = [join(repository, 'node_modules', name), join(copy, 'node_modules', name)];
-        if (bundleDependencies.includes(name)) cpSync(from, to, { recursive: true });
-        else symlinkSync(from, to);
-      }
-      await succeed(['npm', 'pack', '--pack-destination', destination], { cwd: copy });
-    } finally {
-      removeFolder(copy);
-    }
+/** What the release of the tests is told about its owner. */
+export const OWNER = {
+  GITHUB_SERVER_URL: 'https://git.example',
+  GITHUB_REPOSITORY: 'team/ottla',
+  RELEASE_DEVELOPER: 'Tests & <Prüfer>',
+  RELEASE_EMAIL: 'tests@git.example',
+  RELEASE_REPOSITORY: undefined,
+};
+
+/** Makes a key that signs nothing but the release of the tests. Returns its secret part, and writes its public part. */
+async function throwawayKey(passphrase: string, publicFile: string): Promise<string> {
+  const home = temporaryFolder();
+  const gpg = ['gpg', '--homedir', home, '--batch', '--pinentry-mode=loopback', '--passphrase', passphrase];
+  try {
+    await succeed([...gpg, '--quick-generate-key', 'tests', 'ed25519', 'sign', 'never'], {});
+    await succeed([...gpg, '--output', publicFile, '--export'], {});
+    return await succeed([...gpg, '--armor', '--export-secret-keys'], {});
+  } finally {
+    await succeed(['gpgconf', '--homedir', home, '--kill', 'gpg-agent'], {});
+    removeFolder(home);
+  }
+}
+
+/** The folder that `npm run release` has written, with `key.gpg` beside it. All test files share one run. */
+export async function release(): Promise<string> {
+  const folder = await cached('ottla-release', await sourceFiles(), async (destination) => {
+    const hasJava = ['mvn', 'gpg'].every(isInstalled);
+    const RELEASE_GPG_PASSPHRASE = 'twö words';
+    const RELEASE_GPG_KEY = hasJava ? await throwawayKey(RELEASE_GPG_PASSPHRASE, join(destination, 'key.gpg')) : '';
+    const words = ['npm', 'run', '--prefix', repository, 'release', '--', 'files', ...(hasJava ? [] : ['--no-java'])];
+    await succeed(words, { cwd: destination, env: { ...OWNER, RELEASE_GPG_KEY, RELEASE_GPG_PASSPHRASE } });
   });
-  return join(folder, readdirSync(folder)[0] ?? '');
+  return join(folder, 'files');
+}
+
+export const { version: VERSION }: { version: string } = JSON.parse(
+  readFileSync(join(repository, 'package.json'), 'utf8'),
+);
+
+/** The path of the release's tarball, which `npm pack` has written. */
+export async function tarball(): Promise<string> {
+  return join(await release(), `ottla-${VERSION}.tgz`);
 }
 
 const PROGRAMS = {
@@ -91,6 +105,8 @@ const PROGRAMS = {
   bun: ['runtimes', '@oven/bun-linux-x64/bin/bun'],
   pnpm: ['package-managers', '@pnpm/exe.linux-x64/pnpm'],
   yarn: ['package-managers', '@yarnpkg/cli-dist/bin/yarn.js'],
+  publint: ['judges', 'publint/src/cli.js'],
+  attw: ['judges', '@arethetypeswrong/cli/dist/index.js'],
 } as const;
 
 /** The path of a program that test/platforms/programs pins, for Linux on x64. The first use installs it. */
@@ -133,22 +149,26 @@ export interface JobOptions {
   readonly command?: readonly string[];
   /** More arguments of main-job.mjs. */
   readonly args?: readonly string[];
+  /** The steps to leave out. Only the tarball has the library for Node. */
+  readonly skip?: readonly Step[];
   readonly env?: NodeJS.ProcessEnv;
 }
 
-export type Step = 'broker' | 'cluster' | 'library' | 'tls';
+const STEPS = ['broker', 'cluster', 'library', 'tls'] as const;
+export type Step = (typeof STEPS)[number];
 
-/** Runs all steps of the main job in a project, and returns what ottla wrote to stderr in each. */
+/** Runs the steps of the main job in a project, and returns what ottla wrote to stderr in each. */
 export async function mainJob(project: string, options: JobOptions = {}): Promise<Record<Step, string>> {
-  const { runtime = [process.execPath], command, args = [], env } = options;
+  const { runtime = [process.execPath], command, args = [], skip = [], env } = options;
   const words = [...runtime, 'main-job.mjs', ...(command ? ['--command', JSON.stringify(command)] : []), ...args];
+  words.push(...skip.flatMap((step) => ['--skip', step]));
   const ofJob = { XDG_CACHE_HOME: join(project, 'cache'), NODE_EXTRA_CA_CERTS: undefined };
   const stdout = await succeed(words, { cwd: project, env: { ...ofJob, ...env } });
   const steps: { step: Step; stderr: string }[] = stdout
     .trim()
     .split('\n')
     .map((line) => JSON.parse(line));
-  expect(steps.map(({ step }) => step)).toEqual(['broker', 'cluster', 'library', 'tls']);
+  expect(steps.map(({ step }) => step)).toEqual(STEPS.filter((step) => !skip.includes(step)));
   return Object.fromEntries(steps.map(({ step, stderr }) => [step, stderr])) as Record<Step, string>;
 }
 

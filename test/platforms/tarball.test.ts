@@ -13,6 +13,7 @@ import {
   succeed,
   tarball,
 } from './installs.ts';
+import { registryOfTest } from './release/registry.ts';
 
 vi.setConfig({ testTimeout: INSTALL_MS, hookTimeout: INSTALL_MS });
 
@@ -36,9 +37,12 @@ function sizeOf(folder: string): number {
 
 const commandIn = (project: string): string[] => [join(project, 'node_modules/.bin/ottla')];
 
-test('npm install --ignore-scripts; the package has at most 10 MB, and does not grow when it runs', async () => {
+test('npm install --ignore-scripts, by its name; the package has at most 10 MB, and does not grow when it runs', async () => {
   const project = projectOfTest();
-  await succeed(['npm', 'install', '--ignore-scripts', ...NPM_OPTIONS, packed], { cwd: project });
+  const local = await registryOfTest(packed, registry);
+  const options = ['--ignore-scripts', '--noproxy=127.0.0.1', `--registry=${local.url}`, ...NPM_OPTIONS];
+  await succeed(['npm', 'install', ...options, 'ottla'], { cwd: project });
+  expect(local.served).toContain('/ottla');
   const size = sizeOf(join(project, 'node_modules/ottla'));
   expect(size).toBeLessThanOrEqual(MAX_PACKAGE_BYTES);
   await cleanMainJob(project, { command: commandIn(project) });

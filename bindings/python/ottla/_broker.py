@@ -401,7 +401,9 @@ def _start(
     try:
         broker = kind(process, users)
         broker._prepare(topics, seed)
-        if warnings := [line for line in process.output().splitlines() if "more slowly" not in line]:
+        # Not every wheel has the native packages, and no Apache Kafka will open a temporary folder.
+        lines = process.output().splitlines()
+        if warnings := [line for line in lines if "more slowly" not in line and "file locks do not work" not in line]:
             warn("\n".join(warnings), stacklevel=3)
     except BaseException:
         process.close()

@@ -18,14 +18,24 @@ async function outputOf(program: string, ...args: string[]): Promise<string> {
   return stdout.trim();
 }
 
-/** pip finds the wheel's dependency, pytest and the clients among the packages of {@link PYTHON}, and asks no registry. */
+/** Builds and installs the wheel with the native packages of this machine. */
 export async function installWheel(folder: string): Promise<RunInEnvironment> {
-  const wheel = await outputOf(process.execPath, join(repository, 'scripts/build-python.mjs'), folder);
+  const platform = `${process.platform === 'darwin' ? 'macos' : process.platform}-${process.arch}`;
+  await outputOf(process.execPath, join(repository, 'scripts/build-python.mjs'), folder, '--platform', platform);
+  return installByName(folder, folder);
+}
+
+/**
+ * pip chooses ottla from the folder `wheels`. It finds the wheel's dependency, pytest and the clients among the packages of
+ * {@link PYTHON}, and asks no registry.
+ */
+export async function installByName(folder: string, wheels: string): Promise<RunInEnvironment> {
   const bin = join(folder, 'environment/bin');
   await outputOf(PYTHON, '-m', 'venv', '--without-pip', join(folder, 'environment'));
   const packagesOf = (python: string) => outputOf(python, '-c', 'import site; print(site.getsitepackages()[0])');
   writeFileSync(join(await packagesOf(join(bin, 'python')), 'others.pth'), await packagesOf(PYTHON));
-  await outputOf(join(bin, 'python'), '-m', 'pip', 'install', '--no-index', '--disable-pip-version-check', wheel);
+  const options = ['--no-index', '--find-links', wheels, '--disable-pip-version-check'];
+  await outputOf(join(bin, 'python'), '-m', 'pip', 'install', ...options, 'ottla');
   // The plugin of anyio, which another client needs, would only cost time. So would a new HOME without compiled code.
   const env = { PATH: bin, PYTEST_ADDOPTS: '-p no:anyio', TMPDIR: folder, XDG_CACHE_HOME: join(folder, 'cache') };
   const ofTests = { OLD_PYTEST, OTTLA_ORDERS: process.env['OTTLA_ORDERS'] ?? '1,2' };

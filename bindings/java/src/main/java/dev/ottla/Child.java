@@ -80,9 +80,10 @@ final class Child {
             if (unusable != null)
                 throw OttlaException.unavailable("ottla needs Node 20 or newer, but PATH has none, and " + unusable + " cannot be run. If its folder is"
                         + " mounted noexec, set XDG_CACHE_HOME to another one. With musl, as on Alpine, or an old glibc, install Node.", e);
-            if (!node.equals("node")) throw OttlaException.unavailable("OTTLA_NODE names " + node + ", which cannot be run.", e);
-            throw OttlaException.unavailable("ottla needs Node 20 or newer, but PATH has none: add the test dependency dev.ottla:ottla-node-"
-                    + platform() + ", install Node, or set OTTLA_NODE to its path.", e);
+            if (!node.equals("node")) throw OttlaException.unavailable("OTTLA_NODE names " + node + ", which cannot be run."
+                    + " Set it to the program of Node 20 or newer, or unset it.", e);
+            throw OttlaException.unavailable("ottla needs Node 20 or newer, but PATH has none. Install Node, or set OTTLA_NODE to its path."
+                    + " An IDE or a Gradle daemon may have another PATH than your terminal.", e);
         }
         Thread reader = new Thread(this::readOutput, "ottla-output");
         reader.setDaemon(true);
