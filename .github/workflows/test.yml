@@ -1,10 +1,17 @@
-# Runs the test command of the README on each system, with the oldest and the newest Node. `.ci/run` checks more, on Linux.
+# Runs the test command of the README on each system, with each Node that has had long-term support since 20, and the newest.
+# `.ci/run` checks more, on Linux.
 name: test
 
 on:
   push:
     branches: [main]
   pull_request:
+  workflow_call:
+    inputs:
+      systems:
+        description: the runners, as a list in JSON
+        type: string
+        required: true
 
 permissions:
   contents: read
@@ -14,8 +21,8 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        os: [ubuntu-latest, macos-latest, windows-latest]
-        node: ['20', 'latest']
+        os: ${{ fromJSON(inputs.systems || '["ubuntu-latest", "macos-latest", "windows-latest"]') }}
+        node: ['20', '22', '24', 'latest']
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30
     steps:
