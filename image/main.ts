@@ -19,10 +19,10 @@ function configure(): void {
   writeFileSync(PROPERTIES_FILE, propertiesText(Object.fromEntries(properties)), { mode: 0o600 });
 }
 
-async function launch(): Promise<void> {
+async function serve(): Promise<void> {
   if (!existsSync(PROPERTIES_FILE))
     throw new Error(`/etc/confluent/docker/configure has not written ${PROPERTIES_FILE}`);
-  const options = serveOptions(thisContainer(environment), readPropertiesFile(PROPERTIES_FILE, '/'));
+  const options = serveOptions(thisContainer(environment), readPropertiesFile(PROPERTIES_FILE, '/'), say);
   // `ottla serve` would let the raw variables win over the file. KAFKA_OPTS names a JAAS file.
   for (const name of Object.keys(environment)) if (/^KAFKA_(?!OPTS$)/.test(name)) delete process.env[name];
   process.argv.splice(2, Number.POSITIVE_INFINITY, 'serve', '--config', PROPERTIES_FILE, ...options);
@@ -44,7 +44,7 @@ function fail(error: unknown): void {
 
 async function main([verb, ...words]: readonly string[]): Promise<void> {
   if (verb === 'configure') configure();
-  else if (verb === 'launch') await launch();
+  else if (verb === 'serve') await serve();
   else zookeeper(words.find((word) => !word.startsWith('-')));
 }
 

@@ -90,14 +90,18 @@ function checkIsOnlyBroker(container: Container, properties: Properties): void {
 }
 
 /** The options of `ottla serve` beside the file with these properties. */
-export function serveOptions(container: Container, properties: Properties): string[] {
+export function serveOptions(container: Container, properties: Properties, warn: (text: string) => void): string[] {
   const { service } = container;
   // A start script may have formatted the folder with an id of its own.
   const isFormatted = listOf(properties.get('log.dirs')).some((folder) => existsSync(join(folder, 'meta.properties')));
   const hosts = [...endpointsOf(properties.get('advertised.listeners')).values()].map(({ host }) => host);
-  const topics = topicsOfVariable(service).map(({ name, partitions, replicationFactor, configs }) =>
-    [name, partitions, replicationFactor, Object.entries(configs).map((entry) => entry.join('='))].join(':'),
-  );
+  const topics = topicsOfVariable(service).flatMap(({ name, partitions, replicationFactor, configs }) => {
+    if (Number(replicationFactor ?? properties.get('default.replication.factor') ?? 1) <= 1)
+      return [name, partitions, replicationFactor, Object.entries(configs).map((entry) => entry.join('='))].join(':');
+    // The start would fail whenever the other brokers come later.
+    warn(`KAFKA_CREATE_TOPICS does not create ${name}, because it has several replicas; use kafka-topics --create`);
+    return [];
+  });
   return [
     ...(isFormatted ? [] : [`--cluster-id=${clusterIdVariable(service) || DEFAULT_CLUSTER_ID}`]),
     ...[hostname(), ...hosts].flatMap((host) => (host === '' ? [] : `--allowed-host=${host}`)),

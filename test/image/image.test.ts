@@ -161,6 +161,7 @@ describe.skipIf(isSkipped)('compose files', () => {
         KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: '3',
         KAFKA_OFFSETS_TOPIC_NUM_PARTITIONS: '1',
         KAFKA_DEFAULT_REPLICATION_FACTOR: '3',
+        KAFKA_CREATE_TOPICS: 'wide:1:3',
       };
       containers.push(await engine.create({ name: `kafka${id}`, env, ports: { [`${id}9092`]: 9092 } }));
     }
@@ -173,6 +174,7 @@ describe.skipIf(isSkipped)('compose files', () => {
     expect(log.stdout).toBe('');
     await Promise.all([log, ...others.map((other) => other.start())].map((each) => each.untilPrinted(RUNNING)));
     expect(await first.exec(['cub', 'kafka-ready', '-b', 'kafka2:29092', '3', '50'])).toMatchObject({ code: 0 });
+    expect(log.stderr).toContain('does not create wide');
     await expectRoundTrip(39092);
     expect((await kcat(19092, ['-L', '-t', 'orders'])).stdout).toMatch(/replicas: \d,\d,\d/);
   });
@@ -204,7 +206,7 @@ describe.skipIf(isSkipped)('the image', () => {
   const get = async (url: string, ...more: string[]): Promise<string> =>
     (await engine.run(['curl', '-4', '-s', '-w', ' %{http_code}', ...more, url])).stdout;
 
-  test('serves without variables and without root, ends with 0, and keeps records and offsets over a restart', async () => {
+  test('serves without variables and without root, ends with 0, and keeps records and offsets over restarts', async () => {
     const { container, log } = await started();
     expect(readFileSync(`/proc/${container.pid}/status`, 'utf8')).toMatch(/^Uid:\s+1000\s/m);
     await expectRoundTrip(9092);
@@ -213,6 +215,11 @@ describe.skipIf(isSkipped)('the image', () => {
     await container.start().untilPrinted(RUNNING);
     await expectRoundTrip(9092, 'second');
     expect((await kcat(9092, ['-C', '-t', 'orders', '-e'])).stdout).toBe('first\nsecond\n');
+    await container.stop('SIGKILL');
+    await container.start().untilPrinted(RUNNING);
+    expect((await kcat(9092, ['-C', '-t', 'orders', '-e'])).stdout).toBe('first\nsecond\n');
+    await container.exec(['kafka-server-stop']);
+    expect(await container.ended()).toBe(0);
   });
 
   test('gives the data of a volume to a new container, with any user', async () => {
