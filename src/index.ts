@@ -13,6 +13,7 @@
 
 export { KafkaError } from './base/kafka-error.ts';
 export type { Logger } from './base/logger.ts';
+export type { ContainerAddresses } from './cluster/container-addresses.ts';
 export { ClusterError, type NodeRole } from './cluster/layout.ts';
 export type { ClusterNode } from './cluster/node-control.ts';
 export type { NodeState } from './cluster/processes/node-process.ts';

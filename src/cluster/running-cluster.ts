@@ -9,6 +9,7 @@ import { createTopics } from '../client/admin/topics/topic-changes.ts';
 import type { Access } from '../security/setup/client-settings.ts';
 import { Cluster, type ClusterEnvironment } from './cluster.ts';
 import { clientOfAll } from './cluster-client.ts';
+import { type ContainerAddresses, containerAddressesOf } from './container-addresses.ts';
 import type { FirstRule } from './faults/first-rules.ts';
 import { ClusterError } from './layout.ts';
 import { ClusterNodes, type NodeControl } from './node-control.ts';
@@ -46,6 +47,8 @@ export interface LaunchedCluster extends NodeControl {
   readonly bootstrapServers: string;
   /** `http://host:port` of the first broker that runs: the page and the schema registry. */
   readonly url: string;
+  /** The addresses for clients in containers. Throws ClusterError unless the option `containers` was true. */
+  readonly containers: ContainerAddresses;
   /** `host:port,...` of all controllers. */
   readonly controllerBootstrapServers: string;
   /** The cluster's folder. */
@@ -171,6 +174,12 @@ class OwnedCluster extends ClusterNodes implements LaunchedCluster {
     const brokers = this.nodes.filter(({ port }) => port !== undefined);
     const { host, port } = brokers.find(({ state }) => state === 'running') ?? brokers[0] ?? {};
     return `${this.access.tls ? 'https' : 'http'}://${host}:${port}`;
+  }
+
+  get containers(): ContainerAddresses {
+    const addresses = containerAddressesOf(this.cluster.spec);
+    if (addresses === undefined) throw new ClusterError('containers needs startCluster({ containers: true })');
+    return addresses;
   }
 
   get controllerBootstrapServers(): string {

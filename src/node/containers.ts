@@ -1,4 +1,5 @@
 /** `--containers` in one node: its listener, and its ports on the bridges of Docker and Podman. Loaded only with that option. */
+
 import type { Clock, Timer } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
 import { KafkaError } from '../base/kafka-error.ts';
@@ -10,12 +11,14 @@ import {
   MAY_HAVE_BRIDGES,
 } from '../base/system/container-bridges.ts';
 import type { ListenFunction, ListeningServer, ListenOptions } from '../broker/index.ts';
+import { type ContainerAddresses, containerAddresses } from '../cluster/container-addresses.ts';
 import {
   brokerListenersOf,
   CONTAINER_LISTENER,
   usualContainerPort,
   withContainerListener,
 } from '../configs/container-listener.ts';
+import type { StartedNode } from './start-node.ts';
 
 /** An engine may start after the broker, and Podman makes its bridge with the first container. */
 const BRIDGE_POLL_MS = 1000;
@@ -25,6 +28,12 @@ const OTHER_PORT = '--containers-port chooses another one';
 export interface ContainerOptions {
   /** The port for containers; by default it follows from the port of the first listener. */
   readonly port?: number | undefined;
+}
+
+/** The addresses of a node that was started with `containers`. */
+export function containerAddressesOfNode({ broker, http }: StartedNode): ContainerAddresses {
+  const { securityProtocol = '' } = broker.node.listeners.find(({ name }) => name === CONTAINER_LISTENER) ?? {};
+  return containerAddresses([broker.port(CONTAINER_LISTENER)], securityProtocol.endsWith('SSL'), http !== undefined);
 }
 
 /** Lets containers into one node. */

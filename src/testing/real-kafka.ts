@@ -48,7 +48,7 @@ export async function useRealKafka(
     kind === 'broker'
       ? { nodeId, ...parseHostPort(use.address.split(',')[0] ?? ''), fail: refuse('fail') }
       : Object.fromEntries(NODE_CALLS.map((name) => [name, () => Promise.reject(refusal(name))]));
-  const getters = kind === 'broker' ? ['url'] : ['url', 'nodes', 'controllerBootstrapServers'];
+  const getters = ['url', 'containers', ...(kind === 'broker' ? [] : ['nodes', 'controllerBootstrapServers'])];
   const common = { clusterId, bootstrapServers: use.address, dataDir: use.folder, close, [Symbol.asyncDispose]: close };
   return Object.defineProperties(
     { ...helpers, ...own, ...common },

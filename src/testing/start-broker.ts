@@ -5,13 +5,14 @@ import { messageOf } from '../base/errors.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { type Logger, silentLogger } from '../base/logger.ts';
 import { warnOfMissingNatives } from '../base/system/native-packages.ts';
+import type { ContainerAddresses } from '../cluster/container-addresses.ts';
 import { commandName } from '../cluster/processes/command-name.ts';
 import { defaultsWith, kindnessesOf } from '../configs/kindnesses.ts';
 import { checkOptions } from '../control/options.ts';
 import { BROKER_HANDLE, localOperations } from '../control/remote.ts';
 import { Session } from '../control/session.ts';
 import type { BrokerHandle } from '../control/target.ts';
-import { nodeOptionsOf } from '../node/options/node-options.ts';
+import { nodeOptionsOf, otherHostsOf } from '../node/options/node-options.ts';
 import type { CommonOptions, StartOptions } from '../node/options/table.ts';
 import { dataDirsOf } from '../node/security/prepare.ts';
 import { type NodeOptions, type StartedNode, startNode } from '../node/start-node.ts';
@@ -88,6 +89,8 @@ export interface Broker extends SuiteHelpers {
    * `http://host:port`, or `https://…` with `tls`: the page and the schema registry. Throws KafkaError unless `page` or `schemaRegistry` was true.
    */
   readonly url: string;
+  /** The addresses for clients in containers. Throws KafkaError unless the option `containers` was true. */
+  readonly containers: ContainerAddresses;
   /** The absolute path of the data folder. */
   readonly dataDir: string;
   /**
@@ -126,7 +129,10 @@ async function start(given: StartBrokerOptions): Promise<Broker> {
   const node = await startNode(nodeOptions(options, properties));
   try {
     const hold = new ProcessHold();
-    const { broker, session } = embeddedBroker(node, hold);
+    const containers = options.containers
+      ? (await import('../node/containers.ts')).containerAddressesOfNode(node)
+      : undefined;
+    const { broker, session } = embeddedBroker(node, hold, containers);
     await createRules(broker, given.acls);
     await writeFirstState(session, given.topics ?? [], options.seed);
     if (options.keepAlive === undefined && hasFixedPort(properties) && !isInTestRunner()) hold.start();
@@ -147,7 +153,7 @@ function nodeOptions(options: StartOptions, properties: ReadonlyMap<string, stri
     properties,
     folder: { path: dataDir, isEphemeral: options.ephemeral ?? (dataDir === undefined && !hasData) },
     security: { namesListeners: 'listeners' in config, wording: 'library' },
-    http: hasHttp ? { isForEverybody: true, allowedHosts: [], command } : undefined,
+    http: hasHttp ? { isForEverybody: true, allowedHosts: otherHostsOf(options), command } : undefined,
     isForTests: !keepAlive,
     isInBackground: !keepAlive,
     environment: { logger, ...(hasShortFetch && { maxFetchWaitMs: MAX_FETCH_WAIT_MS }) },
@@ -189,7 +195,11 @@ class ProcessHold {
   }
 }
 
-function embeddedBroker(started: StartedNode, hold: ProcessHold): { broker: Broker; session: Session } {
+function embeddedBroker(
+  started: StartedNode,
+  hold: ProcessHold,
+  addresses: ContainerAddresses | undefined,
+): { broker: Broker; session: Session } {
   const { bootstrapServers, node, clusterId, port } = started.broker;
   const { access = OPEN_ACCESS } = started;
   const findings = () => keepingProcess(started.findings());
@@ -217,7 +227,7 @@ function embeddedBroker(started: StartedNode, hold: ProcessHold): { broker: Brok
     return closing;
   };
   const helpers = suiteHelpers(session);
-  const broker: Omit<Broker, 'url'> = {
+  const broker: Omit<Broker, 'url' | 'containers'> = {
     ...helpers,
     nodeId: node.nodeId,
     clusterId,
@@ -238,8 +248,12 @@ function embeddedBroker(started: StartedNode, hold: ProcessHold): { broker: Brok
     if (started.http !== undefined) return `${access.tls ? 'https' : 'http'}://${bootstrapServers}`;
     throw new KafkaError('INVALID_REQUEST', 'url needs startBroker({ schemaRegistry: true }) or { page: true }');
   };
+  const containers = (): ContainerAddresses => {
+    if (addresses !== undefined) return addresses;
+    throw new KafkaError('INVALID_REQUEST', 'containers needs startBroker({ containers: true })');
+  };
   // These are not enumerable, so that printing or copying a broker does not touch them.
-  const hidden = { url: { get: url }, [BROKER_HANDLE]: { value: handle } };
+  const hidden = { url: { get: url }, containers: { get: containers }, [BROKER_HANDLE]: { value: handle } };
   return { broker: Object.defineProperties(broker, hidden) as Broker, session };
 }
 

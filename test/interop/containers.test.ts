@@ -6,7 +6,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import type { ContainerAddresses } from '../../src/tools/shared/local-nodes/container-access.ts';
+import type { ContainerAddresses } from '../../src/cluster/container-addresses.ts';
 import { type BackgroundProcess, isMissing, removeFolder, temporaryFolder } from '../support/processes.ts';
 import { until } from '../support/wait.ts';
 import { GATEWAY, Machine, NETWORK_PROGRAMS, OFFICE_ADDRESS, OTTLA } from './containers/network.ts';

@@ -14,6 +14,11 @@ export interface CommonOptions {
   /** True to allow calls by HTTP that destroy data or disturb clients, although the data is not ephemeral. */
   readonly allowControl?: boolean;
   /**
+   * True to let clients in containers in, too; the member `containers` of the result has their address. The default is false, or
+   * what the cluster in `dataDir` had.
+   */
+  readonly containers?: boolean;
+  /**
    * True to answer as Apache Kafka does where ottla is friendlier, so that a program that passes here also passes there: the first
    * request for a new topic fails, a new group waits 3 s, and more. `config` wins over it. The default is false, or what the
    * cluster in `dataDir` had.
@@ -172,7 +177,7 @@ const TABLE = {
     mayBeSecret: true,
   }),
 
-  containers: option('switch', '--containers', ['serve', 'cluster', 'exec', 'compose'], {
+  containers: option('switch', '--containers', ALL, {
     help: 'let clients in containers in, too, at host.docker.internal',
     off: { cluster: 'end --containers', compose: 'end --containers' },
     withRealKafka: 'refused',

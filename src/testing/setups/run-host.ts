@@ -21,6 +21,7 @@ interface BrokerFacts {
   readonly bootstrapServers: string;
   /** Undefined when the broker has no page and no schema registry. */
   readonly url: string | undefined;
+  readonly containers: Broker['containers'] | undefined;
   readonly caFile: string | undefined;
   readonly dataDir: string;
   /** The mark of the run in the Kafka of OTTLA_USE. */
@@ -36,7 +37,7 @@ export interface RunOperations extends Pick<Broker, 'clear' | 'remember'> {
   restore(input: Parameters<Broker['restore']>): ReturnType<Broker['restore']>;
 }
 
-function operationsOfRun(broker: Broker, { page, schemaRegistry }: StartBrokerOptions): RunOperations {
+function operationsOfRun(broker: Broker, { page, schemaRegistry, containers }: StartBrokerOptions): RunOperations {
   const handle: BrokerHandle | undefined = Reflect.get(broker, BROKER_HANDLE);
   const mark: string | undefined = Reflect.get(broker, RUN_MARK);
   return {
@@ -44,6 +45,7 @@ function operationsOfRun(broker: Broker, { page, schemaRegistry }: StartBrokerOp
     start: async () => ({
       bootstrapServers: broker.bootstrapServers,
       url: (page || schemaRegistry) && mark === undefined ? broker.url : undefined,
+      containers: containers ? broker.containers : undefined,
       caFile: broker.clientOptions().caFile,
       dataDir: broker.dataDir,
       mark,

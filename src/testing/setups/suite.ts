@@ -1,6 +1,7 @@
 /** Brokers for all files of a test run. They run in its main process (`run-host.ts`); the worker of each file asks for one. */
 import { systemClock } from '../../base/clock.ts';
 import { systemRandom } from '../../base/random.ts';
+import type { ContainerAddresses } from '../../cluster/container-addresses.ts';
 import { type ClearOptions, checkClear } from '../../control/clear.ts';
 import { operationsBy, sendOperation } from '../../control/remote.ts';
 import { Session } from '../../control/session.ts';
@@ -31,6 +32,8 @@ export interface FileBroker extends SuiteHelpers {
    * `schemaRegistry` was true in the options.
    */
   readonly url: string;
+  /** The addresses for clients in containers. Throws Error unless `containers` was true in the options. */
+  readonly containers: ContainerAddresses;
   /** Answers the next requests of an API with an error, like `Broker.fail`. */
   fail(api: string, errorName: string, options?: FaultOptions): Promise<void>;
 }
@@ -40,6 +43,7 @@ const PORT = 'OTTLA_SUITE_PORT';
 const KEY = 'OTTLA_SUITE_KEY';
 const SERVERS = 'OTTLA_SUITE_BOOTSTRAP_SERVERS';
 const SUITE_URL = 'OTTLA_SUITE_URL';
+const CONTAINERS = 'OTTLA_SUITE_CONTAINERS';
 const DATA_DIR = 'OTTLA_SUITE_DATA_DIR';
 const MARK = 'OTTLA_SUITE_MARK';
 const CA_FILE = 'OTTLA_SUITE_CA_FILE';
@@ -109,10 +113,11 @@ function atHost<Name extends keyof Operations>(name: Name, ...[input]: Parameter
 
 /** Requests a broker for the next test file and sets the environment variables for it. */
 export async function prepareFile(): Promise<void> {
-  const { bootstrapServers, url, caFile = '', dataDir, mark } = await atHost('start');
+  const { bootstrapServers, url, containers, caFile = '', dataDir, mark } = await atHost('start');
   for (const name of [SERVERS, ...APPLICATION_VARIABLES]) process.env[name] = bootstrapServers;
   process.env[CA_FILE] = caFile;
   process.env[DATA_DIR] = dataDir;
+  process.env[CONTAINERS] = containers === undefined ? '' : JSON.stringify(containers);
   if (mark !== undefined) {
     process.env[MARK] = mark;
     return;
@@ -179,6 +184,12 @@ export const broker: FileBroker = {
       throw new Error('url needs ottla({ schemaRegistry: true }) in the configuration of the tests');
     return url;
   },
+  get containers(): ContainerAddresses {
+    const addresses = variableOfRun(CONTAINERS);
+    if (addresses === '')
+      throw new Error('containers needs ottla({ containers: true }) in the configuration of the tests');
+    return JSON.parse(addresses);
+  },
   async fail(api: string, errorName: string, options: FaultOptions = {}): Promise<void> {
     // JSON cannot contain Infinity.
     const times = Math.min(options.times ?? 1, Number.MAX_SAFE_INTEGER);
@@ -191,6 +202,8 @@ export const broker: FileBroker = {
   remember: async (options = {}) => atHost('remember', options),
   restore: async (state, options = {}) => atHost('restore', [state, options]),
 };
+// Printing or copying the broker must not throw.
+Object.defineProperty(broker, 'containers', { enumerable: false });
 
 /** Adds the hooks of the option `restore` to the next test file. */
 export function restoreEachTest(runner: Runner): void {

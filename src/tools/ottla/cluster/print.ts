@@ -1,6 +1,7 @@
 import { counted } from '../../../base/text/counts.ts';
 import { safeText } from '../../../base/text/escape.ts';
 import type { Cluster } from '../../../cluster/cluster.ts';
+import { containerAddressesOf } from '../../../cluster/container-addresses.ts';
 import { isBroker, type NodeSpec } from '../../../cluster/layout.ts';
 import { userAccess } from '../../../cluster/security/access.ts';
 import type { ClusterStatus, NodeStatus } from '../../../cluster/status.ts';
@@ -12,7 +13,7 @@ import {
   protectionJson,
   protectionText,
 } from '../../shared/local-nodes/client-access.ts';
-import { containerAddressesOf, containersText } from '../../shared/local-nodes/container-access.ts';
+import { containersText } from '../../shared/local-nodes/container-access.ts';
 import { plainTable, shortenTo, type TableColumn, wrapped } from '../../shared/terminal/table-width.ts';
 import { type Cell, loadChalk, terminalTable } from '../../shared/terminal/terminal.ts';
 import type { ToolIo } from '../../shared/tool.ts';

@@ -3,12 +3,9 @@ import { shellWord } from '../../../base/system/shell-word.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { registryPort } from '../../../cluster/compose/planning/schema-registry.ts';
 import type { ComposeFile } from '../../../cluster/compose/project/file.ts';
+import { type ContainerAddresses, containerAddressesOf } from '../../../cluster/container-addresses.ts';
 import { CONTAINER_HOST } from '../../../configs/container-listener.ts';
-import {
-  type ContainerAddresses,
-  containerAddressesOf,
-  containersText,
-} from '../../shared/local-nodes/container-access.ts';
+import { containersText } from '../../shared/local-nodes/container-access.ts';
 import { allNodes, registriesOf, registryUrl } from './context.ts';
 import type { ProjectCluster } from './project.ts';
 

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { silentLogger } from '../../../base/logger.ts';
 import { nodeFileSystem, unsyncedFileSystem } from '../../../base/system/files/file-system.ts';
 import { SECURITY_FILE_NAMES } from '../../../base/system/files/safe-removal.ts';
+import { type ContainerAddresses, containerAddressesOf } from '../../../cluster/container-addresses.ts';
 import { launchCluster } from '../../../cluster/running-cluster.ts';
 import { userAccess } from '../../../cluster/security/access.ts';
 import { checkOverrides } from '../../../cluster/spec/plan.ts';
@@ -11,11 +12,7 @@ import type { StartOptions } from '../../../node/options/table.ts';
 import { NO_SECURITY } from '../../../security/setup/choice.ts';
 import { clientVariables } from '../../../security/setup/client-settings.ts';
 import { writeStartSeed } from '../../shared/control/start-seed.ts';
-import {
-  type ContainerAddresses,
-  containerAddressesOf,
-  missingBridgeText,
-} from '../../shared/local-nodes/container-access.ts';
+import { missingBridgeText } from '../../shared/local-nodes/container-access.ts';
 import { EXEC_CLUSTER_VARIABLE, EXEC_FOLDER_VARIABLE } from '../../shared/local-nodes/running-nodes.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import { openControlPort } from './control-port.ts';

@@ -1,7 +1,6 @@
 import { resolve } from 'node:path';
 import { commandName } from '../../../cluster/processes/command-name.ts';
 import { INTERNAL_LISTENER } from '../../../cluster/spec/server-properties.ts';
-import { CONTAINER_LISTENER } from '../../../configs/container-listener.ts';
 import type { StartedNode } from '../../../node/start-node.ts';
 import { clientFilesIn } from '../../../security/setup/client-settings.ts';
 import { defaultAddress } from '../../shared/connection/default-address.ts';
@@ -61,11 +60,10 @@ export function noteStart(broker: StartedNode['broker'], options: ServeOptions, 
   if (mayWait && options.untilStdinEnds !== true) noteNode({ broker, access: undefined }, io, true);
 }
 
-async function containersOf({ broker, http }: StartedNode) {
-  const { containerAddresses, containersText } = await import('../../shared/local-nodes/container-access.ts');
-  const { securityProtocol = '' } = broker.node.listeners.find(({ name }) => name === CONTAINER_LISTENER) ?? {};
-  const ports = [broker.port(CONTAINER_LISTENER)];
-  const addresses = containerAddresses(ports, securityProtocol.endsWith('SSL'), http !== undefined);
+async function containersOf(started: StartedNode) {
+  const { containerAddressesOfNode } = await import('../../../node/containers.ts');
+  const { containersText } = await import('../../shared/local-nodes/container-access.ts');
+  const addresses = containerAddressesOfNode(started);
   return { addresses, text: containersText(addresses, 'ottla: ') };
 }
 
