@@ -9,6 +9,7 @@ class _Switches(TypedDict, total=False):
     like_kafka: Annotated[bool, "answer as Apache Kafka does where ottla is friendlier"]
     tls: Annotated[bool, "encrypt"]
     acls: Annotated[bool, "check ACLs"]
+    containers: Annotated[bool, "let clients in containers in, too"]
 
 
 if TYPE_CHECKING:

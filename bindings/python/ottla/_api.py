@@ -6,6 +6,7 @@ from ._results import (
     Cleanup,
     ClientOptions,
     ClusterNode,
+    ContainerAddresses,
     CoordinatorMove,
     ExpiredLocks,
     ExpiredTransaction,
@@ -22,8 +23,8 @@ from ._results import (
 )  # fmt: skip
 
 __all__ = [
-    "Broker", "Cleanup", "ClientOptions", "Cluster", "ClusterNode", "Content", "CoordinatorMove", "ExpiredLocks",
-    "ExpiredTransaction", "Fault", "FaultState", "Finding", "GroupMember", "GroupStatus", "KafkaError", "LeaderMove",
-    "Partition", "Rebalance", "Record", "RecordedRequest", "SeedResult", "StoredRecord", "Topic", "start_broker",
-    "start_cluster",
+    "Broker", "Cleanup", "ClientOptions", "Cluster", "ClusterNode", "ContainerAddresses", "Content", "CoordinatorMove",
+    "ExpiredLocks", "ExpiredTransaction", "Fault", "FaultState", "Finding", "GroupMember", "GroupStatus", "KafkaError",
+    "LeaderMove", "Partition", "Rebalance", "Record", "RecordedRequest", "SeedResult", "StoredRecord", "Topic",
+    "start_broker", "start_cluster",
 ]  # fmt: skip

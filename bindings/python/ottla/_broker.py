@@ -41,6 +41,11 @@ LOGIN_VARIABLES = (
     "OTTLA_COMMAND_CONFIG", "KCAT_CONFIG", "OTTLA_SECURITY_PROTOCOL", "OTTLA_CA_FILE",
     "OTTLA_SASL_MECHANISM", "OTTLA_SASL_USERNAME", "OTTLA_SASL_PASSWORD",
 )  # fmt: skip
+CONTAINER_VARIABLES = {
+    "OTTLA_CONTAINER_BOOTSTRAP_SERVERS": "bootstrapServers",
+    "OTTLA_CONTAINER_SCHEMA_REGISTRY_URL": "registryUrl",
+    "OTTLA_CONTAINER_URL": "registryUrl",
+}
 INTERNAL_TOPICS = ("offsets.topic", "transaction.state.log", "share.coordinator.state.topic")
 MAX_LIST_BYTES = 512 * 2**20
 
@@ -82,6 +87,8 @@ class Broker:
         self._process, self._users = process, dict(users)
         self.variables = _variables(process.ready, users)
         """The environment variables with which an application or a tool finds this broker."""
+        if containers := process.ready.get("containers"):
+            self.variables |= {name: containers[field] for name, field in CONTAINER_VARIABLES.items()}
         self.bootstrap_servers: str = process.ready["bootstrapServers"]
         self.url = self.variables["OTTLA_URL"]
         self.schema_registry_url = self.variables.get("SCHEMA_REGISTRY_URL", "")
@@ -105,6 +112,14 @@ class Broker:
     @property
     def cluster_id(self) -> str:
         return str(self._call("GET ")["clusterId"])
+
+    @property
+    def containers(self) -> results.ContainerAddresses:
+        """The addresses for clients in containers. It raises KafkaError without the option `containers`."""
+        if "containers" not in self._process.ready:
+            start = f"start_{type(self).__name__.lower()}(containers=True)"
+            raise KafkaError("INVALID_REQUEST", f"containers needs ottla_containers = true for pytest, or {start}")
+        return from_json(results.ContainerAddresses, self._process.ready["containers"])
 
     def client_options(self, user: str | None = None) -> results.ClientOptions:
         """Returns the address, the login and the authority to trust. The default user is the first one."""

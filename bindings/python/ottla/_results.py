@@ -47,6 +47,15 @@ class ClientOptions:
 
 
 @dataclass(frozen=True)
+class ContainerAddresses:
+    """The brokers and the schema registry as a container reaches them, and the entries for its `extra_hosts`."""
+
+    bootstrap_servers: str
+    registry_url: str
+    extra_hosts: list[str]
+
+
+@dataclass(frozen=True)
 class GroupStatus:
     state: str
     members: int

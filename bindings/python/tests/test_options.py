@@ -1,7 +1,9 @@
 """Goal: each option of a start and of the config file has its effect, or says that it has none."""
 
+import json
 import socket
 from pathlib import Path
+from urllib.request import ProxyHandler, Request, build_opener
 
 import pytest
 from confluent_kafka.admin import AdminClient
@@ -25,6 +27,7 @@ ottla_brokers = 2
 ottla_like_kafka = true
 ottla_tls = true
 ottla_acls = true
+ottla_containers = true
 """
 
 OF_THE_RUN = """
@@ -36,6 +39,11 @@ def test_options(request, fixture, brokers):
     kafka = request.getfixturevalue(fixture)
     assert os.environ["SHOP_KAFKA"] == os.environ["BILLING_KAFKA"] == kafka.bootstrap_servers
     assert len(kafka.bootstrap_servers.split(",")) == brokers
+    inside = kafka.containers.bootstrap_servers
+    assert re.fullmatch(",".join([r"host\\.docker\\.internal:\\d+"] * brokers), inside)
+    assert os.environ["OTTLA_CONTAINER_BOOTSTRAP_SERVERS"] == inside
+    registry = f"https://{inside.split(',')[0]}"
+    assert os.environ["OTTLA_CONTAINER_SCHEMA_REGISTRY_URL"] == kafka.containers.registry_url == registry
     assert "delay.ms=3000" in kafka.run("kafka-configs", "--describe", "--all", "--broker", "1")  # like Kafka
     shapes = re.findall(r"Topic: (\\w+).*PartitionCount: (\\d).*cleanup.policy=([a-z,]*[te])\\b",
                         kafka.run("kafka-topics", "--describe", "--exclude-internal"))
@@ -110,6 +118,19 @@ def test_a_port_is_obeyed_and_a_folder_is_not(tmp_path: Path) -> None:
         broker = ottla.start_broker(port=port, config={"log.dirs": str(tmp_path)})
     with broker:
         assert (broker.bootstrap_servers, list(tmp_path.iterdir())) == (f"127.0.0.1:{port}", [])
+
+
+def test_the_address_for_containers_is_that_of_their_listener(kafka_broker: ottla.Broker) -> None:
+    with ottla.start_broker(containers=True) as broker:
+        assert broker.containers.extra_hosts == ["host.docker.internal:host-gateway"]
+        # Docker Desktop forwards a container to the same port on the loopback address.
+        url = broker.containers.registry_url.replace("host.docker.internal", "127.0.0.1")
+        request = Request(f"{url}/ottla/v1/client-options", headers={"Host": broker.containers.bootstrap_servers})
+        with build_opener(ProxyHandler({})).open(request) as answer:
+            assert json.load(answer)["properties"]["bootstrap.servers"] == broker.containers.bootstrap_servers
+    with pytest.raises(KafkaError, match=r"ottla_containers = true for pytest, or start_broker\(containers=True\)"):
+        _ = kafka_broker.containers
+    assert "OTTLA_CONTAINER_BOOTSTRAP_SERVERS" not in kafka_broker.variables
 
 
 def test_a_misspelled_switch_is_refused() -> None:
