@@ -1,7 +1,8 @@
 /**
  * Goal: a Java project adds the built jar, and has a broker with plain `mvn test`: with JUnit 5 in parallel forks and without Node in
  * PATH, and with JUnit 6 and Spring Boot. The samples run in a random order, which OTTLA_JAVA_SEED repeats. OTTLA_WHOLE=1 also runs the
- * sample with Gradle, Boot 3 and Spring Cloud Stream. The jar unpacks its files safely, names a missing Node, and leaves nothing after a kill.
+ * sample with Gradle, Boot 3 and Spring Cloud Stream. Tests that were written for @EmbeddedKafka pass with @Ottla.
+ * The jar unpacks its files safely, names a missing Node, and leaves nothing after a kill.
  */
 import {
   chmodSync,
@@ -121,7 +122,7 @@ describe.skipIf(isMissing('javac', 'mvn'))('the jar for Java', { timeout: WAIT_M
 
   test('passes its tests and the scenarios with JUnit 5, in parallel forks, with Node from its artifact', async () => {
     const ran = await mavenTest('junit', [`-Dnode=${PLATFORM}`], { PATH: withoutNode });
-    expect(ran).toEqual(['CallsTest', 'ExtensionTest', 'LeaksTest', 'OrdersTest', 'ScenariosTest']);
+    expect(ran).toEqual(['CallsTest', 'ExtensionTest', 'LeaksTest', 'OptionsTest', 'OrdersTest', 'ScenariosTest']);
   });
 
   test('serves Spring Boot with JUnit 6, with Node from PATH', async () => {
@@ -133,6 +134,28 @@ describe.skipIf(isMissing('javac', 'mvn'))('the jar for Java', { timeout: WAIT_M
       'SharingTest',
       'WordCountTest',
     ]);
+  });
+
+  // Each version of Spring starts Apache Kafka twice.
+  test.each(['4.2.0', ...(IS_WHOLE ? ['3.2.12', '3.5.6'] : [])])(
+    'passes the same tests as @EmbeddedKafka, with the libraries of Spring Boot %s',
+    async (version) => {
+      expect(await mavenTest('moved', [`-Dboot.version=${version}`])).toEqual([
+        'AdapterTest',
+        'OrdersTest',
+        'SameTest',
+      ]);
+    },
+  );
+
+  test('has pairs of classes in that sample that differ only in the name of their annotation', () => {
+    const source = readFileSync(join(samples, 'moved/src/test/java/moved/SameTest.java'), 'utf8');
+    const classesWith = (name: string): string[] =>
+      [...source.matchAll(new RegExp(`@${name}(\\(.*?\\n {4}}\\n)`, 'gs'))].map(([, text = '']) =>
+        text.replaceAll(/Before|After/g, ''),
+      );
+    expect(classesWith('Ottla')).toHaveLength(2);
+    expect(classesWith('Ottla')).toEqual(classesWith('EmbeddedKafka'));
   });
 
   // Gradle and its own copies of the libraries take minutes to download.

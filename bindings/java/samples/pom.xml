@@ -10,5 +10,6 @@
     <module>..</module>
     <module>junit</module>
     <module>spring</module>
+    <module>moved</module>
   </modules>
 </project>

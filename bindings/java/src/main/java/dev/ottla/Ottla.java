@@ -56,6 +56,8 @@ public final class Ottla {
         public Builder acls() { return arguments("--acls"); }
         /** Answers as Apache Kafka does where ottla is friendlier. */
         public Builder likeKafka() { return arguments("--like-kafka"); }
+        /** Lets clients in containers in, too. {@link OttlaBroker#containers()} has their address. */
+        public Builder containers() { return arguments("--containers"); }
         /** Further options of {@code ottla serve}, or of {@code ottla exec} for a cluster. */
         public Builder arguments(String... more) { arguments.addAll(List.of(more)); return this; }
 

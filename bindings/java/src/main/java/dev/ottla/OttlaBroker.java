@@ -48,6 +48,13 @@ public final class OttlaBroker implements AutoCloseable {
     /** A new map with those settings for a Java client, to which you add your own. */
     public Map<String, Object> clientProperties() { return new HashMap<>(clientOptions().properties()); }
 
+    /** The addresses for clients in containers. It fails unless the start had the option {@code containers}. */
+    public ContainerAddresses containers() {
+        if (ready.get("containers") == null)
+            throw new OttlaException("INVALID_REQUEST", "containers() needs @Ottla(containers = true), or containers() of Ottla.builder()", null);
+        return (ContainerAddresses) Json.convert(ready.get("containers"), ContainerAddresses.class);
+    }
+
     /** Creates a topic, written as {@code name[:partitions[:replication-factor[:key=value,...]]]}. Returns false when it exists already. */
     public boolean createTopic(String name) { return createTopic(new TopicDefinition(name)); }
     /** Creates a topic, and returns when every broker knows it. Returns false when it exists in this shape. */

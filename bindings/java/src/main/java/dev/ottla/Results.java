@@ -9,6 +9,8 @@ public final class Results {
 
     /** The settings of Java clients and of librdkafka; with TLS also the authority to trust in PEM, and its file. */
     public record ClientOptions(Map<String, String> properties, Map<String, String> librdkafka, String ca, String caFile) {}
+    /** The addresses of the brokers and of the schema registry for a container, and the entries that it needs in {@code extra_hosts}. */
+    public record ContainerAddresses(String bootstrapServers, String registryUrl, List<String> extraHosts) {}
     /** A state that the broker has remembered, by its id. */
     public record State(String state) {}
     /** A group's state by Kafka's name, and the number of its members. */

@@ -137,7 +137,7 @@ class ExtensionTest {
                 failure.getSuppressed()[0].toString().lines().toList());
     }
 
-    private static TestExecutionSummary run(Class<?> testClass) {
+    static TestExecutionSummary run(Class<?> testClass) {
         var listener = new SummaryGeneratingListener();
         LauncherFactory.create().execute(LauncherDiscoveryRequestBuilder.request().selectors(selectClass(testClass)).build(), listener);
         return listener.getSummary();

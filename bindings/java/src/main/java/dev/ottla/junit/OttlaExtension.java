@@ -14,11 +14,13 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
 import org.junit.jupiter.api.TestTemplate;
 import org.junit.jupiter.api.extension.*;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.platform.commons.support.AnnotationSupport;
 import org.junit.platform.commons.support.HierarchyTraversalMode;
 import org.junit.platform.commons.support.ReflectionSupport;
@@ -33,18 +35,22 @@ final class OttlaExtension implements ExecutionCondition, BeforeAllCallback, Tes
     private static final String SPRING_EXTENSION = "org.springframework.test.context.junit.jupiter.SpringExtension";
     /** Each healthy group has a note, and many of them would hide the rest of a report. */
     private static final int SHOWN_GROUP_NOTES = 3;
-    /** A real Kafka has no doctor. */
-    private static final boolean IS_OTTLA = System.getenv().getOrDefault("OTTLA_USE", "").isEmpty();
     private static final ClassValue<Boolean> IS_ANNOTATED = perClass(type -> AnnotationSupport.isAnnotated(type, Ottla.class));
     /** It compares names, because Spring may be missing. */
     private static final ClassValue<Boolean> IS_SPRING = perClass(type -> AnnotationSupport.findRepeatableAnnotations(type, ExtendWith.class).stream()
             .flatMap(extensions -> Stream.of(extensions.value())).anyMatch(extension -> extension.getName().equals(SPRING_EXTENSION)));
+    private static final ClassValue<Boolean> HAS_EMBEDDED_KAFKA = perClass(Embedded::isOn);
     private static final ClassValue<List<Field>> BROKER_FIELDS = perClass(type -> ReflectionSupport.findFields(type,
             field -> field.getType() == OttlaBroker.class && !Modifier.isFinal(field.getModifiers()), HierarchyTraversalMode.TOP_DOWN));
 
     /** Begins a wider scope. No other callback comes before the constructor with PER_CLASS, or before the source of a test's arguments. */
     @Override
     public ConditionEvaluationResult evaluateExecutionCondition(ExtensionContext context) {
+        if (Embedded.IS_AVAILABLE && context.getTestMethod().isEmpty() && !isInvocation(context)) {
+            Class<?> type = context.getRequiredTestClass();
+            SystemProperties.begin(type, isConcurrent(context));
+            store(context).put("properties", new Held<>(type, () -> SystemProperties.end(type)));
+        }
         SharedBroker shared = isWiderScope(context) ? withScopes(context) : null;
         if (shared != null) {
             shared.scopes.enter(widerScope(shared, context));
@@ -66,6 +72,7 @@ final class OttlaExtension implements ExecutionCondition, BeforeAllCallback, Tes
     @Override
     public <T> T interceptTestClassConstructor(Invocation<T> invocation, ReflectiveInvocationContext<Constructor<T>> call, ExtensionContext context)
             throws Throwable {
+        startEarly(context, isPerClass(context));
         T test = inTurn(invocation, context, !isPerClass(context));
         // Spring starts its context next, and then calls the methods of this instance that take beans.
         if (isPerClass(context) && isSpringTest(context)) handToClass(context);
@@ -75,6 +82,7 @@ final class OttlaExtension implements ExecutionCondition, BeforeAllCallback, Tes
     @Override
     public void interceptBeforeAllMethod(Invocation<Void> invocation, ReflectiveInvocationContext<Method> call, ExtensionContext context)
             throws Throwable {
+        startEarly(context, true);
         inTurn(invocation, context, false);
     }
 
@@ -120,8 +128,9 @@ final class OttlaExtension implements ExecutionCondition, BeforeAllCallback, Tes
 
     @Override
     public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {
-        boolean isBroker = parameter.getParameter().getType() == OttlaBroker.class;
-        if (!isSpringTest(context) || !SpringBrokers.isAutowired(parameter, context)) return isBroker;
+        Class<?> type = parameter.getParameter().getType();
+        if (!isSpringTest(context) || !SpringBrokers.isAutowired(parameter, context))
+            return type == OttlaBroker.class || type == Embedded.TYPE && !hasEmbeddedKafka(context) && sharedBroker(context).standsIn;
         // This parameter may start the context, and the work that follows must not count as a part of that start.
         if (isForClass(parameter, context) && SpringBrokers.find(context) != null) handToClass(context);
         return false;
@@ -130,7 +139,20 @@ final class OttlaExtension implements ExecutionCondition, BeforeAllCallback, Tes
     @Override
     public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
         if (isForClass(parameter, context)) handToClass(context);
-        return sharedBroker(context).broker;
+        SharedBroker shared = sharedBroker(context);
+        return parameter.getParameter().getType() == OttlaBroker.class ? shared.broker : shared.embedded;
+    }
+
+    /**
+     * Code that was written for {@code @EmbeddedKafka} may find the broker by the system property alone, so it must run before that code.
+     * Such a class has no seed and no arguments, which may name files that the class has yet to write.
+     */
+    private static void startEarly(ExtensionContext context, boolean isForClass) {
+        if (!Embedded.IS_AVAILABLE || isSpringTest(context) || hasEmbeddedKafka(context)) return;
+        Ottla options = optionsOf(owner(context));
+        if (!options.seed().isEmpty() || options.arguments().length > 0) return;
+        if (isForClass) handToClass(context);
+        else sharedBroker(context);
     }
 
     private static boolean isForClass(ParameterContext parameter, ExtensionContext context) {
@@ -200,11 +222,14 @@ final class OttlaExtension implements ExecutionCondition, BeforeAllCallback, Tes
         if (failure instanceof TestAbortedException || !(store(context).get("test") instanceof SharedBroker shared)) return;
         List<String> lines = new ArrayList<>(shared.scopes.lastNotes());
         try {
-            if (IS_OTTLA) lines.addAll(linesOf(shared.broker.doctor()));
-            if (IS_OTTLA) lines.addAll(shared.broker.refusals());
+            // A real Kafka has no doctor.
+            if (Start.IS_OTTLA) lines.addAll(linesOf(shared.broker.doctor()));
+            if (Start.IS_OTTLA) lines.addAll(shared.broker.refusals());
         } catch (OttlaException e) {
             lines.add(e.getMessage());
         }
+        if (shared.options.clear() && shared.standsIn && shared.embedded.isInUse())
+            lines.add("note: Unlike @EmbeddedKafka, @Ottla starts each test without records. clear = false keeps them.");
         if (!lines.isEmpty()) failure.addSuppressed(new Doctor(String.join("\n", lines)));
     }
 
@@ -237,14 +262,20 @@ final class OttlaExtension implements ExecutionCondition, BeforeAllCallback, Tes
 
     /** Returns the broker of the Spring context, or else of the nearest class with the annotation. The first use starts it. */
     private static SharedBroker sharedBroker(ExtensionContext context) {
-        if (isSpringTest(context)) return SpringBrokers.of(context);
+        if (isSpringTest(context)) return announced(SpringBrokers.of(context), context);
         ExtensionContext owner = owner(context);
-        return (SharedBroker) storeOnce(owner, "broker", () -> {
-            Ottla options = AnnotationSupport.findAnnotation(owner.getElement(), Ottla.class).orElseThrow();
+        return announced((SharedBroker) storeOnce(owner, "broker", () -> {
+            Ottla options = optionsOf(owner);
             if (options.untouched().length > 0) throw new IllegalArgumentException("untouched of @Ottla has an effect only in a Spring test");
-            SharedBroker shared = new SharedBroker(options);
+            SharedBroker shared = new SharedBroker(new Start(options, UnaryOperator.identity()));
+            shared.standsIn = Embedded.IS_AVAILABLE && !hasEmbeddedKafka(owner);
             return new Held<>(shared, shared.broker::close);
-        });
+        }), context);
+    }
+
+    private static SharedBroker announced(SharedBroker shared, ExtensionContext context) {
+        if (shared != null && shared.standsIn && !hasEmbeddedKafka(context)) SystemProperties.point(context.getRequiredTestClass(), shared);
+        return shared;
     }
 
     /** Returns the broker if it runs already and is given back after tests, or else null. A class may have work to do before Spring starts. */
@@ -255,13 +286,22 @@ final class OttlaExtension implements ExecutionCondition, BeforeAllCallback, Tes
         } else if (!SharedBroker.STARTED.isEmpty()) {
             ExtensionContext type = classes(context).findFirst().orElseThrow();
             var hasContext = (BooleanSupplier) storeOnce(type, "context", () -> new Held<>(SpringBrokers.hasContext(type.getRequiredTestClass()), () -> {}));
-            if (hasContext.getAsBoolean()) shared = SpringBrokers.find(context);
+            if (hasContext.getAsBoolean()) shared = announced(SpringBrokers.find(context), context);
         }
         return shared != null && shared.options.clear() && !shared.broker.isClosed() ? shared : null;
     }
 
     private static ExtensionContext owner(ExtensionContext context) {
         return classes(context).filter(c -> !isInvocation(c) && IS_ANNOTATED.get(c.getRequiredTestClass())).findFirst().orElseThrow();
+    }
+
+    private static Ottla optionsOf(ExtensionContext owner) { return AnnotationSupport.findAnnotation(owner.getElement(), Ottla.class).orElseThrow(); }
+
+    private static boolean hasEmbeddedKafka(ExtensionContext context) { return classes(context).anyMatch(c -> HAS_EMBEDDED_KAFKA.get(c.getRequiredTestClass())); }
+
+    private static boolean isConcurrent(ExtensionContext context) {
+        return context.getConfigurationParameter("junit.jupiter.execution.parallel.enabled").map(String::strip).map(Boolean::parseBoolean).orElse(false)
+                && classes(context).anyMatch(c -> c.getExecutionMode() == ExecutionMode.CONCURRENT);
     }
 
     /** Each invocation of a parameterized class has a context of its own, below that of its class. */

@@ -33,6 +33,7 @@ final class Scopes {
     /** The scope that ends with the broker. */
     final Scope root = new Scope(null);
     private final OttlaBroker broker;
+    private final Runnable afterReturn;
     private final ReentrantLock turn = new ReentrantLock(true);
     private final Set<String> shownNotes = new HashSet<>();
     private Scope active = root;
@@ -43,7 +44,10 @@ final class Scopes {
     private Thread instanceThread;
     private volatile List<String> lastNotes = List.of();
 
-    Scopes(OttlaBroker broker) { this.broker = broker; }
+    Scopes(OttlaBroker broker, Runnable afterReturn) {
+        this.broker = broker;
+        this.afterReturn = afterReturn;
+    }
 
     /** Notes that a scope has got the broker. The members of groups that it may have started outlive the scopes in it. */
     void handTo(Scope scope) {
@@ -116,6 +120,7 @@ final class Scopes {
         lastNotes = notes.stream().map(note -> "after " + name + ": " + note).toList();
         setActive(scope);
         isClean = true;
+        afterReturn.run();
     }
 
     private State cleanState() {

@@ -1,10 +1,7 @@
 package dev.ottla.junit;
 
 import dev.ottla.OttlaBroker;
-import java.lang.reflect.Method;
-import java.nio.file.Path;
 import java.util.Collections;
-import java.util.Locale;
 import java.util.Set;
 import java.util.WeakHashMap;
 
@@ -15,33 +12,18 @@ final class SharedBroker {
     final Ottla options;
     final OttlaBroker broker;
     final Scopes scopes;
+    /** The broker as an EmbeddedKafkaBroker; null without spring-kafka-test. */
+    final Embedded embedded;
+    /** True when the tests get {@link #embedded}. They do not when they have an EmbeddedKafkaBroker of their own. */
+    volatile boolean standsIn;
     private boolean isPrepared;
 
-    SharedBroker(Ottla options) {
-        var builder = dev.ottla.Ottla.builder().topics(options.topics()).brokers(options.brokers()).arguments(options.arguments());
-        for (String property : options.config()) builder.arguments("--override=" + property);
-        for (String user : options.users()) {
-            String[] parts = user.split(":", 2);
-            if (parts.length < 2) throw new IllegalArgumentException("a user of @Ottla must be name:password, received " + user);
-            builder.user(parts[0], parts[1]);
-        }
-        if (!options.seed().isEmpty()) builder.seed(Path.of(options.seed()));
-        for (Method member : Ottla.class.getDeclaredMethods()) {
-            if (isFlag(member, options)) builder.arguments("--" + member.getName().replaceAll("[A-Z]", "-$0").toLowerCase(Locale.ROOT));
-        }
-        this.options = options;
-        broker = builder.start();
-        scopes = new Scopes(broker);
+    SharedBroker(Start start) {
+        options = start.options;
+        broker = start.builder().start();
+        embedded = Embedded.IS_AVAILABLE ? EmbeddedAdapter.of(broker, start) : null;
+        scopes = new Scopes(broker, embedded == null ? () -> {} : embedded::forgetRemovedTopics);
         STARTED.add(broker);
-    }
-
-    /** True for a boolean member that is set. Each is a flag of ottla, such as {@code --like-kafka}; only {@code clear} is not. */
-    private static boolean isFlag(Method member, Ottla options) {
-        try {
-            return !member.getName().equals("clear") && Boolean.TRUE.equals(member.invoke(options));
-        } catch (ReflectiveOperationException error) {
-            throw new IllegalStateException(error);
-        }
     }
 
     /** Ends the start of an application that lives as long as the broker. Only the first call that succeeds does this work. */

@@ -6,6 +6,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ParameterContext;
+import org.springframework.beans.factory.BeanFactoryUtils;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.support.DefaultSingletonBeanRegistry;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -24,7 +26,7 @@ final class SpringBrokers implements ContextCustomizerFactory {
     @Override
     public ContextCustomizer createContextCustomizer(Class<?> testClass, List<ContextConfigurationAttributes> attributes) {
         Ottla options = TestContextAnnotationUtils.findMergedAnnotation(testClass, Ottla.class);
-        return options == null ? null : new Customizer(options);
+        return options == null ? null : new Customizer(options, testClass);
     }
 
     /** Returns the broker of the test's context. The first use starts the context. */
@@ -70,8 +72,14 @@ final class SpringBrokers implements ContextCustomizerFactory {
         }
     }
 
-    /** Equal options make equal customizers, so that Spring reuses its context. */
-    private record Customizer(Ottla options) implements ContextCustomizer {
+    /** Equal options make equal customizers, so that Spring reuses its context for other classes. */
+    private record Customizer(Ottla options, Class<?> testClass) implements ContextCustomizer {
+        @Override
+        public boolean equals(Object other) { return other instanceof Customizer customizer && options.equals(customizer.options); }
+
+        @Override
+        public int hashCode() { return options.hashCode(); }
+
         @Override
         public void customizeContext(ConfigurableApplicationContext context, MergedContextConfiguration configuration) {
             SharedBroker shared;
@@ -79,14 +87,24 @@ final class SpringBrokers implements ContextCustomizerFactory {
             if (context.getParent() != null && context.getParent().containsBean("ottlaBroker")) {
                 shared = context.getParent().getBean(SharedBroker.class);
             } else {
-                shared = new SharedBroker(options);
+                shared = new SharedBroker(new Start(options, context.getEnvironment()::resolvePlaceholders));
                 var beans = (DefaultSingletonBeanRegistry) context.getBeanFactory();
                 beans.registerSingleton("ottlaBroker", shared.broker);
                 beans.registerSingleton("ottlaSharedBroker", shared);
                 // Spring destroys beans in reverse order, so all clients close before the broker does.
                 beans.registerDisposableBean("ottlaBroker", shared.broker::close);
             }
-            SpringGuard.install(context, new ClientSettings(shared.broker, options), List.of(options.untouched()));
+            SpringGuard.install(context, new ClientSettings(shared.broker, options), options);
+            if (shared.embedded != null) context.addBeanFactoryPostProcessor(beans -> standIn(shared, beans));
+        }
+
+        /** This runs when all beans are defined and none is built. A context that has an EmbeddedKafkaBroker keeps it. */
+        private void standIn(SharedBroker shared, ConfigurableListableBeanFactory beans) {
+            if (beans.containsBean(Embedded.BEAN_NAME)
+                    || BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, Embedded.TYPE, true, false).length > 0) return;
+            beans.registerSingleton(Embedded.BEAN_NAME, shared.embedded);
+            shared.standsIn = true;
+            SystemProperties.point(testClass, shared);
         }
     }
 }

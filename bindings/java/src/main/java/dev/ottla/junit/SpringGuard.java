@@ -29,15 +29,15 @@ final class SpringGuard implements SmartLifecycle, ApplicationListener<ContextRe
     private final Set<Object> singletons = Collections.synchronizedSet(Collections.newSetFromMap(new IdentityHashMap<>()));
     private volatile boolean hasStarted;
 
-    private SpringGuard(ConfigurableApplicationContext context, ClientSettings settings, List<String> untouched) {
+    private SpringGuard(ConfigurableApplicationContext context, ClientSettings settings, Ottla options) {
         this.context = context;
         this.settings = settings;
-        this.untouched = untouched;
-        properties = new SpringProperties(context.getEnvironment(), settings, untouched);
+        untouched = List.of(options.untouched());
+        properties = new SpringProperties(context.getEnvironment(), settings, options);
     }
 
-    static void install(ConfigurableApplicationContext context, ClientSettings settings, List<String> untouched) {
-        SpringGuard guard = new SpringGuard(context, settings, untouched);
+    static void install(ConfigurableApplicationContext context, ClientSettings settings, Ottla options) {
+        SpringGuard guard = new SpringGuard(context, settings, options);
         guard.properties.update();
         context.getBeanFactory().addBeanPostProcessor(guard.new EachBean());
         context.getBeanFactory().registerSingleton("ottlaGuard", guard);

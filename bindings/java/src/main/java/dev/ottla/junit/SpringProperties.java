@@ -20,14 +20,15 @@ final class SpringProperties {
     private final Map<String, String> always = new HashMap<>();
     private List<Object> lastSeen;
 
-    SpringProperties(ConfigurableEnvironment environment, ClientSettings settings, List<String> untouched) {
+    SpringProperties(ConfigurableEnvironment environment, ClientSettings settings, Ottla options) {
         this.environment = environment;
         this.settings = settings;
-        this.untouched = untouched;
+        untouched = List.of(options.untouched());
         for (String name : List.of("spring.kafka.bootstrap-servers", "spring.kafka.consumer.bootstrap-servers",
                 "spring.kafka.producer.bootstrap-servers", "spring.kafka.streams.bootstrap-servers", "spring.kafka.properties.bootstrap.servers",
-                "spring.cloud.stream.kafka.binder.brokers", "spring.cloud.stream.kafka.streams.binder.brokers", "spring.embedded.kafka.brokers"))
+                "spring.cloud.stream.kafka.binder.brokers", "spring.cloud.stream.kafka.streams.binder.brokers", Embedded.ADDRESS_PROPERTY))
             always.put(name, settings.address);
+        if (!options.bootstrapServersProperty().isBlank()) always.put(options.bootstrapServersProperty(), settings.address);
         for (String prefix : List.of("spring.kafka.", "spring.cloud.stream.kafka.binder.configuration."))
             always.put(prefix + PROTOCOL, settings.security.get(PROTOCOL));
         for (var part : List.of(settings.security, settings.registry)) part.forEach((name, value) -> always.put("spring.kafka.properties." + name, value));
