@@ -84,6 +84,7 @@ main('release', USAGE, () => {
   checkVersions();
   checkGathered();
   earlierFiles(folder);
+  if (hasJava) run('mvn', ['--version'], root);
   if (hasJava && key) sign([Buffer.alloc(0)], key);
   const files = withTemporaryFolder((copy) => {
     copySources(copy, owner);

@@ -65,11 +65,16 @@ test.each([
   [[], { RELEASE_REPOSITORY: 'team/ottla' }, /RELEASE_REPOSITORY must be an https URL/],
   [[], { RELEASE_DEVELOPER: 'a\nName: b' }, /RELEASE_DEVELOPER must be one line, received "a\\nName: b"\n$/],
   [[], { RELEASE_EMAIL: 'nobody' }, /RELEASE_EMAIL must be an email address/],
+  [
+    [],
+    { PATH: '/nowhere' },
+    /^release: mvn cannot be run; the build needs a JDK 17 or newer, Maven and npm in PATH\n$/,
+  ],
 ])('the arguments %j with the variables %j', async (args, env, message) => {
   expect(await refusal(cloneWith(), args, env)).toMatch(message);
 });
 
-test.skipIf(isMissing('gpg'))('a key that cannot sign, without showing it', async () => {
+test.skipIf(isMissing('gpg', 'mvn'))('a key that cannot sign, without showing it', async () => {
   const message = await refusal(cloneWith(), [], { RELEASE_GPG_KEY: 'hunter2', RELEASE_GPG_PASSPHRASE: 'hunter3' });
   expect(message).toMatch(/^release: RELEASE_GPG_KEY and RELEASE_GPG_PASSPHRASE cannot sign: .*no valid OpenPGP data/s);
   expect(message).not.toContain('hunter');
