@@ -21,7 +21,18 @@ import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { installByName, PYTHON } from '../interop/pytest/environment.ts';
 import { FAST_JVM } from '../support/java.ts';
 import { isMissing, removeFolder, repository, temporaryFolder } from '../support/processes.ts';
-import { INSTALL_MS, mainJob, OWNER, program, projectOfTest, release, succeed, VERSION } from './installs.ts';
+import { IS_WHOLE } from '../support/whole.ts';
+import {
+  INSTALL_MS,
+  mainJob,
+  OWNER,
+  program,
+  projectOfTest,
+  release,
+  type Step,
+  succeed,
+  VERSION,
+} from './installs.ts';
 import { type Files, missingLicenses, shippedWorks } from './release/licenses.ts';
 import { misfits, needsOf } from './release/native-files.ts';
 
@@ -47,6 +58,9 @@ const WHEELS = TAGS.map(([tag]) => wheel(tag));
 const [TARBALL, BUNDLE, LINUX] = [`${NAME}.tgz`, `${NAME}-maven-bundle.zip`, wheel('manylinux_2_17_x86_64')];
 const JARS = ['', '-sources', '-javadoc'].map((kind) => `${NAME}${kind}.jar`);
 const FOR_MAVEN = [...JARS, `${NAME}.pom`];
+const OF_LIBRARY: readonly Step[] = ['library', 'tls'];
+/** Other tests run clusters without the native packages, and from the jar. */
+const SHORT: readonly Step[] = IS_WHOLE ? OF_LIBRARY : [...OF_LIBRARY, 'cluster'];
 
 describe.skipIf(isMissing('mvn', 'gpg', 'unzip', PYTHON))('a release', () => {
   let released: string;
@@ -213,7 +227,10 @@ for path in sys.argv[2:]: print(xml.parse(sys.argv[1]).findtext('{*}' + path.rep
   });
 
   /** Installs ottla by name from these wheels, and runs its library. Returns the wheel's tag, and the command's stderr in the main job. */
-  async function mainJobOfPip(wheels: readonly string[]): Promise<{ tag: string; stderr: string }> {
+  async function mainJobOfPip(
+    wheels: readonly string[],
+    skip: readonly Step[],
+  ): Promise<{ tag: string; stderr: string }> {
     const project = projectOfTest();
     for (const name of wheels) cpSync(join(released, name), join(project, 'wheels', name));
     const inEnvironment = await installByName(project, join(project, 'wheels'));
@@ -226,17 +243,17 @@ print(importlib.metadata.distribution("ottla").read_text("WHEEL").split("-")[-1]
     expect(rest).toEqual({ code: 0, stderr: '' });
     const command = join(project, 'environment/bin/ottla');
     const env = { PATH: dirname(command) };
-    const { broker } = await mainJob(project, { command: [command], skip: ['library', 'tls'], env });
+    const { broker } = await mainJob(project, { command: [command], skip, env });
     return { tag: stdout.trim(), stderr: broker };
   }
 
   test("pip chooses this platform's wheel, which runs the main job with its native packages", async () => {
-    expect(await mainJobOfPip(WHEELS)).toEqual({ tag: 'manylinux_2_17_x86_64', stderr: '' });
+    expect(await mainJobOfPip(WHEELS, OF_LIBRARY)).toEqual({ tag: 'manylinux_2_17_x86_64', stderr: '' });
   });
 
   test('on another platform pip chooses the wheel for any, which runs the main job and gives Python no warning', async () => {
     const others = WHEELS.filter((name) => name !== LINUX);
-    expect(await mainJobOfPip(others)).toEqual({ tag: 'any', stderr: expect.stringContaining('more slowly') });
+    expect(await mainJobOfPip(others, SHORT)).toEqual({ tag: 'any', stderr: expect.stringContaining('more slowly') });
   });
 
   test('Maven takes the jar and nothing else from the bundle, and it runs the main job with the Node in PATH', async () => {
@@ -267,7 +284,7 @@ print(importlib.metadata.distribution("ottla").read_text("WHEEL").split("-")[-1]
     const [unpacked = ''] = readdirSync(cache).filter((name) => name.startsWith('ottla-'));
     await mainJob(project, {
       command: [process.execPath, join(cache, unpacked, 'start.cjs')],
-      skip: ['library', 'tls'],
+      skip: SHORT,
     });
   });
 });
