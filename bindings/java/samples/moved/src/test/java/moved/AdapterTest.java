@@ -138,7 +138,8 @@ class AdapterTest {
             assertEquals(List.of(failure.getMessage(), failure.getMessage()), List.of(Failing.address, Failing.servers));
             assertEquals("foreign", System.getProperty(ADDRESS));
             assertNull(System.getProperty(SERVERS));
-            assertTrue(failure.getSuppressed()[0].toString().endsWith("starts each test without records. clear = false keeps them."));
+            String notes = failure.getSuppressed()[0].toString();
+            assertTrue(notes.contains("needs partitions = 2.") && notes.endsWith("clear = false keeps them."), notes);
         });
     }
 

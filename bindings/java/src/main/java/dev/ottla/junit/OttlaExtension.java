@@ -228,8 +228,10 @@ final class OttlaExtension implements ExecutionCondition, BeforeAllCallback, Tes
         } catch (OttlaException e) {
             lines.add(e.getMessage());
         }
-        if (shared.options.clear() && shared.standsIn && shared.embedded.isInUse())
-            lines.add("note: Unlike @EmbeddedKafka, @Ottla starts each test without records. clear = false keeps them.");
+        if (shared.standsIn && shared.embedded.isInUse()) {
+            if (shared.options.partitions() < 0) lines.add("note: A test that relies on the two partitions of @EmbeddedKafka needs partitions = 2.");
+            if (shared.options.clear()) lines.add("note: Unlike @EmbeddedKafka, @Ottla starts each test without records. clear = false keeps them.");
+        }
         if (!lines.isEmpty()) failure.addSuppressed(new Doctor(String.join("\n", lines)));
     }
 
