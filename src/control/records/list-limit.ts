@@ -7,8 +7,9 @@ import type { RecordCursor } from '../../records/record-cursor.ts';
 export const RECORD_BYTES = 100;
 /** The size of the objects of one record in V8's heap, without its texts. */
 const RECORD_HEAP_BYTES = 330;
-/** The part of the heap's limit that is for young objects, and for the program itself. */
-const OTHER_HEAP_BYTES = 56 * 1024 * 1024;
+const MIB = 1024 * 1024;
+/** The part of the heap that the program itself needs. */
+const PROGRAM_BYTES = 8 * MIB;
 
 /** The room that a caller has for a list. */
 export interface Room {
@@ -46,15 +47,25 @@ function heapBytesOf(record: RecordCursor): number {
   return sum;
 }
 
+/**
+ * The part of the heap's limit that is for old objects. V8 tells only the sum with the part for young objects. That part has 48 MiB or
+ * more, by the version of Node, but less than a tenth of a limit that V8 has chosen.
+ */
+function oldSpaceBytes(limitBytes: number): number {
+  const options = [process.env['NODE_OPTIONS'], ...process.execArgv].join(' ');
+  const given = Number([...options.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)?.[1]) * MIB;
+  return given > 0 && given < limitBytes ? given : limitBytes - Math.max(48 * MIB, limitBytes / 10);
+}
+
 /** The heap of this process. A list that is larger would end the process. */
 export async function heapLimit(): Promise<Room> {
   const { getHeapStatistics } = await import('node:v8');
   const limitBytes = getHeapStatistics().heap_size_limit;
-  const maxBytes = Math.max(limitBytes - OTHER_HEAP_BYTES, limitBytes / 8);
+  const maxBytes = Math.max(oldSpaceBytes(limitBytes) - PROGRAM_BYTES, PROGRAM_BYTES);
   return {
     maxBytes,
     bytesOf: heapBytesOf,
-    name: `the ${Math.round(maxBytes / 2 ** 20)} MiB that the heap of this process has for a list`,
+    name: `the ${Math.round(maxBytes / MIB)} MiB that the heap of this process has for a list`,
     advice: 'go through the records one at a time with eachRecord',
   };
 }

@@ -53,7 +53,9 @@ test.each([
 ])('%s with too many records is refused with the remedy (%#)', async (name, start, record, count, message) => {
   const cwd = folderWith({ [name]: start + record.repeat(count) + (name.endsWith('.json') ? ']}]}' : '') });
   const stderr = expect.stringMatching(message);
-  expect(await ottla('ottla', ['seed', name], { ...SMALL_HEAP, cwd })).toMatchObject({ code: 1, stderr });
+  // Node 24 has this much room for young objects, which a list cannot use.
+  const env = { NODE_OPTIONS: `${SMALL_HEAP.env.NODE_OPTIONS} --max-semi-space-size=64` };
+  expect(await ottla('ottla', ['seed', name], { env, cwd })).toMatchObject({ code: 1, stderr });
 });
 
 test('a file of records above 1 GiB is refused by its size', async () => {
