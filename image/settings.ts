@@ -70,7 +70,7 @@ export function brokerProperties(container: Container): Properties {
 
 /**
  * Brokers find each other through their ZooKeeper, and here each would be a cluster of its own. A container does not see the
- * others. But their ids differ, so at most one of them has the id 1.
+ * others. But nearly every cluster numbers one of its brokers 2, 102 or 1002, and hardly a lone broker has such an id.
  */
 function checkIsOnlyBroker(container: Container, properties: Properties): void {
   const id = properties.get('node.id');
@@ -78,7 +78,7 @@ function checkIsOnlyBroker(container: Container, properties: Properties): void {
     .map((prefix) => `${prefix}.replication.factor`)
     .find((name) => Number(properties.get(name)) > 1);
   const remedy = 'Several brokers form a cluster only with KAFKA_PROCESS_ROLES and KAFKA_CONTROLLER_QUORUM_VOTERS';
-  if (id === '1' && factor === undefined) {
+  if (!/^(?:\d0+)?2$/.test(id ?? '') && factor === undefined) {
     container.warn(`ZooKeeper is not used, so this broker is a cluster of its own. ${remedy}`);
     return;
   }

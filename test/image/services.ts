@@ -21,7 +21,7 @@ export const ONE_NODE = {
 export const SERVICES: Readonly<Record<string, Service>> = {
   'cp-kafka beside a ZooKeeper, with only advertised listeners': {
     env: {
-      KAFKA_BROKER_ID: '1',
+      KAFKA_BROKER_ID: '1001',
       KAFKA_ZOOKEEPER_CONNECT: 'zookeeper:2181',
       KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://kafka:29092,PLAINTEXT_HOST://localhost:9092',
       KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: 'PLAINTEXT:PLAINTEXT,PLAINTEXT_HOST:PLAINTEXT',
@@ -67,6 +67,7 @@ export const SERVICES: Readonly<Record<string, Service>> = {
   },
   'wurstmeister/kafka, which creates topics': {
     env: {
+      KAFKA_BROKER_ID: '0',
       KAFKA_ADVERTISED_HOST_NAME: 'localhost',
       KAFKA_ZOOKEEPER_CONNECT: 'zookeeper:2181',
       KAFKA_CREATE_TOPICS: 'made:3:1:compact',
