@@ -35,7 +35,7 @@ const read = (/** @type {string} */ path) => readFileSync(join(root, path));
 function description() {
   const base = manifest.homepage && `${manifest.homepage}/blob/v${manifest.version}`;
   return String(read('docs/guides/python.md'))
-    .replace(/^### Build a wheel\n.*?(?=^## )/ms, '')
+    .replace(/^### Build a wheel\n.*?(?=^#)/ms, '')
     .replaceAll(/\[([^\]]+)\]\((?!https?:|#)([^)\s]+)\)/g, (_, text, target) =>
       base ? `[${text}](${base}/${posix.join('docs/guides', target)})` : text,
     );
