@@ -152,6 +152,44 @@ class AdapterTest {
         });
     }
 
+    @Ottla
+    static class FailingEarly {
+        @BeforeEach
+        void fails(EmbeddedKafkaBroker broker) { fail(broker.getBrokersAsString()); }
+
+        @Test
+        void neverRuns() {}
+    }
+
+    @Test
+    void namesTheDefaultsAfterAFailureBeforeTheTest() {
+        assertTrue(Bare.failuresOf(FailingEarly.class).get(0).getSuppressed()[0].toString().contains("needs partitions = 2."));
+    }
+
+    /** An annotation needs a constant. This port is below those that the system and other tests take. */
+    private static final int PORT = 8793;
+
+    @Ottla(ports = PORT)
+    static class SamePort {
+        @Test
+        void hasAnotherPort(OttlaBroker kafka) { assertFalse(kafka.bootstrapServers().endsWith(":" + PORT)); }
+    }
+
+    @Ottla(brokerProperties = "listeners=PLAINTEXT://localhost:" + PORT)
+    static class SameListener extends SamePort {}
+
+    @Nested
+    @Ottla(ports = PORT)
+    class WithPort {
+        @Test
+        void aSecondClassTakesAFreePortUnlessItNamesAListener(OttlaBroker kafka) {
+            assertEquals("127.0.0.1:" + PORT, kafka.bootstrapServers());
+            withForeignAddress(() -> assertEquals(List.of(), Bare.failuresOf(SamePort.class)));
+            String message = Bare.failuresOf(SameListener.class).get(0).getMessage();
+            assertTrue(message.contains("has the port " + PORT) && message.contains("@DirtiesContext"), message);
+        }
+    }
+
     private static void withForeignAddress(Runnable test) {
         var before = (Properties) System.getProperties().clone();
         System.setProperty(ADDRESS, "foreign");

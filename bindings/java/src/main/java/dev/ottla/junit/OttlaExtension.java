@@ -100,7 +100,7 @@ final class OttlaExtension implements ExecutionCondition, BeforeAllCallback, Tes
     public void interceptBeforeEachMethod(Invocation<Void> invocation, ReflectiveInvocationContext<Method> call, ExtensionContext context)
             throws Throwable {
         beginTest(context);
-        invocation.proceed();
+        proceedOrExplain(invocation, context);
     }
 
     @Override
@@ -112,6 +112,11 @@ final class OttlaExtension implements ExecutionCondition, BeforeAllCallback, Tes
 
     @Override
     public void interceptDynamicTest(Invocation<Void> invocation, DynamicTestInvocationContext call, ExtensionContext context) throws Throwable {
+        proceedOrExplain(invocation, context);
+    }
+
+    /** For the failures after which JUnit does not call {@link #afterTestExecution}. */
+    private static void proceedOrExplain(Invocation<Void> invocation, ExtensionContext context) throws Throwable {
         try {
             invocation.proceed();
         } catch (Throwable failure) {

@@ -1,8 +1,11 @@
 package dev.ottla.junit;
 
+import dev.ottla.OttlaBroker;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.StringReader;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
@@ -41,8 +44,9 @@ final class Start {
         if (Arrays.stream(options.ports()).anyMatch(port -> port != 0)) {
             if (brokers > 1) throw new IllegalArgumentException("ports of @Ottla is for a single broker; a cluster takes free ports");
             if (options.ports().length > 1) throw new IllegalArgumentException("ports of @Ottla must have one port for its one broker");
-            if (!properties.containsKey("listeners")) builder.arguments("--port=" + options.ports()[0]);
+            if (!properties.containsKey("listeners")) builder.arguments("--port=" + portOrFree(options.ports()[0]));
         }
+        checkListeners(properties.getProperty("listeners", ""));
         builder.arguments(options.arguments());
         for (String property : options.config()) builder.arguments("--override=" + property);
         for (String user : options.users()) {
@@ -56,6 +60,27 @@ final class Start {
         if (options.likeKafka()) builder.likeKafka();
         if (options.containers()) builder.containers();
         return builder;
+    }
+
+    /** Spring's broker ignores {@code ports} in KRaft mode, so a moved class may name a port that is taken. */
+    private static int portOrFree(int port) {
+        if (!Embedded.IS_AVAILABLE || port < 0 || port > 0xffff) return port;
+        try {
+            new ServerSocket(port, 0, InetAddress.getLoopbackAddress()).close();
+            return port;
+        } catch (IOException e) {
+            System.err.println("ottla: the port " + port + " of @Ottla is in use, so the broker takes a free one; you can remove ports");
+            return 0;
+        }
+    }
+
+    private static void checkListeners(String listeners) {
+        for (OttlaBroker other : SharedBroker.STARTED.toArray(OttlaBroker[]::new)) {
+            String port = other.isClosed() ? "" : other.bootstrapServers().replaceAll(".*:", "");
+            if (!port.isEmpty() && listeners.matches("(?s).*:" + port + "\\b.*"))
+                throw new IllegalStateException("the broker of another class, perhaps in a cached Spring context, has the port " + port
+                        + "; remove listeners from brokerProperties of @Ottla, or give that class @DirtiesContext");
+        }
     }
 
     private String topic(String given) {
