@@ -14,6 +14,8 @@ import { earlierFiles, writeRelease } from './release/folder.mjs';
 import { manifestWith, ownerOf, pomWith } from './release/owner.mjs';
 
 const USAGE = 'the arguments are FOLDER and --no-java';
+/** The README of the tarball is the page of the package in the registry. */
+const BY_NAME = '`npx ottla serve` starts a broker, and `npm install -g ottla` installs all commands. Or run these';
 const POM = 'bindings/java/pom.xml';
 const SOURCES = [
   ...['package.json', 'package-lock.json', 'tsconfig.json', 'tsconfig.types.json', 'bin/ottla', 'bin/package.json'],
@@ -40,6 +42,7 @@ function copySources(copy, owner) {
   const change = (/** @type {string} */ path, /** @type {(text: string) => string} */ changed) =>
     writeFileSync(join(copy, path), changed(readFileSync(join(copy, path), 'utf8')));
   change('package.json', (text) => manifestWith(text, owner));
+  change('README.md', (text) => text.replace('ottla is not in a package registry. Run these', BY_NAME));
   change(POM, (text) => pomWith(text, owner, `v${manifest.version}`));
 }
 
@@ -86,6 +89,7 @@ main('release', USAGE, () => {
   earlierFiles(folder);
   if (hasJava) run('mvn', ['--version'], root);
   if (hasJava && key) sign([Buffer.alloc(0)], key);
+  if (process.stderr.isTTY) console.error(`release: building ${name}, which takes a minute or two`);
   const files = withTemporaryFolder((copy) => {
     copySources(copy, owner);
     return new Map([...buildTarballAndWheels(copy), ...(hasJava ? buildJars(copy, key) : [])]);

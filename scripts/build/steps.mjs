@@ -20,7 +20,8 @@ export class Refusal extends Error {}
  */
 export function main(name, usage, work) {
   try {
-    work();
+    if (process.argv.includes('--help')) console.log(`${name}: ${usage}`);
+    else work();
   } catch (error) {
     const isUsage = String(error.code).startsWith('ERR_PARSE_ARGS');
     if (!isUsage && !(error instanceof Refusal) && error.syscall === undefined) throw error;

@@ -31,11 +31,11 @@ const name = `ottla-${manifest.version}`;
 const NOT_NEEDED = /^dist\/(?:(?!commands-)[^/]+\.m?js|.*\.ts|LICENSES\.txt)$/;
 const read = (/** @type {string} */ path) => readFileSync(join(root, path));
 
-/** The guide without the steps that build a wheel. Its links lead into the repository, or become plain text when that has no address. */
+/** The guide, which installs a published wheel instead of building one. Its links lead into the repository, or become plain text when that has no address. */
 function description() {
   const base = manifest.homepage && `${manifest.homepage}/blob/v${manifest.version}`;
   return String(read('docs/guides/python.md'))
-    .replace(/^### Build a wheel\n.*?(?=^#)/ms, '')
+    .replace(/^### Build a wheel\n.*?(?=^#)/ms, '    pip install ottla\n\n')
     .replaceAll(/\[([^\]]+)\]\((?!https?:|#)([^)\s]+)\)/g, (_, text, target) =>
       base ? `[${text}](${base}/${posix.join('docs/guides', target)})` : text,
     );

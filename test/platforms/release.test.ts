@@ -210,6 +210,12 @@ for path in sys.argv[2:]: print(xml.parse(sys.argv[1]).findtext('{*}' + path.rep
     const anchors = description.match(/(?<=^#+ ).+/gm)?.map((text) => text.toLowerCase().replaceAll(' ', '-'));
     expect(anchors).toEqual(expect.arrayContaining(description.match(/(?<=\]\(#)[^)]+/g) ?? []));
     expect(description).not.toContain('not in a package registry');
+    expect(description).toContain('pip install ottla\n');
+  });
+
+  test('the README of the tarball installs it by name', () => {
+    expect(textOf(TARBALL, 'package/README.md')).toContain('npm install -g ottla`');
+    expect(textOf(TARBALL, 'package/README.md')).not.toContain('not in a package registry');
   });
 
   test('publint and arethetypeswrong accept the tarball', async () => {
