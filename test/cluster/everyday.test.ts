@@ -6,6 +6,7 @@
 import { cpSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
+import { stripVTControlCharacters } from 'node:util';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { systemClock } from '../../src/base/clock.ts';
 import { systemRandom } from '../../src/base/random.ts';
@@ -144,7 +145,9 @@ test.skipIf(!isInstalled('script'))('Ctrl-C at the question of purge removes not
   await start('--brokers', '1', '--port', '0');
   const line = ['exec', process.execPath, join(repository, 'bin/ottla'), 'cluster', 'purge', '--data-dir', folder];
   const terminal = new BackgroundProcess('script', ['-qfec', line.join(' '), '/dev/null'], { env: { TERM: 'xterm' } });
-  await terminal.untilPrinted(/with all its data\?/);
+  await terminal.untilPrinted(/\(y\/N\)/);
+  // The length of the path decides where the line breaks.
+  expect(stripVTControlCharacters(terminal.stdout).replaceAll(/\s/g, '')).toContain('withallitsdata?');
   terminal.child.stdin.write('\u0003');
   await until('it ends', () => terminal.exit !== undefined);
   expect([terminal.exit?.code, await states()]).toEqual([130, ['running']]);

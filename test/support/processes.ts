@@ -126,7 +126,7 @@ export class BackgroundProcess {
   /** Waits until stdout matches the pattern. Throws an Error with the output when the process ends first. */
   async untilPrinted(pattern: RegExp, timeoutMs = 60_000): Promise<RegExpExecArray> {
     return until(
-      `${this.child.spawnfile} prints ${pattern}; its output: ${this.stdout.slice(-1000)} ${this.stderr.slice(-1000)}`,
+      `${this.child.spawnfile} prints ${pattern}`,
       () => {
         const match = pattern.exec(this.stdout);
         if (match !== null) return match;
@@ -134,7 +134,11 @@ export class BackgroundProcess {
         return undefined;
       },
       timeoutMs,
-    );
+    ).catch((error: Error) => {
+      if (this.exit === undefined)
+        error.message += `; its output: ${this.stdout.slice(-1000)} ${this.stderr.slice(-1000)}`;
+      throw error;
+    });
   }
 
   /** Sends a signal, and waits until the process has ended. On Windows a broker is asked to stop, as by kafka-server-stop. */
