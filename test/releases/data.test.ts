@@ -1,7 +1,10 @@
 /** Goal: today's package finds the data of every release in its default place, whole, and can write on. */
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { Kafka, logLevel } from 'kafkajs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { freePort, removeFolder, temporaryFolder } from '../support/processes.ts';
+import { until } from '../support/wait.ts';
 import { type Build, buildRelease, RELEASES, releasesUpTo } from './builds.ts';
 import {
   type Check,
@@ -33,6 +36,23 @@ function scramLogin(machine: Machine, user: string, password: string, others: st
   const login = `org.apache.kafka.common.security.scram.ScramLoginModule required username="${user}" password="${password}";`;
   machine.write(`${user}.properties`, `${others}\nsasl.mechanism=SCRAM-SHA-512\nsasl.jaas.config=${login}\n`);
   return `--command-config ${user}.properties`;
+}
+
+/** Checks that the broker has `--like-kafka`. Such a broker answers the first request for a new topic with an error. */
+async function expectLikeKafka(machine: Machine): Promise<void> {
+  const kafka = new Kafka({
+    brokers: [machine.expand('$BROKER')],
+    logLevel: logLevel.NOTHING,
+    connectionTimeout: 60_000,
+  });
+  const producer = kafka.producer({ retry: { retries: 0 } });
+  await producer.connect();
+  try {
+    const sent = producer.send({ topic: 'unknown', messages: [{ value: 'first' }] });
+    await expect(sent).rejects.toThrow('does not host this topic-partition');
+  } finally {
+    await producer.disconnect();
+  }
 }
 
 describe.each(RELEASES)('data of %s', (version) => {
@@ -110,6 +130,77 @@ describe.each(RELEASES)('data of %s', (version) => {
         records: [{ value: 'line', offset: 1 }],
       });
       expect(await machine.http('GET /contexts/.shop/subjects/a/versions')).toEqual([1]);
+    });
+  }
+
+  if (releasesUpTo({ name: version }).includes('0.4.0')) {
+    upgrade('a remembered state, and seeds that came one after another', async (machine) => {
+      const options = '--allow-control';
+      const broker = await machine.serve(options);
+      const seed = (name: string) => {
+        const text = `topics: [{ name: ${name}, configs: { retention.ms: -1 }, recordsFile: a.jsonl }]`;
+        return machine.http('POST /ottla/v1/seed', {
+          body: { source: { text, files: { 'a.jsonl': '{"value":"a"}' } } },
+        });
+      };
+      const remember = async () => (await machine.http<{ state: string }>('POST /ottla/v1/states', { body: {} })).state;
+      const restore = (state: string) => machine.http(`POST /ottla/v1/states/${state}/restore`, { body: {} });
+      const empty = await remember();
+      machine.write('held.jsonl', '{"value":"held"}');
+      const held = {
+        schemas: [{ subject: 'held-key', schema: '"string"' }],
+        topics: [{ name: 'held', partitions: 2, recordsFile: 'held.jsonl' }],
+        groups: [{ id: 'audit', offsets: { held: 'latest' } }],
+      };
+      machine.write('held.json', JSON.stringify(held));
+      await machine.run('ottla seed held.json $AT');
+      await machine.http('POST /ottla/v1/faults', { body: { api: 'EndTxn', transactionalId: 'pay', error: '16' } });
+      const state = await remember();
+      // Afterwards only the state needs the copies of its seed, and the registry has retired the schema.
+      await restore(empty);
+      const names = ['first', 'second', 'third'];
+      for (const name of names) await seed(name);
+      expect(readFileSync(machine.expand('$DATA/ottla-seeds.json'), 'utf8')).toContain('\n{"like":');
+      await broker.stop();
+      machine.write('held.jsonl', '{"value":"changed"}');
+
+      machine.build = today;
+      await machine.serve(options);
+      await machine.http('POST /ottla/v1/clear', { body: { reseed: true } });
+      for (const name of names)
+        expect(await machine.http(`GET /ottla/v1/topics/${name}/records`)).toMatchObject({
+          records: [{ value: 'a', offset: 1 }],
+        });
+      expect(await machine.http('GET /schemas/ids/1')).toMatchObject({ schema: '"string"' });
+      expect(await restore(state)).toEqual({ notes: [] });
+      expect(await machine.http('GET /ottla/v1/topics')).toEqual({ topics: ['held'] });
+      expect(await machine.http('GET /ottla/v1/topics/held/records')).toMatchObject({ records: [{ value: 'held' }] });
+      expect(await machine.http('GET /subjects/held-key/versions/latest')).toMatchObject({ id: 1 });
+      expect(await machine.http('GET /ottla/v1/faults')).toMatchObject({ faults: [{ transactionalId: 'pay' }] });
+      await machine.http('GET /ottla/v1/groups/audit?lag=0&timeoutMs=60000');
+    });
+
+    upgrade('a cluster with --like-kafka, whose node has not yet got its lost records back', async (machine) => {
+      const cluster = join(machine.cwd, 'cluster');
+      const control = (words: string) => machine.run(`ottla cluster ${words} --data-dir cluster`);
+      machine.write('seed.json', JSON.stringify({ topics: [{ name: 'orders', records: ['kept'] }] }));
+      const { bootstrapServers } = await machine.json<{ bootstrapServers: string }>(
+        'ottla cluster start --brokers 2 --port 0 --like-kafka --seed seed.json --data-dir cluster --detach --output json',
+      );
+      machine.values['BROKER'] = bootstrapServers.split(',')[0] ?? '';
+      await control('stop');
+      removeFolder(join(cluster, 'node-1/data/orders-0'));
+      await control('start 1');
+      await until('the loss is stored', () => existsSync(join(cluster, 'node-1/data/lost-offset-checkpoint')), 60_000);
+      await control('stop');
+
+      machine.build = today;
+      await control('start 1');
+      const { findings } = await machine.http<{ findings: { rule: string }[] }>('GET /ottla/v1/doctor');
+      expect(findings.map(({ rule }) => rule)).toContain('records-lost');
+      await control('start --detach');
+      expect(await read(machine, 'orders', 1)).toMatchObject([{ offset: 0, value: 'kept' }]);
+      await expectLikeKafka(machine);
     });
   }
 
