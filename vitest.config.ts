@@ -1,32 +1,61 @@
-import { availableParallelism } from 'node:os';
-import { defineConfig } from 'vitest/config';
-import { isolatedFiles, SLOW, UNIT, WITH_FOREIGN_PROGRAMS } from './test/suites.ts';
-import { compiledSources } from './test/support/compiled-sources.ts';
+// The path of a test file says its tier. docs/internals/development.md describes the tiers.
+import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config';
+import type { ProjectConfig } from 'vitest/node';
+import { compiledSources } from './test/runner/compiled-sources.ts';
+import { OF_FILES, OF_RUN, ROOT, WORKERS } from './test/runner/settings.ts';
 
-/** Many tests wait for other processes, so there is one worker more than there are cores. */
-const WORKERS = Math.min(availableParallelism() + 1, 8);
+/** Gives each file new modules of the tests. Those of the compiled sources last as long as the worker. */
+const NEW_MODULES = { poolOptions: { forks: { isolate: true } } };
 
-// The tests of `npm test`. `--mode unit` chooses those that need no build.
-export default defineConfig(({ mode }) => {
-  const alone = isolatedFiles();
-  const exclude = [...SLOW, ...WITH_FOREIGN_PROGRAMS, ...alone];
-  const shared = { name: 'shared', include: mode === 'unit' ? UNIT : ['test/**/*.test.ts'], exclude };
-  const isolated = { name: 'isolated', include: alone, pool: 'threads' };
+export default defineConfig(() => {
+  // Coverage counts only code that vitest has compiled.
+  const plugins = process.argv.includes('--coverage') ? [] : [compiledSources(ROOT)];
+
+  /** The test files below a folder. vitest itself compiles the source for `*.isolated.test.ts`, so these can replace modules. */
+  const tier = (name: string, folder: string, settings: ProjectConfig): TestProjectInlineConfiguration[] => {
+    const { exclude = [] } = settings;
+    const isolated = `${folder}/**/*.isolated.test.ts`;
+    const test = { ...OF_FILES, ...settings };
+    return [
+      { plugins, test: { ...test, name, include: [`${folder}/**/*.test.ts`], exclude: [...exclude, isolated] } },
+      { test: { ...test, pool: 'threads', name: `${name}:isolated`, include: [isolated] } },
+    ];
+  };
+
   return {
-    plugins: [compiledSources()],
     test: {
-      projects: (mode === 'unit' ? [shared] : [shared, isolated]).map((test) => ({ extends: true, test })),
-      // Loading the broker takes longer than most test files run, so the files of one worker share their modules.
-      poolOptions: { forks: { isolate: false } },
-      setupFiles: ['test/setup.ts'],
-      restoreMocks: true,
-      unstubEnvs: true,
-      testTimeout: 120_000,
-      hookTimeout: 120_000,
-      expect: { poll: { timeout: 60_000 } },
+      ...OF_RUN,
+      projects: [
+        ...tier('one-process', 'test', {
+          exclude: ['test/processes/**', 'test/foreign/**'],
+          setupFiles: [...OF_FILES.setupFiles, 'test/runner/one-process.ts'],
+          poolOptions: { forks: { isolate: false } },
+        }),
+        { plugins, test: { ...OF_FILES, name: 'smoke', pool: 'threads', include: ['test/processes/smoke/*.test.ts'] } },
+        ...tier('processes', 'test/processes', {
+          ...NEW_MODULES,
+          exclude: ['test/processes/smoke/**', 'test/processes/strict-disk/**'],
+        }),
+        {
+          plugins,
+          test: {
+            ...OF_FILES,
+            name: 'foreign',
+            include: ['test/foreign/**/*.test.ts'],
+            env: { QUICK_KAFKA: '1' },
+            // Many of these files need more than one core, so they run one after another.
+            poolOptions: { forks: { isolate: true, singleFork: true } },
+          },
+        },
+      ],
+      // Loading the broker takes longer than most test files run, so a worker runs many files. Each file in the
+      // pool of threads gets a new thread, and runs beside the others.
+      poolOptions: { forks: { isolate: false }, threads: { minThreads: 1, maxThreads: 1 } },
       // With fewer workers than the maximum, vitest 3 ends a shared worker twice, and the run fails.
       minWorkers: WORKERS,
       maxWorkers: WORKERS,
+      // vitest does not see the imports among the compiled sources.
+      forceRerunTriggers: [`${ROOT.replaceAll('\\', '/')}/src/**`],
       coverage: { include: ['src/**'], exclude: ['src/page/app/**'], reporter: ['text-summary', 'html'] },
     },
   };

@@ -38,7 +38,7 @@ jobs:
       - run: npm ci
       - run: python -m venv node_modules/.cache/ottla-python
       - run: node_modules/.cache/ottla-python/bin/pip install -r .ci/requirements.txt
-      - run: npx vitest run --config vitest.interop.config.ts test/platforms/release test/platforms/tarball
+      - run: npx vitest run test/foreign/packages/release test/foreign/packages/tarball
         env:
           OTTLA_INTEROP: required
 

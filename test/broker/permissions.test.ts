@@ -1,6 +1,6 @@
 /**
  * Goal: every API declares the permissions that it needs, and a user without permissions can neither change nor learn anything
- * with any request. test/interop/permissions.test.ts compares the answers with those of Apache Kafka.
+ * with any request. test/foreign/kafka/permissions.test.ts compares the answers with those of Apache Kafka.
  */
 import { expect, test } from 'vitest';
 import { seededRandom } from '../../src/base/random.ts';
@@ -13,9 +13,9 @@ import { fetchRequest, fetchResponse } from '../../src/protocol/messages/01-fetc
 import { apis } from '../../src/protocol/messages/all.ts';
 import { Reader } from '../../src/protocol/reader.ts';
 import { ALL_PERMISSIONS } from '../../src/security/acls/authorizer.ts';
-import { RequestGenerator } from '../behaviour/requests/generator.ts';
-import { KnownValues, TOPICS } from '../behaviour/requests/known-values.ts';
-import { Requester } from '../behaviour/requests/requester.ts';
+import { RequestGenerator } from '../fuzz/generator.ts';
+import { KnownValues, TOPICS } from '../fuzz/known-values.ts';
+import { Requester } from '../fuzz/requester.ts';
 import { connectTo, produceBatch } from '../support/raw-client.ts';
 import { answer, untilAnswered } from '../support/side-by-side.ts';
 import { until } from '../support/wait.ts';

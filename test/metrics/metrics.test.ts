@@ -288,11 +288,13 @@ describe('a cluster', () => {
 
   test('a broker without a controller says so to the health check', async () => {
     const nodes = await startAll(THREE_COMBINED);
-    const last = nodes.get(3);
-    if (last === undefined) throw new Error('node 3 is missing');
+    // Any other node may keep the id of a leader that is gone, which depends on the order in which the two stop.
+    const last = await until('a node leads', () =>
+      [...nodes.values()].find(({ view }) => view.quorum().state === 'Leader'),
+    );
     const url = openPage(last);
     expect((await fetch(`${url}/healthz`)).status).toBe(200);
-    await Promise.all([nodes.get(1)?.close(), nodes.get(2)?.close()]);
+    await Promise.all([...nodes.values()].filter((node) => node !== last).map((node) => node.close()));
     await until('the health check fails', async () => (await fetch(`${url}/healthz`)).status === 503);
     const reason = await (await fetch(`${url}/healthz`)).text();
     expect(reason).toMatch(/^(?:the cluster has no active controller|the controller has fenced the broker.*)\n$/);

@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { NPM_OPTIONS, succeed, tarball } from '../platforms/installs.ts';
+import { NPM_OPTIONS, succeed, tarball } from '../foreign/packages/installs.ts';
 import type { Build } from './builds.ts';
 
 /** Installs today's packed package into an empty folder. */

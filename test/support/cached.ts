@@ -1,11 +1,22 @@
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { FileInUseError, type FileLock, lockFile } from '../../src/base/system/files/file-lock.ts';
 import { removeFolder, repository } from './processes.ts';
+import { NEVER_MS, until } from './wait.ts';
 
 const cache = join(repository, 'node_modules', '.cache');
 
-/** Returns a folder in node_modules/.cache that `fill` has filled for these files. Test files that run at the same time share it. */
+function tryToLock(path: string): FileLock | undefined {
+  try {
+    return lockFile(path);
+  } catch (error) {
+    if (error instanceof FileInUseError) return undefined;
+    throw error;
+  }
+}
+
+/** Returns a folder in node_modules/.cache that `fill` has filled for these files. One test file fills it, and the others wait. */
 export async function cached(
   name: string,
   paths: readonly string[],
@@ -16,14 +27,15 @@ export async function cached(
   const folder = join(cache, name, digest.digest('hex').slice(0, 16));
   if (existsSync(folder)) return folder;
   mkdirSync(dirname(folder), { recursive: true });
+  const lock = await until(`nobody else fills ${folder}`, () => tryToLock(`${folder}.lock`), NEVER_MS);
   const unfinished = mkdtempSync(`${folder}-`);
   try {
+    if (existsSync(folder)) return folder;
     await fill(unfinished);
     renameSync(unfinished, folder);
-  } catch (error) {
+  } finally {
     removeFolder(unfinished);
-    // Another test file may have been faster.
-    if (!existsSync(folder)) throw error;
+    lock.release();
   }
   return folder;
 }

@@ -1,4 +1,4 @@
-import { type Clock, systemClock, type Timer } from '../../src/base/clock.ts';
+import type { Clock, Timer } from '../../src/base/clock.ts';
 
 interface ManualTimer {
   readonly atMs: number;
@@ -54,40 +54,4 @@ export class ManualClock implements Clock {
     }
     this.#nowMs = untilMs;
   }
-}
-
-/**
- * The machine's clock, without the time in which this process had work but got no processor. Nodes in one process then do
- * not take each other for dead because the machine is busy. Their own work still counts.
- */
-export class OwnTimeClock implements Clock {
-  readonly nowMs = systemClock.nowMs;
-  #elapsedMs = systemClock.monotonicMs();
-  #lastMs = this.#elapsedMs;
-  #lastOwnMs = idleAndProcessorMs();
-
-  monotonicMs(): number {
-    const [realMs, ownMs] = [systemClock.monotonicMs(), idleAndProcessorMs()];
-    // Other threads add to the processor time, so it can run faster than the real time.
-    this.#elapsedMs += Math.min(realMs - this.#lastMs, ownMs - this.#lastOwnMs);
-    [this.#lastMs, this.#lastOwnMs] = [realMs, ownMs];
-    return this.#elapsedMs;
-  }
-
-  schedule(delayMs: number, run: () => void, isBackground?: boolean): Timer {
-    if (delayMs <= 0) return systemClock.schedule(0, run, isBackground);
-    const dueMs = this.monotonicMs() + delayMs;
-    const check = (): void => {
-      const leftMs = dueMs - this.monotonicMs();
-      if (leftMs <= 0) run();
-      else timer = systemClock.schedule(leftMs, check, isBackground);
-    };
-    let timer = systemClock.schedule(delayMs, check, isBackground);
-    return { cancel: () => timer.cancel() };
-  }
-}
-
-function idleAndProcessorMs(): number {
-  const { user, system } = process.cpuUsage();
-  return performance.nodeTiming.idleTime + (user + system) / 1000;
 }

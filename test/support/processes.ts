@@ -69,7 +69,7 @@ function withoutExtraCertificates(options: RunOptions): RunOptions {
   return { ...options, env: { NODE_EXTRA_CA_CERTS: undefined, ...options.env } };
 }
 
-/** The variables for a program that fetches packages: the machine's NODE_EXTRA_CA_CERTS, which test/setup.ts puts aside. */
+/** The variables for a program that fetches packages: the machine's NODE_EXTRA_CA_CERTS, which test/runner/setup.ts puts aside. */
 export function forRegistry(): NodeJS.ProcessEnv {
   return { NODE_EXTRA_CA_CERTS: process.env['REGISTRY_CA_CERTS'] ?? process.env['NODE_EXTRA_CA_CERTS'] };
 }

@@ -1,8 +1,8 @@
 /** Goal: the manual has short pages without dates, each can be reached from the README, and its links, paths and variables are true. */
-import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { expect, test } from 'vitest';
+import { projectFiles } from '../support/project-files.ts';
 
 const root = join(import.meta.dirname, '../..');
 const below = (folder: string, pattern: RegExp): string[] =>
@@ -68,11 +68,7 @@ test("tools.md has all of ottla's variables, and no others", () => {
 /** Folders that a build or a test run writes. */
 const GENERATED = /^(?:dist|coverage|node_modules|bin\/kafka-[^/]*)(?:\/|$)/;
 const TOP_FOLDERS = ['src', 'test', 'docs', 'bench', 'scripts', 'bin', '.ci', '.github'];
-/** Git lists the files, because a test run installs foreign packages below `test`. */
-const FILES = execFileSync('git', ['ls-files', '--cached', '--others', '--exclude-standard'], {
-  cwd: root,
-  encoding: 'utf8',
-}).split('\n');
+const FILES = projectFiles();
 const SOURCE_FOLDERS = new Set(FILES.flatMap((path) => (path.startsWith('src/') ? path.split('/').slice(1, -1) : [])));
 /** Entry points of the package, folders of the user's data, media types, and the files that a reader of a guide writes. */
 const OTHER_NAME = /^(?:(?:ottla|text)\/[\w-]+|orders\.test\.ts|recipes\.test\.mjs|billing\.mjs)$/;

@@ -1,18 +1,18 @@
 /** Goal: releases are named by their numbers. Only one table names commits, and all packages have the same version. */
-import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { repository } from '../support/processes.ts';
+import { projectFiles } from '../support/project-files.ts';
 import { tableOf } from './harness.ts';
 
 const read = (path: string): string => readFileSync(join(repository, path), 'utf8');
-const git = (...args: string[]): string[] =>
-  execFileSync('git', args, { cwd: repository, encoding: 'utf8' }).split('\n').filter(Boolean);
+const FILES = projectFiles();
+const filesLike = (pattern: RegExp): string[] => FILES.filter((path) => pattern.test(path));
 
 const RELEASES = tableOf('../CHANGELOG.md', '| release | commit |');
 const { version }: { version: string } = JSON.parse(read('package.json'));
-const PAGES = git('ls-files', ':(glob)*.md', ':(glob)docs/**/*.md');
+const PAGES = filesLike(/^(?:[^/]+|docs\/.+)\.md$/);
 
 /** Words of hex digits with a letter and a digit. Parts of a UUID, colours and the name of a signature are no commit ids. */
 function commitIdsIn(text: string): string[] {
@@ -26,14 +26,14 @@ test('a commit id is recognized among other words', () => {
 });
 
 test('no page and no source file names a commit, except the table of releases', () => {
-  const sources = git('ls-files', 'src', 'scripts', 'bench', 'bindings', '.ci', 'test/releases');
+  const sources = filesLike(/^(?:src|scripts|bench|bindings|\.ci|test\/releases)\//);
   const found = [...PAGES, ...sources].flatMap((path) => commitIdsIn(read(path)).map((id) => `${path}: ${id}`));
   expect(found).toEqual(RELEASES.map(([, commit]) => `CHANGELOG.md: ${commit}`));
 });
 
 test('no test names the commit of a release', () => {
-  const patterns = RELEASES.flatMap(([, commit = '']) => ['-e', commit.slice(0, 7)]);
-  expect(git('grep', '--files-with-matches', ...patterns)).toEqual(['CHANGELOG.md']);
+  const commits = new RegExp(RELEASES.map(([, commit = '']) => commit.slice(0, 7)).join('|'));
+  expect(FILES.filter((path) => commits.test(read(path)))).toEqual(['CHANGELOG.md']);
 });
 
 test('the changelog has a section for this version and for each earlier release', () => {
@@ -43,7 +43,7 @@ test('the changelog has a section for this version and for each earlier release'
 
 test('the pages and the Java projects name the version of the package', () => {
   const named = /(?:\bottla(?:-node-[\w-]+)?[-:]|<artifactId>ottla[^<]*<\/artifactId>\s*<version>)(\d+\.\d+\.\d+)/g;
-  const versions = [...PAGES, ...git('ls-files', '*pom.xml', '*.gradle')].flatMap((path) =>
+  const versions = [...PAGES, ...filesLike(/(?:pom\.xml|\.gradle)$/)].flatMap((path) =>
     Array.from(read(path).matchAll(named), ([text, found]) => ({ path, text, found })),
   );
   // The image also has a tag that Testcontainers takes for Confluent's version.

@@ -1,6 +1,6 @@
 /**
  * Goal: the coordinator acts only on replicated records, finishes what it has prepared, and fences every producer but the
- * newest. Its error codes in each state are compared with Kafka's in test/interop/answers.
+ * newest. Its error codes in each state are compared with Kafka's in test/foreign/kafka/answers.
  */
 
 import { describe, expect, test } from 'vitest';

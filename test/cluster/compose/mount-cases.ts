@@ -1,4 +1,4 @@
-/** Forms of mounts. test/platforms/compose-mounts.test.ts checks each expected result with `docker compose config`. */
+/** Forms of mounts. test/foreign/containers/compose-mounts.test.ts checks each expected result with `docker compose config`. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 

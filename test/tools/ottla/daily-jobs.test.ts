@@ -1,4 +1,4 @@
-/** Goal: each of ottla's lines in the manual's table of daily jobs does its job. test/interop runs the lines of the other tools. */
+/** Goal: each of ottla's lines in the manual's table of daily jobs does its job. test/foreign/clients runs the lines of the other tools. */
 import { expect, test } from 'vitest';
 import { inThisProcess, JOBS, linesOf, tryJob } from '../../support/daily-jobs.ts';
 

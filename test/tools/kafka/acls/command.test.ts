@@ -1,13 +1,14 @@
 /** Goal: kafka-acls adds, lists and removes ACLs with Kafka's text, and shows a person what it is about to remove. */
 
 import { stripVTControlCharacters } from 'node:util';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import { tool } from '../../../../src/tools/kafka/acls/command.ts';
 import { GuardedBroker } from '../../../support/guarded-broker.ts';
+import { answerPrompts } from '../../../support/prompts.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
 
-const person = vi.hoisted(() => ({ answer: false }));
-vi.mock('inquirer', () => ({ default: { createPromptModule: () => async () => ({ ...person }) } }));
+const person = { answer: false };
+answerPrompts(() => person.answer);
 
 let broker: GuardedBroker;
 beforeAll(async () => {

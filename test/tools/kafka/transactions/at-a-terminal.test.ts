@@ -1,12 +1,13 @@
 /** Goal: kafka-transactions keeps a person from losing records and explains wrong names at once; a pipe gets Kafka's behaviour. */
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { tool } from '../../../../src/tools/kafka/transactions/command.ts';
+import { answerPrompts } from '../../../support/prompts.ts';
 import { RawProducer, readCommitted } from '../../../support/raw-transactions.ts';
 import { ToolBench } from '../../../support/tool-bench.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
 
-const answer = vi.hoisted(() => vi.fn<() => boolean>());
-vi.mock('inquirer', () => ({ default: { createPromptModule: () => async () => ({ answer: answer() }) } }));
+const answer = vi.fn<() => boolean>();
+answerPrompts(() => answer());
 
 let bench: ToolBench;
 const run = (line: string, terminal = true) => bench.run(tool, line.split(' '), { terminal, columns: 60 });

@@ -2,7 +2,6 @@
 import { expect, test } from 'vitest';
 import { runNamed } from '../../../../src/tools/main.ts';
 import { clusters, settle } from '../../../broker/cluster-harness.ts';
-import { OwnTimeClock } from '../../../support/clock.ts';
 import { TestIo } from '../../../support/tool-io.ts';
 
 const { startAll } = clusters();
@@ -18,7 +17,6 @@ test.each([
   ]);
   const ottla = async (line: string, input = '') => {
     const io = Object.assign(new TestIo(input), {
-      clock: new OwnTimeClock(),
       env: { OTTLA_BOOTSTRAP_SERVERS: nodes.get(1)?.bootstrapServers },
     });
     const code = await runNamed('ottla', line.split(' '), io);

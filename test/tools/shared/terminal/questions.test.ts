@@ -1,5 +1,5 @@
 /** Goal: a person at a terminal is asked for missing arguments; a script gets Kafka's error. */
-import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { tool as configs } from '../../../../src/tools/kafka/configs/command.ts';
 import { tool as consoleConsumer } from '../../../../src/tools/kafka/console-consumer/command.ts';
 import { tool as consumerGroups } from '../../../../src/tools/kafka/consumer-groups/command.ts';
@@ -8,6 +8,7 @@ import { tool as getOffsets } from '../../../../src/tools/kafka/get-offsets/comm
 import { tool as leaderElection } from '../../../../src/tools/kafka/leader-election/command.ts';
 import { tool as topics } from '../../../../src/tools/kafka/topics/command.ts';
 import type { Tool } from '../../../../src/tools/shared/tool.ts';
+import { answerPrompts } from '../../../support/prompts.ts';
 import { ToolBench } from '../../../support/tool-bench.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
 
@@ -23,12 +24,12 @@ interface Asked {
  * A simulated person: `asked` are the questions, `answers` the answers to give (a text, yes or no, or the start of a
  * choice), `told` the messages about invalid answers. After an invalid answer, the next one is given.
  */
-const person = vi.hoisted(() => ({
+const person = {
   asked: [] as Asked[],
   offered: [] as (readonly string[])[],
   answers: [] as (string | boolean)[],
   told: [] as string[],
-}));
+};
 
 function nextAnswer(question: Asked): string | boolean {
   const answer = person.answers.shift();
@@ -39,19 +40,13 @@ function nextAnswer(question: Asked): string | boolean {
   return nextAnswer(question);
 }
 
-vi.mock('inquirer', () => ({
-  default: {
-    createPromptModule:
-      () =>
-      async ([question]: [Asked]) => {
-        person.asked.push(question);
-        const names = (await question.source?.())?.map(({ value }) => value) ?? question.choices ?? [];
-        person.offered.push(names);
-        const answer = nextAnswer(question);
-        return { answer: names.find((name) => name.startsWith(String(answer))) ?? answer };
-      },
-  },
-}));
+answerPrompts(async (question: Asked) => {
+  person.asked.push(question);
+  const names = (await question.source?.())?.map(({ value }) => value) ?? question.choices ?? [];
+  person.offered.push(names);
+  const answer = nextAnswer(question);
+  return names.find((name) => name.startsWith(String(answer))) ?? answer;
+});
 
 const plain = (text: string) => text.replaceAll(new RegExp(`${String.fromCharCode(27)}\\[[\\d;]*m`, 'g'), '');
 

@@ -1,0 +1,131 @@
+/** Goal: a person watches a group in the browser: members join, read and leave; then moves its offsets and deletes it. */
+
+import { type Consumer, Kafka, logLevel } from 'kafkajs';
+import type { Browser, Page } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { type Broker, startBroker } from '../../../src/index.ts';
+import { leaveGroupRequest, leaveGroupResponse } from '../../../src/protocol/messages/13-leave-group.ts';
+import { findChromium, openPage, startBrowser } from '../../support/browser.ts';
+import { joinAlone } from '../../support/joined-group.ts';
+import { connectTo } from '../../support/raw-client.ts';
+import { busyQueue } from '../../support/share-queue.ts';
+
+const PATIENCE_MS = 60_000;
+
+describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !== 'required')(
+  'the screen Groups',
+  () => {
+    let browser: Browser;
+    let broker: Broker;
+    const consumers: Consumer[] = [];
+    beforeAll(async () => {
+      browser = await startBrowser();
+      broker = await startBroker({ page: true, keepAlive: true });
+    });
+    afterAll(async () => {
+      await Promise.all(consumers.map((consumer) => consumer.disconnect()));
+      await browser?.close();
+      await broker?.close();
+    });
+
+    /** Joins the group `invoices`. The consumer handles records only after `isOpen` was resolved. */
+    async function join(clientId: string, isOpen: Promise<void>): Promise<{ consumer: Consumer; memberId: string }> {
+      const kafka = new Kafka({ clientId, brokers: [broker.bootstrapServers], logLevel: logLevel.NOTHING });
+      const consumer = kafka.consumer({ groupId: 'invoices', maxWaitTimeInMs: 100, heartbeatInterval: 500 });
+      consumers.push(consumer);
+      const joined = new Promise<string>((resolve) => {
+        consumer.on(consumer.events.GROUP_JOIN, ({ payload }) => resolve(payload.memberId));
+      });
+      await consumer.connect();
+      await consumer.subscribe({ topic: 'orders', fromBeginning: true });
+      await consumer.run({ autoCommitInterval: 100, eachMessage: () => isOpen });
+      return { consumer, memberId: await joined };
+    }
+
+    const see = (page: Page, text: string | RegExp): Promise<void> => page.getByText(text).first().waitFor();
+    const timeline = (page: Page) => page.getByRole('region', { name: 'Timeline of the members' });
+
+    test('from the first member to the end of the group', async () => {
+      const page = await openPage(browser, `${broker.url}/groups`);
+      page.setDefaultTimeout(PATIENCE_MS);
+      await see(page, /--group first-group$/);
+
+      await broker.produce('orders', ['tea', 'coffee', 'milk']);
+      let open = (): void => {};
+      const isOpen = new Promise<void>((resolve) => {
+        open = resolve;
+      });
+      const billing = await join('billing', isOpen);
+      await page.getByRole('link', { name: /invoices/ }).click();
+      await timeline(page)
+        .getByRole('row', { name: /^billing joins/ })
+        .waitFor();
+      open();
+      await see(page, /nothing left to read/);
+
+      const audit = await join('audit', isOpen);
+      await see(page, /^audit has .* partitions?|^audit has no partitions/);
+      // Java clients tell why they leave; kafkajs does not.
+      const connection = await connectTo(broker.bootstrapServers);
+      const members = [{ memberId: audit.memberId, groupInstanceId: null, reason: 'the application is shut down' }];
+      await connection.send(leaveGroupRequest, leaveGroupResponse, 5, { groupId: 'invoices', members });
+      connection.close();
+      await see(page, /^audit (\w+ )?leaves: "the application is shut down"$/);
+
+      const press = (name: string): Promise<void> => page.getByRole('button', { name, exact: true }).click();
+      await press('Set offsets');
+      await see(page, /^Group invoices has \d active member/);
+      // Nothing can be set before its effect is shown. The open dialog notices that the members are gone.
+      const set = page.getByRole('dialog').getByRole('button', { name: 'Set offsets' });
+      expect(await set.isDisabled()).toBe(true);
+      await Promise.all([billing.consumer.disconnect(), audit.consumer.disconnect()]);
+      await see(page, '3 records will be read again.');
+      expect(await set.isDisabled()).toBe(false);
+      await page.getByLabel('Continue at').selectOption('an offset');
+      await page.getByLabel('Offset', { exact: true }).fill('1');
+      await page.getByRole('row', { name: 'orders 0 3 1 coffee' }).waitFor();
+      await set.click();
+      await see(page, /^Stopped, 2 records behind/);
+      expect(await page.getByRole('link', { name: '1', exact: true }).getAttribute('href')).toBe('/topics/orders/0/1');
+
+      await press('Delete');
+      await press('Delete the group');
+      await see(page, /--group first-group$/);
+      expect(page.errors).toEqual([]);
+    }, 180_000);
+
+    test('buttons rebalance a group, expire a member and compact a topic', async () => {
+      const records = ['old', 'new'].map((value) => ({ key: 'k', value }));
+      await broker.createTopic({ name: 'table', configs: { 'cleanup.policy': 'compact' }, records });
+      const connection = await connectTo(broker.bootstrapServers);
+      await joinAlone(connection, { groupId: 'workers', protocolType: 'connect' });
+      connection.close();
+      const page = await openPage(browser, `${broker.url}/groups/workers`);
+      page.setDefaultTimeout(PATIENCE_MS);
+      const confirm = async (button: string, action: string): Promise<void> => {
+        for (const name of [button, action]) await page.getByRole('button', { name, exact: true }).click();
+        await page.getByRole('dialog').waitFor({ state: 'detached' });
+      };
+      await confirm('Rebalance', 'Start the rebalance');
+      await see(page, /^Rebalancing, 1 member/);
+      await confirm('Expire a member', 'End its session');
+      await see(page, /^No members/);
+      await page.goto(`${broker.url}/topics/table`);
+      await confirm('Compact', 'Compact now');
+      expect(await broker.records('table')).toMatchObject([{ value: 'new' }]);
+      expect(page.errors).toEqual([]);
+    });
+
+    test('a share group shows its locks until the member has gone', async () => {
+      const queue = await busyQueue(broker.bootstrapServers);
+      const page = await openPage(browser, `${broker.url}/groups/jobs`);
+      page.setDefaultTimeout(PATIENCE_MS);
+      await see(page, /^Share group, .*1 member, 104 records behind/);
+      await page.getByRole('row', { name: 'jobs 0 1 104 98 6' }).waitFor();
+      await page.getByRole('row', { name: /^jobs 0 2-99 1 of 5 times locked by raw/ }).waitFor();
+      queue.close();
+      await page.getByRole('region', { name: 'Records in flight' }).waitFor({ state: 'detached' });
+      expect(page.errors).toEqual([]);
+    });
+  },
+);

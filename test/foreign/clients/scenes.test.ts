@@ -1,0 +1,51 @@
+/** Goal: with real applications, every front names the true cause in the same words, and a wait for a group loses no record. */
+import { describe, test } from 'vitest';
+import { type Library, NEEDED_PROGRAMS, type Protocol } from '../../scenes/applications.ts';
+import { playLive } from '../../scenes/fronts.ts';
+import { on, TOPIC } from '../../scenes/scene.ts';
+import { Stage } from '../../scenes/stage.ts';
+import { SCENES, sceneNamed } from '../../scenes/table.ts';
+import { isMissing } from '../../support/processes.ts';
+import { PATIENT } from '../../support/wait.ts';
+import { IS_WHOLE } from '../../support/whole.ts';
+
+/** These have the three libraries, both protocols, and one broker and three. */
+const FEW_SCENES = ['hangs-kafkajs', 'crashes-and-closes', 'killed-java', 'short-lived-admin-clients'];
+const ROUNDS = IS_WHOLE ? 10 : 3;
+const CLIENTS: [Library, Protocol][] = [
+  ['java', 'consumer'],
+  ['java', 'classic'],
+  ['librdkafka', 'consumer'],
+  ['librdkafka', 'classic'],
+  ['kafkajs', 'classic'],
+];
+
+describe.skipIf(isMissing(...NEEDED_PROGRAMS)).concurrent('real applications', { timeout: 400_000 }, () => {
+  test.for(IS_WHOLE ? SCENES : FEW_SCENES.map(sceneNamed))(
+    'every front is right about $name',
+    async (scene, { expect }) => {
+      expect(await playLive(scene)).toEqual([]);
+    },
+  );
+
+  test.for(CLIENTS)(
+    'a new group of %s (%s) at latest gets the record that follows the wait',
+    async ([library, protocol], { expect }) => {
+      const stage = await Stage.open(on(library, protocol, 1, 1));
+      try {
+        await stage.write(1);
+        for (let round = 1; round <= ROUNDS; round++) {
+          const group = `round-${round}`;
+          const application = stage.start({ 'group.id': group, 'auto.offset.reset': 'latest' });
+          await stage.kafka.waitForGroup(group, PATIENT);
+          await stage.kafka.produce(TOPIC, ['awaited']);
+          const [, offset] = await application.untilPrinted(/handled 0 (\d+)\n/);
+          expect(Number(offset)).toBe(round);
+          await stage.kill(application);
+        }
+      } finally {
+        await stage.end();
+      }
+    },
+  );
+});

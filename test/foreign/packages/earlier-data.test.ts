@@ -1,0 +1,291 @@
+/** Goal: today's package finds the data of every release in its default place, whole, and can write on. */
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { Kafka, logLevel } from 'kafkajs';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { type Build, buildRelease, RELEASES, releasesUpTo } from '../../releases/builds.ts';
+import {
+  type Check,
+  read,
+  writeCompactedTopic,
+  writeCutTopic,
+  writeOrders,
+  writeSchema,
+  writeShareGroup,
+  writeTransactions,
+} from '../../releases/data.ts';
+import { type Machine, onMachine } from '../../releases/harness.ts';
+import { installToday } from '../../releases/today.ts';
+import { freePort, removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { until } from '../../support/wait.ts';
+
+const SLOW = { timeout: 600_000 };
+const folder = temporaryFolder();
+let today: Build;
+const builds = new Map<string, Build>();
+beforeAll(async () => {
+  const releases = RELEASES.map(async (version) =>
+    builds.set(version, await buildRelease(version, { hasTypes: false })),
+  );
+  [today] = await Promise.all([installToday(folder), ...releases]);
+}, 1_200_000);
+afterAll(() => removeFolder(folder));
+
+/** Writes client settings for a SCRAM user, and returns the option that names them. */
+function scramLogin(machine: Machine, user: string, password: string, others: string): string {
+  const login = `org.apache.kafka.common.security.scram.ScramLoginModule required username="${user}" password="${password}";`;
+  machine.write(`${user}.properties`, `${others}\nsasl.mechanism=SCRAM-SHA-512\nsasl.jaas.config=${login}\n`);
+  return `--command-config ${user}.properties`;
+}
+
+/** Checks that the broker has `--like-kafka`. Such a broker answers the first request for a new topic with an error. */
+async function expectLikeKafka(machine: Machine): Promise<void> {
+  const kafka = new Kafka({
+    brokers: [machine.expand('$BROKER')],
+    logLevel: logLevel.NOTHING,
+    connectionTimeout: 60_000,
+  });
+  const producer = kafka.producer({ retry: { retries: 0 } });
+  await producer.connect();
+  try {
+    const sent = producer.send({ topic: 'unknown', messages: [{ value: 'first' }] });
+    await expect(sent).rejects.toThrow('does not host this topic-partition');
+  } finally {
+    await producer.disconnect();
+  }
+}
+
+describe.each(RELEASES)('data of %s', (version) => {
+  const upgrade = (name: string, use: (machine: Machine) => Promise<void>): void => {
+    test.concurrent(name, SLOW, () => onMachine(builds.get(version) as Build, use));
+  };
+
+  for (const [how, signal] of [
+    ['stopped', 'SIGTERM'],
+    ['killed', 'SIGKILL'],
+  ] as const) {
+    upgrade(`a broker that was ${how}`, async (machine) => {
+      const broker = await machine.serve('--override log.cleaner.backoff.ms=100');
+      const checks: Check[] = [
+        await writeOrders(machine, ['none', 'gzip', 'snappy', 'lz4', 'zstd']),
+        await writeCompactedTopic(machine),
+      ];
+      // A killed broker knows only the start offset of its last checkpoint, which is up to a minute old.
+      if (how === 'stopped') checks.push(await writeCutTopic(machine));
+      if (machine.isAtLeast('0.2.0'))
+        for (const write of [writeTransactions, writeShareGroup, writeSchema]) checks.push(await write(machine));
+      await broker.stop(signal);
+      machine.build = today;
+      await machine.serve();
+      for (const check of checks) await check();
+    });
+  }
+
+  upgrade('a broker with metadata.log.dir', async (machine) => {
+    const options = '--override log.dirs=data --override metadata.log.dir=metadata';
+    const broker = await machine.serve(options);
+    const check = await writeOrders(machine);
+    await broker.stop();
+    machine.build = today;
+    await machine.serve(options);
+    await check();
+  });
+
+  if (version === '0.2.0') {
+    upgrade('schemas in a topic that is not compacted', async (machine) => {
+      const broker = await machine.serve('--topic _schemas');
+      await writeSchema(machine);
+      await broker.stop();
+      machine.build = today;
+      await machine.serve(
+        '--override log.retention.ms=1 --override log.retention.check.interval.ms=1 --override log.initial.task.delay.ms=0',
+      );
+      expect(await machine.run('kafka-configs $AT --describe --topic _schemas')).toContain('cleanup.policy=compact');
+      expect(await machine.http('GET /subjects/items-value/versions/1')).toMatchObject({ id: 1 });
+    });
+  }
+
+  if (releasesUpTo({ name: version }).includes('0.3.0')) {
+    upgrade('a seeded broker with a context, and with partitions that have no folder yet', async (machine) => {
+      const seed = {
+        schemas: [{ subject: ':.shop:a', schema: '"string"' }],
+        topics: [
+          { name: 'wide', partitions: 1100, records: [{ value: 'first', partition: 1099 }] },
+          { name: 'filed', recordsFile: 'a.jsonl' },
+        ],
+      };
+      machine.write('a.jsonl', '{"value":"line"}');
+      machine.write('seed.json', JSON.stringify(seed));
+      const broker = await machine.serve('--seed seed.json');
+      expect(readdirSync(machine.expand('$DATA')).length).toBeLessThan(1100);
+      await broker.stop();
+      machine.build = today;
+      await machine.serve('--seed seed.json --allow-control');
+      const path = '/ottla/v1/topics/wide/records';
+      await machine.http(`POST ${path}`, { body: { records: [{ value: 'new', partition: 1098 }] } });
+      expect(await machine.http(`GET ${path}`)).toMatchObject({ records: [{ value: 'first' }, { value: 'new' }] });
+      await machine.http('POST /ottla/v1/clear', { body: { reseed: true } });
+      expect(await machine.http(`GET ${path}`)).toMatchObject({ records: [{ value: 'first', offset: 1 }] });
+      expect(await machine.http('GET /ottla/v1/topics/filed/records')).toMatchObject({
+        records: [{ value: 'line', offset: 1 }],
+      });
+      expect(await machine.http('GET /contexts/.shop/subjects/a/versions')).toEqual([1]);
+    });
+  }
+
+  if (releasesUpTo({ name: version }).includes('0.4.0')) {
+    upgrade('a remembered state, and seeds that came one after another', async (machine) => {
+      const options = '--allow-control';
+      const broker = await machine.serve(options);
+      const seed = (name: string) => {
+        const text = `topics: [{ name: ${name}, configs: { retention.ms: -1 }, recordsFile: a.jsonl }]`;
+        return machine.http('POST /ottla/v1/seed', {
+          body: { source: { text, files: { 'a.jsonl': '{"value":"a"}' } } },
+        });
+      };
+      const remember = async () => (await machine.http<{ state: string }>('POST /ottla/v1/states', { body: {} })).state;
+      const restore = (state: string) => machine.http(`POST /ottla/v1/states/${state}/restore`, { body: {} });
+      const empty = await remember();
+      machine.write('held.jsonl', '{"value":"held"}');
+      const held = {
+        schemas: [{ subject: 'held-key', schema: '"string"' }],
+        topics: [{ name: 'held', partitions: 2, recordsFile: 'held.jsonl' }],
+        groups: [{ id: 'audit', offsets: { held: 'latest' } }],
+      };
+      machine.write('held.json', JSON.stringify(held));
+      await machine.run('ottla seed held.json $AT');
+      await machine.http('POST /ottla/v1/faults', { body: { api: 'EndTxn', transactionalId: 'pay', error: '16' } });
+      const state = await remember();
+      // Afterwards only the state needs the copies of its seed, and the registry has retired the schema.
+      await restore(empty);
+      const names = ['first', 'second', 'third'];
+      for (const name of names) await seed(name);
+      expect(readFileSync(machine.expand('$DATA/ottla-seeds.json'), 'utf8')).toContain('\n{"like":');
+      await broker.stop();
+      machine.write('held.jsonl', '{"value":"changed"}');
+
+      machine.build = today;
+      await machine.serve(options);
+      await machine.http('POST /ottla/v1/clear', { body: { reseed: true } });
+      for (const name of names)
+        expect(await machine.http(`GET /ottla/v1/topics/${name}/records`)).toMatchObject({
+          records: [{ value: 'a', offset: 1 }],
+        });
+      expect(await machine.http('GET /schemas/ids/1')).toMatchObject({ schema: '"string"' });
+      expect(await restore(state)).toEqual({ notes: [] });
+      expect(await machine.http('GET /ottla/v1/topics')).toEqual({ topics: ['held'] });
+      expect(await machine.http('GET /ottla/v1/topics/held/records')).toMatchObject({ records: [{ value: 'held' }] });
+      expect(await machine.http('GET /subjects/held-key/versions/latest')).toMatchObject({ id: 1 });
+      expect(await machine.http('GET /ottla/v1/faults')).toMatchObject({ faults: [{ transactionalId: 'pay' }] });
+      await machine.http('GET /ottla/v1/groups/audit?lag=0&timeoutMs=60000');
+    });
+
+    upgrade('a cluster with --like-kafka, whose node has not yet got its lost records back', async (machine) => {
+      const cluster = join(machine.cwd, 'cluster');
+      const control = (words: string) => machine.run(`ottla cluster ${words} --data-dir cluster`);
+      machine.write('seed.json', JSON.stringify({ topics: [{ name: 'orders', records: ['kept'] }] }));
+      const { bootstrapServers } = await machine.json<{ bootstrapServers: string }>(
+        'ottla cluster start --brokers 2 --port 0 --like-kafka --seed seed.json --data-dir cluster --detach --output json',
+      );
+      machine.values['BROKER'] = bootstrapServers.split(',')[0] ?? '';
+      await control('stop');
+      removeFolder(join(cluster, 'node-1/data/orders-0'));
+      await control('start 1');
+      await until('the loss is stored', () => existsSync(join(cluster, 'node-1/data/lost-offset-checkpoint')), 60_000);
+      await control('stop');
+
+      machine.build = today;
+      await control('start 1');
+      const { findings } = await machine.http<{ findings: { rule: string }[] }>('GET /ottla/v1/doctor');
+      expect(findings.map(({ rule }) => rule)).toContain('records-lost');
+      await control('start --detach');
+      expect(await read(machine, 'orders', 1)).toMatchObject([{ offset: 0, value: 'kept' }]);
+      await expectLikeKafka(machine);
+    });
+  }
+
+  upgrade('a secured broker', async (machine) => {
+    // 0.1.0 stores users and quotas, but has no logins, TLS or ACLs.
+    const isSecured = machine.isAtLeast('0.2.0');
+    const options = '--user admin:secret --tls --acls --override delegation.token.secret.key=key';
+    const useAdmin = (): string => {
+      machine.env['OTTLA_COMMAND_CONFIG'] = machine.expand('$DATA/client.properties');
+      return readFileSync(machine.env['OTTLA_COMMAND_CONFIG'], 'utf8');
+    };
+    const broker = await machine.serve(isSecured ? options : '');
+    const oldSettings = isSecured ? useAdmin() : undefined;
+    const check = await writeOrders(machine);
+    for (const config of ['SCRAM-SHA-512=[password=secret2]', 'producer_byte_rate=1000000'])
+      await machine.run(`kafka-configs $AT --alter --user shop --add-config ${config}`);
+    const allow = 'kafka-acls $AT --add --allow-principal User:shop --operation Read --topic orders';
+    const tokens = 'kafka-delegation-tokens $AT --command-config $DATA/client.properties --output json';
+    if (isSecured) await machine.run(allow);
+    const token = isSecured ? await machine.run(`${tokens} --create --max-life-time-period -1`) : undefined;
+    const authority = isSecured ? readFileSync(machine.expand('$DATA/ottla-ca.pem'), 'utf8') : undefined;
+    await broker.stop();
+
+    machine.build = today;
+    await machine.serve(options);
+    const settings = useAdmin();
+    await check();
+    expect(await machine.run('kafka-configs $AT --describe --user shop')).toContain('producer_byte_rate=1000000');
+    if (token === undefined) await machine.run(allow);
+    else {
+      expect(readFileSync(machine.expand('$DATA/ottla-ca.pem'), 'utf8')).toBe(authority);
+      expect(await machine.run(`${tokens} --describe`)).toContain(/"tokenId": ?"([^"]+)"/i.exec(token)?.[1]);
+    }
+    const shop = scramLogin(machine, 'shop', 'secret2', oldSettings ?? settings);
+    expect(await read(machine, 'orders', 1, shop)).toMatchObject([{ key: 'of-none' }]);
+    expect((await machine.attempt(`kafka-topics $AT ${shop} --delete --topic orders`)).code).toBe(1);
+  });
+
+  upgrade('a cluster of three', async (machine) => {
+    type Started = { clusterId: string; bootstrapServers: string; containers?: object };
+    const start = 'ottla cluster start --detach --output json';
+    const security = machine.isAtLeast('0.2.0') ? '--user admin:secret --tls' : '';
+    const kept = machine.isAtLeast('0.3.0') ? '--containers-port 0' : '';
+    const started = await machine.json<Started>(`${start} --port ${await freePort()} ${security} ${kept}`);
+    const { clusterId, bootstrapServers, containers } = started;
+    machine.values['BROKER'] = bootstrapServers;
+    if (security !== '')
+      machine.env['OTTLA_COMMAND_CONFIG'] = `${machine.env['HOME']}/.local/share/ottla/cluster/client.properties`;
+    const check = await writeOrders(machine);
+    // The nodes of the release still run at the upgrade.
+    machine.build = today;
+    await machine.run('ottla cluster stop');
+    expect((await machine.attempt('ottla ready $AT')).code).toBe(1);
+    const restarted = await machine.json<Started>(start);
+    expect(restarted).toMatchObject({ clusterId, bootstrapServers, nodes: [{}, {}, {}] });
+    expect(restarted.containers).toEqual(containers);
+    await check();
+  });
+
+  upgrade('a compose project, whose file changes with the upgrade', async (machine) => {
+    const port = await freePort();
+    machine.values['BROKER'] = `localhost:${port}`;
+    const writeFile = (tag: string): void => {
+      const environment = {
+        KAFKA_BROKER_ID: 7,
+        KAFKA_ZOOKEEPER_CONNECT: 'zookeeper:2181',
+        KAFKA_ADVERTISED_LISTENERS: `PLAINTEXT://localhost:${port}`,
+      };
+      const kafka = {
+        image: `confluentinc/cp-kafka:${tag}`,
+        ports: [`${port}:${port}`],
+        environment,
+        volumes: ['data:/var/lib/kafka/data'],
+      };
+      const services = { zookeeper: { image: `confluentinc/cp-zookeeper:${tag}` }, kafka };
+      machine.write('compose.yaml', JSON.stringify({ services, volumes: { data: {} } }));
+    };
+    writeFile('7.6.0');
+    await machine.run('ottla compose up -d');
+    const check = await writeOrders(machine);
+    await machine.run('ottla compose down');
+    machine.build = today;
+    writeFile('7.6.1');
+    await machine.run('ottla compose up -d');
+    await check();
+    expect(await machine.json('ottla compose --output json ls')).toMatchObject([{ name: 'shop', running: 1 }]);
+  });
+});

@@ -1,0 +1,51 @@
+/** Goal: an identity proves its own process and no other, and an unknown answer is never a proof. */
+import { createHash } from 'node:crypto';
+import { existsSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, test } from 'vitest';
+import { systemClock } from '../../../src/base/clock.ts';
+import {
+  findProcess,
+  identifySelf,
+  isSameProcess,
+  seenAt,
+} from '../../../src/base/system/processes/process-identity.ts';
+import { markText } from '../../../src/base/system/processes/process-mark.ts';
+import { withLauncherLock } from '../../../src/cluster/processes/launcher-lock.ts';
+import { removeFolder, temporaryFolder } from '../../support/processes.ts';
+
+const folder = temporaryFolder();
+afterAll(() => removeFolder(folder));
+const { pid } = process;
+
+test('a process proves itself; an identity without a start proves nothing and rules nothing out', () => {
+  expect(isSameProcess(identifySelf())).toBe(true);
+  expect(findProcess({ pid, startedAt: '' })?.isProven).toBe(false);
+});
+
+test.each([0, -1, -pid, 1.5, 2 ** 32 + pid])('%d is the id of no process', (id) => {
+  for (const startedAt of ['', identifySelf().startedAt]) expect(findProcess({ pid: id, startedAt })).toBeUndefined();
+});
+
+test('a process that started after the time of an identity is another one', () => {
+  expect(findProcess(seenAt(pid, Date.now()))).toBeDefined();
+  expect(isSameProcess(seenAt(pid, performance.timeOrigin - 3_600_000))).toBe(false);
+});
+
+test('a mark that is missing, or that nobody keeps open, belongs to no process', () => {
+  const path = join(folder, `ottla-process-${crypto.randomUUID()}`);
+  expect(findProcess({ pid, startedAt: markText(pid, path) })).toBeUndefined();
+  writeFileSync(path, '');
+  expect(findProcess({ pid, startedAt: markText(pid, path) })).toBeUndefined();
+});
+
+test('the lock of a launcher that is not proven to run does not hold up the next one', async () => {
+  const name = createHash('sha256').update(folder).digest('hex').slice(0, 16);
+  const path = join(tmpdir(), `ottla-cluster-${name}.lock`);
+  writeFileSync(path, JSON.stringify({ pid, startedAt: '' }));
+  let waits = 0;
+  const isLocked = async (): Promise<boolean> => existsSync(path);
+  expect(await withLauncherLock(folder, systemClock, () => ++waits > 1, isLocked)).toBe(true);
+  expect(existsSync(path)).toBe(false);
+});

@@ -1,0 +1,124 @@
+/** Goal: a single broker on a full disk serves its records, starts again, and lets a user delete a topic to get room back. */
+import { readdirSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { type FileSystem, nodeFileSystem } from '../../../../src/base/system/files/file-system.ts';
+import { BrokerServer } from '../../../../src/broker/broker-server.ts';
+import { deleteTopicsRequest, deleteTopicsResponse } from '../../../../src/protocol/messages/20-delete-topics.ts';
+import { removeFolder, temporaryFolder } from '../../../support/processes.ts';
+import { connectTo, type KafkaConnection, produceBatch, readAll } from '../../../support/raw-client.ts';
+import { until } from '../../../support/wait.ts';
+
+const TOTAL_BYTES = 4_000_000;
+let folder: string;
+/** The bytes that other programs have on the disk. */
+let otherBytes: number;
+let broker: BrokerServer;
+let connection: KafkaConnection;
+let lines: string[];
+beforeEach(() => {
+  folder = temporaryFolder();
+  otherBytes = 0;
+  lines = [];
+});
+afterEach(async () => {
+  await stop();
+  removeFolder(folder);
+});
+
+function usableBytes(): number {
+  const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).map((name) => statSync(join(folder, name)));
+  return files.reduce(
+    (left, file) => left - (file.isFile() ? Math.min(file.size, file.blocks * 512) : 0),
+    TOTAL_BYTES - otherBytes,
+  );
+}
+
+function needs(sizeBytes: number): void {
+  if (sizeBytes > usableBytes()) throw Object.assign(new Error('ENOSPC: no space left on device'), { code: 'ENOSPC' });
+}
+
+const smallDisk: FileSystem = {
+  ...nodeFileSystem,
+  open(path, mode) {
+    const file = nodeFileSystem.open(path, mode);
+    const write = file.write.bind(file);
+    file.write = (chunks, position) => {
+      needs(chunks.reduce((end, { length }) => end + length, position) - file.sizeBytes());
+      return write(chunks, position);
+    };
+    return file;
+  },
+  writeFileAtomically(path, data, fileMode) {
+    needs(data.length);
+    nodeFileSystem.writeFileAtomically(path, data, fileMode);
+  },
+};
+
+async function start(): Promise<void> {
+  const note = (line: string): void => void lines.push(line);
+  broker = await BrokerServer.start({
+    properties: new Map(
+      Object.entries({
+        listeners: 'PLAINTEXT://127.0.0.1:0',
+        'log.dirs': folder,
+        'metadata.max.idle.interval.ms': '5',
+      }),
+    ),
+    topics: [{ name: 'big' }, { name: 'small' }],
+    environment: {
+      fileSystem: smallDisk,
+      diskSpace: () => ({ totalBytes: TOTAL_BYTES, usableBytes: usableBytes() }),
+      logger: { info: () => {}, warn: note, error: note },
+    },
+  });
+  connection = await connectTo(broker.bootstrapServers);
+}
+
+async function stop(): Promise<void> {
+  connection.close();
+  await broker.close();
+}
+
+const isStored = (topic: string, value: string): Promise<boolean> =>
+  produceBatch(connection, topic, 0, [value]).then(
+    () => true,
+    () => false,
+  );
+
+async function fillDisk(): Promise<void> {
+  await until('the first record is stored', async () => (await isStored('small', 'kept')) || undefined);
+  while (await isStored('big', 'x'.repeat(400_000)));
+}
+
+async function expectRoomAfterDeletion(): Promise<void> {
+  expect(await isStored('small', 'refused')).toBe(false);
+  expect(await readAll(connection, 'small', 0)).toEqual(['kept']);
+  const { responses } = await connection.send(deleteTopicsRequest, deleteTopicsResponse, 5, {
+    topicNames: ['big'],
+    timeoutMs: 30_000,
+  });
+  expect(responses).toMatchObject([{ errorCode: 0 }]);
+  await until('records are taken again', async () => (await isStored('small', 'later')) || undefined);
+  expect(await readAll(connection, 'small', 0)).toEqual(['kept', 'later']);
+  expect(lines.join('\n')).not.toContain('cannot go on');
+}
+
+test('a running broker lives on', async () => {
+  await start();
+  await fillDisk();
+  otherBytes = usableBytes();
+  await until('the reserve is used', () => lines.find((line) => line.includes('is full: new records are refused')));
+  await expectRoomAfterDeletion();
+});
+
+test('a broker starts on a disk that became full while it was stopped, and once more', async () => {
+  await start();
+  await fillDisk();
+  await stop();
+  otherBytes = usableBytes();
+  await start();
+  await stop();
+  await start();
+  await expectRoomAfterDeletion();
+});

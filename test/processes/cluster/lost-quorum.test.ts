@@ -1,0 +1,94 @@
+/** Goal: when the quorum is lost, status views wait for an election, and Ctrl-C works during that wait. */
+
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { type Clock, systemClock } from '../../../src/base/clock.ts';
+import { systemRandom } from '../../../src/base/random.ts';
+import { nodeFileSystem } from '../../../src/base/system/files/file-system.ts';
+import { Cluster, type ClusterEnvironment } from '../../../src/cluster/cluster.ts';
+import { ottlaCommand } from '../../../src/cluster/processes/ottla-command.ts';
+import type { VerbContext } from '../../../src/tools/ottla/cluster/command.ts';
+import { superviseInForeground } from '../../../src/tools/ottla/cluster/supervise.ts';
+import { status } from '../../../src/tools/ottla/cluster/verbs.ts';
+import { removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { TestIo } from '../../support/tool-io.ts';
+import { until } from '../../support/wait.ts';
+
+/** A terminal that counts the timers that are still running. */
+class TerminalIo extends TestIo {
+  override readonly terminal = { stdin: true, stdout: true, stderr: true };
+  override readonly clock: Clock = {
+    ...systemClock,
+    schedule: (delayMs, run, isBackground) => {
+      this.pendingDelays++;
+      const passed = (): void => {
+        this.pendingDelays--;
+        run();
+      };
+      return systemClock.schedule(delayMs, passed, isBackground);
+    },
+  };
+  pendingDelays = 0;
+}
+
+const environment: ClusterEnvironment = {
+  fileSystem: nodeFileSystem,
+  clock: systemClock,
+  random: systemRandom,
+  command: ottlaCommand(),
+  endsWithUs: true,
+};
+/** Well below the two seconds that a view waits for an election. */
+const SOON_MS = 1000;
+
+let folder: string;
+let cluster: Cluster;
+let io: TerminalIo;
+let context: VerbContext;
+beforeEach(async () => {
+  folder = temporaryFolder();
+  io = new TerminalIo();
+  const directory = join(folder, 'cluster');
+  cluster = await Cluster.create(directory, { brokers: 1, controllers: 1, port: 0 }, environment);
+  context = { io, environment, directory, isOfExec: false, output: 'text', open: () => cluster };
+  await cluster.start();
+});
+afterEach(async () => {
+  await cluster.purge();
+  removeFolder(folder);
+});
+
+/** Resolves when a view is being built that will wait for an election. */
+async function untilViewWaits(): Promise<void> {
+  await until('a view tells of it', () => io.stdout.text.includes('No broker knows an active controller'));
+  await until('the next view is made', () => io.pendingDelays === 0);
+}
+
+test('Ctrl-C stops a cluster in the foreground while its view waits', async () => {
+  const running = superviseInForeground(cluster, context);
+  await cluster.process(2).kill();
+  await untilViewWaits();
+  io.interrupt('SIGINT');
+  await until('it stops', () => io.stderr.text.includes('ottla cluster: stopping ...'), SOON_MS);
+  expect(await running).toBe(0);
+  expect(cluster.runningIds()).toEqual([]);
+});
+
+test('Ctrl-C ends a repeated status while it waits', async () => {
+  await cluster.process(2).kill();
+  let exitCode: number | undefined;
+  const running = status(context, true).then((code) => {
+    exitCode = code;
+  });
+  await untilViewWaits();
+  io.interrupt('SIGINT');
+  await until('it ends', () => exitCode !== undefined, SOON_MS);
+  await running;
+  expect(exitCode).toBe(0);
+});
+
+test('a single status does not handle Ctrl-C itself, so the signal ends the process', async () => {
+  const running = status(context, false);
+  expect(io.isInterruptible).toBe(false);
+  expect(await running).toBe(0);
+});

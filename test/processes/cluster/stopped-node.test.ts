@@ -1,0 +1,136 @@
+/** Goal: advice about a stopped node of a local cluster names it and the way back, and never leads to a broker that takes its port. */
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { systemClock } from '../../../src/base/clock.ts';
+import { runNamed } from '../../../src/tools/main.ts';
+import { protocolAt } from '../../../src/tools/shared/connection/port-protocol.ts';
+import { nodeOnPort } from '../../../src/tools/shared/local-nodes/running-nodes.ts';
+import type { StartedCluster } from '../../support/clusters.ts';
+import { BackgroundProcess, ottla, removeFolder, repository, serve, temporaryFolder } from '../../support/processes.ts';
+import { TestIo } from '../../support/tool-io.ts';
+import { until } from '../../support/wait.ts';
+
+const folder = temporaryFolder();
+const env = { XDG_DATA_HOME: folder, LOCALAPPDATA: folder, TMPDIR: folder };
+let addresses: string[];
+/** Reads a topic whose only replica is on node 1, from before the death of that node. */
+let reader: ReturnType<typeof start>;
+
+const cluster = (...args: string[]) => ottla('ottla', ['cluster', ...args], { env, timeoutMs: 120_000 });
+
+beforeAll(async () => {
+  const { stdout } = await cluster('start', '--detach', '--port', '0', '--output', 'json');
+  addresses = (JSON.parse(stdout) as StartedCluster).bootstrapServers.split(',');
+  await start(`kafka-topics --create --topic lonely --replica-assignment 1 --bootstrap-server ${addresses[0]}`).ended;
+  await until('node 1 leads', async () => (await askNodeOne('consume lonely --exit')).includes('0 records\n'));
+  reader = start(`consume lonely --bootstrap-server ${addresses[0]}`);
+  await until('the reader has begun', () => reader.io.stderr.text.includes('lonely: '));
+  await cluster('kill', '1');
+}, 180_000);
+afterAll(async () => {
+  reader.io.interrupt('SIGINT');
+  await reader.ended;
+  await cluster('purge', '--yes');
+  removeFolder(folder);
+});
+
+function start(line: string, variables: Record<string, string> = env, isStdoutShown = true) {
+  const terminal = { stdin: false, stdout: isStdoutShown, stderr: true };
+  const io = Object.assign(new TestIo(), { env: variables, terminal, calledAs: 'ottla' });
+  const ended = runNamed('ottla', line.split(' '), io).then(() => io.stdout.text + io.stderr.text);
+  return { io, ended };
+}
+
+const portOf = (index: number): number => Number(addresses[index]?.split(':')[1]);
+
+const askNodeOne = (line: string, variables?: Record<string, string>) =>
+  start(`${line} --bootstrap-server ${addresses[0]}`, variables).ended;
+
+test.each(['topics', 'produce orders', 'ready', 'doctor'])('ottla %s names the node and the way back', async (line) => {
+  const text = await askNodeOne(line);
+  for (const part of ['node 1 of your cluster is stopped', addresses.slice(1).join(','), 'ottla cluster start 1\n'])
+    expect(text).toContain(part);
+  expect(text).not.toMatch(/ottla serve|does not run/);
+});
+
+test("Kafka's tools say so, too", async () => {
+  const { io, ended } = start(`kafka-console-consumer --topic orders --bootstrap-server ${addresses[0]}`);
+  await until('the advice', () => io.stderr.text.includes('ottla cluster start 1\n')).finally(() =>
+    io.interrupt('SIGINT'),
+  );
+  expect(await ended).not.toContain('ottla serve');
+});
+
+test('ottla consume says that its broker is gone and that a partition has no leader, also at its start', async () => {
+  const way = 'node 1 of your cluster is stopped; to start it again: ottla cluster start 1\n';
+  const noLeader = `ottla consume: lonely-0 has no leader; waiting for one\n  ${way}`;
+  const script = Object.assign(new TestIo(), { env });
+  const ended = runNamed('ottla', ['consume', 'lonely', '--exit', '-b', `${addresses[1]}`], script);
+  await until('both say so', () => [reader.io, script].every(({ stderr }) => stderr.text.includes(noLeader))).finally(
+    () => script.interrupt('SIGINT'),
+  );
+  await ended;
+  expect(script.stdout.text).toBe('');
+  await until('the node is named', () => reader.io.stderr.text.includes(`\n${way}`));
+});
+
+test('a node is not taken for a web server, although it answers HTTP', async () => {
+  const stranger = { clock: systemClock, env: { TMPDIR: join(folder, 'other') } };
+  expect(await until('an answer', () => protocolAt('localhost', portOf(1), stranger))).toBe('HTTP');
+  expect(await protocolAt('localhost', portOf(1), { clock: systemClock, env })).toBeUndefined();
+});
+
+test('the command names the folder of a cluster that is not the default one', async () => {
+  const other = join(folder, 'other');
+  const text = await askNodeOne('topics', { ...env, XDG_DATA_HOME: other, LOCALAPPDATA: other });
+  expect(text).toMatch(/ottla cluster start 1 --data-dir \S*cluster"?\n/);
+});
+
+test('serve warns before it takes the port, and the start of the node names that process', async () => {
+  const broker = await serve(['--port', `${portOf(0)}`], { env });
+  try {
+    await until('the warning', () =>
+      /node 1 of your cluster is stopped.*ottla cluster start 1/s.test(broker.process.stderr),
+    );
+    const refusal = await start('cluster start 1').ended;
+    expect(refusal).toContain(`is in use by ottla serve (process ${broker.ready.pid}).\nStop it with Ctrl-C`);
+    expect(refusal + (await start('cluster start').ended)).not.toContain('--port');
+  } finally {
+    await broker.stop();
+  }
+});
+
+test('the live view shows the present, with a page that answers; a start says that it waits for a quorum', async () => {
+  const { io, ended } = start('cluster status --watch');
+  const untilShown = async (text: string): Promise<string> => {
+    const screen = (): string => io.stdout.chunks.at(-1)?.toString() ?? '';
+    return until(`the view shows ${text}`, () => (screen().includes(text) ? screen() : undefined));
+  };
+  try {
+    const broken = await untilShown('ottla cluster start 1');
+    expect(broken).toContain(`open http://${addresses[1]}`);
+    expect(broken).not.toContain('cluster kill');
+
+    await cluster('kill', '2');
+    expect(await askNodeOne('topics')).toMatch(/stopped\.\nTo start it, run: ottla cluster start 1\n$/);
+    await cluster('kill', '3');
+    expect(await askNodeOne('topics')).toMatch(/your cluster is stopped\.\nTo start it, run: ottla cluster start\n$/);
+    const first = new BackgroundProcess(process.execPath, [join(repository, 'bin/ottla'), 'cluster', 'start', '1'], {
+      env,
+    });
+    await until('the notice', () => /node 1 waits for a quorum.*\n.*ottla cluster start 2\n/.test(first.stderr));
+    await until('the node waits', () => nodeOnPort(portOf(0), env));
+    const piped = start(`kafka-topics --list --bootstrap-server ${addresses[0]}`, env, false);
+    await until('a tool says so', () => piped.io.stderr.text.includes('is starting, and needs its controllers'));
+    expect((await cluster('start', '2')).stderr).not.toContain('quorum');
+    await Promise.all([cluster('start', '3'), first.untilPrinted(/node 1 started/), piped.ended]);
+
+    const whole = await untilShown('try: ottla cluster kill 2');
+    expect(whole).toContain(`open http://${addresses[0]}`);
+    expect(whole).not.toContain('ended');
+    await until('the reader goes on', () => reader.io.stderr.text.includes('all partitions have a leader again\n'));
+  } finally {
+    io.interrupt('SIGINT');
+    await ended;
+  }
+}, 180_000);

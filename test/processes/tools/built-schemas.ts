@@ -1,0 +1,24 @@
+/** A program for start-up.test.ts. It prints the schemas that a new process builds, because other tests have built most of them. */
+import { join } from 'node:path';
+import { api } from '../../../src/library.ts';
+import { metadataRequest, metadataResponse } from '../../../src/protocol/messages/03-metadata.ts';
+import { loadTool, toolNames } from '../../../src/tools/tools.ts';
+import { allSchemas, kafkaName } from '../../protocol/all-schemas.ts';
+import { removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { connectTo } from '../../support/raw-client.ts';
+
+const builtSchemas = (): string[] => allSchemas.filter((schema) => schema.isBuilt).map(kafkaName);
+
+for (const name of toolNames()) await loadTool(name);
+const afterLoading = builtSchemas();
+
+const folder = temporaryFolder();
+const broker = await api.startBroker({ dataDir: join(folder, 'data') });
+const connection = await connectTo(broker.bootstrapServers);
+await connection.send(metadataRequest, metadataResponse, 9, { topics: [] });
+connection.close();
+const afterMetadata = builtSchemas();
+await broker.close();
+removeFolder(folder);
+
+console.log(JSON.stringify({ all: allSchemas.length, afterLoading, afterMetadata }));

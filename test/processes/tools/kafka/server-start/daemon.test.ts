@@ -1,0 +1,69 @@
+/** Goal: `kafka-server-start -daemon` leaves a node running, says at once why one cannot start, and kafka-server-stop ends it. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { tool as start } from '../../../../../src/tools/kafka/server-start/command.ts';
+import { tool as stop } from '../../../../../src/tools/kafka/server-stop/command.ts';
+import { isListening } from '../../../../../src/tools/shared/local-nodes/local-broker.ts';
+import { runningNodes } from '../../../../../src/tools/shared/local-nodes/running-nodes.ts';
+import { freePort, ottla, removeFolder, temporaryFolder } from '../../../../support/processes.ts';
+import { runCaptured } from '../../../../support/tool-io.ts';
+
+let folder: string;
+let env: NodeJS.ProcessEnv;
+let port: number;
+beforeEach(async () => {
+  folder = temporaryFolder();
+  env = { ...process.env, XDG_DATA_HOME: folder, LOCALAPPDATA: folder, TMPDIR: folder, LOG_DIR: undefined };
+  port = await freePort();
+});
+afterEach(async () => {
+  await runCaptured(stop, [], { env });
+  removeFolder(folder);
+});
+
+function properties(...more: string[]): string {
+  const path = join(folder, 'server.properties');
+  const lines = [`listeners=PLAINTEXT://127.0.0.1:${port}`, `log.dirs=${join(folder, 'data').replaceAll('\\', '/')}`];
+  writeFileSync(path, [...lines, ...more].join('\n'));
+  return path;
+}
+
+const logOf = (stderr: string): string => readFileSync(/^Its log: (.*)$/m.exec(stderr)?.[1] ?? '', 'utf8');
+
+test('the broker is ready when the script returns, and runs until kafka-server-stop', async () => {
+  const wrongAddress = `advertised.listeners=PLAINTEXT://127.0.0.1:${await freePort()}`;
+  const args = ['-daemon', properties(), '--override', wrongAddress];
+  const { code, stdout, stderr } = await ottla('kafka-server-start.sh', args, { env });
+  expect([code, stdout], stderr).toEqual([0, '']);
+  expect(stderr).toMatch(/this address cannot be reached from here.*node 1 is ready on /s);
+  expect(logOf(stderr)).toContain('"event":"ready"');
+  expect(await isListening('127.0.0.1', port)).toBe(true);
+  expect((await runCaptured(stop, [], { env })).code).toBe(0);
+  expect(await isListening('127.0.0.1', port)).toBe(false);
+});
+
+test('a failed start shows its cause before the warnings, also in the foreground', async () => {
+  const file = properties('no.such.property=1', 'num.partitions=many');
+  const failure = /^kafka-server-start: [^\n]*num\.partitions.*no\.such\.property/s;
+  const daemon = await runCaptured(start, ['-daemon', file], { env: { ...env, LOG_DIR: 'logs' }, cwd: folder });
+  expect(daemon).toEqual({ code: 1, stdout: '', stderr: expect.stringMatching(failure) });
+  expect(daemon.stderr).toContain(join(folder, 'logs', 'kafkaServer.out'));
+  expect(logOf(daemon.stderr)).toContain('num.partitions');
+  expect((await runCaptured(start, [file], { env, terminal: true })).stderr).toMatch(failure);
+});
+
+test('a node that waits for other controllers does not hold the script up, and can be stopped', async () => {
+  const voters = [await freePort(), await freePort(), await freePort()];
+  const file = properties(
+    ...['node.id=1', 'process.roles=broker,controller', 'controller.listener.names=CONTROLLER'],
+    `listeners=PLAINTEXT://127.0.0.1:${port},CONTROLLER://127.0.0.1:${voters[0]}`,
+    `controller.quorum.voters=${voters.map((voter, i) => `${i + 1}@127.0.0.1:${voter}`).join(',')}`,
+  );
+  await ottla('kafka-storage', ['format', '-c', file, '-t', 'MkU3OEVBNTcwNTJENDM2Qg'], { env });
+  const { code, stderr } = await runCaptured(start, ['-daemon', file], { env });
+  expect([code, stderr]).toEqual([0, expect.stringContaining('waits for its controllers')]);
+  expect(runningNodes(env)).toEqual([]);
+  expect((await runCaptured(stop, ['--node-id=1'], { env })).code).toBe(0);
+  expect(await isListening('127.0.0.1', port)).toBe(false);
+});

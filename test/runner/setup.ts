@@ -1,0 +1,28 @@
+/** Runs before each test file. */
+import { setImmediate } from 'node:timers';
+import { afterAll, afterEach } from 'vitest';
+import { systemClock } from '../../src/base/clock.ts';
+import { ownTimeClock } from './own-time.ts';
+
+// All time limits of the product come from this clock. It outlasts a test file, and is replaced only once.
+if (!('isOwnTime' in systemClock)) Object.assign(systemClock, ownTimeClock({ ...systemClock }), { isOwnTime: true });
+
+// vitest keeps 100 frames of each error, and some tests cause errors by the ten thousand.
+Error.stackTraceLimit = 20;
+
+// With NODE_EXTRA_CA_CERTS, each start of Node reads all root certificates, which takes longer than most tools do. Only the
+// programs that fetch packages get it back (`forRegistry`).
+if (process.env['NODE_EXTRA_CA_CERTS'] !== undefined) {
+  process.env['REGISTRY_CA_CERTS'] = process.env['NODE_EXTRA_CA_CERTS'];
+  delete process.env['NODE_EXTRA_CA_CERTS'];
+}
+
+// The next file runs in the same process, and must not inherit variables.
+const variables = { ...process.env };
+afterAll(() => {
+  for (const name of Object.keys(process.env)) if (!(name in variables)) delete process.env[name];
+  Object.assign(process.env, variables);
+});
+
+// Synchronous tests never let the event loop turn. After a minute of them, vitest takes its own messages for lost.
+afterEach(() => new Promise<void>((resolve) => setImmediate(resolve)));

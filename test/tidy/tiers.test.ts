@@ -1,0 +1,30 @@
+/** Goal: the path of each test file tells the truth about what it needs. test/runner/one-process.ts also watches the first tier. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { repository } from '../support/processes.ts';
+import { projectFiles } from '../support/project-files.ts';
+
+const FILES = projectFiles().filter((path) => /^test\/.*\.test\.ts$/.test(path));
+const having = (pattern: RegExp): string[] =>
+  FILES.filter((path) => pattern.test(readFileSync(join(repository, path), 'utf8')));
+
+test('only isolated files replace or reload modules, because that has no effect on the compiled sources', () => {
+  const replacing = having(/\bvi\.(?:mock|doMock|resetModules)\(/);
+  expect(replacing.length).toBeGreaterThan(0);
+  expect(replacing.filter((path) => !path.endsWith('.isolated.test.ts') || path.startsWith('test/foreign/'))).toEqual(
+    [],
+  );
+});
+
+test('no file of the first tier imports the module for processes, or needs another program', () => {
+  const starting = having(/'node:child_proces[s]'|\bisMissing\(/);
+  expect(starting.length).toBeGreaterThan(0);
+  expect(starting.filter((path) => !/^test\/(?:processes|foreign)\//.test(path))).toEqual([]);
+});
+
+test('only the third tier runs Apache Kafka or a browser', () => {
+  const foreign = having(/\b(?:apacheKafk[a]|KafkaNod[e]|runJav[a]|startBrowse[r])\b/);
+  expect(foreign.length).toBeGreaterThan(0);
+  expect(foreign.filter((path) => !/^test\/foreign\/\w+\//.test(path))).toEqual([]);
+});
