@@ -19,14 +19,18 @@ read_ticks() {
   idle_ticks=$((idle + iowait)) all_ticks=$((user + nice + system + idle + iowait + irq + softirq))
 }
 
-# Returns when another step may start: a lane is free, or a third of one processor has been idle for a second.
+# Returns when another step may start: a lane is free, or half of a processor has been idle for three seconds. Steps that
+# compete for a processor need a tenth more of its time, so a short pause is not enough.
 wait_for_room() {
   local running idle_before all_before
   while running=$(jobs -rp | wc -l) && ((running >= lanes)); do
     ((running < most_lanes)) || { wait -n; continue; }
     read_ticks && idle_before=$idle_ticks all_before=$all_ticks
-    sleep 1
-    read_ticks && ((3 * lanes * (idle_ticks - idle_before) > all_ticks - all_before)) && return
+    for _ in {1..6}; do
+      sleep 0.5
+      (($(jobs -rp | wc -l) < lanes)) && return
+    done
+    read_ticks && ((2 * lanes * (idle_ticks - idle_before) > all_ticks - all_before)) && return
   done
 }
 

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { afterEach } from 'vitest';
 import { BrokerServer } from '../../src/broker/broker-server.ts';
 import type { BrokerEnvironment } from '../../src/broker/config/environment.ts';
+import { ownTimeClock } from '../support/own-time.ts';
 import { freePort, removeFolder, temporaryFolder } from '../support/processes.ts';
 import { connectTo, type KafkaConnection } from '../support/raw-client.ts';
 import { until } from '../support/wait.ts';
@@ -36,6 +37,7 @@ export async function settle(nodes: Iterable<BrokerServer>): Promise<void> {
 
 /** Runs several nodes in this process, with real sockets, and closes them after each test. */
 export function clusters() {
+  const clock = ownTimeClock();
   const opened = new Set<BrokerServer>();
   const connections: KafkaConnection[] = [];
   const folders: string[] = [];
@@ -88,7 +90,7 @@ export function clusters() {
         properties: propertiesOf(node),
         clusterId: CLUSTER_ID,
         ...(node.roles.includes('controller') && !isStatic ? { initialControllers } : {}),
-        environment: node.environment ?? {},
+        environment: { clock, ...node.environment },
         ...(node.onFatal === undefined ? {} : { onFatal: node.onFatal }),
         onOpened: (server) => opened.add(server),
       });

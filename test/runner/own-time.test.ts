@@ -2,7 +2,9 @@
 import { expect, test } from 'vitest';
 import { systemClock } from '../../src/base/clock.ts';
 import { ManualClock } from '../support/clock.ts';
-import { ownTimeClock } from './own-time.ts';
+import { ownTimeClock } from '../support/own-time.ts';
+import { TestIo } from '../support/tool-io.ts';
+import { until } from '../support/wait.ts';
 
 test('a timer waits again for the time without a processor, and can be cancelled meanwhile', () => {
   const real = new ManualClock();
@@ -28,11 +30,26 @@ test('the work of other threads does not let the time run faster', () => {
   expect(clock.monotonicMs()).toBe(100);
 });
 
-test("the product's own clock leaves out the time in which the process is blocked", () => {
-  const behindMs = (): number => performance.now() - systemClock.monotonicMs();
+function block(ms: number): void {
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+}
+
+test('the clock of a tool leaves out the time in which the process is blocked', () => {
+  const { clock } = new TestIo();
+  const behindMs = (): number => systemClock.monotonicMs() - clock.monotonicMs();
   const beforeMs = behindMs();
-  const cell = new Int32Array(new SharedArrayBuffer(4));
   // The machine's clock never falls behind. Other threads may work during a pause, so one pause need not be enough.
-  for (let pauses = 0; pauses < 200 && behindMs() - beforeMs < 100; pauses++) Atomics.wait(cell, 0, 0, 20);
+  for (let pauses = 0; pauses < 500 && behindMs() - beforeMs < 100; pauses++) block(20);
   expect(behindMs() - beforeMs).toBeGreaterThanOrEqual(100);
+});
+
+test("a timer of the product's own clock waits for that time, too", async () => {
+  const isOvertaken = (): Promise<boolean> =>
+    new Promise((resolve) => {
+      systemClock.schedule(50, () => resolve(false));
+      // With the machine's timers, both are due after the pause, and this one comes second.
+      setTimeout(() => resolve(true), 60);
+      block(100);
+    });
+  await until('a later timer of the machine comes first', isOvertaken);
 });

@@ -2,10 +2,12 @@
 import { setImmediate } from 'node:timers';
 import { afterAll, afterEach } from 'vitest';
 import { systemClock } from '../../src/base/clock.ts';
-import { ownTimeClock } from './own-time.ts';
+import { ownTimeClock } from '../support/own-time.ts';
 
-// All time limits of the product come from this clock. It outlasts a test file, and is replaced only once.
-if (!('isOwnTime' in systemClock)) Object.assign(systemClock, ownTimeClock({ ...systemClock }), { isOwnTime: true });
+// All timers of the product come from this clock. It outlasts a test file, and is changed only once. Its times stay the machine's,
+// because a broker converts between the monotonic time and the time of day when it compares events.
+if (!('hasOwnTimers' in systemClock))
+  Object.assign(systemClock, { schedule: ownTimeClock({ ...systemClock }).schedule, hasOwnTimers: true });
 
 // vitest keeps 100 frames of each error, and some tests cause errors by the ten thousand.
 Error.stackTraceLimit = 20;

@@ -48,7 +48,7 @@ const COMMAND_MAKERS: Record<Library, () => Promise<string[]>> = {
   async java() {
     const source = `${FOLDER}/Application.java`;
     const libraries = WITH_KAFKA_LIBRARIES.at(-1) ?? '';
-    await linesOf(apacheKafka, ['kafka-topics', '--version']);
+    await linesOf(apacheKafka, ['install']);
     const folder = await cached('ottla-scenes', [source], async (target) => {
       await linesOf('javac', ['-proc:none', '-cp', libraries, '-d', target, source]);
     });

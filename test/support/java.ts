@@ -22,7 +22,7 @@ let libraries: Promise<unknown> | undefined;
 
 /** Runs a Java source file with the libraries of Apache Kafka. */
 export async function runJava(path: string, ...args: string[]): Promise<string[]> {
-  libraries ??= linesOf(apacheKafka, ['kafka-topics', '--version']);
+  libraries ??= linesOf(apacheKafka, ['install']);
   await libraries;
   return linesOf('java', [...WITH_KAFKA_LIBRARIES, path, ...args]);
 }

@@ -1,5 +1,5 @@
 import { PassThrough, Readable } from 'node:stream';
-import { type Clock, systemClock } from '../../src/base/clock.ts';
+import type { Clock } from '../../src/base/clock.ts';
 import { type Random, seededRandom } from '../../src/base/random.ts';
 import {
   type Interrupt,
@@ -9,6 +9,7 @@ import {
   type ToolIo,
   type ToolOutput,
 } from '../../src/tools/shared/tool.ts';
+import { ownTimeClock } from './own-time.ts';
 
 /** Collects the output of a tool. */
 export class KeptOutput implements ToolOutput {
@@ -40,7 +41,7 @@ export class TestIo implements ToolIo {
   readonly terminal: TerminalFlags = { stdin: false, stdout: false, stderr: false };
   readonly calledAs: string = 'kafka-test';
   readonly columns: number = 80;
-  readonly clock: Clock = systemClock;
+  readonly clock: Clock = ownTimeClock();
   readonly random: Random = seededRandom(1);
   #interrupt: ((signal: Interrupt) => void) | undefined;
 

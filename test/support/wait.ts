@@ -10,14 +10,12 @@ export async function until<T>(
   probe: () => T | undefined | false | Promise<T | undefined | false>,
   timeoutMs = 60_000,
 ): Promise<T> {
-  const startMs = Date.now();
+  const deadline = Date.now() + timeoutMs;
   for (;;) {
     const value = await probe();
     if (value !== undefined && value !== false) return value;
-    const waitedMs = Date.now() - startMs;
-    if (waitedMs > timeoutMs) throw new Error(`timed out after ${timeoutMs} ms waiting until ${what}`);
-    // A long wait asks less often, and so leaves the processor to the work that it waits for.
-    await new Promise((resolve) => setTimeout(resolve, Math.min(5 + waitedMs / 20, 50)));
+    if (Date.now() > deadline) throw new Error(`timed out after ${timeoutMs} ms waiting until ${what}`);
+    await new Promise((resolve) => setTimeout(resolve, 5));
   }
 }
 

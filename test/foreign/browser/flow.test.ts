@@ -43,7 +43,7 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
           expect((await fetch(`${url}/_/topics`, { method: 'POST', body })).status).toBe(200);
         }
         await untilSettled(cluster.bootstrap);
-        await linesOf(apacheKafka, ['kafka-topics', '--version']);
+        await linesOf(apacheKafka, ['install']);
         background('java', ...WITH_KAFKA_LIBRARIES, join(import.meta.dirname, 'flow/Billing.java'), cluster.bootstrap);
         background('kcat', '-b', cluster.bootstrap, '-C', '-t', 'invoices');
         const writer = background('kcat', '-b', cluster.bootstrap, '-P', '-t', 'orders');

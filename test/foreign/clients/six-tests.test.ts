@@ -29,7 +29,7 @@ async function goCommand(): Promise<string[]> {
 }
 
 async function javaCommand(): Promise<string[]> {
-  await linesOf(apacheKafka, ['kafka-topics', '--version']);
+  await linesOf(apacheKafka, ['install']);
   return ['java', ...WITH_KAFKA_LIBRARIES, join(programs, 'App.java')];
 }
 

@@ -109,12 +109,12 @@ describe.skipIf(isMissing('bash', 'timeout'))('the steps of CI', () => {
   const waitFor = (file: string): string => `until test -e ${file}; do sleep 0.1; done`;
 
   test('a step shares the lane of one that leaves the processor idle', async () => {
-    const steps = `${withTicks(50)}; step first 60 sh -c '${waitFor('second')}'; step second 60 touch second; wait`;
+    const steps = `${withTicks(60)}; step first 60 sh -c '${waitFor('second')}'; step second 60 touch second; wait`;
     expect((await runCi('', `${steps}; ${VITEST}`)).lines.at(-1)).toBe('1 passed, 0 failed');
   });
 
   test('a step waits for one that keeps the processor busy', async () => {
-    const steps = `${withTicks(20)}; step first 60 sh -c '${waitFor('asked-400')}; touch first'; step second 60 test -e first; wait`;
+    const steps = `${withTicks(40)}; step first 60 sh -c '${waitFor('asked-400')}; touch first'; step second 60 test -e first; wait`;
     expect((await runCi('', `${steps}; ${VITEST}`)).lines.at(-1)).toBe('1 passed, 0 failed');
   });
 

@@ -14,21 +14,20 @@ import { removeFolder, temporaryFolder } from '../../support/processes.ts';
 import { TestIo } from '../../support/tool-io.ts';
 import { until } from '../../support/wait.ts';
 
-/** A terminal that counts the timers that are still running. */
+/** A terminal that counts the timers that have expired. */
 class TerminalIo extends TestIo {
   override readonly terminal = { stdin: true, stdout: true, stderr: true };
   override readonly clock: Clock = {
     ...systemClock,
     schedule: (delayMs, run, isBackground) => {
-      this.pendingDelays++;
       const passed = (): void => {
-        this.pendingDelays--;
+        this.passedDelays++;
         run();
       };
       return systemClock.schedule(delayMs, passed, isBackground);
     },
   };
-  pendingDelays = 0;
+  passedDelays = 0;
 }
 
 const environment: ClusterEnvironment = {
@@ -61,7 +60,9 @@ afterEach(async () => {
 /** Resolves when a view is being built that will wait for an election. */
 async function untilViewWaits(): Promise<void> {
   await until('a view tells of it', () => io.stdout.text.includes('No broker knows an active controller'));
-  await until('the next view is made', () => io.pendingDelays === 0);
+  // The view asks again after its next pause, because its last question has taken longer than the time between two.
+  const passed = io.passedDelays;
+  await until('the next view is made', () => io.passedDelays > passed);
 }
 
 test('Ctrl-C stops a cluster in the foreground while its view waits', async () => {

@@ -53,14 +53,20 @@ test('the package is built again only when a source or a result has changed', ()
   const { root, write } = smallProject();
   expect([buildPackage(root), buildPackage(root)]).toEqual([true, false]);
   for (const path of ['src/a/word.ts', 'src/page.css', 'package.json', 'dist/word.ts']) {
-    write(path, '{ "changed": true }');
+    write(path, JSON.stringify({ path }));
     expect([buildPackage(root), buildPackage(root)], path).toEqual([true, false]);
   }
 });
 
 test('watch mode runs each edit, survives a mistake, and shows the line of the source', async () => {
   const { root, write } = smallProject();
-  for (const path of ['vitest.config.ts', '.ci/costs.mjs', 'test/runner', 'src/base/clock.ts'])
+  for (const path of [
+    'vitest.config.ts',
+    '.ci/costs.mjs',
+    'test/runner',
+    'test/support/own-time.ts',
+    'src/base/clock.ts',
+  ])
     cpSync(join(repository, path), join(root, path), { recursive: true });
   mkdirSync(join(root, 'node_modules'));
   for (const name of ['vitest', 'esbuild'])

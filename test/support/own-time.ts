@@ -1,5 +1,5 @@
 import { performance } from 'node:perf_hooks';
-import type { Clock, Timer } from '../../src/base/clock.ts';
+import { type Clock, systemClock, type Timer } from '../../src/base/clock.ts';
 
 // A test may install fake timers later.
 const { nodeTiming } = performance;
@@ -17,7 +17,7 @@ function idleAndProcessorMs(): number {
  * The clock `real`, without the time in which this process had work but got no processor, or was blocked by the disk. A time limit
  * then does not expire because the machine is busy. The process's own work still counts, and the time of day is not changed.
  */
-export function ownTimeClock(real: Clock, usedMs: () => number = idleAndProcessorMs): Clock {
+export function ownTimeClock(real: Clock = systemClock, usedMs: () => number = idleAndProcessorMs): Clock {
   let sampledAtMs = real.monotonicMs();
   let sampledOwnMs = usedMs();
   let lostMs = 0;
