@@ -7,7 +7,7 @@ import { readCosts, secondsOf } from '../../.ci/costs.mjs';
 export const ROOT = fileURLToPath(new URL('../..', import.meta.url)).replace(/[\\/]$/, '');
 
 /** Most tests wait for timers, the disk or other processes much of their time. */
-export const WORKERS = Math.min(2 * availableParallelism() + 1, 10);
+export const WORKERS = Math.min(2 * availableParallelism(), 10);
 
 /** Starts the longest files first, so that no run ends with one busy worker. */
 class LongestFirst extends BaseSequencer {
