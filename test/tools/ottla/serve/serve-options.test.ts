@@ -90,14 +90,22 @@ describe('--topic', () => {
 });
 
 describe('the default data folder', () => {
+  /** A container's user may have no account. */
+  function folderOfAccount(): string | undefined {
+    try {
+      return join(`${userInfo().homedir}/.local/share/ottla/broker`);
+    } catch {
+      return undefined;
+    }
+  }
+
   test('follows XDG, Windows or the home folder', () => {
     expect(defaultFolder('broker', { XDG_DATA_HOME: '/x', HOME: '/h' }, 'linux')).toBe(join('/x/ottla/broker'));
     expect(defaultFolder('broker', { XDG_DATA_HOME: 'relative', HOME: '/h' }, 'linux')).toBe(
       join('/h/.local/share/ottla/broker'),
     );
-    const home = userInfo().homedir;
-    expect(defaultFolder('broker', { HOME: '' }, 'linux')).toBe(join(`${home}/.local/share/ottla/broker`));
-    expect(defaultFolder('broker', {}, 'linux')).toBe(join(`${home}/.local/share/ottla/broker`));
+    expect(defaultFolder('broker', { HOME: '' }, 'linux')).toBe(folderOfAccount());
+    expect(defaultFolder('broker', {}, 'linux')).toBe(folderOfAccount());
     expect(defaultFolder('broker', { LOCALAPPDATA: '/l', HOME: '/h' }, 'win32')).toBe(join('/l/ottla/broker'));
   });
 });
