@@ -106,5 +106,9 @@ export function compiledSources(root: string): Plugin {
       if (!source.startsWith(sourcesOf(root) + sep)) return undefined;
       return join(compiledOf(root), compiledName(relative(sourcesOf(root), source))).replaceAll(sep, '/');
     },
+    transform(code, path) {
+      if (path.endsWith('.test.ts') && /^\s*vi\.(?:mock|doMock|resetModules)\(/m.test(code))
+        this.error('the compiled sources ignore replaced modules; name this file *.isolated.test.ts');
+    },
   };
 }

@@ -36,11 +36,15 @@ export function buildPackage(root: string): boolean {
 export default async function setUp(project: TestProject): Promise<void> {
   const { root, watch } = project.vitest.config;
   const refresh = async (): Promise<void> => {
-    await compileSources(root);
-    buildPackage(root);
+    try {
+      await compileSources(root);
+      buildPackage(root);
+    } catch (error) {
+      project.vitest.logger.error(String(error));
+      // After an exception, vitest would first say that there are no test files. A watch goes on, and the file's tests fail.
+      if (!watch) process.exit(1);
+    }
   };
-  // A mistake in the source must not end the watch. The file has no compiled code then, so its tests fail.
-  const refreshAndGoOn = (): Promise<void> => refresh().catch((error) => project.vitest.logger.error(error.message));
-  project.onTestsRerun(refreshAndGoOn);
-  await (watch ? refreshAndGoOn() : refresh());
+  project.onTestsRerun(refresh);
+  await refresh();
 }

@@ -9,18 +9,10 @@ const FILES = projectFiles().filter((path) => /^test\/.*\.test\.ts$/.test(path))
 const having = (pattern: RegExp): string[] =>
   FILES.filter((path) => pattern.test(readFileSync(join(repository, path), 'utf8')));
 
-test('only isolated files replace or reload modules, because that has no effect on the compiled sources', () => {
-  const replacing = having(/\bvi\.(?:mock|doMock|resetModules)\(/);
-  expect(replacing.length).toBeGreaterThan(0);
-  expect(replacing.filter((path) => !path.endsWith('.isolated.test.ts') || path.startsWith('test/foreign/'))).toEqual(
-    [],
-  );
-});
-
-test('no file of the first tier imports the module for processes, or needs another program', () => {
-  const starting = having(/'node:child_proces[s]'|\bisMissing\(/);
-  expect(starting.length).toBeGreaterThan(0);
-  expect(starting.filter((path) => !/^test\/(?:processes|foreign)\//.test(path))).toEqual([]);
+test('no file of the first tier needs another program', () => {
+  const needing = having(/\bisMissing\(/);
+  expect(needing.length).toBeGreaterThan(0);
+  expect(needing.filter((path) => !/^test\/(?:processes|foreign)\//.test(path))).toEqual([]);
 });
 
 test('only the third tier runs Apache Kafka or a browser', () => {

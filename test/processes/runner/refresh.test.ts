@@ -5,7 +5,7 @@ import { stripVTControlCharacters } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
 import { compileSources } from '../../runner/compiled-sources.ts';
 import { buildPackage } from '../../runner/refresh.ts';
-import { BackgroundProcess, removeFolder, repository, temporaryFolder } from '../../support/processes.ts';
+import { BackgroundProcess, removeFolder, repository, run, temporaryFolder } from '../../support/processes.ts';
 import { until } from '../../support/wait.ts';
 
 /** A project with two files of source, and a build that copies one of them. */
@@ -58,7 +58,10 @@ test('the package is built again only when a source or a result has changed', ()
   }
 });
 
-test('watch mode runs each edit, survives a mistake, and shows the line of the source', async () => {
+const VITEST = join(repository, 'node_modules/vitest/vitest.mjs');
+
+/** The small project with this project's settings of vitest. */
+function projectWithRunner() {
   const { root, write } = smallProject();
   for (const path of [
     'vitest.config.ts',
@@ -71,11 +74,41 @@ test('watch mode runs each edit, survives a mistake, and shows the line of the s
   mkdirSync(join(root, 'node_modules'));
   for (const name of ['vitest', 'esbuild'])
     symlinkSync(join(repository, 'node_modules', name), join(root, 'node_modules', name), 'junction');
+  return { root, write };
+}
+
+test('a file fails with the reason when its path does not fit it, and so does a run whose source has a mistake', async () => {
+  const { root, write } = projectWithRunner();
+  const head = "import * as processes from 'node:child_process'; import { test, vi } from 'vitest';";
+  write('test/waits.test.ts', `${head} test('a', () => void processes.spawnSync(process.execPath, ['--version']));`);
+  write('test/spawns.test.ts', `${head} test('a', () => void processes.spawn(process.execPath, ['--version']));`);
+  write('test/mocks.test.ts', `${head}\nvi.mock('../src/a/word.ts'); test('a', () => {});`);
+  const runVitest = () =>
+    run(process.execPath, [VITEST, 'run', 'waits', 'spawns', 'mocks'], {
+      cwd: root,
+      env: { NO_COLOR: '1' },
+      timeoutMs: 170_000,
+    });
+  const { code, stderr } = await runVitest();
+  expect(code).toBe(1);
+  expect(stderr).toMatch(/mocks\.test\.ts.*\n.*name this file \*\.isolated\.test\.ts/);
+  if (process.platform === 'linux')
+    for (const name of ['waits', 'spawns'])
+      expect(stderr).toMatch(new RegExp(`${name}.test.ts.*\\n.*belongs in test/processes`));
+  write('src/a/word.ts', 'export const = ;');
+  expect(await runVitest()).toMatchObject({
+    code: 1,
+    stderr: expect.stringMatching(/^.*\nsrc\/a\/word\.ts:1:\d+: ERROR.*\n$/),
+  });
+});
+
+test('watch mode runs each edit, survives a mistake, and shows the line of the source', async () => {
+  const { root, write } = projectWithRunner();
   write(
     'test/word.test.ts',
     "import { test } from 'vitest'; import { word } from '../src/index.ts'; test('word', () => console.log('it is', word()));",
   );
-  const words = [join(repository, 'node_modules/vitest/vitest.mjs'), 'watch', 'test/word'];
+  const words = [VITEST, 'watch', 'test/word'];
   const watcher = new BackgroundProcess(process.execPath, words, { cwd: root });
   onTestFinished(async () => void (await watcher.stop()));
   const expectRun = async (pattern: RegExp, edit?: string): Promise<void> => {

@@ -9,7 +9,8 @@ import { describe, expect, test } from 'vitest';
 import type { Coverage } from '../../simulation/coverage.ts';
 import { runScenario } from '../../simulation/scenario.ts';
 
-const LIMIT_MS = 600_000;
+/** Each seed has a limit of processor time. This one must be enough for a quarter of a slow processor. */
+const LIMIT_MS = 1_800_000;
 const SEEDS = 300;
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 
