@@ -111,6 +111,15 @@ export interface ClusterSpec {
   readonly security?: ClusterSecurity | undefined;
 }
 
+/** The address of the page on the first broker among some nodes. Every broker serves it unless the user turned it off. */
+export function pageUrlOf({ hasPage, security }: ClusterSpec, nodes: readonly NodeSpec[]): string | undefined {
+  const broker = nodes.find(isBroker);
+  if (broker === undefined || hasPage === false) return undefined;
+  const [listener] = broker.listeners ?? [];
+  const hasTls = listener?.securityProtocol.endsWith('SSL') ?? security?.tls;
+  return `${hasTls ? 'https' : 'http'}://${listener?.advertisedHost ?? broker.host}:${broker.port}`;
+}
+
 /** A launcher's error that the user can correct. Its message is the whole explanation. */
 export class ClusterError extends Error {
   /** The build shortens the names of classes, and Node prints this one with each error. */

@@ -2,7 +2,7 @@ import { counted } from '../../../base/text/counts.ts';
 import { safeText } from '../../../base/text/escape.ts';
 import type { Cluster } from '../../../cluster/cluster.ts';
 import { containerAddressesOf } from '../../../cluster/container-addresses.ts';
-import { isBroker, type NodeSpec } from '../../../cluster/layout.ts';
+import { isBroker, type NodeSpec, pageUrlOf } from '../../../cluster/layout.ts';
 import { userAccess } from '../../../cluster/security/access.ts';
 import type { ClusterStatus, NodeStatus } from '../../../cluster/status.ts';
 import { clusterCommand } from '../../shared/local-nodes/absent-nodes.ts';
@@ -68,13 +68,9 @@ export function startedText(cluster: Cluster, wasRunning: boolean): string {
   return `ottla: cluster of ${counted(count, 'broker', String)} ${where}\n${protection}${pageText(cluster)}${containersText(containerAddressesOf(cluster.spec))}`;
 }
 
-/** The address of the page, which every broker serves unless the user turned it off. */
 export function pageText({ nodes, spec }: Cluster, among = nodes): string {
-  const broker = among.find(({ port }) => port !== undefined);
-  const hasTls = broker?.listeners?.[0]?.securityProtocol.endsWith('SSL') ?? spec.security?.tls;
-  return broker === undefined || spec.hasPage === false
-    ? ''
-    : `to see what happens, open ${hasTls ? 'https' : 'http'}://${broker.listeners?.[0]?.advertisedHost ?? broker.host}:${broker.port}\n`;
+  const url = pageUrlOf(spec, among);
+  return url === undefined ? '' : `to see what happens, open ${url}\n`;
 }
 
 export function statusJson(status: ClusterStatus): string {

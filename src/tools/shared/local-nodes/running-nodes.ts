@@ -31,6 +31,15 @@ export interface RunningNode extends ProcessIdentity {
   readonly internalAddress?: string | undefined;
   /** The addresses of all listeners for clients. */
   readonly addresses?: readonly string[];
+  /** The name in `ottla ps` of a broker that belongs to no cluster's folder. Earlier releases wrote none. */
+  readonly name?: string | undefined;
+  /** All data folders, when there are several. */
+  readonly dataDirs?: readonly string[] | undefined;
+  readonly isEphemeral?: boolean | undefined;
+  readonly logPath?: string | undefined;
+  /** The address of the page. */
+  readonly url?: string | undefined;
+  readonly registryUrl?: string | undefined;
   /** True until the node is ready. It may wait for its controllers for a long time. */
   readonly isStarting?: boolean;
   /** The network namespace of its port: containers that share a folder have separate ports. Empty when unknown. */
@@ -60,7 +69,7 @@ function makeFolder(folder: string): void {
 }
 
 /** True when the file has all fields that {@link noteRunningNode} of this version writes. */
-function isNote(note: Partial<RunningNode>): note is RunningNode {
+export function isNote(note: Partial<RunningNode>): note is RunningNode {
   const numbers = [note.pid, note.nodeId, note.startedAtMs];
   const texts = [note.startedAt, note.bootstrapServers, note.clusterId, note.network];
   return (
@@ -110,6 +119,11 @@ function isRunning(note: RunningNode, env: Environment): boolean | undefined {
 export function isBrokerProcess(node: RunningNode): boolean {
   const found = findProcess(node);
   return found !== undefined && / serve(?: |$)|server-start/.test(found.commandLine ?? ' serve');
+}
+
+/** True when the node of a note that was kept elsewhere is proven to run. That note may be of another machine or boot. */
+export function stillRuns(note: RunningNode): boolean {
+  return note.network === networkNamespace() && holdsLock(note.pid, join(note.dataDir ?? '', '.lock'));
 }
 
 /** The folder of the cluster to which a node's data folder would belong by its name. */
