@@ -9,7 +9,7 @@ export type SecurityProtocol = 'PLAINTEXT' | 'SSL' | 'SASL_PLAINTEXT' | 'SASL_SS
 const SECURITY_PROTOCOLS: readonly SecurityProtocol[] = ['SASL_SSL', 'PLAINTEXT', 'SSL', 'SASL_PLAINTEXT'];
 
 /** Settings that all clients have, with Kafka's defaults. */
-const commonDefinitions = {
+export const commonDefinitions = {
   'bootstrap.servers': { type: 'list', default: '' },
   'bootstrap.controllers': { type: 'list', default: '' },
   'client.id': { type: 'string', default: '' },

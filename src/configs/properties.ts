@@ -5,7 +5,7 @@ import { characterName, safeLine, unicodeEscape } from '../base/text/escape.ts';
 /** The entries of a Java .properties file. A later entry replaces an earlier one with the same name. */
 export type Properties = Map<string, string>;
 
-const MAX_FILE_BYTES = 4 * 1024 * 1024;
+export const MAX_PROPERTIES_BYTES = 4 * 1024 * 1024;
 const NOT_ASCII = /\P{ASCII}/u;
 const BLANK = /[ \t\f]/;
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', t: '\t', r: '\r', f: '\f' };
@@ -152,7 +152,7 @@ export function decodeProperties(bytes: Buffer, file: string, { warn }: Properti
  * @param cwd the folder for relative paths
  */
 export function readPropertiesFile(path: string, cwd: string, options: PropertiesOptions = {}): Properties {
-  const bytes = readUserFile(path, { cwd, maxBytes: MAX_FILE_BYTES, fileSystem: options.fileSystem });
+  const bytes = readUserFile(path, { cwd, maxBytes: MAX_PROPERTIES_BYTES, fileSystem: options.fileSystem });
   return decodeProperties(bytes, path, options);
 }
 

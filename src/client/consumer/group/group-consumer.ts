@@ -1,7 +1,7 @@
 import { messageOf } from '../../../base/errors.ts';
 import { ClientError, configError, isRetriable } from '../../../network/errors.ts';
 import type { KafkaClient } from '../../client.ts';
-import { type ConfigDefinitions, ConfigValues } from '../../config-parser.ts';
+import { ConfigValues } from '../../config-parser.ts';
 import type { ClientEnvironment } from '../../environment.ts';
 import { isDenial } from '../../refusals/denials.ts';
 import { Pause } from '../../timers.ts';
@@ -11,6 +11,7 @@ import { Fetcher } from '../fetcher.ts';
 import { ClassicMember } from './classic-member.ts';
 import { ConsumerMember } from './consumer-member.ts';
 import { Coordinator } from './coordinator.ts';
+import { groupDefinitions } from './group-config.ts';
 import {
   CLOSE_TIMEOUT_MS,
   type Membership,
@@ -20,26 +21,6 @@ import {
 } from './membership.ts';
 import { GroupOffsets, type PartitionOffset } from './offsets.ts';
 import { Subscription, type SubscriptionRequest } from './subscription.ts';
-
-const DEFAULT_ASSIGNORS =
-  'org.apache.kafka.clients.consumer.RangeAssignor,org.apache.kafka.clients.consumer.CooperativeStickyAssignor';
-
-/** Settings of group members, with Kafka's defaults. */
-const groupDefinitions = {
-  'group.id': { type: 'string' },
-  'group.instance.id': { type: 'string' },
-  'group.protocol': { type: 'string', default: 'classic', oneOf: ['CONSUMER', 'CLASSIC'], ignoreCase: true },
-  'group.remote.assignor': { type: 'string' },
-  'session.timeout.ms': { type: 'int', default: '45000', min: 1 },
-  'heartbeat.interval.ms': { type: 'int', default: '3000', min: 1 },
-  'max.poll.interval.ms': { type: 'int', default: '300000', min: 1 },
-  'partition.assignment.strategy': { type: 'list', default: DEFAULT_ASSIGNORS },
-  'enable.auto.commit': { type: 'boolean', default: 'true' },
-  'auto.commit.interval.ms': { type: 'int', default: '5000', min: 0 },
-  'allow.auto.create.topics': { type: 'boolean', default: 'true' },
-  'exclude.internal.topics': { type: 'boolean', default: 'true' },
-  'client.rack': { type: 'string', default: '' },
-} as const satisfies ConfigDefinitions;
 
 function checkHeartbeat(values: ConfigValues): void {
   if (values.string('group.protocol').toLowerCase() !== 'classic') return;

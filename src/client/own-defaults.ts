@@ -1,0 +1,54 @@
+/** Joins the time limits that a part of ottla prefers with the user's settings, so that the client refuses no pair of them. */
+
+type Entries = Iterable<readonly [string, string]>;
+
+/** Kafka's defaults for the times that depend on each other. */
+const KAFKA_MS = {
+  'request.timeout.ms': 30_000,
+  'default.api.timeout.ms': 60_000,
+  'delivery.timeout.ms': 120_000,
+  'max.block.ms': 60_000,
+  'linger.ms': 5,
+  'session.timeout.ms': 45_000,
+  'heartbeat.interval.ms': 3000,
+};
+type Time = keyof typeof KAFKA_MS;
+
+const INT_MAX = 0x7fffffff;
+const HEARTBEATS_A_SESSION = 3;
+
+/**
+ * Returns `settings` with `defaults` for the names that it lacks. A default time that would collide with one of the user's gives way
+ * to it, in both directions. The times of a producer are fitted when `defaults` has `delivery.timeout.ms`.
+ */
+export function withOwnDefaults(defaults: Entries, settings: Entries): Map<string, string> {
+  const [own, given] = [new Map(defaults), new Map(settings)];
+  const merged = new Map([...own, ...given]);
+  // A malformed time is NaN. It changes nothing here, and the client refuses it.
+  const msOf = (name: Time): number => {
+    const text = merged.get(name)?.trim() ?? String(KAFKA_MS[name]);
+    return /^\+?\d+$/.test(text) ? Number(text) : Number.NaN;
+  };
+  const lower = (name: Time, mostMs: number): void => {
+    if (msOf(name) > mostMs && mostMs > 0) merged.set(name, String(Math.floor(mostMs)));
+  };
+  const raise = (name: Time, leastMs: number): void => {
+    if (!given.has(name) && msOf(name) < leastMs) merged.set(name, String(Math.min(leastMs, INT_MAX)));
+  };
+  if (given.has('request.timeout.ms')) {
+    for (const name of ['default.api.timeout.ms', 'max.block.ms'] as const)
+      if (own.has(name)) raise(name, msOf('request.timeout.ms'));
+  } else if (given.has('default.api.timeout.ms')) lower('request.timeout.ms', msOf('default.api.timeout.ms'));
+  if (own.has('delivery.timeout.ms')) {
+    raise('delivery.timeout.ms', msOf('linger.ms') + msOf('request.timeout.ms'));
+    if (!given.has('linger.ms')) lower('linger.ms', msOf('delivery.timeout.ms') / 2);
+    // librdkafka allows a longer request timeout. It changes nothing, because the delivery ends first.
+    lower('request.timeout.ms', msOf('delivery.timeout.ms') - msOf('linger.ms'));
+  }
+  if (given.has('heartbeat.interval.ms')) {
+    if (own.has('session.timeout.ms'))
+      raise('session.timeout.ms', msOf('heartbeat.interval.ms') * HEARTBEATS_A_SESSION);
+  } else if (own.has('heartbeat.interval.ms'))
+    lower('heartbeat.interval.ms', msOf('session.timeout.ms') / HEARTBEATS_A_SESSION);
+  return merged;
+}

@@ -1,0 +1,58 @@
+/** The settings that name a cluster, or look as if they did. Every command that connects loads this file, so it has no tables. */
+import { plainName, similarName } from '../../base/text/closest.ts';
+
+/** The names of Kafka, librdkafka and rpk. The first one that is set counts. */
+export const ADDRESS_NAMES: readonly string[] = [
+  'bootstrap.servers',
+  'metadata.broker.list',
+  'brokers',
+  'kafka_api.brokers',
+  'rpk.kafka_api.brokers',
+];
+
+const DEFAULT_PORT = 9092;
+
+/** Adds the port that librdkafka and rpk take for a bare host. A bare number stays, so that it is refused. */
+function withPort(address: string): string {
+  const isBareHost = /^(?:\w+:\/\/)?(?:\[[^\]]+\]|[\w.%-]*[a-z.][\w.%-]*)$/i.test(address);
+  return isBareHost ? `${address}:${DEFAULT_PORT}` : address;
+}
+
+/** A list of addresses in Kafka's form. librdkafka also takes blanks between them. */
+export function addressList(text: string): string {
+  return text
+    .split(/[\s,]+/)
+    .filter((address) => address !== '')
+    .map(withPort)
+    .join();
+}
+
+/** The addresses of the brokers; an empty text when the setting is there but empty. */
+export function addressIn(properties: ReadonlyMap<string, string>): string | undefined {
+  const text = ADDRESS_NAMES.map((name) => properties.get(name)).find((value) => value !== undefined);
+  return text === undefined ? undefined : addressList(text);
+}
+
+/** Settings whose value is never the address of a broker, whatever it looks like. */
+const OTHER_SUBJECT =
+  /^(?:ottla|sasl|ssl|tls|topic|log|metrics?|jmx|otel)[._]|regist|proxy|auth|token|pass|secret|user|(?:^|[._-])id$|rack|serializer|class/i;
+/** The last word of a name that says "address". */
+const ADDRESS_WORD =
+  /(?:bootstrap|broker|server|host(?:name)?|addr(?:ess(?:es)?)?|endpoint|url|uri|seed|listener|controller|node|cluster|connect(?:ion)?|port|kafka|profile|context)s?(?:list|string|config)?$/;
+const LOOKS_LIKE_ADDRESS = /(?:^|[\s,"'[/])(?:[a-z][\w.-]*|\d+(?:\.\d+){3}|\[[\da-f:.]+\]):\d{2,5}(?:$|[\s,"'\]/])/i;
+const MISSPELLABLE = [...ADDRESS_NAMES, 'bootstrap', 'broker.list'];
+
+function isDoubtful(name: string, value: string): boolean {
+  const plain = plainName(name);
+  if (/boo?t?str?ap(?:server|broker|url|host|addr)/.test(plain) && !plain.startsWith('ottla')) return true;
+  if (OTHER_SUBJECT.test(name)) return false;
+  if (ADDRESS_WORD.test(plain) || plain === 'b' || similarName(name, MISSPELLABLE) !== undefined) return true;
+  // A line with only an address is read as a name and a port.
+  const isPort = /^\d{4,5}(?:,|$)/.test(value) && /^(?:[\w-]+|[\d.]+)$/.test(name) && /^\d?909\d/.test(value);
+  return isPort || LOOKS_LIKE_ADDRESS.test(value) || LOOKS_LIKE_ADDRESS.test(name);
+}
+
+/** The name of a setting that has no effect and may be meant as the address of the brokers. */
+export function doubtfulAddressIn(properties: ReadonlyMap<string, string>): string | undefined {
+  return [...properties].find(([name, value]) => !ADDRESS_NAMES.includes(name) && isDoubtful(name, value))?.[0];
+}

@@ -1,0 +1,8 @@
+/** The client settings from one place. They may have the names of Kafka, librdkafka or rpk. */
+export interface SettingsLayer {
+  /** The place, for messages: `-X`, the path of a file, or `the profile staging`. */
+  readonly origin: string;
+  readonly properties: ReadonlyMap<string, string>;
+  /** A file or a profile serves many commands, and `-X` is meant for this one. */
+  readonly isShared: boolean;
+}

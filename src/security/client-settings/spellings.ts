@@ -1,0 +1,168 @@
+/**
+ * Gives each setting of a layer one name and one form of its value: Kafka's where Kafka has the setting, and else librdkafka's.
+ * The sources are librdkafka's CONFIGURATION.md and rpk's `pkg/config/params.go`.
+ */
+import { ADDRESS_NAMES, addressList } from './addresses.ts';
+import type { SettingsLayer } from './layers.ts';
+
+/** One setting of a layer. */
+export interface Setting {
+  readonly layer: SettingsLayer;
+  /** The name as the user wrote it. */
+  readonly givenName: string;
+  readonly name: string;
+  readonly value: string;
+}
+
+/** Settings that Kafka does not have. Each becomes a part of the Kafka setting beside it. */
+export const PARTS: ReadonlyMap<string, string> = new Map(
+  Object.entries({
+    'sasl.username': 'sasl.jaas.config',
+    'sasl.password': 'sasl.jaas.config',
+    'sasl.oauthbearer.method': 'sasl.jaas.config',
+    'sasl.oauthbearer.config': 'sasl.jaas.config',
+    'sasl.oauthbearer.extensions': 'sasl.jaas.config',
+    'enable.sasl.oauthbearer.unsecure.jwt': 'sasl.jaas.config',
+    'ssl.ca.location': 'ssl.truststore.location',
+    'ssl.ca.pem': 'ssl.truststore.certificates',
+    'ssl.certificate.location': 'ssl.keystore.certificate.chain',
+    'ssl.certificate.pem': 'ssl.keystore.certificate.chain',
+    'ssl.key.location': 'ssl.keystore.key',
+    'ssl.key.pem': 'ssl.keystore.key',
+    'tls.enabled': 'security.protocol',
+    'compression.level': 'compression.type',
+  }),
+);
+
+const LIBRDKAFKA_NAMES: ReadonlyMap<string, string> = new Map(
+  Object.entries({
+    'metadata.broker.list': 'bootstrap.servers',
+    'sasl.mechanisms': 'sasl.mechanism',
+    'sasl.oauthbearer.client.id': 'sasl.oauthbearer.client.credentials.client.id',
+    'sasl.oauthbearer.client.secret': 'sasl.oauthbearer.client.credentials.client.secret',
+    'compression.codec': 'compression.type',
+    'request.required.acks': 'acks',
+    'message.timeout.ms': 'delivery.timeout.ms',
+    'message.max.bytes': 'max.request.size',
+    'message.send.max.retries': 'retries',
+    'queue.buffering.max.ms': 'linger.ms',
+    'queue.buffering.max.kbytes': 'buffer.memory',
+    'max.in.flight': 'max.in.flight.requests.per.connection',
+    'socket.timeout.ms': 'request.timeout.ms',
+    'fetch.wait.max.ms': 'fetch.max.wait.ms',
+    'fetch.message.max.bytes': 'max.partition.fetch.bytes',
+    'auto.commit.enable': 'enable.auto.commit',
+  }),
+);
+
+/** librdkafka also takes its settings for topics with `topic.` in front. */
+const TOPIC_SETTING =
+  /^topic\.(?=(?:request\.required\.)?acks$|(?:request|message|delivery)\.timeout\.ms$|partitioner$|compression\.(?:codec|type|level)$|auto\.(?:offset\.reset|commit\.enable|commit\.interval\.ms)$|enable\.auto\.commit$)/;
+
+/** The names of rpk's `-X`, and the paths of the same settings in its files. */
+const RPK_NAMES: ReadonlyMap<string, string> = new Map(
+  (
+    [
+      ['bootstrap.servers', 'brokers', 'brokers'],
+      ['sasl.username', 'user', 'sasl.user'],
+      ['sasl.password', 'pass', 'sasl.password'],
+      ['sasl.mechanism', undefined, 'sasl.mechanism', 'sasl.type'],
+      ['tls.enabled', 'tls.enabled', 'tls.enabled'],
+      ['ssl.ca.location', 'tls.ca', 'tls.ca_file', 'tls.truststore_file'],
+      ['ssl.certificate.location', 'tls.cert', 'tls.cert_file'],
+      ['ssl.key.location', 'tls.key', 'tls.key_file'],
+      ['enable.ssl.certificate.verification', 'tls.insecure_skip_verify', 'tls.insecure_skip_verify'],
+    ] as const
+  ).flatMap(([name, short, ...paths]) =>
+    [short ?? [], paths.flatMap((path) => [`kafka_api.${path}`, `rpk.kafka_api.${path}`])]
+      .flat()
+      .map((spelling) => [spelling, name] as const),
+  ),
+);
+
+/** The names of other tools that have an effect. */
+export const OTHER_NAMES: readonly string[] = [...PARTS.keys(), ...LIBRDKAFKA_NAMES.keys(), ...RPK_NAMES.keys()];
+
+export function isRpkName(name: string): boolean {
+  return RPK_NAMES.has(name);
+}
+
+/** The name under which a setting is known, whichever tool's name it was given by. */
+export function commonName(givenName: string): string {
+  const name = givenName.replace(TOPIC_SETTING, '');
+  return LIBRDKAFKA_NAMES.get(name) ?? RPK_NAMES.get(name) ?? name;
+}
+
+/** True for a name that librdkafka has and Kafka's clients do not. */
+export function isLibrdkafkaName(name: string): boolean {
+  if (RPK_NAMES.has(name)) return false;
+  return commonName(name) !== name || PARTS.has(name) || name === 'enable.ssl.certificate.verification';
+}
+
+const OFFSET_RESETS = { smallest: 'earliest', beginning: 'earliest', largest: 'latest', end: 'latest', error: 'none' };
+const ASSIGNORS = {
+  range: 'org.apache.kafka.clients.consumer.RangeAssignor',
+  roundrobin: 'org.apache.kafka.clients.consumer.RoundRobinAssignor',
+  'cooperative-sticky': 'org.apache.kafka.clients.consumer.CooperativeStickyAssignor',
+};
+const BOOLEANS = { t: 'true', 1: 'true', true: 'true', f: 'false', 0: 'false', false: 'false' };
+const INT_MAX = '2147483647';
+
+/** Looks a word up in any case. An unknown word stays as it is, so that the client refuses it. */
+function wordIn(words: Readonly<Record<string, string>>, word: string): string {
+  const key = word.trim().toLowerCase();
+  return (Object.hasOwn(words, key) ? words[key] : undefined) ?? word;
+}
+
+/** Translates the values that mean nothing to Kafka's clients. */
+function withoutForeignWords(name: string, value: string): string {
+  if (name === 'auto.offset.reset') return wordIn(OFFSET_RESETS, value);
+  if (name === 'ssl.endpoint.identification.algorithm') return wordIn({ none: '' }, value);
+  if (name === 'partition.assignment.strategy') return value.replaceAll(/[^,]+/g, (word) => wordIn(ASSIGNORS, word));
+  return value;
+}
+
+/** Translates the values that Kafka's clients would refuse or misread, in a layer that was written for another tool. */
+function foreignValue(givenName: string, name: string, value: string): string {
+  const text = value.trim();
+  if (givenName.endsWith('insecure_skip_verify'))
+    return wordIn({ true: 'false', false: 'true' }, wordIn(BOOLEANS, text));
+  if (/^enable\.|^tls\.enabled$|^check\.crcs$|^allow\./.test(name)) return wordIn(BOOLEANS, text);
+  if (givenName === 'queue.buffering.max.kbytes' && /^\d+$/.test(text)) return String(Number(text) * 1024);
+  switch (name) {
+    case 'bootstrap.servers':
+      return addressList(text);
+    case 'sasl.mechanism':
+      return text.toUpperCase();
+    case 'acks':
+    case 'compression.type':
+    case 'isolation.level':
+      return text.toLowerCase();
+    case 'linger.ms':
+      return /^\d*\.\d+$/.test(text) ? String(Math.round(Number(text))) : value;
+    case 'delivery.timeout.ms':
+      return text === '0' ? INT_MAX : value;
+    case 'connections.max.idle.ms':
+      return text === '0' ? '-1' : value;
+    default:
+      return value;
+  }
+}
+
+/** The settings of a layer in their order. The settings of a Java client keep their names and values. */
+export function settingsOf(layer: SettingsLayer): Setting[] {
+  const isForeign = [...layer.properties.keys()].some((name) => isLibrdkafkaName(name) || isRpkName(name));
+  return [...layer.properties].flatMap(([givenName, given]) => {
+    const name = commonName(givenName);
+    const value = withoutForeignWords(name, isForeign ? foreignValue(givenName, name, given) : given);
+    // A topic of librdkafka with this value takes the general codec.
+    return isForeign && name === 'compression.type' && value === 'inherit' ? [] : [{ layer, givenName, name, value }];
+  });
+}
+
+/** Decides between two spellings of a setting in one layer. Kafka's wins, because earlier releases knew no other. */
+export function preferred(earlier: Setting, later: Setting): Setting {
+  if (earlier.name !== 'bootstrap.servers') return earlier.givenName === earlier.name ? earlier : later;
+  const rank = ({ givenName }: Setting): number => ADDRESS_NAMES.indexOf(givenName);
+  return rank(earlier) < rank(later) ? earlier : later;
+}
