@@ -94,6 +94,7 @@ export const COMMAND_GROUPS: readonly {
   {
     title: 'Your shell',
     commands: {
+      profile: 'give names to other Kafka clusters, each with its own login',
       completion: 'teach bash, zsh or fish to complete commands, options, topics and groups',
       'kafka-run-class': 'name the command that does the work of a Java class',
     },
@@ -140,7 +141,7 @@ export const FIRST_HELP = `Examples:
 
 Usage: ottla <command> [options]
 
-A command finds the broker on this machine; -b HOST:PORT names any other Kafka.
+A command finds the broker that runs here; -b or --profile names another Kafka.
 Kafka's own tools are here, too: kafka-topics, kafka-console-consumer and more.
 
   ottla help <command>               # the examples and options of one command

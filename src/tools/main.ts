@@ -8,6 +8,7 @@ import { sayError } from './shared/own-error.ts';
 import { endSoon, processIo } from './shared/process-io.ts';
 import { hideSecretsOfProcess } from './shared/process-title.ts';
 import { runGuarded } from './shared/run-guarded.ts';
+import { type SplitLine, TargetError, takeLeadingOptions } from './shared/targeting/words.ts';
 import type { ToolIo } from './shared/tool.ts';
 import { loadTool, toolNames } from './tools.ts';
 
@@ -27,6 +28,7 @@ const OTHER_NAMES: Readonly<Record<string, string>> = {
   'cluster status': 'status info ps node nodes brokers',
   doctor: 'health check',
   ui: 'console web',
+  profile: 'context contexts config use-context',
   'server-stop': 'stop',
   'compose up': 'up',
   'compose down': 'down',
@@ -38,7 +40,7 @@ function refuse(word: string, io: ToolIo): number {
   const [name = ''] = word.split('=');
   const isOption = asTyped(name).startsWith('-');
   const commands = [...toolNames().flatMap((tool) => [tool, tool.replace(/^kafka-/, '')]), 'help', 'version'];
-  const names = isOption ? ['--help', '--version'] : commands;
+  const names = isOption ? ['--help', '--version', '--bootstrap-server', '--profile', '--command-config'] : commands;
   const known = Object.entries(OTHER_NAMES).find(([, others]) => others.split(' ').includes(name));
   const [similar] = known ?? closest(name, names);
   const pasted = pastedCharacterIn(name);
@@ -64,6 +66,23 @@ function runHelp(command: string, [verb = '']: readonly string[], io: ToolIo): P
   return runCommand([command, ...verbs, '--help'], ioWith(io, { calledAs: `ottla ${command}` }));
 }
 
+/** Runs a command after the options that choose its Kafka. */
+async function runAfterOptions(argv: readonly string[], io: ToolIo): Promise<number> {
+  let line: SplitLine;
+  try {
+    line = takeLeadingOptions(argv);
+  } catch (error) {
+    if (!(error instanceof TargetError)) throw error;
+    sayError(io, 'ottla', error.message);
+    return 1;
+  }
+  const { options: targetOptions, rest } = line;
+  return runCommand(
+    rest,
+    targetOptions === undefined ? io : ioWith(io, { targetOptions, calledAs: `ottla ${rest[0]}` }),
+  );
+}
+
 /** Runs the command after `ottla`. */
 async function runCommand(argv: readonly string[], io: ToolIo): Promise<number> {
   const [command, ...rest] = argv;
@@ -87,7 +106,7 @@ async function runCommand(argv: readonly string[], io: ToolIo): Promise<number> 
 
 /** Runs a command of `ottla`, or a tool by its name. Exported for tests. */
 export async function runNamed(name: string, argv: readonly string[], io: ToolIo): Promise<number> {
-  if (name === 'ottla') return runCommand(argv, io);
+  if (name === 'ottla') return runAfterOptions(argv, io);
   // rpk has these two commands below `topic`.
   if (name === 'topic' && (argv[0] === 'consume' || argv[0] === 'produce')) return runCommand(argv, io);
   const module = await loadTool(name);

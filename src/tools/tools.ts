@@ -43,6 +43,7 @@ const TOOLS: Readonly<Record<string, () => Promise<ToolModule>>> = {
   consume: () => import('./ottla/consume/command.ts'),
   doctor: () => import('./ottla/doctor/command.ts'),
   produce: () => import('./ottla/produce/command.ts'),
+  profile: () => import('./ottla/profile/command.ts'),
   serve: () => import('./ottla/serve/command.ts'),
   exec: () => import('./ottla/exec/command.ts'),
   ready: () => import('./ottla/ready/command.ts'),
@@ -63,6 +64,7 @@ const ALIASES: Readonly<Record<string, string>> = {
   'kafka-topic': 'kafka-topics',
   faults: 'fault',
   group: 'groups',
+  profiles: 'profile',
   topic: 'topics',
 };
 

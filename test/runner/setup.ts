@@ -1,4 +1,6 @@
 /** Runs before each test file. */
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { setImmediate } from 'node:timers';
 import { afterAll, afterEach } from 'vitest';
 import { systemClock } from '../../src/base/clock.ts';
@@ -18,6 +20,11 @@ if (process.env['NODE_EXTRA_CA_CERTS'] !== undefined) {
   process.env['REGISTRY_CA_CERTS'] = process.env['NODE_EXTRA_CA_CERTS'];
   delete process.env['NODE_EXTRA_CA_CERTS'];
 }
+
+// A command without an address must not reach a cluster that the developer has chosen for daily work.
+for (const name of ['OTTLA_PROFILE', 'OTTLA_BOOTSTRAP_SERVERS', 'OTTLA_COMMAND_CONFIG', 'OTTLA_URL'])
+  delete process.env[name];
+process.env['XDG_CONFIG_HOME'] = join(tmpdir(), 'ottla-tests-without-profiles');
 
 // The next file runs in the same process, and must not inherit variables.
 const variables = { ...process.env };

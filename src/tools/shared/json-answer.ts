@@ -31,8 +31,8 @@ const LOG_LINE = /^\[\d{4}-\d\d-\d\d [\d:,]+\] ([A-Z]+) (.*?)(?: \([\w.$]+\))?$/
 const PREFIX =
   /^(?:Error: |ERROR: |Error occurred: |Exception in thread "main" |Error while executing [\w ]+ command ?: )/;
 const ARGPARSE_ERROR = /^[\w-]+: error: /;
-/** Lines without a reason of their own; the reason is on the next line. */
-const LEAD = /^Error while executing config command with args /;
+/** Lines without a reason of their own; the reason is on a later line. */
+const LEAD = /^Error while executing config command with args |^ottla: using /;
 
 /** Finds the line with the reason of a failure: the first one that is not a warning. argparse4j prints it after its usage. */
 function reasonIn(texts: readonly string[]): string | undefined {
@@ -65,6 +65,8 @@ export async function runForJson(io: ToolIo, run: (io: ToolIo) => Promise<number
     cwd: io.cwd,
     terminal: { stdin: false, stdout: false, stderr: false },
     calledAs: io.calledAs,
+    targetOptions: io.targetOptions,
+    clientSettings: io.clientSettings,
     columns: io.columns,
     onResize: (hook) => io.onResize(hook),
     clock: io.clock,

@@ -28,12 +28,14 @@ export async function runGuarded(
   io: ToolIo,
   isCalledByOurName = false,
 ): Promise<number> {
-  const { withAddress } = await import('./options/address-option.ts');
-  const run = await withAddress(tool, argv, io, isCalledByOurName).then(
-    (complete) => (inner: ToolIo) => runToEnd(tool, complete, inner),
+  const { withTarget } = await import('./targeting/kafka-line.ts');
+  const ready = await withTarget(tool, argv, io, isCalledByOurName).then(
+    (targeted) => ({ ...targeted, tool }),
     // A refusal is printed like one of the tool itself.
-    (refusal: unknown) => (inner: ToolIo) => runToEnd({ ...tool, run: () => Promise.reject(refusal) }, argv, inner),
+    (refusal: unknown) => ({ argv, io, tool: { ...tool, run: () => Promise.reject(refusal) } }),
   );
+  const run = (inner: ToolIo): Promise<number> => runToEnd(ready.tool, ready.argv, inner);
   // With `document`, an outer tool that runs this one already handles JSON.
-  return io.document === undefined && tool.answersInJson === true && asksForJson(argv) ? runForJson(io, run) : run(io);
+  const answersInJson = io.document === undefined && tool.answersInJson === true && asksForJson(argv);
+  return answersInJson ? runForJson(ready.io, run) : run(ready.io);
 }

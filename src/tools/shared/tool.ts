@@ -2,11 +2,13 @@ import type { Readable } from 'node:stream';
 import type { Clock } from '../../base/clock.ts';
 import type { Random } from '../../base/random.ts';
 import { safeLine } from '../../base/text/escape.ts';
+import type { Properties } from '../../configs/properties.ts';
 import { asksForJson } from './json-answer.ts';
 import type { OptionDeclarations } from './options/option-types.ts';
 import { styledError } from './own-error.ts';
 import { plainError } from './plain-error.ts';
 import { printAdvice } from './refusals/advice.ts';
+import type { TargetOptions } from './targeting/words.ts';
 
 /** An output stream of a tool. Small writes are collected. When the reader is gone, all further output is dropped. */
 export interface ToolOutput {
@@ -45,6 +47,10 @@ export interface ToolIo {
   readonly terminal: TerminalFlags;
   /** The command as it was typed, for advice that can be pasted: `kafka-topics`, `kafka-topics.sh` or `ottla topics`. */
   readonly calledAs: string;
+  /** The options that choose a Kafka and that the command's own parser does not see, such as those before its name. */
+  readonly targetOptions?: TargetOptions | undefined;
+  /** Returns the client settings of a Kafka tool's target. It gets the file that the tool has found on its line. */
+  readonly clientSettings?: ((file: string | undefined) => Properties) | undefined;
   /** The current width of the terminal in characters; 80 when there is no terminal. */
   readonly columns: number;
   /** Calls `run` when the window changes its size; returns a function that removes the hook. */
@@ -86,6 +92,10 @@ export interface Tool {
   readonly options?: OptionDeclarations;
   /** True when the tool answers `--output json` with a document. Other tools print records or a report line by line. */
   readonly answersInJson?: true | undefined;
+  /** Turns a line in a form that only ottla takes into Kafka's form; undefined for any other line. */
+  readonly respell?: (argv: readonly string[], io: ToolIo) => readonly string[] | undefined;
+  /** True when a Kafka tool without arguments asks for them, and does not print its help. */
+  readonly asksForAll?: (io: ToolIo) => boolean;
   /** Runs with the arguments after the tool's name; resolves to the exit code. May throw {@link ToolExit}. */
   run(argv: readonly string[], io: ToolIo): Promise<number>;
 }

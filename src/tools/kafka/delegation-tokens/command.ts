@@ -1,5 +1,5 @@
 import { addressOf, orMessageAndTrace, withAdmin } from '../../shared/connection/admin-session.ts';
-import { commandConfigPath } from '../../shared/options/command-config.ts';
+import { readCommandConfig } from '../../shared/options/command-config.ts';
 import { type CommandLineSpec, joptTool } from '../../shared/options/command-line.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import { DELEGATION_TOKENS_OPTIONS, type TokensLine } from './options.ts';
@@ -26,7 +26,8 @@ const SPEC: CommandLineSpec<typeof DELEGATION_TOKENS_OPTIONS> = {
 function check(line: TokensLine, io: ToolIo): void {
   line.oneAction(['describe', 'create', 'renew', 'expire'], '--create, --renew, --expire or --describe');
   line.require('bootstrap-server');
-  if (commandConfigPath(undefined, io) === undefined) line.require('command-config');
+  // The login may also come from a variable, from a profile or from -X.
+  if (!line.has('command-config') && readCommandConfig(undefined, io).size === 0) line.require('command-config');
   if (line.has('create')) line.require('max-life-time-period');
   if (line.has('renew')) line.require('hmac', 'renew-time-period');
   if (line.has('expire')) line.require('hmac', 'expiry-time-period');

@@ -2,7 +2,6 @@ import { KafkaError } from '../../../base/kafka-error.ts';
 import { deleteRecords } from '../../../client/admin/topics/offsets.ts';
 import { partitionName } from '../../../client/index.ts';
 import { addressOf, orMessageAndTrace, withAdmin } from '../../shared/connection/admin-session.ts';
-import { chooseAddress } from '../../shared/connection/default-address.ts';
 import { adminCommandFailed, javaToString } from '../../shared/java/errors.ts';
 import { logTwin } from '../../shared/java/log-line.ts';
 import { repeated } from '../../shared/json-file.ts';
@@ -79,10 +78,9 @@ export const tool: Tool = {
   name: 'kafka-delete-records',
   options: SPEC.options,
   answersInJson: true,
+  asksForAll: canAsk,
   async run(argv, io) {
-    // At a terminal the tool asks for everything that it needs, so a call without arguments does not print the help.
-    const isAlone = argv.length === 0 && canAsk(io);
-    const line = parseCommandLine(SPEC, isAlone ? ['--bootstrap-server', await chooseAddress(io)] : argv, io);
+    const line = parseCommandLine(SPEC, argv, io);
     line.require('bootstrap-server');
     if (!canAsk(io)) line.require('offset-json-file');
     return orMessageAndTrace(() => run(line, io));

@@ -145,11 +145,6 @@ export const tool: Tool = {
   async run(argv, io) {
     const args = parseArgparse(SPEC, argv, io);
     const settings = readSettings(args, io);
-    // Only now it is known that the file of settings has no address either.
-    if (!settings.properties.has('bootstrap.servers') && (io.terminal.stderr || io.env['OTTLA_BOOTSTRAP_SERVERS'])) {
-      const { chooseAddress } = await import('../../shared/connection/default-address.ts');
-      settings.properties.set('bootstrap.servers', await chooseAddress(io));
-    }
     const { warmupRecords } = settings;
     if (warmupRecords > 0) {
       const text = `Warmup first ${warmupRecords} records. Steady state results will print after the complete test summary.`;

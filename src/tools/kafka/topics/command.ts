@@ -4,9 +4,9 @@ import { illegalArgument } from '../../shared/java/errors.ts';
 import { type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
 import { canAsk } from '../../shared/terminal/terminal.ts';
 import { type Tool, ToolExit, type ToolIo } from '../../shared/tool.ts';
-import { TOPICS_OPTIONS, type TopicsLine } from './options.ts';
+import { ACTIONS, TOPICS_OPTIONS, type TopicsLine } from './options.ts';
+import { withoutVerb } from './verbs.ts';
 
-const ACTIONS = ['create', 'list', 'alter', 'describe', 'delete'] as const;
 const REPORTS = [
   'under-replicated-partitions',
   'under-min-isr-partitions',
@@ -104,6 +104,7 @@ export const tool: Tool = {
   name: 'kafka-topics',
   options: SPEC.options,
   answersInJson: true,
+  respell: withoutVerb,
   async run(argv, io) {
     let line = parseCommandLine(SPEC, argv, io);
     if (io.terminal.stderr && line.has('alter') && line.has('config')) throw configsAdvice(line, io);

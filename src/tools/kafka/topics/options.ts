@@ -64,3 +64,5 @@ export const TOPICS_OPTIONS = {
 
 /** A checked command line of kafka-topics. */
 export type TopicsLine = CommandLine<typeof TOPICS_OPTIONS>;
+
+export const ACTIONS = ['create', 'list', 'alter', 'describe', 'delete'] as const;

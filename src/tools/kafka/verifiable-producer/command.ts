@@ -35,9 +35,10 @@ function propertiesOf(args: ParsedArguments, io: ToolIo): Map<string, string> {
     ['retries', '0'],
   ]);
   const path = configFileOf(VERIFIABLE_PRODUCER_PARSER, args, 'producer.config', io);
+  // A file on the command line wins over the address, as in Kafka. That of OTTLA_COMMAND_CONFIG does not, nor any beside ottla's options.
+  const isKafkasLine = path !== undefined && io.targetOptions === undefined;
   for (const [name, value] of readCommandConfig(path, io)) {
-    // A file on the command line wins over the address, as in Kafka. That of OTTLA_COMMAND_CONFIG does not.
-    if (path !== undefined || name !== 'bootstrap.servers') properties.set(name, value);
+    if (isKafkasLine || name !== 'bootstrap.servers') properties.set(name, value);
   }
   return properties;
 }

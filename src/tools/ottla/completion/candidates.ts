@@ -72,12 +72,18 @@ async function helpAt(
   return { help: { ...own, options: [...own.options, ...help.options], subcommands: [] }, subcommand };
 }
 
+const LEADING_OPTION = /^(?:-[bX]|--(?:bootstrap-server|brokers|profile|command-config|command-property))$/;
+
 /** Splits `ottla topics ...` and `kafka-topics.sh ...` into the tool's name and its arguments. */
 function commandOf([typed = '', ...rest]: readonly string[]): { name: string | undefined; words: readonly string[] } {
   const name = typed.replace(/^.*[\\/]/, '').replace(/\.sh$/, '');
   if (name !== 'ottla') return { name, words: rest };
-  const [command, ...words] = rest;
-  return words.length === 0 ? { name: undefined, words: rest } : { name: command, words };
+  const leading = rest
+    .slice(0, -1)
+    .findIndex((word, at) => !word.startsWith('-') && !LEADING_OPTION.test(rest[at - 1] ?? ''));
+  // The options before the name of a command are those that `ottla ready` has, too.
+  if (leading < 0) return { name: LEADING_OPTION.test(rest.at(-2) ?? '') ? 'ready' : undefined, words: rest };
+  return { name: rest[leading], words: rest.toSpliced(leading, 1) };
 }
 
 /**

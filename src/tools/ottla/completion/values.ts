@@ -5,13 +5,16 @@ import { describeCluster } from '../../../client/admin/cluster/cluster.ts';
 import { listGroups } from '../../../client/admin/groups/list-groups.ts';
 import { listTopics } from '../../../client/admin/topics/list-topics.ts';
 import { listTransactions } from '../../../client/admin/transactions.ts';
-import { parseHostPort } from '../../../client/connections/bootstrap.ts';
 import { KafkaClient } from '../../../client/index.ts';
 import { ClusterLayout } from '../../../cluster/layout.ts';
-import { defaultAddress } from '../../shared/connection/default-address.ts';
+import { isAnyListening, timeoutsOf } from '../../shared/connection/ottla-session.ts';
 import { type GroupKind, kindOf } from '../../shared/groups/sibling-tools.ts';
-import { isListening, LOCAL_BROKER } from '../../shared/local-nodes/local-broker.ts';
-import { readCommandConfig } from '../../shared/options/command-config.ts';
+import { LOCAL_BROKER } from '../../shared/local-nodes/local-broker.ts';
+import { addressesOf, localClusters } from '../../shared/targeting/local-default.ts';
+import { clusterNamesOf } from '../../shared/targeting/named-cluster.ts';
+import { profileNames } from '../../shared/targeting/profile-file.ts';
+import { findTarget, settingsOf } from '../../shared/targeting/target.ts';
+import { targetOptionsAmong } from '../../shared/targeting/words.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 
 /** The place of a value on a command line. */
@@ -68,28 +71,18 @@ function groupKindOf(tool: string): GroupKind | undefined {
   return tool.includes('consume') ? 'consumer' : undefined;
 }
 
-/** The value of an option among the words before the cursor. */
-function valueOn(before: readonly string[], option: string): string | undefined {
-  const at = before.findIndex((word) => word === option || word.startsWith(`${option}=`));
-  if (at < 0) return undefined;
-  const word = before[at];
-  return word?.includes('=') === true ? word.slice(word.indexOf('=') + 1) : before[at + 1];
-}
-
 /** Reads names from the cluster that the command line refers to. Returns none when the cluster does not answer at once. */
 async function lookUp(names: Names, { before, io }: ValuePlace): Promise<string[]> {
-  const addresses = (list: string) => list.split(',').flatMap((address) => parseHostPort(address) ?? []);
-  const given = valueOn(before, '--bootstrap-server') ?? valueOn(before, '-b') ?? valueOn(before, '--brokers');
-  const bootstrapServers = given ?? (await defaultAddress(io, valueOn(before, '--command-config'))).bootstrapServers;
-  const answers = await Promise.all(addresses(bootstrapServers).map(({ host, port }) => isListening(host, port)));
-  if (!answers.some(Boolean)) return [];
   let admin: KafkaClient | undefined;
   try {
+    // A warning about a file would disturb the command line, too.
+    const place = { env: io.env, cwd: io.cwd, clock: io.clock };
+    const target = await findTarget(targetOptionsAmong(before), place);
+    if (!(await isAnyListening(target.bootstrapServers))) return [];
     const properties = new Map([
-      ...readCommandConfig(valueOn(before, '--command-config'), { env: io.env, cwd: io.cwd }),
-      ['bootstrap.servers', bootstrapServers],
-      ['request.timeout.ms', String(PATIENCE_MS)],
-      ['default.api.timeout.ms', String(PATIENCE_MS)],
+      ...settingsOf(target, io.cwd),
+      ['bootstrap.servers', target.bootstrapServers],
+      ...timeoutsOf(PATIENCE_MS),
     ]);
     const { clock, random } = io;
     admin = await KafkaClient.create('admin', properties, { clock, random, logger: silentLogger });
@@ -137,7 +130,9 @@ export async function valuesOf(place: ValuePlace): Promise<readonly string[]> {
     case '--transactionalId':
       return lookUp(transactionalIds, place);
     case '--bootstrap-server':
-      return [...new Set([(await defaultAddress(place.io)).bootstrapServers, LOCAL_BROKER])];
+      return [...new Set([...localClusters(place.io.env).map(addressesOf), LOCAL_BROKER])];
+    case '--profile':
+      return tool === 'compose' ? [] : clusterNamesOf(place.io.env);
     case '--config':
     case '--add-config':
     case '--delete-config':
@@ -147,6 +142,8 @@ export async function valuesOf(place: ValuePlace): Promise<readonly string[]> {
       return entityNames(place);
     case '':
       if (tool === 'cluster') return subcommand === undefined ? [] : clusterNodes(place);
+      if (tool === 'profile' && subcommand === 'use') return clusterNamesOf(place.io.env);
+      if (tool === 'profile') return subcommand === 'remove' ? profileNames(place.io.env) : [];
       if (tool === 'groups') return lookUp(groups, place);
       return /^(?:topics|produce|consume)$/.test(tool) && !isCreation ? lookUp(topics, place) : [];
     default:

@@ -1,6 +1,5 @@
 import {
   collect,
-  collectPairs,
   type Example,
   notEmpty,
   ottlaProgram,
@@ -8,6 +7,7 @@ import {
   runAction,
   wholeNumber,
 } from '../../shared/options/ottla-command.ts';
+import { withTargetOptions } from '../../shared/targeting/options.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
 import { parseFormat, TOKENS_TEXT } from './format.ts';
 import { type ConsumeOptions, moment, partitionNumbers, startOffset } from './options.ts';
@@ -58,10 +58,8 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
       outputFormat,
       'text',
     )
-    .option('--format <pattern>', `print each record like this: ${TOKENS_TEXT}, \\n a line end`, parseFormat)
-    .option('--bootstrap-server <host:port>', 'a broker (default: the one that runs here)', notEmpty)
-    .option('--command-config <file>', "Kafka's client settings, for TLS and SASL", notEmpty)
-    .option('--command-property <key=value>', 'one client setting; repeatable', collectPairs, {});
+    .option('--format <pattern>', `print each record like this: ${TOKENS_TEXT}, \\n a line end`, parseFormat);
+  withTargetOptions(program);
   return runAction(program, argv, io, async (topics: string[], options: ConsumeOptions) => {
     const { consume } = await import('./consume.ts');
     return consume([...topics, ...options.topic], options, io);

@@ -6,18 +6,19 @@ import type { KafkaClient } from '../../../client/index.ts';
 import type { Properties } from '../../../configs/properties.ts';
 import { transactionalProducers } from '../../../inspect/transactions.ts';
 import { connectionNews } from '../../shared/connection/connection-news.ts';
+import { reachTarget } from '../../shared/connection/ottla-session.ts';
 import { CLOSE_MS } from '../../shared/end-request.ts';
 import { cutRanges, type OffsetRange, wholeRanges } from '../../shared/records/offset-ranges.ts';
 import { openTransactionsText, watchOpenTransactions } from '../../shared/records/open-transactions.ts';
 import {
   chooseTopic,
-  clientProperties,
   failureOf,
   missingPartitionText,
   missingTopicText,
   partitionCounts,
   refusal,
 } from '../../shared/records/topic-client.ts';
+import type { Purpose } from '../../shared/targeting/announce.ts';
 import { loadChalk } from '../../shared/terminal/terminal.ts';
 import { EXIT_CODE_OF, type ToolIo } from '../../shared/tool.ts';
 import { SchemaDecoding } from './decoding.ts';
@@ -66,13 +67,15 @@ function filterOf({ key, grep }: ConsumeOptions): (record: ShownRecord) => boole
 export async function consume(topics: readonly string[], options: ConsumeOptions, io: ToolIo): Promise<number> {
   const problem = contradiction(options);
   if (problem !== undefined) throw refusal(COMMAND, problem);
-  const properties = await clientProperties(COMMAND, options, io);
+  const commits = options.group !== undefined;
+  const purpose: Purpose = { uses: commits ? ['consumer', 'group'] : ['consumer'], changesData: commits };
+  const { settings: properties } = await reachTarget(COMMAND, options, io, purpose);
   const topicsToRead = topics.length > 0 ? [...new Set(topics)] : [await chooseTopic(COMMAND, properties, io)];
   const printer = await printerOf(options, topicsToRead, io);
   const reading = new Reading(io, printer, {
     matches: filterOf(options),
     maxRecords: options.max ?? Number.POSITIVE_INFINITY,
-    commits: options.group !== undefined,
+    commits,
   });
   let exitCode = 0;
   const unhook = io.onInterrupt((signal) => {

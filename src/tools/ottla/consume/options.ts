@@ -1,12 +1,12 @@
 import { InvalidArgumentError } from 'commander';
 import { MOMENT_FORMS, parseMoment } from '../../../base/text/moments.ts';
-import type { ClusterOptions } from '../../shared/connection/ottla-session.ts';
 import type { Start } from '../../shared/records/offset-ranges.ts';
+import type { TargetOptions } from '../../shared/targeting/words.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import type { Format } from './format.ts';
 
 /** The options of `ottla consume` as commander returns them. */
-export interface ConsumeOptions extends ClusterOptions {
+export interface ConsumeOptions extends TargetOptions {
   readonly topic: readonly string[];
   readonly fromBeginning?: boolean;
   readonly tail?: number;

@@ -1,4 +1,6 @@
 import { type Example, notEmpty, ottlaProgram, outputFormat, runAction } from '../../shared/options/ottla-command.ts';
+import { withTargetOptions } from '../../shared/targeting/options.ts';
+import type { TargetOptions } from '../../shared/targeting/words.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
 
 const EXAMPLES: readonly Example[] = [
@@ -8,9 +10,7 @@ const EXAMPLES: readonly Example[] = [
 ];
 
 /** The options of `ottla doctor`. */
-export interface DoctorCommandOptions {
-  readonly bootstrapServer?: string;
-  readonly commandConfig?: string;
+export interface DoctorCommandOptions extends TargetOptions {
   readonly group?: string;
   readonly topic?: string;
   readonly output: 'text' | 'json';
@@ -18,9 +18,7 @@ export interface DoctorCommandOptions {
 
 async function run(argv: readonly string[], io: ToolIo): Promise<number> {
   const program = ottlaProgram('ottla doctor', 'Says what is wrong, why, and which command mends it.', EXAMPLES, io);
-  program
-    .option('--bootstrap-server <host:port,...>', 'brokers to examine (default: those that run here)', notEmpty)
-    .option('--command-config <file>', "Kafka's client settings, for TLS and SASL", notEmpty)
+  withTargetOptions(program, 'brokers to examine (default: those that run here)')
     .option('--group <name>', 'only this group, and the topics that it reads', notEmpty)
     .option('--topic <name>', 'only this topic, and the groups that read it', notEmpty)
     .option('--output <format>', 'text or json', outputFormat, 'text')

@@ -2,6 +2,7 @@ import { KafkaError } from '../../../base/kafka-error.ts';
 import { silentLogger } from '../../../base/logger.ts';
 import type { NodeNews } from '../../../client/environment.ts';
 import { KafkaClient } from '../../../client/index.ts';
+import { withOwnDefaults } from '../../../client/own-defaults.ts';
 import { Doctor, type Examination, INSIDE_STATES, sorted, withInsideFindings } from '../../../doctor/diagnose.ts';
 import { DOCTOR_CLIENT_ID } from '../../../doctor/rules/clients.ts';
 import type { Finding } from '../../../doctor/types.ts';
@@ -10,12 +11,11 @@ import { isWaiting } from '../../../inspect/verdict/marks.ts';
 import { GroupObserver } from '../../../inspect/verdict/observer.ts';
 import { WATCH_MS } from '../../../inspect/verdict/standing.ts';
 import type { GroupEvidence, Verdict } from '../../../inspect/verdict/types.ts';
-import { chooseAddress } from '../../shared/connection/default-address.ts';
-import { isAnyListening } from '../../shared/connection/ottla-session.ts';
+import { isAnyListening, openTarget, timeoutsOf } from '../../shared/connection/ottla-session.ts';
 import { printJson } from '../../shared/json-output.ts';
 import { localAccounts } from '../../shared/local-nodes/local-accounts.ts';
-import { readCommandConfig } from '../../shared/options/command-config.ts';
 import { principalOf } from '../../shared/refusals/missing-permissions.ts';
+import { loginOptionsOf } from '../../shared/targeting/target.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import { AdvertisedAddresses } from './advertised.ts';
 import type { DoctorCommandOptions } from './command.ts';
@@ -23,14 +23,15 @@ import { CLIENTS_NOT_EXAMINED, insideFindings } from './inside.ts';
 import { printFindings } from './print.ts';
 
 /** A broker answers within milliseconds. */
-const TIMEOUT_MS = '5000';
+const TIMEOUT_MS = 5000;
 const PROBLEMS = 1;
 const UNREACHABLE = 2;
 
 /** Examines a cluster and prints the findings. Returns the exit code. */
 export async function examine(options: DoctorCommandOptions, io: ToolIo): Promise<number> {
-  const addresses = options.bootstrapServer ?? (await chooseAddress(io, options.commandConfig));
-  const { commandConfig, output } = options;
+  const { target, settings } = await openTarget('ottla doctor', options, io);
+  const { bootstrapServers: addresses } = target;
+  const { output } = options;
   const print = async (
     findings: readonly Finding[],
     checked: readonly string[],
@@ -39,11 +40,7 @@ export async function examine(options: DoctorCommandOptions, io: ToolIo): Promis
     if (output === 'json') printJson(io, { findings, checked, verdicts });
     else await printFindings(findings, checked, io);
   };
-  const properties = readCommandConfig(commandConfig, io);
-  properties.set('bootstrap.servers', addresses).set('client.id', DOCTOR_CLIENT_ID);
-  for (const name of ['default.api.timeout.ms', 'request.timeout.ms']) {
-    if (!properties.has(name)) properties.set(name, TIMEOUT_MS);
-  }
+  const properties = withOwnDefaults(timeoutsOf(TIMEOUT_MS), settings).set('client.id', DOCTOR_CLIENT_ID);
   let client: KafkaClient | undefined;
   const hungUp = new Set<string>();
   const advertised = new AdvertisedAddresses();
@@ -60,7 +57,7 @@ export async function examine(options: DoctorCommandOptions, io: ToolIo): Promis
       random,
       logger: { ...silentLogger, nodeNews, answered: advertised.answered },
     });
-    const more = commandConfig === undefined ? [] : ['--command-config', commandConfig];
+    const more = loginOptionsOf(target);
     const terminal = { command: 'ottla', bootstrapServers: addresses, options: more, principal: principalOf(client) };
     const observer = new GroupObserver(localAccounts(client, io), terminal);
     // Both wait a while when a broker does not answer.

@@ -63,7 +63,7 @@ export async function execute(command: readonly string[], options: StartFlags, i
     try {
       if (interrupted !== undefined) return EXIT_CODE_OF[interrupted];
       if (options.untilStdinEnds === true) return await serveUntilStdinEnds(cluster, io);
-      return await runCommand(command, { ...io.env, ...cluster.variables }, io);
+      return await runCommand(command, { ...io.env, OTTLA_PROFILE: undefined, ...cluster.variables }, io);
     } finally {
       await cluster.close();
     }

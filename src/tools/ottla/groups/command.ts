@@ -9,12 +9,12 @@ import {
   dailyProgram,
   failure,
   hiddenOption,
-  optionsOf,
   refuseWatch,
   withCommonOptions,
 } from '../../shared/daily/verbs.ts';
 import { collect, notEmpty, runProgram } from '../../shared/options/ottla-command.ts';
 import { runGuarded } from '../../shared/run-guarded.ts';
+import { optionsOf } from '../../shared/targeting/options.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
 import { EXAMPLES } from './examples.ts';
 import { COMMAND, type GroupsOptions, type GroupsRun } from './run.ts';
@@ -42,17 +42,19 @@ const describe: Work = async (run) => (await import('./show.ts')).describeNamedG
 function action(io: ToolIo, work: Work, isChange = false) {
   return async (words: string[], _: unknown, verb: Command): Promise<void> => {
     if (isChange) refuseWatch(COMMAND, io);
-    const [{ withOttlaAdmin }, { firstLook }, { visibleGroups }] = await Promise.all([
+    const [{ reachTarget, withOttlaAdmin }, { firstLook }, { visibleGroups }] = await Promise.all([
       import('../../shared/connection/ottla-session.ts'),
       import('../../../inspect/silent-brokers.ts'),
       import('../../../inspect/group-overview.ts'),
     ]);
     const options = optionsOf<GroupsOptions>(verb);
     const names = [...new Set([...words, ...(options.group ?? [])])];
-    await withOttlaAdmin(COMMAND, options, io, async (admin) => {
+    const open = await reachTarget(COMMAND, options, io, { changesData: isChange });
+    await withOttlaAdmin(COMMAND, open, io, async (admin) => {
       const look = await firstLook(admin);
       await work({
         admin,
+        target: open.target,
         io,
         options,
         names,

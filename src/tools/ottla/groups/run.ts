@@ -3,6 +3,7 @@ import type { KafkaClient } from '../../../client/index.ts';
 import type { VisibleGroups } from '../../../inspect/group-overview.ts';
 import type { FirstLook } from '../../../inspect/silent-brokers.ts';
 import type { DailyOptions } from '../../shared/daily/verbs.ts';
+import type { Target as Cluster } from '../../shared/targeting/target.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import type { Target } from './target.ts';
 
@@ -28,6 +29,7 @@ export interface GroupsOptions extends DailyOptions {
 /** The client, the words and the options that a verb works with. */
 export interface GroupsRun extends VisibleGroups {
   readonly admin: KafkaClient;
+  readonly target: Cluster;
   readonly io: ToolIo;
   readonly program: Command;
   readonly look: FirstLook;

@@ -39,8 +39,8 @@ const MEMBER_COLUMNS = [
 
 const widthOf = (io: ToolIo): number | undefined => (io.terminal.stdout ? io.columns : undefined);
 
-function read({ admin, io, look, options }: GroupsRun, listings: readonly GroupListing[]): Promise<GroupOverview[]> {
-  return groupOverviews(admin, listings, look, nextLook(admin, options, io));
+function read({ admin, io, look, target }: GroupsRun, listings: readonly GroupListing[]): Promise<GroupOverview[]> {
+  return groupOverviews(admin, listings, look, nextLook(admin, target, io));
 }
 
 function lagText({ lag, isLagPartial, isLagEstimate }: GroupOverview): string {

@@ -1,13 +1,7 @@
 import { InvalidArgumentError } from 'commander';
 import type { InputEncoding } from '../../../base/text/lines/input.ts';
-import {
-  collectPairs,
-  type Example,
-  notEmpty,
-  ottlaProgram,
-  outputFormat,
-  runAction,
-} from '../../shared/options/ottla-command.ts';
+import { type Example, notEmpty, ottlaProgram, outputFormat, runAction } from '../../shared/options/ottla-command.ts';
+import { withTargetOptions } from '../../shared/targeting/options.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
 import type { ProduceOptions } from './produce.ts';
 
@@ -75,19 +69,11 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
     .option('--key-message <name>', 'with --schema: the Protobuf message of the keys', notEmpty)
     .option('--avro-json', "with --schema: the lines are in Avro's own JSON form, where decimals are bytes")
     .option('--no-restore-numbers', 'with --schema: send numbers as they are written, also those that look rounded')
-    .option('--create [partitions]', 'create the topic if it is not there', partitionCount)
-    .option('--bootstrap-server <host:port>', 'a broker (default: the one that runs here)', notEmpty)
-    .option('--command-config <file>', "Kafka's client settings, for TLS and SASL", notEmpty)
-    .option(
-      '--command-property <key=value>',
-      'one such setting, such as compression.type=zstd; repeatable',
-      collectPairs,
-      {},
-    )
-    .addHelpText(
-      'after',
-      '\nRecords without a key go to the partitions in turn, those with a key to the\npartition of the key. With --input json, "value": null is a tombstone.\n',
-    );
+    .option('--create [partitions]', 'create the topic if it is not there', partitionCount);
+  withTargetOptions(program).addHelpText(
+    'after',
+    '\nRecords without a key go to the partitions in turn, those with a key to the\npartition of the key. With --input json, "value": null is a tombstone.\n',
+  );
   return runAction(
     program,
     argv,

@@ -10,11 +10,12 @@ import { Producer } from '../../../client/producer/producer.ts';
 import { RecordFormatError, type RecordFromJson } from '../../../client/record-json.ts';
 import { mayHaveSchema } from '../../../registry/serde/schema-marks.ts';
 import { connectionNews } from '../../shared/connection/connection-news.ts';
-import type { ClusterOptions } from '../../shared/connection/ottla-session.ts';
+import { reachTarget } from '../../shared/connection/ottla-session.ts';
 import { sayError } from '../../shared/own-error.ts';
 import { allowLargeBatches } from '../../shared/records/large-batches.ts';
-import { chooseTopic, clientProperties, failureOf, refusal } from '../../shared/records/topic-client.ts';
+import { chooseTopic, failureOf, refusal } from '../../shared/records/topic-client.ts';
 import { TypedLines } from '../../shared/records/typed-lines.ts';
+import type { TargetOptions } from '../../shared/targeting/words.ts';
 import { NO_PROGRESS, type Progress, startProgress } from '../../shared/terminal/progress.ts';
 import { loadChalk } from '../../shared/terminal/terminal.ts';
 import { EXIT_CODE_OF, type ToolIo } from '../../shared/tool.ts';
@@ -24,7 +25,7 @@ import { openTopic } from './open-topic.ts';
 import { Schemas } from './schemas.ts';
 
 /** The options of `ottla produce`, as parsed by commander. */
-export interface ProduceOptions extends ClusterOptions, LineOptions {
+export interface ProduceOptions extends TargetOptions, LineOptions {
   /** `any` lets the producer choose, even when a record names a partition. */
   readonly partition?: number | 'any';
   /** The number of partitions for a topic that does not exist yet; true uses the broker's default. */
@@ -69,7 +70,7 @@ export async function produce(given: string | undefined, options: ProduceOptions
     );
   for (const name of options.header.map((text) => text.slice(0, text.indexOf('='))).filter((it) => it.includes(':')))
     io.stderr.write(`${COMMAND}: a header is named ${safeLine(name)}; to end its name at the colon, write = there\n`);
-  const properties = await clientProperties(COMMAND, options, io);
+  const { settings: properties } = await reachTarget(COMMAND, options, io, { uses: ['producer'], changesData: true });
   const topic = given ?? (options.input === 'json' ? undefined : await chooseTopic(COMMAND, properties, io));
   const isTyped = io.terminal.stdin && io.terminal.stdout;
   const progress = io.terminal.stdin ? NO_PROGRESS : startProgress(io, { what: 'Sent', unit: 'records' });

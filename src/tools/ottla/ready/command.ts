@@ -1,5 +1,7 @@
 import { duration } from '../../shared/options/duration.ts';
-import { collect, type Example, notEmpty, ottlaProgram, runAction } from '../../shared/options/ottla-command.ts';
+import { collect, type Example, ottlaProgram, runAction } from '../../shared/options/ottla-command.ts';
+import { withTargetOptions } from '../../shared/targeting/options.ts';
+import type { TargetOptions } from '../../shared/targeting/words.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
 
 const EXAMPLES: readonly Example[] = [
@@ -9,9 +11,7 @@ const EXAMPLES: readonly Example[] = [
 ];
 
 /** The options of `ottla ready`. */
-export interface ReadyOptions {
-  readonly bootstrapServer?: string;
-  readonly commandConfig?: string;
+export interface ReadyOptions extends TargetOptions {
   /** The time limit in ms. */
   readonly wait: number;
   readonly topic: readonly string[];
@@ -24,9 +24,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
     EXAMPLES,
     io,
   );
-  program
-    .option('--bootstrap-server <host:port,...>', 'brokers to ask (default: those that run here)', notEmpty)
-    .option('--command-config <file>', "Kafka's client settings, for TLS and SASL", notEmpty)
+  withTargetOptions(program, 'brokers to ask (default: those that run here)')
     .option('--wait <duration>', 'keep trying for this long, e.g. 10s; 0 tries once', duration, 0)
     .option('--topic <name>', 'a topic that must exist, with a leader for each partition; repeatable', collect, [])
     .addHelpText('after', '\nExit code 0: ready. 1: not ready, and stderr says why.\n');

@@ -5,14 +5,15 @@ import { silentLogger } from '../../../base/logger.ts';
 import { describeTopics } from '../../../client/admin/topics/describe-topics.ts';
 import { listTopics } from '../../../client/admin/topics/list-topics.ts';
 import { KafkaClient } from '../../../client/index.ts';
+import { withOwnDefaults } from '../../../client/own-defaults.ts';
 import type { Properties } from '../../../configs/properties.ts';
-import { defaultAddress } from '../../shared/connection/default-address.ts';
-import { endpointsOf, isAnyListening } from '../../shared/connection/ottla-session.ts';
+import { endpointsOf, isAnyListening, openTarget, timeoutsOf } from '../../shared/connection/ottla-session.ts';
 import { noBrokerAt } from '../../shared/local-nodes/absent-nodes.ts';
 import { isSeeding } from '../../shared/local-nodes/seeding-note.ts';
-import { readCommandConfig } from '../../shared/options/command-config.ts';
 import { sayError } from '../../shared/own-error.ts';
 import { failedLoginText } from '../../shared/refusals/failed-login.ts';
+import { findTarget } from '../../shared/targeting/target.ts';
+import { AbsentCluster } from '../../shared/targeting/words.ts';
 import { ToolExit, type ToolIo } from '../../shared/tool.ts';
 import type { ReadyOptions } from './command.ts';
 
@@ -42,13 +43,7 @@ async function problemOf(
   io: ToolIo,
 ): Promise<string | undefined> {
   if (!(await isAnyListening(addresses))) return NO_BROKER;
-  const properties = new Map([
-    ['client.id', 'ottla-ready'],
-    ...settings,
-    ['bootstrap.servers', addresses],
-    ['request.timeout.ms', String(ANSWER_MS)],
-    ['default.api.timeout.ms', String(ANSWER_MS)],
-  ]);
+  const properties = withOwnDefaults(timeoutsOf(ANSWER_MS).set('client.id', 'ottla-ready'), settings);
   let admin: KafkaClient | undefined;
   try {
     const { clock, random } = io;
@@ -64,13 +59,26 @@ async function problemOf(
   }
 }
 
+/** True when the name of the target is not that of a running broker, or not yet. */
+function namesAbsentBroker(options: ReadyOptions, io: ToolIo): Promise<boolean> {
+  return findTarget(options, io).then(
+    () => false,
+    (error: unknown) => error instanceof AbsentCluster,
+  );
+}
+
 /** Tries until the brokers are ready or the time is over. Returns the exit code. */
 export async function waitUntilReady(options: ReadyOptions, io: ToolIo): Promise<number> {
   const deadlineMs = io.clock.monotonicMs() + options.wait;
-  const settings = readCommandConfig(options.commandConfig, io);
   for (;;) {
     // The address is looked up each time, because the broker may start later and on any port.
-    const addresses = options.bootstrapServer ?? (await defaultAddress(io, options.commandConfig)).bootstrapServers;
+    const isLast = io.clock.monotonicMs() + POLL_MS > deadlineMs;
+    if (!isLast && (await namesAbsentBroker(options, io))) {
+      await sleep(io.clock, POLL_MS);
+      continue;
+    }
+    const { target, settings } = await openTarget('ottla ready', options, io, { namesItself: true });
+    const { bootstrapServers: addresses } = target;
     const problem = await problemOf(addresses, settings, options.topic, io).catch((error: KafkaError) => {
       const stderr = `ottla: ${addresses} cannot be asked: ${error.message}\n`;
       throw new ToolExit(1, { stderr, reason: failedLoginText(addresses, error) });

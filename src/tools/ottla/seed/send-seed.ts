@@ -12,7 +12,7 @@ import type { SeedSource } from '../../../control/seeds/source.ts';
 import { UPLOADS_PATH } from '../../../control/seeds/upload-route.ts';
 import { type HttpResponse, type HttpTarget, sendRequest } from '../../../http/client.ts';
 import type { ControlOptions } from '../../shared/control/options.ts';
-import { failure, requestOf, resultOf, targetOf } from '../../shared/control/send-call.ts';
+import { failure, httpTargetOf, requestOf, resultOf } from '../../shared/control/send-call.ts';
 import { printJson } from '../../shared/json-output.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 
@@ -69,7 +69,7 @@ export async function sendSeed(file: string, options: ControlOptions, io: ToolIo
   checkSize(loaded);
   const { recordFiles = {}, ...texts } = loaded;
   const result = await resultOf(COMMAND, 'seed', async () => {
-    const target = await targetOf(COMMAND, options, io);
+    const target = await httpTargetOf(COMMAND, 'seed', options, io);
     const ids = new Map<string, string>();
     let workMs = 0;
     for (const [name, { path }] of Object.entries(recordFiles)) {

@@ -3,7 +3,6 @@ import { commandName } from '../../../cluster/processes/command-name.ts';
 import { INTERNAL_LISTENER } from '../../../cluster/spec/server-properties.ts';
 import type { StartedNode } from '../../../node/start-node.ts';
 import { clientFilesIn } from '../../../security/setup/client-settings.ts';
-import { defaultAddress } from '../../shared/connection/default-address.ts';
 import {
   exportLine,
   otherClientsText,
@@ -11,6 +10,8 @@ import {
   protectionText,
 } from '../../shared/local-nodes/client-access.ts';
 import { clusterFolderOf, noteRunningNode } from '../../shared/local-nodes/running-nodes.ts';
+import { isAmong } from '../../shared/targeting/local-default.ts';
+import { findTarget } from '../../shared/targeting/target.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import type { ServeOptions } from './properties.ts';
 
@@ -20,10 +21,10 @@ type SettingsFile = 'none' | 'written' | 'missing';
 /** Returns example commands that the user can paste into another terminal. */
 async function firstCommands(bootstrapServers: string, settings: SettingsFile, io: ToolIo): Promise<string> {
   const ottla = commandName(io.env, io.cwd);
-  // The tools find this broker without an address, unless they would find another running broker first.
+  // The tools find this broker without an address, unless they would find a profile or another running broker first.
   const env = { ...io.env, OTTLA_BOOTSTRAP_SERVERS: undefined, OTTLA_COMMAND_CONFIG: undefined };
-  const found = await defaultAddress({ env, cwd: io.cwd });
-  const isFound = settings === 'written' || found.bootstrapServers.split(',').includes(bootstrapServers);
+  const found = await findTarget({}, { env, cwd: io.cwd, clock: io.clock }).catch(() => undefined);
+  const isFound = settings === 'written' || isAmong(bootstrapServers, found?.bootstrapServers ?? '');
   const file = settings === 'missing' ? ' --command-config client.properties' : '';
   const server = `${isFound ? '' : ` --bootstrap-server ${bootstrapServers}`}${file}`;
   return [

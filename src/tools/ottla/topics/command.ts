@@ -9,12 +9,12 @@ import {
   dailyProgram,
   failure,
   hiddenOption,
-  optionsOf,
   refuseWatch,
   withCommonOptions,
 } from '../../shared/daily/verbs.ts';
 import { collect, collectPairs, notEmpty, runProgram, wholeNumber } from '../../shared/options/ottla-command.ts';
 import { runGuarded } from '../../shared/run-guarded.ts';
+import { optionsOf } from '../../shared/targeting/options.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
 import { EXAMPLES } from './examples.ts';
 import { COMMAND, MOST_PARTITIONS, type TopicsOptions, type TopicsRun } from './run.ts';
@@ -23,8 +23,16 @@ import { COMMAND, MOST_PARTITIONS, type TopicsOptions, type TopicsRun } from './
 const KAFKA_ACTION = /^--?(?:list|create|delete|alter|describe|version)(?:=|$)/;
 const KAFKA_TOPIC = /^--?topic(?:=|$)/;
 const ALTER = ['alter', 'alter-config', 'set-config', 'update'];
+const CHANGING_VERBS = new Set(['create', 'alter', 'add-partitions', 'delete', 'empty']);
 /** With no other options than these, a command line may be a list of topics whose first one is named like a verb. */
-const OVERVIEW_OPTIONS = new Set(['bootstrapServer', 'commandConfig', 'commandProperty', 'output', 'internal']);
+const OVERVIEW_OPTIONS = new Set([
+  'bootstrapServer',
+  'commandConfig',
+  'commandProperty',
+  'profile',
+  'output',
+  'internal',
+]);
 
 const adviseEmpty = (topic: string): string => `To delete all records: ${offeredCommand(`${COMMAND} empty`, [topic])}`;
 
@@ -63,7 +71,7 @@ const show: Work = async (run) => (await import('./overview.ts')).showOverview(r
 /** The action of a verb, or of the command without one. All of its work is done with one client. */
 function action(io: ToolIo, work: Work) {
   return async (words: string[], _: unknown, verb: Command): Promise<void> => {
-    const [{ withOttlaAdmin }, { firstLook }] = await Promise.all([
+    const [{ reachTarget, withOttlaAdmin }, { firstLook }] = await Promise.all([
       import('../../shared/connection/ottla-session.ts'),
       import('../../../inspect/silent-brokers.ts'),
     ]);
@@ -72,8 +80,9 @@ function action(io: ToolIo, work: Work) {
     const given = Object.keys(verb.opts()).filter((name) => verb.getOptionValueSource(name) === 'cli');
     const mayBeTopics = verb !== program && verb.name() !== 'empty' && given.every((it) => OVERVIEW_OPTIONS.has(it));
     const allWords = [program.args[0] ?? '', ...words];
-    await withOttlaAdmin(COMMAND, options, io, async (admin) => {
-      const run = { admin, io, options, program, look: await firstLook(admin) };
+    const open = await reachTarget(COMMAND, options, io, { changesData: CHANGING_VERBS.has(verb.name()) });
+    await withOttlaAdmin(COMMAND, open, io, async (admin) => {
+      const run = { admin, target: open.target, io, options, program, look: await firstLook(admin) };
       if (!mayBeTopics || !allWords.every((name) => run.look.topics.has(name)))
         return work({ ...run, names: [...new Set([...words, ...(options.topic ?? [])])] });
       await show({ ...run, names: allWords });

@@ -10,8 +10,8 @@ import { requireTopics } from './names.ts';
 import { overviewTable, transactionsNote } from './print.ts';
 import { COMMAND, type TopicsRun } from './run.ts';
 
-export function readOverviews({ admin, io, look, names, options }: TopicsRun): Promise<TopicOverview[]> {
-  const { counter, observer } = nextLook(admin, options, io);
+export function readOverviews({ admin, io, look, names, options, target }: TopicsRun): Promise<TopicOverview[]> {
+  const { counter, observer } = nextLook(admin, target, io);
   return topicOverviews(admin, names, options.internal === true, counter, observer, look);
 }
 

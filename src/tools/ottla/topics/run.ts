@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import type { KafkaClient } from '../../../client/index.ts';
 import type { FirstLook } from '../../../inspect/silent-brokers.ts';
 import type { DailyOptions } from '../../shared/daily/verbs.ts';
+import type { Target } from '../../shared/targeting/target.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 
 export const COMMAND = 'ottla topics';
@@ -26,6 +27,7 @@ export interface TopicsOptions extends DailyOptions {
 /** The client, the words and the options that a verb works with. */
 export interface TopicsRun {
   readonly admin: KafkaClient;
+  readonly target: Target;
   readonly io: ToolIo;
   readonly program: Command;
   readonly look: FirstLook;

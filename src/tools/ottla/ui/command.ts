@@ -1,12 +1,12 @@
 import {
   collect,
-  collectPairs,
   type Example,
   notEmpty,
   ottlaProgram,
   runAction,
   wholeNumber,
 } from '../../shared/options/ottla-command.ts';
+import { withTargetOptions } from '../../shared/targeting/options.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
 import type { UiOptions } from './ui.ts';
 
@@ -25,10 +25,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
     EXAMPLES,
     io,
   );
-  program
-    .option('--bootstrap-server <host:port>', 'a broker (default: the one that runs here)', notEmpty)
-    .option('--command-config <file>', "Kafka's client settings, for TLS and SASL", notEmpty)
-    .option('--command-property <key=value>', 'one client setting; repeatable', collectPairs, {})
+  withTargetOptions(program)
     .option(
       '--port <port>',
       'port of the page, 0 for a free one (default: 8080, or the next free one)',

@@ -3,17 +3,15 @@ import { resolve as resolvePath } from 'node:path';
 import { listenOn, whyPortIsTaken } from '../../../base/system/listen.ts';
 import { allowedTo } from '../../../client/refusals/allowed.ts';
 import { isLoopback, schemeOf } from '../../../http/addresses.ts';
-import { withOttlaAdmin } from '../../shared/connection/ottla-session.ts';
+import { reachTarget, withOttlaAdmin } from '../../shared/connection/ottla-session.ts';
 import { runningNodes } from '../../shared/local-nodes/running-nodes.ts';
-import { commandConfigPath } from '../../shared/options/command-config.ts';
-import { clientProperties, refusal } from '../../shared/records/topic-client.ts';
+import { refusal } from '../../shared/records/topic-client.ts';
 import { principalOf } from '../../shared/refusals/missing-permissions.ts';
+import { loginOptionsOf } from '../../shared/targeting/target.ts';
+import type { TargetOptions } from '../../shared/targeting/words.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 
-export interface UiOptions {
-  readonly bootstrapServer?: string;
-  readonly commandConfig?: string;
-  readonly commandProperty: Readonly<Record<string, string>>;
+export interface UiOptions extends TargetOptions {
   readonly port?: number;
   readonly host: string;
   readonly allowedHost: readonly string[];
@@ -26,24 +24,20 @@ const MORE_PORTS = 20;
 
 /** Serves the page for another Kafka until it is interrupted. */
 export async function serveUi(options: UiOptions, io: ToolIo): Promise<number> {
-  const properties = await clientProperties(COMMAND, options, io);
+  const open = await reachTarget(COMMAND, options, io, { uses: ['admin', 'producer', 'consumer'] });
+  const { target, settings: properties } = open;
   checkHost(options.host, properties);
-  const bootstrapServer = properties.get('bootstrap.servers') ?? '';
+  const bootstrapServer = target.bootstrapServers;
   // A wrong password or missing settings end the command here.
-  const { isLimited, principal } = await withOttlaAdmin(
-    COMMAND,
-    { ...options, bootstrapServer },
-    io,
-    async (admin) => ({
-      isLimited: (await allowedTo(admin)).isLimited,
-      principal: principalOf(admin),
-    }),
-  );
+  const { isLimited, principal } = await withOttlaAdmin(COMMAND, open, io, async (admin) => ({
+    isLimited: (await allowedTo(admin)).isLimited,
+    principal: principalOf(admin),
+  }));
   const { HttpService } = await import('../../../node/http/service.ts');
   const warn = (message: string): void => io.stderr.write(`${COMMAND}: ${message}\n`);
-  const commandConfig = commandConfigPath(options.commandConfig, io);
-  const fileOptions =
-    commandConfig === undefined ? [] : ['--command-config', commandConfig && resolvePath(io.cwd, commandConfig)];
+  // The commands on the page are pasted in any folder.
+  const commandConfig = target.commandConfig && resolvePath(io.cwd, target.commandConfig);
+  const fileOptions = loginOptionsOf({ ...target, commandConfig });
   const page = new HttpService({
     clock: io.clock,
     random: io.random,

@@ -1,16 +1,20 @@
 import { silentLogger } from '../../../base/logger.ts';
+import { safeText } from '../../../base/text/escape.ts';
 import { parseHostPort } from '../../../client/connections/bootstrap.ts';
 import { KafkaClient } from '../../../client/index.ts';
+import { withOwnDefaults } from '../../../client/own-defaults.ts';
+import type { Properties } from '../../../configs/properties.ts';
 import { javaMessageOf } from '../java/errors.ts';
 import { isListening } from '../local-nodes/local-broker.ts';
-import { readCommandConfig } from '../options/command-config.ts';
 import { systemFailureOf } from '../system-failure.ts';
+import { announce, type Purpose } from '../targeting/announce.ts';
+import { findTarget, settingsOf, type Target, type TargetQuestion } from '../targeting/target.ts';
+import type { TargetOptions } from '../targeting/words.ts';
 import { ToolExit, type ToolIo } from '../tool.ts';
 import { clientLogger } from './client-logger.ts';
-import { chooseAddress } from './default-address.ts';
 
 /** A running broker answers within milliseconds, so a minute would be too long to wait for a missing one. */
-const TIMEOUT_MS = '10000';
+const TIMEOUT_MS = 10_000;
 
 export function endpointsOf(addresses: string): { host: string; port: number }[] {
   return addresses.split(',').flatMap((address) => parseHostPort(address) ?? []);
@@ -39,47 +43,69 @@ export async function checkReachable(command: string, addresses: string, io: Too
   throw new ToolExit(1, { stderr: `${command}: ${noBrokerAt(addresses, first, io.env).text}\n` });
 }
 
-/**
- * Runs `use` with an admin client for one of ottla's own commands. A failure is one sentence and exit code 1. Without
- * an address in the options or in the file of settings, the default address is used.
- */
+/** A target with the settings of its clients. */
+export interface OpenTarget {
+  readonly target: Target;
+  /** The settings by Kafka's names, with the address. */
+  readonly settings: Properties;
+}
+
+function failureOf(command: string, error: unknown): ToolExit {
+  if (error instanceof ToolExit) return error;
+  return new ToolExit(1, { stderr: `${command}: ${safeText(systemFailureOf(error) ?? javaMessageOf(error))}\n` });
+}
+
+/** Finds the target of one of ottla's own commands, and tells the user about it. Throws ToolExit. */
+export async function openTarget(
+  command: string,
+  options: TargetQuestion,
+  io: ToolIo,
+  purpose: Purpose = {},
+): Promise<OpenTarget> {
+  try {
+    const target = await findTarget(options, io);
+    await announce(target, purpose, io);
+    return { target, settings: settingsOf(target, io.cwd).set('bootstrap.servers', target.bootstrapServers) };
+  } catch (error) {
+    throw failureOf(command, error);
+  }
+}
+
+/** Does the same as {@link openTarget}, and refuses a target where nothing listens. The clients get the command's name. */
+export async function reachTarget(
+  command: string,
+  options: TargetOptions,
+  io: ToolIo,
+  purpose: Purpose = {},
+): Promise<OpenTarget> {
+  const { target, settings } = await openTarget(command, options, io, purpose);
+  await checkReachable(command, target.bootstrapServers, io);
+  return { target, settings: new Map([['client.id', command.replace(' ', '-')], ...settings]) };
+}
+
+/** Runs `use` with an admin client for one of ottla's own commands. A failure is one sentence and exit code 1. */
 export async function withOttlaAdmin<T>(
   command: string,
-  options: Partial<ClusterOptions>,
+  { settings }: OpenTarget,
   io: ToolIo,
   use: (admin: KafkaClient) => Promise<T>,
 ): Promise<T> {
   let admin: KafkaClient | undefined;
   try {
-    const fromFile = readCommandConfig(options.commandConfig, io);
-    const addresses = options.bootstrapServer ?? fromFile.get('bootstrap.servers') ?? (await chooseAddress(io));
-    await checkReachable(command, addresses, io);
-    const properties = new Map([
-      ['client.id', command.replace(' ', '-')],
-      ['default.api.timeout.ms', TIMEOUT_MS],
-      ['request.timeout.ms', TIMEOUT_MS],
-      ...fromFile,
-      ...Object.entries(options.commandProperty ?? {}),
-      ['bootstrap.servers', addresses],
-    ]);
-    admin = await KafkaClient.create('admin', properties, {
+    admin = await KafkaClient.create('admin', withOwnDefaults(timeoutsOf(TIMEOUT_MS), settings), {
       clock: io.clock,
       random: io.random,
       logger: io.terminal.stderr ? clientLogger(io) : silentLogger,
     });
     return await use(admin);
   } catch (error) {
-    if (error instanceof ToolExit) throw error;
-    throw new ToolExit(1, { stderr: `${command}: ${systemFailureOf(error) ?? javaMessageOf(error)}\n` });
+    throw failureOf(command, error);
   } finally {
     admin?.close();
   }
 }
 
-/** The options of `ottla produce` and `ottla consume` for the connection to a cluster. */
-export interface ClusterOptions {
-  readonly bootstrapServer?: string;
-  /** A file of client settings, for TLS and SASL. */
-  readonly commandConfig?: string;
-  readonly commandProperty: Readonly<Record<string, string>>;
+/** The settings that end the calls of an admin client after a time. */
+export function timeoutsOf(timeoutMs: number): Properties {
+  return new Map(['default.api.timeout.ms', 'request.timeout.ms'].map((name) => [name, String(timeoutMs)]));
 }

@@ -4,14 +4,12 @@ import { remoteBroker } from '../../../control/remote.ts';
 import { Session } from '../../../control/session.ts';
 import type { Finding } from '../../../doctor/types.ts';
 import { OPEN_ACCESS } from '../../../security/setup/client-settings.ts';
-import { chooseAddress } from '../connection/default-address.ts';
-import { checkReachable } from '../connection/ottla-session.ts';
+import { checkReachable, openTarget } from '../connection/ottla-session.ts';
 import { localAccounts } from '../local-nodes/local-accounts.ts';
 import { localBrokers } from '../local-nodes/local-pages.ts';
-import { readCommandConfig } from '../options/command-config.ts';
 import type { ToolIo } from '../tool.ts';
 import type { ControlOptions } from './options.ts';
-import { controlUrl, failure, sendCall } from './send-call.ts';
+import { failure, sendCall } from './send-call.ts';
 
 /** ottla's brokers on this machine know their clients. Any other Kafka is examined from outside. */
 async function examine(client: KafkaClient, bootstrapServers: string, io: ToolIo): Promise<readonly Finding[]> {
@@ -32,17 +30,15 @@ export async function withLocalSession<T>(
   io: ToolIo,
   work: (session: Session) => Promise<T>,
 ): Promise<T> {
-  const url = controlUrl(command, options, io);
+  const { target, settings } = await openTarget(command, { ...options, takesUrl: true }, io);
+  const { url } = target;
   const bootstrapServers =
     url === undefined
-      ? (options.bootstrapServer ?? (await chooseAddress(io, options.commandConfig)))
+      ? target.bootstrapServers
       : ((await sendCall(command, 'clientOptions', {}, options, io)).properties['bootstrap.servers'] ?? '');
   // The brokers of OTTLA_URL may be down for a while.
   if (url === undefined) await checkReachable(command, bootstrapServers, io);
-  const properties = new Map([
-    ...readCommandConfig(options.commandConfig, io),
-    ['bootstrap.servers', bootstrapServers],
-  ]);
+  const properties = settings.set('bootstrap.servers', bootstrapServers);
   const session: Session = new Session({
     kind: 'cluster',
     forClients: () => ({ bootstrapServers, access: OPEN_ACCESS }),

@@ -1,4 +1,5 @@
 /** Sends a call to `/ottla/v1`. The broker runs it, and so decides whether it allows the call. */
+
 import { messageOf } from '../../../base/errors.ts';
 import { parseObject } from '../../../base/json-object.ts';
 import { safeText } from '../../../base/text/escape.ts';
@@ -9,9 +10,8 @@ import { CALLS, type CallName, type ResultOf } from '../../../control/calls.ts';
 import { errorIn } from '../../../control/remote.ts';
 import { CONTROL_PATH } from '../../../http/answer.ts';
 import { type HttpCall, type HttpResponse, type HttpTarget, routeOf, sendRequest } from '../../../http/client.ts';
-import { chooseAddress } from '../connection/default-address.ts';
-import { checkReachable } from '../connection/ottla-session.ts';
-import { readCommandConfig } from '../options/command-config.ts';
+import { checkReachable, openTarget } from '../connection/ottla-session.ts';
+import { isAmong } from '../targeting/local-default.ts';
 import { ToolExit, type ToolIo } from '../tool.ts';
 import type { ControlOptions } from './options.ts';
 
@@ -25,45 +25,24 @@ export function failure(command: string, text: string): ToolExit {
   return new ToolExit(1, { stderr: `${command}: ${safeText(text)}\n` });
 }
 
-/** OTTLA_URL, unless the command line names other brokers. */
-export function controlUrl(command: string, options: ControlOptions, io: ToolIo): URL | undefined {
-  const text = io.env['OTTLA_URL'];
-  if (!text || options.bootstrapServer !== undefined || options.commandConfig !== undefined) return undefined;
-  if (/^https?:\/\//.test(text) && URL.canParse(text)) return new URL(text);
-  throw failure(command, `OTTLA_URL must be http://HOST:PORT or https://HOST:PORT, received ${JSON.stringify(text)}`);
-}
-
-/** True when two lists of addresses have one in common. */
-function isAmong(addresses: string, others: string): boolean {
-  const plain = (list: string): string[] =>
-    list.split(',').map((address) =>
-      address
-        .trim()
-        .toLowerCase()
-        .replace(/^(?:127\.0\.0\.1|\[::1\]):/, 'localhost:'),
-    );
-  return plain(addresses).some((address) => plain(others).includes(address));
-}
-
 /** The first broker that answers. A frozen one accepts connections, too. */
-export async function targetOf(command: string, options: ControlOptions, io: ToolIo): Promise<HttpTarget> {
-  const url = controlUrl(command, options, io);
+export async function httpTargetOf(
+  command: string,
+  name: CallName,
+  options: ControlOptions,
+  io: ToolIo,
+): Promise<HttpTarget> {
+  const changesData = CALLS[name].method !== 'GET';
+  const { target, settings } = await openTarget(command, { ...options, takesUrl: true }, io, { changesData });
+  const { url, bootstrapServers: addresses } = target;
   const isHttps = url?.protocol === 'https:';
-  const addresses =
-    url === undefined
-      ? (options.bootstrapServer ?? (await chooseAddress(io, options.commandConfig)))
-      : `${url.hostname}:${url.port || (isHttps ? 443 : 80)}`;
   const used = io.env['OTTLA_USE'];
   if (used && isAmong(addresses, used)) {
     const remedy = 'run it inside ottla exec, without --bootstrap-server and --command-config';
     throw failure(command, `${addresses} is the Kafka of OTTLA_USE, which takes no calls by HTTP; ${remedy}`);
   }
   await checkReachable(command, addresses, io);
-  const properties = new Map([
-    ['security.protocol', isHttps ? 'SSL' : 'PLAINTEXT'],
-    ...readCommandConfig(options.commandConfig, io),
-    ['bootstrap.servers', addresses],
-  ]);
+  const properties = new Map([['security.protocol', isHttps ? 'SSL' : 'PLAINTEXT'], ...settings]);
   // The settings are those of the real Kafka, and `ottla exec` serves OTTLA_URL with its login but without its TLS.
   if (used && url !== undefined && !isHttps)
     properties.set('security.protocol', properties.get('security.protocol')?.replace(/SSL$/i, 'PLAINTEXT') ?? '');
@@ -109,7 +88,7 @@ export function sendCall<Name extends CallName>(
   io: ToolIo,
 ): Promise<ResultOf<Name>> {
   return resultOf(command, name, async () =>
-    sendRequest(await targetOf(command, options, io), requestOf(CALLS[name], input)),
+    sendRequest(await httpTargetOf(command, name, options, io), requestOf(CALLS[name], input)),
   );
 }
 

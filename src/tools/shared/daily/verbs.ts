@@ -1,12 +1,13 @@
 /** The common parts of the command lines of `ottla topics` and `ottla groups`. */
+
 import { type Command, Option } from 'commander';
 import { similarName } from '../../../base/text/closest.ts';
-import { collectPairs, type Example, notEmpty, ottlaProgram, outputFormat } from '../options/ottla-command.ts';
+import { type Example, ottlaProgram, outputFormat } from '../options/ottla-command.ts';
+import { withTargetOptions } from '../targeting/options.ts';
+import type { TargetOptions } from '../targeting/words.ts';
 import { ToolExit, type ToolIo } from '../tool.ts';
 
-export interface DailyOptions {
-  readonly bootstrapServer?: string;
-  readonly commandConfig?: string;
+export interface DailyOptions extends TargetOptions {
   readonly output?: 'text' | 'json';
 }
 
@@ -16,11 +17,7 @@ export function withCommonOptions(command: Command): Command {
 }
 
 function withBrokerAndOutput(command: Command): Command {
-  return command
-    .option('-b, --bootstrap-server <host:port>', 'brokers (default: those that run here)', notEmpty)
-    .option('--command-config <file>', "Kafka's client settings for TLS and SASL", notEmpty)
-    .option('--command-property <key=value>', 'one client setting; repeatable', collectPairs)
-    .option('--output <format>', 'text or json (default: text)', outputFormat);
+  return withTargetOptions(command).option('--output <format>', 'text or json (default: text)', outputFormat);
 }
 
 /** A command that has verbs, and also works without one. */
@@ -66,11 +63,6 @@ export function addSpellings(command: Command, name: string, ...spellings: reado
 
 export function hiddenOption(flags: string): Option {
   return new Option(flags).hideHelp();
-}
-
-/** The options of a verb, with those that stand before it. */
-export function optionsOf<Options extends DailyOptions>(verb: Command): Options {
-  return { ...verb.parent?.opts<Options>(), ...verb.opts<Options>() };
 }
 
 /** The sentence that suggests a verb for a misspelt one; empty when the word is like no verb. */

@@ -5,9 +5,9 @@ import { RecordCounter } from '../../../inspect/record-counter.ts';
 import { GroupObserver } from '../../../inspect/verdict/observer.ts';
 import type { Verdict } from '../../../inspect/verdict/types.ts';
 import { localAccounts } from '../local-nodes/local-accounts.ts';
+import { loginOptionsOf, type Target } from '../targeting/target.ts';
 import { wrappedLines } from '../terminal/table-width.ts';
 import type { ToolIo } from '../tool.ts';
-import type { DailyOptions } from './verbs.ts';
 
 const MOST_VERDICTS = 5;
 
@@ -18,10 +18,10 @@ let observer: GroupObserver | undefined;
 /** The counter of records and the observer of groups. Both go on from the last look. */
 export function nextLook(
   admin: KafkaClient,
-  { commandConfig }: DailyOptions,
+  target: Target,
   io: ToolIo,
 ): { counter: RecordCounter; observer: GroupObserver } {
-  const options = commandConfig === undefined ? [] : ['--command-config', commandConfig];
+  const options = loginOptionsOf(target);
   const terminal = { command: 'ottla', bootstrapServers: admin.config.bootstrapServers.join(','), options };
   observer = new GroupObserver(localAccounts(admin, io), terminal, observer);
   return { counter, observer };

@@ -1,34 +1,67 @@
+import { isPlainFile } from '../../../base/text/decode.ts';
 import { type Properties, readPropertiesFile } from '../../../configs/properties.ts';
+import { readClientFile } from '../../../security/client-settings/client-file.ts';
+import { kafkaSettings } from '../../../security/client-settings/kafka-settings.ts';
+import type { SettingsLayer } from '../../../security/client-settings/layers.ts';
 import type { ToolIo, ToolOutput } from '../tool.ts';
 
-type Place = Pick<ToolIo, 'env' | 'cwd'>;
 /** A reader without a stderr prints no warnings. */
 type Reader = Pick<ToolIo, 'cwd'> & { readonly stderr?: ToolOutput };
 
 /** The file of client settings: the one that an option names, else that of OTTLA_COMMAND_CONFIG. */
-export function commandConfigPath(given: string | undefined, io: Place): string | undefined {
+export function commandConfigPath(given: string | undefined, io: Pick<ToolIo, 'env'>): string | undefined {
   return given ?? (io.env['OTTLA_COMMAND_CONFIG'] || undefined);
 }
 
-/** The warnings that each running tool has printed, by its stderr. A tool may read one file several times. */
-const WARNED = new WeakMap<ToolOutput, Set<string>>();
+/** The lines that each running tool has printed, by its stderr. A tool may read one file several times. */
+const PRINTED = new WeakMap<ToolOutput, Set<string>>();
+
+/** Prints a line on stderr, unless the running tool has printed it already. */
+export function printOnce({ stderr }: Pick<ToolIo, 'stderr'>, line: string): void {
+  const printed = PRINTED.get(stderr) ?? new Set();
+  if (!printed.has(line)) stderr.write(`${line}\n`);
+  PRINTED.set(stderr, printed.add(line));
+}
 
 /** Prints a warning about a user's file, once. */
-export function warnOfFile({ stderr }: Pick<ToolIo, 'stderr'>, message: string): void {
-  const warned = WARNED.get(stderr) ?? new Set();
-  if (!warned.has(message)) stderr.write(`WARNING: ${message}\n`);
-  WARNED.set(stderr, warned.add(message));
+export function warnOfFile(io: Pick<ToolIo, 'stderr'>, message: string): void {
+  printOnce(io, `WARNING: ${message}`);
 }
 
 /** Reads a properties file that the user has named, and warns when Apache Kafka would misread it. Throws TextError. */
-export function readSettingsFile(path: string, { cwd, stderr }: Reader): Properties {
-  return readPropertiesFile(path, cwd, { warn: stderr && ((message) => warnOfFile({ stderr }, message)) });
+export function readSettingsFile(path: string, io: Reader): Properties {
+  return readPropertiesFile(path, io.cwd, { warn: warnerOf(io) });
 }
 
-/** The settings in the file of {@link commandConfigPath}; none without a file. Throws TextError. */
-export function readCommandConfig(given: string | undefined, io: Place & Reader): Properties {
+function warnerOf({ stderr }: Reader): ((message: string) => void) | undefined {
+  return stderr && ((message) => warnOfFile({ stderr }, message));
+}
+
+/** A pipe gives its settings only once. Without them, the next look would find another Kafka. */
+const FROM_PIPES = new Map<string, SettingsLayer>();
+
+/** Reads a file of client settings. Throws TextError. */
+export function fileLayer(path: string, io: Reader): SettingsLayer {
+  const layer = FROM_PIPES.get(path) ?? {
+    origin: path,
+    properties: readClientFile(path, io.cwd, warnerOf(io)),
+    isShared: true,
+  };
+  if (!isPlainFile(path, { cwd: io.cwd })) FROM_PIPES.set(path, layer);
+  return layer;
+}
+
+/**
+ * The client settings of a Kafka tool: those of its target. Throws TextError.
+ * @param given the file that the tool has found on its command line
+ */
+export function readCommandConfig(
+  given: string | undefined,
+  io: Reader & Pick<ToolIo, 'env' | 'clientSettings'>,
+): Properties {
+  if (io.clientSettings !== undefined) return io.clientSettings(given);
   const path = commandConfigPath(given, io);
-  return path === undefined ? new Map() : readSettingsFile(path, io);
+  return path === undefined ? new Map() : kafkaSettings([fileLayer(path, io)], io.cwd);
 }
 
 /** Prints Kafka's note about the old name of an option, such as one for the file of settings. */

@@ -1,6 +1,7 @@
 import { type Command, CommanderError, Help, InvalidArgumentError, type Option } from 'commander';
 import { safeLine } from '../../../base/text/escape.ts';
 import { sayError } from '../own-error.ts';
+import { NEEDS_NO_TARGET } from '../targeting/words.ts';
 import { wrapped } from '../terminal/table-width.ts';
 import { printLine, type ToolIo } from '../tool.ts';
 import { type Example, examplesFor, examplesText } from './examples.ts';
@@ -104,6 +105,11 @@ function readLine(verb: Command, argv: readonly string[]): ReadLine {
 
 /** Refuses a stray word before a verb acts on a default broker or folder. For a named one, a person gets a warning. */
 function checkWords(verb: Command, argv: readonly string[], io: ToolIo): void {
+  const connects = ['bootstrap-server', 'profile'].every((name) => optionsGivenTo(verb).some((it) => it.name === name));
+  if (io.targetOptions !== undefined && !connects) {
+    sayError(io, (verb.parent ?? verb).name(), NEEDS_NO_TARGET);
+    throw new CommanderError(1, 'ottla.needsNoTarget', NEEDS_NO_TARGET);
+  }
   const line = readLine(verb, argv);
   const strayWord = strayWordIn(line);
   const namesTarget = optionsGivenTo(verb).some(({ name, isGiven }) => isGiven && NAMES_TARGET.includes(name));
@@ -174,7 +180,7 @@ export function collect(text: string, previous: string[]): string[] {
 }
 
 /** Parses a repeatable `KEY=VALUE` option. */
-export function collectPairs(text: string, previous: Record<string, string>): Record<string, string> {
+export function collectPairs(text: string, previous: Record<string, string> = {}): Record<string, string> {
   const at = text.indexOf('=');
   if (at <= 0) throw new InvalidArgumentError('It must be KEY=VALUE.');
   return { ...previous, [text.slice(0, at).trim()]: text.slice(at + 1).trim() };

@@ -14,7 +14,7 @@ export interface ReadLine {
 }
 
 /** The options that choose the broker, the cluster or the folder of a command. */
-const TARGET_OPTION = /^(?:bootstrap-\w+|broker-list|command-config|data-dir|file|project-\w+)$/;
+const TARGET_OPTION = /^(?:bootstrap-\w+|broker-list|command-config|profile|data-dir|file|project-\w+)$/;
 const PLAIN_OPTION = /^--?[a-zA-Z][\w.-]*$/;
 
 export function looksLikeAddress(word: string): boolean {

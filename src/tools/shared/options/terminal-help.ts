@@ -56,6 +56,11 @@ export function terminalHelp<D extends OptionDeclarations>(
   }
   command.usage(spec.usage ?? '[options]');
   command.option('--output <text|json>', 'Print text or JSON.', 'text');
+  if ('bootstrap-server' in spec.options || spec.name === 'kafka-replica-verification') {
+    command.option('-b <host:port>', 'The brokers to connect to.');
+    command.option('--profile <name>', 'A cluster of ottla profile or ottla ps.');
+    command.option('-X <key=value>', 'One client setting; repeatable.');
+  }
   command.configureHelp({ ...FITTED_HELP, helpWidth: columns, sortOptions: true });
   return `${shortHelp(spec, { calledAs, columns })}${command.helpInformation()}`;
 }

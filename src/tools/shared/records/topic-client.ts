@@ -8,11 +8,10 @@ import { createTopics } from '../../../client/admin/topics/topic-changes.ts';
 import { KafkaClient } from '../../../client/index.ts';
 import type { Properties } from '../../../configs/properties.ts';
 import { errorOf, isRetriable, PeerError } from '../../../network/errors.ts';
-import { chooseAddress } from '../connection/default-address.ts';
-import { type ClusterOptions, checkReachable } from '../connection/ottla-session.ts';
-import { readCommandConfig } from '../options/command-config.ts';
+import { addressIn } from '../../../security/client-settings/addresses.ts';
 import { mayMissTopics } from '../refusals/hidden-topics.ts';
 import { systemFailureOf } from '../system-failure.ts';
+import type { TargetOptions } from '../targeting/words.ts';
 import { askName, canAsk } from '../terminal/terminal.ts';
 import { ToolExit, type ToolIo } from '../tool.ts';
 
@@ -31,30 +30,6 @@ export function refusal(command: string, sentence: string): ToolExit {
 export function failureOf(command: string, error: unknown): ToolExit {
   if (error instanceof ToolExit) return error;
   return refusal(command, systemFailureOf(error) ?? messageOf(error));
-}
-
-function settingsFile(command: string, path: string | undefined, io: ToolIo): Properties {
-  try {
-    return readCommandConfig(path, io);
-  } catch (error) {
-    throw failureOf(command, error);
-  }
-}
-
-/**
- * The settings of a client, by Kafka's names. Settings from options take precedence over the file. Throws ToolExit when nothing
- * listens at the address.
- */
-export async function clientProperties(command: string, options: ClusterOptions, io: ToolIo): Promise<Properties> {
-  const { commandConfig, commandProperty } = options;
-  const properties = settingsFile(command, commandConfig, io);
-  for (const [name, value] of Object.entries(commandProperty)) properties.set(name, value);
-  if (!properties.has('client.id')) properties.set('client.id', command.replace(' ', '-'));
-  const address = options.bootstrapServer ?? properties.get('bootstrap.servers');
-  const addresses = address ?? (await chooseAddress(io));
-  await checkReachable(command, addresses, io);
-  properties.set('bootstrap.servers', addresses);
-  return properties;
 }
 
 /** Finds the topic for a command line that names none: the only topic, or the one that the user chooses. Throws ToolExit. */
@@ -102,10 +77,12 @@ export async function createdTopicText(client: KafkaClient, topic: string): Prom
 export function topicCommand(
   command: string,
   topic: string,
-  { bootstrapServer, commandConfig }: Record<'bootstrapServer' | 'commandConfig', string | undefined>,
+  { commandProperty = {}, profile, commandConfig, ...options }: TargetOptions,
 ): string {
+  const { bootstrapServer = addressIn(new Map(Object.entries(commandProperty))) } = options;
   return offeredCommand(command, [
     ...(bootstrapServer === undefined ? [] : ['-b', bootstrapServer]),
+    ...(profile === undefined ? [] : ['--profile', profile]),
     ...(commandConfig === undefined ? [] : ['--command-config', commandConfig]),
     ...(topic.startsWith('-') ? ['--', topic] : [topic]),
   ]);

@@ -4,11 +4,12 @@ import { spawn } from 'node:child_process';
 import { chmodSync, closeSync, copyFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { systemClock } from '../../../../../src/base/clock.ts';
 import { identifyChild, identifyProcess } from '../../../../../src/base/system/processes/process-identity.ts';
 import { openMark } from '../../../../../src/base/system/processes/process-mark.ts';
-import { chooseAddress, defaultAddress } from '../../../../../src/tools/shared/connection/default-address.ts';
 import { noteRunningNode } from '../../../../../src/tools/shared/local-nodes/running-nodes.ts';
-import { withAddress } from '../../../../../src/tools/shared/options/address-option.ts';
+import { withTarget } from '../../../../../src/tools/shared/targeting/kafka-line.ts';
+import { findTarget } from '../../../../../src/tools/shared/targeting/target.ts';
 import type { TerminalFlags, Tool } from '../../../../../src/tools/shared/tool.ts';
 import { loadTool } from '../../../../../src/tools/tools.ts';
 import { removeFolder, temporaryFolder } from '../../../../support/processes.ts';
@@ -31,6 +32,11 @@ const broker = (bootstrapServers: string, clusterId = 'a', startedAtMs = 1) => (
   startedAtMs,
 });
 
+async function defaultAddress(io: { env: Record<string, string> }) {
+  const { bootstrapServers, origin } = await findTarget({}, { ...io, cwd: '/', clock: systemClock });
+  return { bootstrapServers, origin };
+}
+
 /** Writes a note for another broker; the process id in it is that of this process. */
 function noteAnother(name: string, of: ReturnType<typeof broker>): void {
   const remove = noteRunningNode(env, of);
@@ -41,7 +47,7 @@ function noteAnother(name: string, of: ReturnType<typeof broker>): void {
 
 describe('the default address', () => {
   test('is localhost:9092 when no broker runs', async () => {
-    expect(await defaultAddress({ env })).toEqual({ bootstrapServers: 'localhost:9092', source: 'the usual address' });
+    expect(await defaultAddress({ env })).toEqual({ bootstrapServers: 'localhost:9092', origin: 'the usual address' });
   });
 
   test('is that of the running broker until it ends; OTTLA_BOOTSTRAP_SERVERS takes precedence', async () => {
@@ -50,7 +56,7 @@ describe('the default address', () => {
     const given = { ...env, OTTLA_BOOTSTRAP_SERVERS: 'kafka:9092' };
     expect(await defaultAddress({ env: given })).toEqual({
       bootstrapServers: 'kafka:9092',
-      source: 'from OTTLA_BOOTSTRAP_SERVERS',
+      origin: 'OTTLA_BOOTSTRAP_SERVERS',
     });
     forget();
     expect((await defaultAddress({ env })).bootstrapServers).toBe('localhost:9092');
@@ -62,14 +68,14 @@ describe('the default address', () => {
     noteAnother('2', broker('127.0.0.1:5002', 'a', 2));
     expect(await defaultAddress({ env })).toEqual({
       bootstrapServers: '127.0.0.1:5001,127.0.0.1:5002',
-      source: 'the local cluster',
+      origin: 'the only local broker',
     });
     noteAnother('3', broker('127.0.0.1:5003', 'b', 3));
     expect((await defaultAddress({ env })).bootstrapServers).toBe('127.0.0.1:5003');
     noteAnother('4', broker('127.0.0.1:9092', 'c', 0));
-    const { bootstrapServers, source } = await defaultAddress({ env });
+    const { bootstrapServers, origin } = await defaultAddress({ env });
     expect(bootstrapServers).toBe('127.0.0.1:9092');
-    expect(source).toContain('127.0.0.1:5003 or 127.0.0.1:5001,127.0.0.1:5002');
+    expect(origin).toBe('one of several local brokers');
   });
 
   test('ignores a killed broker, whose note the next broker removes', async () => {
@@ -122,7 +128,7 @@ describe('a command line without an address', () => {
   async function complete(name: string, argv: string[], terminal = PIPE, ours = false, more = {}) {
     const io = Object.assign(new TestIo(), { terminal, env: { ...env, ...more } });
     const tool = (await loadTool(name))?.tool as Tool;
-    return { argv: await withAddress(tool, argv, io, ours), said: io.stderr.text };
+    return { argv: (await withTarget(tool, argv, io, ours)).argv, said: io.stderr.text };
   }
 
   test('is an error in a script, as in Kafka, unless OTTLA_BOOTSTRAP_SERVERS is set', async () => {
@@ -152,6 +158,15 @@ describe('a command line without an address', () => {
     expect((await complete('kafka-log-dirs', ['--describe', '--broker-list', '1'], TERMINAL)).argv).toHaveLength(5);
   });
 
+  test('gets the address of a setting as its option, too', async () => {
+    const argv = ['--producer-props', 'acks=1', 'bootstrap.servers=b:1'];
+    expect((await complete('kafka-producer-perf-test', argv, TERMINAL)).argv).toEqual([
+      '--bootstrap-server',
+      'b:1',
+      ...argv,
+    ]);
+  });
+
   test.each([
     ['kafka-topics', ['--help']],
     ['kafka-topics', []],
@@ -161,7 +176,6 @@ describe('a command line without an address', () => {
     ['kafka-configs', ['--describe', '--bootstrap-controller', 'b:1']],
     ['kafka-cluster', ['cluster-id', '-b', 'b:1']],
     ['kafka-features', ['version-mapping']],
-    ['kafka-producer-perf-test', ['--producer-props', 'bootstrap.servers=b:1']],
     ['kafka-dump-log', ['--files', 'x']],
   ])('%s %j is left unchanged', async (name, argv) => {
     expect(await complete(name, argv, TERMINAL)).toEqual({ argv, said: '' });
@@ -169,11 +183,11 @@ describe('a command line without an address', () => {
 });
 
 test('the address is out before the tool can show a prompt', async () => {
-  const io = Object.assign(new TypingIo(), { env: { OTTLA_BOOTSTRAP_SERVERS: '127.0.0.1:9092' } });
+  const io = Object.assign(new TypingIo(), { env: { ...env, OTTLA_BOOTSTRAP_SERVERS: '127.0.0.1:9092' } });
   let sent = '';
   io.stderr.drained = async () => {
     sent = io.stderr.text;
   };
-  await chooseAddress(io);
+  await withTarget((await loadTool('kafka-topics'))?.tool as Tool, ['--list'], io);
   expect(sent).toContain('ottla: using 127.0.0.1:9092');
 });

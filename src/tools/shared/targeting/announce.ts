@@ -1,0 +1,50 @@
+/** Tells the user which Kafka a command works on, and which of the settings have no effect. */
+import { safeLine } from '../../../base/text/escape.ts';
+import { printOnce } from '../options/command-config.ts';
+import type { ClientUse } from '../settings/remarks.ts';
+import type { ToolIo } from '../tool.ts';
+import { isOnlyLocal } from './local-default.ts';
+import type { Origin, Target } from './target.ts';
+
+/** The work that a command has for its target. */
+export interface Purpose {
+  /** The kinds of clients that get the settings; by default an admin client. */
+  readonly uses?: readonly ClientUse[];
+  readonly changesData?: boolean;
+  /** True when the command's own output has the address. */
+  readonly namesItself?: boolean;
+  /** True for a Kafka tool. In a pipe it prints what Kafka's prints, unless the user has added options of ottla's. */
+  readonly imitatesKafka?: boolean;
+}
+
+/** A script does not show that these have chosen its cluster. */
+const UNSEEN: readonly Origin[] = ['one of several local brokers', 'ottla profile use'];
+
+function isWorthNaming({ origin, bootstrapServers }: Target, changesData: boolean, io: ToolIo): boolean {
+  // An address that has just been typed tells nothing.
+  if (origin === '--bootstrap-server' || origin === 'the only local broker') return false;
+  if (!isWatched(io)) return changesData && UNSEEN.includes(origin);
+  return !isOnlyLocal(bootstrapServers, io.env);
+}
+
+function isWatched({ terminal, endWatch }: ToolIo): boolean {
+  return terminal.stderr || endWatch !== undefined;
+}
+
+/** Prints each line once, however often a command asks for its target. */
+export async function announce(target: Target, purpose: Purpose, io: ToolIo): Promise<void> {
+  const { uses = ['admin'], changesData = false, imitatesKafka = false } = purpose;
+  const isQuiet = imitatesKafka && !isWatched(io);
+  const remarks = isWatched(io) || (changesData && !isQuiet) ? [...target.overruled] : [];
+  if (target.layers.length > 0 && !isQuiet)
+    remarks.push(...(await import('../settings/remarks.ts')).remarksOn(target.layers, uses));
+  const lines = [
+    ...(purpose.namesItself !== true && isWorthNaming(target, changesData, io)
+      ? [`ottla: using ${target.bootstrapServers}, ${target.source}`]
+      : []),
+    ...remarks.map((remark) => `WARNING: ${remark}`),
+  ];
+  for (const line of lines) printOnce(io, safeLine(line));
+  // The lines must be out before a prompt or the first output on stdout.
+  if (lines.length > 0) await io.stderr.drained();
+}

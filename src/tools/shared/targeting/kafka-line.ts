@@ -1,0 +1,145 @@
+/** Gives one of Kafka's tools its target. The tools know only their own options, so ottla's are taken from the line first. */
+import { TextError } from '../../../base/text/decode.ts';
+import { ioWith } from '../io-with.ts';
+import { LOCAL_BROKER } from '../local-nodes/local-broker.ts';
+import { fileLayer } from '../options/command-config.ts';
+import { pastedWordIn, refusalFor, strayWordIn } from '../options/stray-words.ts';
+import type { ClientUse } from '../settings/remarks.ts';
+import { printLine, type Tool, ToolExit, type ToolIo } from '../tool.ts';
+import { announce } from './announce.ts';
+import { type KafkaLine, namedOn, readKafkaLine } from './kafka-words.ts';
+import { findTarget, settingsOf, type Target } from './target.ts';
+import { mergedOptions, NEEDS_NO_TARGET, TargetError, type TargetOptions, takeAddedOptions } from './words.ts';
+
+/** Kafka tools that connect to no broker. */
+const WITHOUT_BROKER = /^kafka-(?:dump-log|storage)$/;
+/** Kafka tools that check their words themselves. */
+const SERVER_SCRIPT = /^kafka-(?:server-|run-class)/;
+/** Arguments that a tool answers without a broker. */
+const WITHOUT_BROKER_WORD = /^(?:help|h|version|validate-regex|version-mapping|feature-dependencies)$/;
+/** The tools and the arguments that change something. */
+const CHANGING_TOOL = /producer|consumer$|consumer-perf|e2e-latency|delete-records|leader-election|application-reset/;
+const CHANGING_WORD =
+  /^(?:create|alter|delete.*|add.*|remove.*|execute|cancel|verify|renew|expire|(?:up|down)grade|disable|unregister.*|abort|forceTerminate.*)$/;
+
+/** A tool's arguments and its world, once its target is known. */
+export interface TargetedRun {
+  readonly argv: readonly string[];
+  readonly io: ToolIo;
+}
+
+function usesOf({ name }: Tool): ClientUse[] {
+  if (name === 'kafka-e2e-latency') return ['producer', 'consumer'];
+  if (name.includes('producer')) return ['producer'];
+  return /consumer(?!-groups)/.test(name) ? ['consumer', 'group'] : ['admin'];
+}
+
+/** True for an option that chooses a Kafka and that the tool reads itself. */
+function isOwnOption({ name, options }: Tool, flag: string): boolean {
+  if (flag === '--bootstrap-server') return name !== 'kafka-replica-verification';
+  if (options !== undefined) return flag.startsWith('--') && Object.hasOwn(options, flag.slice(2));
+  if (flag === '-b') return name === 'kafka-cluster';
+  return flag === '--command-config' || (flag === '--command-property' && name === 'kafka-producer-perf-test');
+}
+
+function withAddress({ name }: Tool, argv: readonly string[], address: string): string[] {
+  const words = [name === 'kafka-replica-verification' ? '--broker-list' : '--bootstrap-server', address];
+  // kafka-cluster has a subcommand, which must come first; the address is an option of the subcommand.
+  return name === 'kafka-cluster' ? [...argv, ...words] : [...words, ...argv];
+}
+
+/** Refuses a stray word before a tool acts on a default broker. For a named one, a person gets a warning. */
+function checkWords(line: KafkaLine, usesDefault: boolean, io: ToolIo): void {
+  const strayWord = strayWordIn(line);
+  if (strayWord !== undefined && usesDefault) throw new TargetError(refusalFor(strayWord));
+  const doubt = io.terminal.stderr ? (strayWord ?? pastedWordIn(line.words)) : undefined;
+  if (doubt !== undefined) printLine(io, `ottla: ${doubt}`, 'stderr');
+}
+
+/** The tool asks for its settings with the file that it has found. An abbreviated option may have hidden that file here. */
+function withSettingsOf(target: Target, file: string | undefined, io: ToolIo): ToolIo {
+  const clientSettings = (given: string | undefined) => {
+    const more = given === undefined || given === file ? [] : [fileLayer(given, io)];
+    return settingsOf({ ...target, layers: [...target.layers, ...more] }, io.cwd);
+  };
+  return ioWith(io, { clientSettings });
+}
+
+interface Way {
+  /** The options of ottla's that the line had, also before the command's name. */
+  readonly added: TargetOptions | undefined;
+  readonly isCalledByOurName: boolean;
+}
+
+async function targeted(tool: Tool, argv: readonly string[], way: Way, io: ToolIo): Promise<TargetedRun> {
+  const { added, isCalledByOurName } = way;
+  const line = readKafkaLine(tool, argv);
+  const has = (pattern: RegExp): boolean => line.options.some(({ name }) => pattern.test(name));
+  if (WITHOUT_BROKER.test(tool.name) || has(WITHOUT_BROKER_WORD)) {
+    checkWords(line, false, io);
+    return { argv, io };
+  }
+  const own = namedOn(tool, line);
+  if (own.bootstrapServer !== undefined && (added?.bootstrapServer ?? own.bootstrapServer) !== own.bootstrapServer)
+    throw new TargetError('the line has two options for the address; leave one out');
+  const options = mergedOptions(added, own);
+  const isOurs = isCalledByOurName || added !== undefined;
+  const hasVariable = Boolean(io.env['OTTLA_BOOTSTRAP_SERVERS'] || io.env['OTTLA_PROFILE']);
+  // `--zookeeper` means the usual address. kafka-streams-application-reset takes that in every script.
+  const hasZookeeper = has(/^zookeeper$/) && added === undefined;
+  const getsTarget =
+    own.bootstrapServer === undefined && !hasZookeeper && (isOurs || io.terminal.stderr || hasVariable);
+  const hasOwnDefault = hasZookeeper || tool.name === 'kafka-streams-application-reset';
+  const isNamed = (options.bootstrapServer ?? options.profile) !== undefined;
+  checkWords(line, !isNamed && (getsTarget || hasOwnDefault), io);
+  const question = getsTarget || isNamed ? options : { ...options, bootstrapServer: LOCAL_BROKER };
+  try {
+    const target = await findTarget(question, io);
+    const changesData = isOurs && (CHANGING_TOOL.test(tool.name) || has(CHANGING_WORD));
+    await announce(target, { uses: usesOf(tool), changesData, imitatesKafka: !isOurs }, io);
+    const complete = getsTarget ? withAddress(tool, argv, target.bootstrapServers) : argv;
+    return { argv: complete, io: withSettingsOf(target, own.commandConfig, io) };
+  } catch (error) {
+    if (!(error instanceof TextError)) throw error;
+    // Each tool reports a file that cannot be read in its own way, and then connects to nothing.
+    const clientSettings = (): never => {
+      throw error;
+    };
+    return { argv: getsTarget ? withAddress(tool, argv, LOCAL_BROKER) : argv, io: ioWith(io, { clientSettings }) };
+  }
+}
+
+/**
+ * Adds the address of the target to the line of a Kafka tool that has none, and gives the tool the target's settings. A script that
+ * calls the tool by Kafka's name, and names no Kafka in one of ottla's ways, gets Kafka's error instead. Throws ToolExit.
+ */
+export async function withTarget(
+  tool: Tool,
+  argv: readonly string[],
+  io: ToolIo,
+  isCalledByOurName = false,
+): Promise<TargetedRun> {
+  if (!tool.name.startsWith('kafka-')) return { argv, io };
+  try {
+    const connects = !SERVER_SCRIPT.test(tool.name) && !WITHOUT_BROKER.test(tool.name);
+    if (!connects && io.targetOptions !== undefined) throw new TargetError(NEEDS_NO_TARGET);
+    const { options, rest } = connects
+      ? takeAddedOptions(argv, tool.options, (flag) => isOwnOption(tool, flag))
+      : { options: undefined, rest: argv };
+    const added = options === undefined ? io.targetOptions : mergedOptions(io.targetOptions, options);
+    const asksForAll = tool.asksForAll?.(io) === true;
+    // A tool without arguments prints its help.
+    if (SERVER_SCRIPT.test(tool.name) || (argv.length === 0 && added === undefined && !asksForAll)) return { argv, io };
+    const respelled = tool.respell?.(rest, io);
+    const way = { added, isCalledByOurName: isCalledByOurName || respelled !== undefined };
+    return await targeted(
+      tool,
+      respelled ?? rest,
+      way,
+      ioWith(io, added === undefined ? {} : { targetOptions: added }),
+    );
+  } catch (error) {
+    if (!(error instanceof TargetError)) throw error;
+    throw new ToolExit(1, { stderr: `${io.calledAs}: ${error.message}\n`, reason: error.message });
+  }
+}
