@@ -8,6 +8,8 @@ interface ConfigDefinition {
   readonly max?: number;
   readonly oneOf?: readonly string[];
   readonly ignoreCase?: boolean;
+  /** True for a setting that is checked as in Kafka, and then has no effect on this client. */
+  readonly isOnlyChecked?: true;
 }
 
 export type ConfigDefinitions = Readonly<Record<string, ConfigDefinition>>;
@@ -26,7 +28,7 @@ export class ConfigValues {
     this.#properties = properties;
     this.#definitions = definitions;
     for (const [name, text] of properties) {
-      const definition = definitions[name];
+      const definition = Object.hasOwn(definitions, name) ? definitions[name] : undefined;
       if (definition !== undefined) check(name, text.trim(), definition);
     }
   }

@@ -9,17 +9,24 @@ const KAFKA_MS = {
   'delivery.timeout.ms': 120_000,
   'max.block.ms': 60_000,
   'linger.ms': 5,
+  'fetch.max.wait.ms': 500,
   'session.timeout.ms': 45_000,
   'heartbeat.interval.ms': 3000,
 };
 type Time = keyof typeof KAFKA_MS;
 
 const INT_MAX = 0x7fffffff;
+/** The time for the answer to a fetch, after the broker has waited for records. */
+const FETCH_ANSWER_MS = 5000;
+const IN_FLIGHT = 'max.in.flight.requests.per.connection';
+/** The most that an idempotent producer allows. */
+const MAX_IN_FLIGHT = 5;
 const HEARTBEATS_A_SESSION = 3;
 
 /**
  * Returns `settings` with `defaults` for the names that it lacks. A default time that would collide with one of the user's gives way
- * to it, in both directions. The times of a producer are fitted when `defaults` has `delivery.timeout.ms`.
+ * to it, in both directions. The times of a producer are fitted when `defaults` has `delivery.timeout.ms`, and those of a consumer
+ * when it has `fetch.max.wait.ms`.
  */
 export function withOwnDefaults(defaults: Entries, settings: Entries): Map<string, string> {
   const [own, given] = [new Map(defaults), new Map(settings)];
@@ -35,16 +42,23 @@ export function withOwnDefaults(defaults: Entries, settings: Entries): Map<strin
   const raise = (name: Time, leastMs: number): void => {
     if (!given.has(name) && msOf(name) < leastMs) merged.set(name, String(Math.min(leastMs, INT_MAX)));
   };
-  if (given.has('request.timeout.ms')) {
-    for (const name of ['default.api.timeout.ms', 'max.block.ms'] as const)
-      if (own.has(name)) raise(name, msOf('request.timeout.ms'));
-  } else if (given.has('default.api.timeout.ms')) lower('request.timeout.ms', msOf('default.api.timeout.ms'));
+  if (own.has('fetch.max.wait.ms') && given.has('fetch.max.wait.ms'))
+    raise('request.timeout.ms', msOf('fetch.max.wait.ms') + FETCH_ANSWER_MS);
+  if (given.has('default.api.timeout.ms') && !given.has('request.timeout.ms'))
+    lower('request.timeout.ms', msOf('default.api.timeout.ms'));
+  if (own.has('default.api.timeout.ms')) raise('default.api.timeout.ms', msOf('request.timeout.ms'));
+  if (own.has('max.block.ms') && given.has('request.timeout.ms')) raise('max.block.ms', msOf('request.timeout.ms'));
   if (own.has('delivery.timeout.ms')) {
+    // The number is an upper limit, and librdkafka's default is a million.
+    const isIdempotent = merged.get('enable.idempotence')?.trim().toLowerCase() !== 'false';
+    if (isIdempotent && Number(merged.get(IN_FLIGHT)) > MAX_IN_FLIGHT) merged.set(IN_FLIGHT, String(MAX_IN_FLIGHT));
     raise('delivery.timeout.ms', msOf('linger.ms') + msOf('request.timeout.ms'));
     if (!given.has('linger.ms')) lower('linger.ms', msOf('delivery.timeout.ms') / 2);
     // librdkafka allows a longer request timeout. It changes nothing, because the delivery ends first.
     lower('request.timeout.ms', msOf('delivery.timeout.ms') - msOf('linger.ms'));
   }
+  if (own.has('fetch.max.wait.ms') && !given.has('fetch.max.wait.ms'))
+    lower('fetch.max.wait.ms', msOf('request.timeout.ms') / 2);
   if (given.has('heartbeat.interval.ms')) {
     if (own.has('session.timeout.ms'))
       raise('session.timeout.ms', msOf('heartbeat.interval.ms') * HEARTBEATS_A_SESSION);

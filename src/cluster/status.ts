@@ -1,12 +1,12 @@
 import type { Timer } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
 import { KafkaError } from '../base/kafka-error.ts';
+import { isSecretProperty } from '../base/secret-names.ts';
 import { describeCluster } from '../client/admin/cluster/cluster.ts';
 import { describeMetadataQuorum, type QuorumInfo } from '../client/admin/cluster/quorum.ts';
 import { describeTopics } from '../client/admin/topics/describe-topics.ts';
 import { listTopics } from '../client/admin/topics/list-topics.ts';
 import type { KafkaClient } from '../client/index.ts';
-import { isSecretProperty } from '../configs/properties.ts';
 import type { Cluster } from './cluster.ts';
 import { clientOf } from './cluster-client.ts';
 import type { NodeSpec } from './layout.ts';

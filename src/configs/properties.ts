@@ -1,3 +1,4 @@
+import { isSecretProperty } from '../base/secret-names.ts';
 import type { FileSystem } from '../base/system/files/file-system.ts';
 import { type DecodedText, decodeTextWithEncoding, readUserFile, TextError } from '../base/text/decode.ts';
 import { characterName, safeLine, unicodeEscape } from '../base/text/escape.ts';
@@ -179,11 +180,6 @@ export function propertiesText(properties: Readonly<Record<string, string>>): st
   return Object.entries(properties)
     .map(([name, value]) => `${escaped(name, /[\\ =:]|^[#!]/g)}=${escaped(value, /\\|^ /g)}\n`)
     .join('');
-}
-
-/** True when the value of a property must not be shown. */
-export function isSecretProperty(name: string): boolean {
-  return /password|passphrase|secret|jaas\.config$|keystore\.key$|master\.key$/.test(name);
 }
 
 /** The elements of a property that is a list with commas. Empty ones are left out. */

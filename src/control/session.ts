@@ -2,6 +2,7 @@ import { type Clock, systemClock } from '../base/clock.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { CONTROL_CLIENT_ID } from '../base/own-clients.ts';
 import { type ClientEnvironment, KafkaClient } from '../client/index.ts';
+import { withOwnDefaults } from '../client/own-defaults.ts';
 import type { Target } from './target.ts';
 
 const API_TIMEOUT_MS = 10_000;
@@ -70,12 +71,11 @@ export class Session {
     const given = new Map(this.target.clientProperties());
     const realMs = Number(given.get('request.timeout.ms')) || REAL_KAFKA_TIMEOUT_MS;
     const isReal = this.target.use !== undefined;
-    return new Map([
-      ...given,
-      ['client.id', CONTROL_CLIENT_ID],
-      ['request.timeout.ms', String(isReal ? realMs : REQUEST_TIMEOUT_MS)],
-      ['default.api.timeout.ms', String(isReal ? 2 * realMs : API_TIMEOUT_MS)],
-    ]);
+    const timeouts = {
+      'request.timeout.ms': String(isReal ? realMs : REQUEST_TIMEOUT_MS),
+      'default.api.timeout.ms': String(isReal ? 2 * realMs : API_TIMEOUT_MS),
+    };
+    return withOwnDefaults(Object.entries(timeouts), given).set('client.id', CONTROL_CLIENT_ID);
   }
 
   /** Runs work that uses a client. {@link end} closes the client, and the work then fails. */

@@ -17,7 +17,7 @@ export const fetcherDefinitions = {
   'fetch.max.wait.ms': { type: 'int', default: '500', min: 0 },
   'fetch.min.bytes': { type: 'int', default: '1', min: 0 },
   'isolation.level': { type: 'string', default: 'read_uncommitted', oneOf: ['read_committed', 'read_uncommitted'] },
-  'max.poll.records': { type: 'int', default: '500', min: 1 },
+  'max.poll.records': { type: 'int', default: '500', min: 1, isOnlyChecked: true },
   'max.partition.fetch.bytes': { type: 'int', default: '1048576', min: 0 },
 } as const satisfies ConfigDefinitions;
 

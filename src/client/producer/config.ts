@@ -1,6 +1,7 @@
 import { configError } from '../../network/errors.ts';
 import type { CodecName } from '../../records/compression.ts';
 import { type ConfigDefinitions, type ConfigValues, invalid } from '../config-parser.ts';
+import { type KeyHash, OTHER_PARTITIONERS } from './other-partitioners.ts';
 
 const CODECS: readonly CodecName[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd'];
 
@@ -19,6 +20,7 @@ export const producerDefinitions = {
   'max.block.ms': { type: 'long', default: '60000', min: 0 },
   'max.in.flight.requests.per.connection': { type: 'int', default: '5', min: 1 },
   'max.request.size': { type: 'int', default: '1048576', min: 0 },
+  partitioner: { type: 'string' },
   'partitioner.class': { type: 'string' },
   'partitioner.ignore.keys': { type: 'boolean', default: 'false' },
   'transactional.id': { type: 'string' },
@@ -47,6 +49,8 @@ export interface ProducerConfig {
   readonly ignoreKeys: boolean;
   /** True when all records, even those with a key, go to the partitions in turn. */
   readonly isRoundRobin: boolean;
+  /** The partitioner of librdkafka that replaces Kafka's. */
+  readonly keyHash: KeyHash | undefined;
   readonly transactionalId: string | undefined;
   readonly transactionTimeoutMs: number;
 }
@@ -75,6 +79,7 @@ export function producerConfig(values: ConfigValues): ProducerConfig {
     retries,
     ignoreKeys: isRoundRobin || values.boolean('partitioner.ignore.keys'),
     isRoundRobin,
+    keyHash: isRoundRobin ? undefined : OTHER_PARTITIONERS.get(values.string('partitioner')),
     transactionalId: values.isSet('transactional.id') ? values.string('transactional.id') : undefined,
     transactionTimeoutMs: values.number('transaction.timeout.ms'),
   };

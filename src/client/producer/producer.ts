@@ -1,3 +1,4 @@
+import { EMPTY_BUFFER } from '../../base/bytes.ts';
 import type { Timer } from '../../base/clock.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { errorOf, isRetriable, namedError, timeoutError } from '../../network/errors.ts';
@@ -225,13 +226,7 @@ export class Producer {
   ): boolean {
     const queues = this.#connectedTopic(topic);
     const size = BatchBuilder.upperBound(Math.max(keyLength, 0), Math.max(valueLength, 0));
-    let chosen = partition;
-    if (chosen < 0) {
-      const isKeyed = keyLength >= 0 && !this.config.ignoreKeys;
-      chosen = isKeyed
-        ? partitionOfKey(source, keyStart, keyStart + keyLength, queues.queues.length)
-        : this.#partitionWithoutKey(queues, size);
-    }
+    const chosen = partition < 0 ? this.#partitionOf(queues, source, keyStart, keyLength, size) : partition;
     const batch = this.#batchFor(queues, chosen, size, keyLength, valueLength, NO_HEADERS);
     const before = batch.builder.sizeBytes;
     const timestamp = timestampMs < 0 ? this.#recordTimeMs() : timestampMs;
@@ -246,13 +241,8 @@ export class Producer {
     const payloadBytes = (key?.length ?? 0) + (value?.length ?? 0);
     let size = BatchBuilder.upperBound(key?.length ?? 0, value?.length ?? 0);
     for (const header of headers) size += HEADER_OVERHEAD + header.key.length + (header.value?.length ?? 0);
-    let chosen = record.partition ?? -1;
-    if (chosen < 0) {
-      const isKeyed = key !== null && !this.config.ignoreKeys;
-      chosen = isKeyed
-        ? partitionOfKey(key, 0, key.length, queues.queues.length)
-        : this.#partitionWithoutKey(queues, size);
-    }
+    const given = record.partition ?? -1;
+    const chosen = given < 0 ? this.#partitionOf(queues, key ?? EMPTY_BUFFER, 0, key?.length ?? -1, size) : given;
     const batch = this.#batchFor(queues, chosen, size, key?.length ?? -1, value?.length ?? -1, headers);
     const before = batch.builder.sizeBytes;
     const timestampMs = record.timestampMs ?? -1;
@@ -260,7 +250,18 @@ export class Producer {
     return this.#added(batch, batch.builder.sizeBytes - before, payloadBytes);
   }
 
-  #partitionWithoutKey({ keyless, queues }: TopicQueues, size: number): number {
+  #partitionOf(
+    { keyless, queues }: TopicQueues,
+    bytes: Uint8Array,
+    start: number,
+    length: number,
+    size: number,
+  ): number {
+    const { keyHash, ignoreKeys } = this.config;
+    if (keyHash !== undefined && !ignoreKeys) {
+      const hash = keyHash(length < 0 ? null : Buffer.from(bytes.subarray(start, start + length)));
+      if (hash !== undefined) return hash % queues.length;
+    } else if (length >= 0 && !ignoreKeys) return partitionOfKey(bytes, start, start + length, queues.length);
     return this.takesTurns ? keyless.inTurn(queues.length) : keyless.sticky(queues.length, size);
   }
 

@@ -1,7 +1,8 @@
 /** The routes: one for each call, and one for the operations of other processes. */
+
+import { isSecretProperty } from '../../base/secret-names.ts';
 import type { BrokerOperations } from '../../broker/operations.ts';
 import type { ControlPermission } from '../../cluster/control-permission.ts';
-import { isSecretProperty } from '../../configs/properties.ts';
 import { CONTROL_PATH, HttpError, type Route, type RouteRequest } from '../../http/answer.ts';
 import { credentialsOf } from '../../http/logins.ts';
 import { type Call, invoke } from '../call.ts';

@@ -1,5 +1,6 @@
 import { KafkaError } from '../../base/kafka-error.ts';
 import { counted } from '../../base/text/counts.ts';
+import { withOwnDefaults } from '../../client/own-defaults.ts';
 import { type BatchResult, Producer, type ProducerRecord } from '../../client/producer/producer.ts';
 import type { Session } from '../session.ts';
 import type { Target } from '../target.ts';
@@ -77,18 +78,24 @@ export async function withProducer(
 ): Promise<void> {
   const { clientProperties, target } = session;
   const timeoutMs = clientProperties.get('default.api.timeout.ms') ?? '';
-  const properties = new Map([
+  const timeouts = {
+    'max.block.ms': target.use === undefined ? String(DEFAULT_TIMEOUT_MS) : timeoutMs,
+    'delivery.timeout.ms': timeoutMs,
+  };
+  // A call returns the offsets of its records at once, whatever the user's own producers do.
+  const settings = new Map([
     ...clientProperties,
+    ['acks', 'all'],
     ['linger.ms', '0'],
     ['batch.size', String(Math.min(BATCH_BYTES, maxBatchBytes))],
     ['max.request.size', String(MAX_REQUEST_BYTES)],
     ['buffer.memory', String(2 * MAX_REQUEST_BYTES)],
     ['enable.idempotence', String(!triesOnce && needsIdempotence(target))],
-    ['max.block.ms', target.use === undefined ? String(DEFAULT_TIMEOUT_MS) : timeoutMs],
-    ['delivery.timeout.ms', timeoutMs],
   ]);
+  for (const name of ['transactional.id', 'retries']) settings.delete(name);
+  const properties = withOwnDefaults(Object.entries(timeouts), settings);
   // A single broker has no other one to turn to, and a second attempt would write the records twice.
-  if (target.kind === 'broker') properties.set('request.timeout.ms', timeoutMs);
+  if (target.kind === 'broker') properties.set('request.timeout.ms', properties.get('delivery.timeout.ms') ?? '');
   if (triesOnce) properties.set('retries', '0');
   const topicIds = target.use && (await session.withClient((client) => checkOwnTopics(client, target, topics)));
   const producer = await Producer.create(properties, { topicIds, environment: session.clientEnvironment, onBatch });

@@ -3,7 +3,8 @@ import { messageOf } from '../../base/errors.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { describeCluster } from '../../client/admin/cluster/cluster.ts';
 import { parseHostPort } from '../../client/connections/bootstrap.ts';
-import { readPropertiesFile } from '../../configs/properties.ts';
+import { readClientFile } from '../../security/client-settings/client-file.ts';
+import { kafkaSettings } from '../../security/client-settings/kafka-settings.ts';
 import { parseJaasConfig } from '../../security/sasl/jaas.ts';
 import type { Access } from '../../security/setup/client-settings.ts';
 import { Session } from '../session.ts';
@@ -31,8 +32,8 @@ export function settingsOf(env: Environment, cwd: string): KafkaSettings {
   }
   const [address, path] = [addresses.join(), env['OTTLA_COMMAND_CONFIG']];
   try {
-    const given = path ? readPropertiesFile(path, cwd) : [];
-    return { address, properties: new Map([...given, ['bootstrap.servers', address]]) };
+    const layers = path ? [{ origin: path, properties: readClientFile(path, cwd), isShared: true }] : [];
+    return { address, properties: kafkaSettings(layers, cwd).set('bootstrap.servers', address) };
   } catch (error) {
     throw new KafkaError('INVALID_CONFIG', `OTTLA_USE cannot read OTTLA_COMMAND_CONFIG: ${messageOf(error)}`);
   }

@@ -29,11 +29,15 @@ function invalid(message: string): KafkaError {
   return new KafkaError('INVALID_CONFIG', message);
 }
 
-/** Creates what OpenSSL needs for one side of connections. Throws KafkaError INVALID_CONFIG. */
+/**
+ * Creates what OpenSSL needs for one side of connections. Throws KafkaError INVALID_CONFIG.
+ * @param openSslCiphers a choice of suites in OpenSSL's own notation
+ */
 export function tlsContext(
   { identity, trusted }: Stores,
   settings: Settings,
   side: 'server' | 'client',
+  openSslCiphers = '',
 ): SecureContext {
   const ciphers = cipherSuites(settings);
   const options = {
@@ -42,6 +46,7 @@ export function tlsContext(
     ...(ciphers.length > 0 || side === 'server'
       ? { ciphers: (ciphers.length > 0 ? ciphers : DEFAULT_CIPHERS).join(':') }
       : {}),
+    ...(openSslCiphers !== '' && { ciphers: openSslCiphers }),
     ...(identity && { key: identity.key.export({ type: 'pkcs8', format: 'pem' }), cert: identity.chain.join('') }),
     // Java trusts every certificate of a trust store, also one that is no root.
     ...(trusted && { ca: trusted.map(String), allowPartialTrustChain: true }),
@@ -54,6 +59,8 @@ export function tlsContext(
   try {
     return createSecureContext(options);
   } catch (error) {
+    if (error instanceof Error && 'code' in error && error.code === 'ERR_SSL_NO_CIPHER_MATCH')
+      throw invalid('ssl.cipher.suites names no suite that OpenSSL has');
     throw invalid(`the key store cannot be used for TLS: ${tlsReason(error)}`);
   }
 }

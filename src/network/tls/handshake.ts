@@ -103,9 +103,11 @@ export function tlsOptions(settings: Settings): ConnectionOptions {
         readStores((name) => settings.string(name)),
         settings,
         'client',
+        settings.string('ottla.openssl.ciphers'),
       );
     contexts.set(settings, context);
-    return clientOptions(context, settings);
+    const verifies = settings.string('enable.ssl.certificate.verification').toLowerCase() !== 'false';
+    return { ...clientOptions(context, settings), rejectUnauthorized: verifies };
   } catch (error) {
     throw error instanceof KafkaError ? configError(error.message) : error;
   }

@@ -4,6 +4,7 @@ import { silentLogger } from '../../base/logger.ts';
 import { PAGE_CLIENT_ID } from '../../base/own-clients.ts';
 import { describeCluster } from '../../client/admin/cluster/cluster.ts';
 import { KafkaClient } from '../../client/index.ts';
+import { withOwnDefaults } from '../../client/own-defaults.ts';
 import { ALL_ALLOWED, allowedTo } from '../../client/refusals/allowed.ts';
 import type { Finding } from '../../doctor/types.ts';
 import { HttpError, type RequestHead } from '../../http/answer.ts';
@@ -102,11 +103,8 @@ export class Site {
   #sharedClient(use: 'admin' | 'reader' = 'admin'): Promise<KafkaClient> {
     const { clientProperties, clientEnvironment, broker } = this.#context;
     const timeoutMs = String(broker === undefined ? TIMEOUT_OF_OTHER_KAFKA_MS : TIMEOUT_MS);
-    const properties = new Map([
-      ...clientProperties,
-      ['request.timeout.ms', timeoutMs],
-      ['default.api.timeout.ms', timeoutMs],
-    ]);
+    const timeouts = { 'request.timeout.ms': timeoutMs, 'default.api.timeout.ms': timeoutMs };
+    const properties = withOwnDefaults(Object.entries(timeouts), clientProperties);
     return getOrInsert(this.#clients, use, () =>
       KafkaClient.create('admin', properties, clientEnvironment).catch((error) => {
         // The name of the broker may be known later.

@@ -2,6 +2,7 @@ import { messageOf } from '../../base/errors.ts';
 import { isObject, type JsonObject } from '../../base/json-object.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { counted } from '../../base/text/counts.ts';
+import { withOwnDefaults } from '../../client/own-defaults.ts';
 import { type BatchResult, Producer, type ProducerRecord } from '../../client/producer/producer.ts';
 import { HttpError } from '../../http/answer.ts';
 import { errorOf } from '../../network/errors.ts';
@@ -11,7 +12,7 @@ import type { RecordPlace } from '../api.ts';
 import type { PageContext } from '../context.ts';
 import type { LogRecord } from './log-record.ts';
 
-/** Waiting for longer than this helps nobody who looks at a dialog. */
+/** Waiting for longer than this helps nobody who looks at a dialog, unless the user's settings ask for it. */
 const TIME_LIMITS: ReadonlyMap<string, string> = new Map([
   ['max.block.ms', '5000'],
   ['request.timeout.ms', '8000'],
@@ -140,7 +141,10 @@ function bytesOf(name: string, content: unknown, unchanged: Buffer | null | unde
 export async function sendRecord(context: PageContext, { topic, record }: RecordToSend): Promise<RecordPlace> {
   await checkTopic(context, topic, record.partition ?? 0);
   let result: BatchResult | undefined;
-  const producer = await Producer.create(new Map([...context.clientProperties, ...TIME_LIMITS]), {
+  const properties = withOwnDefaults(TIME_LIMITS, context.clientProperties);
+  // The id belongs to an application, which would be fenced.
+  properties.delete('transactional.id');
+  const producer = await Producer.create(properties, {
     environment: context.clientEnvironment,
     onBatch: (batch) => {
       result = batch;

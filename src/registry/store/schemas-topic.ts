@@ -6,6 +6,7 @@ import { createTopics } from '../../client/admin/topics/topic-changes.ts';
 import { Fetcher, type RecordCursor } from '../../client/consumer/fetcher.ts';
 import { type ClientEnvironment, KafkaClient } from '../../client/index.ts';
 import { FIRST_VERSION_WITH_AUTO_TOPIC_CREATION } from '../../client/metadata.ts';
+import { withOwnDefaults } from '../../client/own-defaults.ts';
 import type { Connection } from '../../network/connection.ts';
 import { errorOf, isRetriable, isStaleMetadata, namedError } from '../../network/errors.ts';
 import { produceRequest, produceResponse } from '../../protocol/messages/00-produce.ts';
@@ -38,8 +39,7 @@ const EARLIEST = -2;
 const ALL_REPLICAS = -1;
 const LAST_VERSION_WITH_NAMES = 12;
 
-const SETTINGS: readonly [string, string][] = [
-  ['client.id', 'ottla-schema-registry'],
+const TIMEOUTS: readonly [string, string][] = [
   ['request.timeout.ms', String(TIMEOUT_MS)],
   ['default.api.timeout.ms', String(TIMEOUT_MS)],
 ];
@@ -47,6 +47,7 @@ const FETCHER_SETTINGS: readonly [string, string][] = [
   ['auto.offset.reset', 'earliest'],
   ['allow.auto.create.topics', 'false'],
   ['fetch.max.wait.ms', '5000'],
+  ['fetch.min.bytes', '1'],
 ];
 
 /** The connections to the cluster. A fetch waits for new records, and requests on the same connection would wait behind it. */
@@ -181,7 +182,7 @@ export class SchemasTopic {
       }
       if (await this.#isReplaced(client, fetcher)) return false;
       idleMs = count > 0 ? 0 : idleMs + POLL_MS;
-      if (idleMs < TIMEOUT_MS) continue;
+      if (idleMs < client.config.defaultApiTimeoutMs) continue;
       throw new KafkaError('REQUEST_TIMED_OUT', `${TOPIC} has records up to offset ${end}, and no more arrive`);
     }
     return isWhole && !(await this.#isReplaced(client, fetcher));
@@ -200,7 +201,10 @@ export class SchemasTopic {
     try {
       return await this.#atLeader(client, async (connection) => {
         // The offset belongs to the topic with the id that the leader knows now.
-        const [offset] = await Promise.all([listOffset(connection, timestamp), describeTopic(connection, client)]);
+        const [offset] = await Promise.all([
+          listOffset(connection, timestamp, client.config.requestTimeoutMs),
+          describeTopic(connection, client),
+        ]);
         return offset;
       });
     } catch (error) {
@@ -219,7 +223,11 @@ export class SchemasTopic {
 
   async #open(): Promise<Clients> {
     const { properties, environment } = this.#options;
-    const settings = new Map([...properties, ...SETTINGS]);
+    // A fetch waits for seconds here, so only longer timeouts are taken over.
+    const isTooShort = ([name, value]: [string, string]): boolean =>
+      TIMEOUTS.some(([own]) => own === name) && Number(value) < TIMEOUT_MS;
+    const given = [...properties].filter((setting) => !isTooShort(setting));
+    const settings = withOwnDefaults(TIMEOUTS, given).set('client.id', 'ottla-schema-registry');
     const client = await KafkaClient.create('admin', settings, environment);
     const fetcher = await Fetcher.create(new Map([...settings, ...FETCHER_SETTINGS]), { environment });
     this.#clients = { client, fetcher };
@@ -238,7 +246,7 @@ export class SchemasTopic {
   /** Asks a broker again who leads the topic. */
   async refreshLeader(): Promise<void> {
     const { client } = await this.#connect();
-    await client.fetchMetadata([TOPIC], client.environment.clock.nowMs() + TIMEOUT_MS);
+    await client.fetchMetadata([TOPIC], client.environment.clock.nowMs() + client.config.defaultApiTimeoutMs);
   }
 
   /** Creates the topic. The controller chooses the replicas. The rest is stated, because the controller may be Apache Kafka's. */
@@ -267,7 +275,7 @@ export class SchemasTopic {
     const bytes = batch.finish({ baseOffset: conditionalBaseOffset(offset), codec });
     if (this.leaderId === undefined) return 'refused';
     try {
-      await produce(await this.#connectTo(this.leaderId, client), bytes);
+      await produce(await this.#connectTo(this.leaderId, client), bytes, client.config.requestTimeoutMs);
       return 'written';
     } catch (error) {
       if (isStaleMetadata(error) || (error instanceof KafkaError && error.errorName === 'OFFSET_OUT_OF_RANGE'))
@@ -284,7 +292,7 @@ export class SchemasTopic {
   /** Runs `attempt` at the leader, again while there is no leader or another one. */
   async #atLeader<T>(client: KafkaClient, attempt: (connection: Connection) => Promise<T>): Promise<T> {
     const { clock } = client.environment;
-    const deadlineMs = clock.nowMs() + TIMEOUT_MS;
+    const deadlineMs = clock.nowMs() + client.config.defaultApiTimeoutMs;
     for (let tries = 0; ; tries++) {
       try {
         if (this.leaderId === undefined) throw namedError('LEADER_NOT_AVAILABLE');
@@ -335,17 +343,19 @@ async function describeTopic(connection: Connection, client: KafkaClient): Promi
     topics: [{ name: TOPIC }],
     ...(version >= FIRST_VERSION_WITH_AUTO_TOPIC_CREATION ? { allowAutoTopicCreation: false } : {}),
   });
-  const response = await connection.send(metadataRequest, metadataResponse, body, { timeoutMs: TIMEOUT_MS });
+  const response = await connection.send(metadataRequest, metadataResponse, body, {
+    timeoutMs: client.config.requestTimeoutMs,
+  });
   if (response.brokers.length > 0) client.takeMetadata(response);
 }
 
-async function listOffset(connection: Connection, timestamp: number): Promise<number> {
+async function listOffset(connection: Connection, timestamp: number, timeoutMs: number): Promise<number> {
   const topics = [{ name: TOPIC, partitions: [{ partitionIndex: 0, timestamp }] }];
   const response = await connection.send(
     listOffsetsRequest,
     listOffsetsResponse,
     { replicaId: -1, topics },
-    { timeoutMs: TIMEOUT_MS },
+    { timeoutMs },
   );
   const partition = response.topics[0]?.partitions[0];
   const error = partition === undefined ? namedError('UNKNOWN_SERVER_ERROR') : errorOf(partition.errorCode);
@@ -353,13 +363,13 @@ async function listOffset(connection: Connection, timestamp: number): Promise<nu
   return partition.offset;
 }
 
-async function produce(connection: Connection, records: Buffer): Promise<void> {
+async function produce(connection: Connection, records: Buffer, timeoutMs: number): Promise<void> {
   const partitionData = [{ index: 0, records }];
   const response = await connection.send(
     produceRequest,
     produceResponse,
-    { acks: ALL_REPLICAS, timeoutMs: TIMEOUT_MS, topicData: [{ name: TOPIC, partitionData }] },
-    { timeoutMs: TIMEOUT_MS + POLL_MS, maxVersion: LAST_VERSION_WITH_NAMES },
+    { acks: ALL_REPLICAS, timeoutMs, topicData: [{ name: TOPIC, partitionData }] },
+    { timeoutMs: timeoutMs + POLL_MS, maxVersion: LAST_VERSION_WITH_NAMES },
   );
   const partition = response.responses[0]?.partitionResponses[0];
   const error =

@@ -35,20 +35,37 @@ export function addressIn(properties: ReadonlyMap<string, string>): string | und
 
 /** Settings whose value is never the address of a broker, whatever it looks like. */
 const OTHER_SUBJECT =
-  /^(?:ottla|sasl|ssl|tls|topic|log|metrics?|jmx|otel)[._]|regist|proxy|auth|token|pass|secret|user|(?:^|[._-])id$|rack|serializer|class/i;
+  /^(?:ottla|enable|sasl|ssl|tls|topic|log|metrics?|jmx|otel)[._]|regist|proxy|auth|token|pass|secret|user|(?:^|[._-])id$|rack|serializer|class|in\.flight/i;
 /** The last word of a name that says "address". */
 const ADDRESS_WORD =
-  /(?:bootstrap|broker|server|host(?:name)?|addr(?:ess(?:es)?)?|endpoint|url|uri|seed|listener|controller|node|cluster|connect(?:ion)?|port|kafka|profile|context)s?(?:list|string|config)?$/;
+  /(?:bootstrap|broker|server|host(?:name)?|addr(?:ess(?:es)?)?|endpoint|url|uri|seed|listener|controller|node|cluster|connect(?:ion)?|(?<!re|sup|ex|im|trans)port|kafka|profile|context)s?(?:list|string|config)?$/;
 const LOOKS_LIKE_ADDRESS = /(?:^|[\s,"'[/])(?:[a-z][\w.-]*|\d+(?:\.\d+){3}|\[[\da-f:.]+\]):\d{2,5}(?:$|[\s,"'\]/])/i;
 const MISSPELLABLE = [...ADDRESS_NAMES, 'bootstrap', 'broker.list'];
+
+/** Two slips of the fingers change at most this many letters. */
+const MAX_DIFFERENT_LETTERS = 4;
+const NUMBER_SETTING = /(?:ms|seconds|bytes|size|memory|records|messages|retries|level|count|cnt)$/;
+
+/** True when a name has nearly the letters of a long name, in any order. */
+function hasLettersOf(plain: string, known: string): boolean {
+  const missing = [...plainName(known)];
+  if (missing.length < 3 * MAX_DIFFERENT_LETTERS) return false;
+  let extraCount = 0;
+  for (const letter of plain) {
+    if (missing.includes(letter)) missing.splice(missing.indexOf(letter), 1);
+    else extraCount++;
+  }
+  return extraCount + missing.length <= MAX_DIFFERENT_LETTERS;
+}
 
 function isDoubtful(name: string, value: string): boolean {
   const plain = plainName(name);
   if (/boo?t?str?ap(?:server|broker|url|host|addr)/.test(plain) && !plain.startsWith('ottla')) return true;
+  if (ADDRESS_NAMES.some((known) => hasLettersOf(plain, known))) return true;
   if (OTHER_SUBJECT.test(name)) return false;
   if (ADDRESS_WORD.test(plain) || plain === 'b' || similarName(name, MISSPELLABLE) !== undefined) return true;
   // A line with only an address is read as a name and a port.
-  const isPort = /^\d{4,5}(?:,|$)/.test(value) && /^(?:[\w-]+|[\d.]+)$/.test(name) && /^\d?909\d/.test(value);
+  const isPort = /^\d?909\d(?:,|$)/.test(value) && !NUMBER_SETTING.test(plain);
   return isPort || LOOKS_LIKE_ADDRESS.test(value) || LOOKS_LIKE_ADDRESS.test(name);
 }
 

@@ -5,12 +5,12 @@ import { isLibrdkafkaName } from './spellings.ts';
 /** Names that only a Java client has. A file with one of them was written by Java's rules. */
 const JAVA_NAME = /^(?:sasl\.jaas\.config|ssl\.truststore\.|ssl\.keystore\.(?:type|key|certificate))/;
 
-/** Reads lines as kcat does: the first `=` ends the name, and a backslash is an ordinary character. Undefined for another form. */
+/** Reads lines as kcat does: blanks around a value are dropped, and a backslash is no escape. Undefined for another form. */
 function kcatLines(text: string): Properties | undefined {
   const properties: Properties = new Map();
   for (const line of text.split(/\r\n|\n|\r/).map((it) => it.trim())) {
     if (line === '' || line.startsWith('#')) continue;
-    const [, name, value] = /^([\w.-]+)=(.*)$/s.exec(line) ?? [];
+    const [, name, value] = /^([\w.-]+)=[ \t]*(.*)$/s.exec(line) ?? [];
     if (name === undefined || value === undefined) return undefined;
     properties.set(name, value);
   }

@@ -25,6 +25,13 @@ function compressionLevel(settings: Settings): Record<string, string> {
   return { [`compression.${codec}.level`]: codec === 'gzip' && /^1[0-2]$/.test(level) ? '9' : level };
 }
 
+/** librdkafka's `ssl.cipher.suites` is in OpenSSL's notation, such as `HIGH:!aNULL`. Java's names have no such signs. */
+function openSslCiphers(settings: Settings): Record<string, string | undefined> {
+  const suites = settings.get('ssl.cipher.suites')?.value.trim() ?? '';
+  if (!/[-:!@+]|^(?:ALL|DEFAULT|HIGH)$/.test(suites)) return {};
+  return { 'ssl.cipher.suites': undefined, 'ottla.openssl.ciphers': suites };
+}
+
 /**
  * Merges layers of client settings, and gives them Kafka's names. A later layer wins, whichever names the layers use. Unknown names
  * and the settings of a Java client stay as they are. Throws KafkaError INVALID_CONFIG, whose text never has a secret.
@@ -38,7 +45,7 @@ export function kafkaSettings(layers: readonly SettingsLayer[], cwd: string): Ma
   const changes = {
     ...compressionLevel(settings),
     ...(protocol.startsWith('SASL') && loginSettings(settings)),
-    ...(protocol.endsWith('SSL') && storeSettings(settings, cwd)),
+    ...(protocol.endsWith('SSL') && { ...storeSettings(settings, cwd), ...openSslCiphers(settings) }),
   };
   const result = new Map([...settings].filter(([name]) => !PARTS.has(name)).map(([name, { value }]) => [name, value]));
   for (const [name, value] of Object.entries<string | undefined>(changes)) {

@@ -69,6 +69,7 @@ export function mergeLayers(layers: readonly SettingsLayer[]): MergedSettings {
     const replace = (newer: readonly string[], older: readonly string[]): void => {
       if (newer.some((name) => chosen.has(name))) for (const name of older) settings.delete(name);
     };
+    if (KEY_PAIR.some((name) => settings.has(name))) replace(KEY_STORE, ['ssl.key.password']);
     for (const [first, second] of RIVALS) {
       replace(first, second);
       replace(second, first);

@@ -1,7 +1,7 @@
 /** Turns the certificates and keys of librdkafka and rpk into Kafka's stores. An undefined value removes a setting. */
 import { createPrivateKey } from 'node:crypto';
 import { readdirSync, statSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { readTextFile, TextError } from '../../base/text/decode.ts';
 import { placeOf } from './merging.ts';
@@ -22,15 +22,15 @@ function firstOf(settings: Settings, ...names: string[]): Setting | undefined {
   return names.map((name) => settings.get(name)).find((setting) => setting?.value.trim());
 }
 
-function readPem(path: string, cwd: string): string {
-  return readTextFile(path, { cwd, maxBytes: MAX_FILE_BYTES, invalidUtf8: 'latin1', refusesPipes: true });
+function readPem(path: string, cwd: string, refusesPipes = false): string {
+  return readTextFile(path, { cwd, maxBytes: MAX_FILE_BYTES, invalidUtf8: 'latin1', refusesPipes });
 }
 
 /** The certificates of all files in a folder. OpenSSL finds them by links with hashed names, so each is there twice. */
 function certificatesInFolder(folder: string): string {
   const found = readdirSync(folder).flatMap((name) => {
     try {
-      return readPem(join(folder, name), folder).match(CERTIFICATE) ?? [];
+      return readPem(name, folder, true).match(CERTIFICATE) ?? [];
     } catch (error) {
       if (error instanceof TextError) return [];
       throw error;

@@ -1,6 +1,5 @@
-/** A setting whose value is a secret or contains one, and all that follows it. A value may contain any separator. */
-const FROM_SECRET_ON =
-  /((?:password|passphrase|secret|jaas[._]config|keystore\.key|master\.key|user\.info|auth\.token|SCRAM-SHA-\d)[\w.-]*\s*=).*/is;
+import { maskSecrets } from '../../base/secret-names.ts';
+
 /** Kafka's parser accepts the beginning of an option. */
 const HMAC_OPTION = /^--?hm(?:ac?)?$/;
 
@@ -11,8 +10,7 @@ export function withoutSecrets(argv: readonly string[]): string[] {
     const option = joined === '' ? (argv[i - 1] ?? '') : joined.slice(0, -1);
     if (option === '--user') return joined + value.replace(/:.*/s, ':*');
     if (HMAC_OPTION.test(option)) return `${joined}*`;
-    // The pattern takes a millisecond to compile.
-    return word.includes('=') ? word.replace(FROM_SECRET_ON, '$1*') : word;
+    return maskSecrets(word, '*');
   });
 }
 

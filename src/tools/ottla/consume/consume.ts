@@ -23,7 +23,7 @@ import { loadChalk } from '../../shared/terminal/terminal.ts';
 import { EXIT_CODE_OF, type ToolIo } from '../../shared/tool.ts';
 import { SchemaDecoding } from './decoding.ts';
 import { formatPrinter } from './format.ts';
-import { GroupWait, withShortSession } from './group-wait.ts';
+import { GroupWait, withGroupDefaults } from './group-wait.ts';
 import { introduction, ownedText } from './introduction.ts';
 import { watchLeaders } from './leader-watch.ts';
 import { newestRecords } from './newest.ts';
@@ -31,6 +31,7 @@ import { type ConsumeOptions, contradiction, startOf } from './options.ts';
 import { otherKindText } from './other-kind.ts';
 import { jsonPrinter, type RecordPrinter, TerminalPrinter, valuePrinter } from './printers.ts';
 import { Reading } from './reading.ts';
+import { type Plan, planOf, withGroupOfSetting } from './settings.ts';
 import { GroupSource, RangeSource, type ShownRecord, type Source, withinTimes } from './sources.ts';
 
 const COMMAND = 'ottla consume';
@@ -63,19 +64,28 @@ function filterOf({ key, grep }: ConsumeOptions): (record: ShownRecord) => boole
   };
 }
 
-/** Reads and prints records; resolves to the exit code. */
-export async function consume(topics: readonly string[], options: ConsumeOptions, io: ToolIo): Promise<number> {
-  const problem = contradiction(options);
-  if (problem !== undefined) throw refusal(COMMAND, problem);
+async function plan(options: ConsumeOptions, io: ToolIo): Promise<Plan> {
   const commits = options.group !== undefined;
   const purpose: Purpose = { uses: commits ? ['consumer', 'group'] : ['consumer'], changesData: commits };
-  const { settings: properties } = await reachTarget(COMMAND, options, io, purpose);
+  const opened = await reachTarget(COMMAND, options, io, purpose);
+  try {
+    return planOf(options, opened, io);
+  } catch (error) {
+    throw failureOf(COMMAND, error);
+  }
+}
+
+/** Reads and prints records; resolves to the exit code. */
+export async function consume(topics: readonly string[], given: ConsumeOptions, io: ToolIo): Promise<number> {
+  const problem = contradiction(given);
+  if (problem !== undefined) throw refusal(COMMAND, problem);
+  const { options, properties } = await plan(withGroupOfSetting(given, io), io);
   const topicsToRead = topics.length > 0 ? [...new Set(topics)] : [await chooseTopic(COMMAND, properties, io)];
   const printer = await printerOf(options, topicsToRead, io);
   const reading = new Reading(io, printer, {
     matches: filterOf(options),
     maxRecords: options.max ?? Number.POSITIVE_INFINITY,
-    commits,
+    commits: options.group !== undefined,
   });
   let exitCode = 0;
   const unhook = io.onInterrupt((signal) => {
@@ -97,12 +107,6 @@ export async function consume(topics: readonly string[], options: ConsumeOptions
   return exitCode;
 }
 
-/** Short intervals: members notice changes in the group sooner, and fewer records are read again when the broker fails. */
-const GROUP_DEFAULTS = [
-  ['heartbeat.interval.ms', '1000'],
-  ['auto.commit.interval.ms', '1000'],
-] as const;
-
 class Consumption {
   readonly #topics: readonly string[];
   readonly #options: ConsumeOptions;
@@ -122,10 +126,6 @@ class Consumption {
 
   async run(properties: Properties): Promise<void> {
     const options = this.#options;
-    properties.set('allow.auto.create.topics', 'false');
-    if (options.uncommitted === true) properties.set('isolation.level', 'read_uncommitted');
-    if (!properties.has('isolation.level')) properties.set('isolation.level', 'read_committed');
-    properties.set('auto.offset.reset', 'earliest');
     const news = connectionNews(COMMAND, this.#io);
     const warn = (message: string, event?: LogEvent): void => {
       if (event === 'unknown-topics' || event === 'unknown-partition') void this.#endIfDeleted(fetcher.client);
@@ -149,10 +149,9 @@ class Consumption {
       if (this.#reading.isStopped) return;
       if (options.group === undefined) await this.#readPartitions(fetcher, fullRanges);
       else {
-        const settings = new Map([...GROUP_DEFAULTS, ...properties, ['group.id', options.group] as const]);
         const wait = new GroupWait(options.group, fetcher.client, this.#io);
         try {
-          await withShortSession(settings, (chosen) => this.#readInGroup(chosen, environment, fullRanges, wait));
+          await withGroupDefaults(properties, (chosen) => this.#readInGroup(chosen, environment, fullRanges, wait));
         } catch (error) {
           const names = { group: options.group, topic: this.#topics[0] ?? '' };
           const text = await otherKindText(fetcher.client, error, names, this.#io);

@@ -2,6 +2,7 @@ import type { Timer } from '../../../base/clock.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import type { KafkaClient } from '../../../client/index.ts';
+import { withOwnDefaults } from '../../../client/own-defaults.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 
 /** The time that a group may take to assign partitions before the user gets an explanation. */
@@ -10,17 +11,23 @@ const PATIENCE_MS = 1500;
 /** The session timeout is shorter than that of Kafka's consumers, because a person often restarts this command. */
 const SESSION_TIMEOUT_MS = 10_000;
 
-/** Reads as a group member with a short session timeout, unless `settings` has one or the brokers refuse it. */
-export async function withShortSession(
+/** Short intervals: members notice changes in the group sooner, and fewer records are read again when the broker fails. */
+const INTERVALS = [
+  ['heartbeat.interval.ms', '1000'],
+  ['auto.commit.interval.ms', '1000'],
+] as const;
+
+/** Reads as a group member with short times, unless `settings` has others or the brokers refuse the session timeout. */
+export async function withGroupDefaults(
   settings: ReadonlyMap<string, string>,
   read: (settings: ReadonlyMap<string, string>) => Promise<void>,
 ): Promise<void> {
   try {
-    await read(new Map([['session.timeout.ms', `${SESSION_TIMEOUT_MS}`], ...settings]));
+    await read(withOwnDefaults([...INTERVALS, ['session.timeout.ms', `${SESSION_TIMEOUT_MS}`]], settings));
   } catch (error) {
     const isRefused = error instanceof KafkaError && error.errorName === 'INVALID_SESSION_TIMEOUT';
     if (!isRefused || settings.has('session.timeout.ms')) throw error;
-    await read(settings);
+    await read(withOwnDefaults(INTERVALS, settings));
   }
 }
 

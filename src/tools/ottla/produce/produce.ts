@@ -23,6 +23,7 @@ import { Deliveries } from './deliveries.ts';
 import { type LineOptions, type LineReader, lineReader } from './line-reader.ts';
 import { openTopic } from './open-topic.ts';
 import { Schemas } from './schemas.ts';
+import { abortTransaction, producerSettings } from './transaction.ts';
 
 /** The options of `ottla produce`, as parsed by commander. */
 export interface ProduceOptions extends TargetOptions, LineOptions {
@@ -70,7 +71,8 @@ export async function produce(given: string | undefined, options: ProduceOptions
     );
   for (const name of options.header.map((text) => text.slice(0, text.indexOf('='))).filter((it) => it.includes(':')))
     io.stderr.write(`${COMMAND}: a header is named ${safeLine(name)}; to end its name at the colon, write = there\n`);
-  const { settings: properties } = await reachTarget(COMMAND, options, io, { uses: ['producer'], changesData: true });
+  const opened = await reachTarget(COMMAND, options, io, { uses: ['producer'], changesData: true });
+  const properties = opened.settings;
   const topic = given ?? (options.input === 'json' ? undefined : await chooseTopic(COMMAND, properties, io));
   const isTyped = io.terminal.stdin && io.terminal.stdout;
   const progress = io.terminal.stdin ? NO_PROGRESS : startProgress(io, { what: 'Sent', unit: 'records' });
@@ -96,7 +98,7 @@ export async function produce(given: string | undefined, options: ProduceOptions
     stop();
   });
   try {
-    producer = await Producer.create(properties, {
+    producer = await Producer.create(producerSettings(opened, io), {
       environment: { clock: io.clock, random: io.random, logger },
       onBatch: (result) => {
         deliveries.take(result);
@@ -105,12 +107,13 @@ export async function produce(given: string | undefined, options: ProduceOptions
     });
     producer.takesTurns = true;
     sending = new Sending(producer, topic, options, deliveries, schemas, io);
-    const work = isTyped ? sending.typedLines() : sending.pipedLines();
+    const work = sending.all(isTyped, () => interrupted !== undefined);
     work.catch(() => {});
     await Promise.race([work, stopped]);
   } catch (error) {
     if (interrupted === undefined) throw failureOf(COMMAND, error);
   } finally {
+    await sending?.abortUncommitted();
     await producer?.close(interrupted === undefined ? Number.POSITIVE_INFINITY : CLOSE_MS);
     schemas.close();
     unhook();
@@ -151,6 +154,7 @@ class Sending {
   readonly #kindsOfRemarks = new Set<string>();
   #lineNumber = 0;
   #emptyCount = 0;
+  #isUncommitted = false;
   #typed: TypedLines | undefined;
   /** Tells about `--schema`. It is started with the first record that could need it. */
   #hint: Promise<void> | undefined;
@@ -195,7 +199,25 @@ class Sending {
     this.#deliveries.dropped(this.#typed?.drop() ?? 0);
   }
 
-  async pipedLines(): Promise<void> {
+  /** Sends the whole input. With a transaction, it commits unless a record is lost or `isStopped` says so. */
+  async all(isTyped: boolean, isStopped: () => boolean): Promise<void> {
+    const { transactions } = this.#producer;
+    await transactions?.init();
+    transactions?.begin();
+    this.#isUncommitted = transactions !== undefined;
+    await (isTyped ? this.#typedLines() : this.#pipedLines());
+    if (isStopped() || this.#deliveries.lost > 0) return;
+    await transactions?.commit();
+    this.#isUncommitted = false;
+  }
+
+  async abortUncommitted(): Promise<void> {
+    if (!this.#isUncommitted) return;
+    this.#io.stderr.write(`${COMMAND}: the transaction was not committed, so its records do not count\n`);
+    await abortTransaction(this.#producer, CLOSE_MS);
+  }
+
+  async #pipedLines(): Promise<void> {
     if (this.#topic !== undefined) await this.#connect(this.#topic);
     const entries: Buffer[] = [];
     const lineNumbers: number[] = [];
@@ -261,7 +283,7 @@ class Sending {
   /**
    * Sends typed lines. A wrong line is reported, and the next line can be typed. The result of each line is printed below it.
    */
-  async typedLines(): Promise<void> {
+  async #typedLines(): Promise<void> {
     const { stdout } = this.#io;
     const chalk = await loadChalk();
     if (this.#topic !== undefined) {
@@ -310,7 +332,8 @@ class Sending {
     if (this.#options.schema !== undefined) await this.#schemas.prepare(topic);
     this.#partitionCounts.set(topic, count);
     await this.#producer.connectTopic(topic);
-    if (!this.#io.terminal.stdin) void allowLargeBatches(this.#producer, topic);
+    const hasOwnSize = this.#producer.client.config.values.isSet('batch.size');
+    if (!this.#io.terminal.stdin && !hasOwnSize) void allowLargeBatches(this.#producer, topic);
     return count;
   }
 

@@ -1,26 +1,133 @@
-import { closestName, sameName } from '../../../base/text/closest.ts';
+/** Tells the user about each client setting that has no effect. This file loads all tables of the client, so import it lazily. */
+import { closestName, plainName, sameName } from '../../../base/text/closest.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { commonDefinitions } from '../../../client/client-config.ts';
+import type { ConfigDefinitions } from '../../../client/config-parser.ts';
 import { fetcherDefinitions } from '../../../client/consumer/fetcher-config.ts';
 import { groupDefinitions } from '../../../client/consumer/group/group-config.ts';
 import { producerDefinitions } from '../../../client/producer/config.ts';
+import { OTHER_PARTITIONERS } from '../../../client/producer/other-partitioners.ts';
 import type { SettingsLayer } from '../../../security/client-settings/layers.ts';
-import { mergeLayers, placeOf } from '../../../security/client-settings/merging.ts';
-import { OTHER_NAMES, PARTS } from '../../../security/client-settings/spellings.ts';
+import { mergeLayers, placeOf, protocolOf } from '../../../security/client-settings/merging.ts';
+import { OTHER_NAMES, PARTS, type Setting } from '../../../security/client-settings/spellings.ts';
+import { OF_KAFKA, OF_LIBRDKAFKA, OF_RPK, OF_SERIALIZERS, USUAL_VALUES } from './unimplemented.ts';
 
+/** The kinds of client that a command has. `group` is a consumer that joins a group. */
 export type ClientUse = 'admin' | 'producer' | 'consumer' | 'group';
+type Settings = ReadonlyMap<string, Setting>;
 
-const TABLES = { admin: {}, producer: producerDefinitions, consumer: fetcherDefinitions, group: groupDefinitions };
+const TABLES: Readonly<Record<ClientUse, ConfigDefinitions>> = {
+  admin: commonDefinitions,
+  producer: { ...commonDefinitions, ...producerDefinitions },
+  consumer: { ...commonDefinitions, ...fetcherDefinitions },
+  group: { ...commonDefinitions, ...fetcherDefinitions, ...groupDefinitions },
+};
+const DEFINITIONS = new Map(Object.values(TABLES).flatMap((table) => Object.entries(table)));
+/** Only Kafka's console consumers read these. */
+const OF_CONSOLE_TOOLS = ['exclude.internal.topics', 'max.poll.records', 'share.acquire.mode'];
 
-/** One sentence for each setting that has no effect. It never has a value. */
-export function remarksOn(layers: readonly SettingsLayer[], uses: readonly ClientUse[]): string[] {
-  const namesOf = (tables: readonly object[]) => [commonDefinitions, ...tables].flatMap((table) => Object.keys(table));
-  const [all, used] = [namesOf(Object.values(TABLES)), namesOf(uses.map((use) => TABLES[use]))];
-  return [...mergeLayers(layers).settings.values()].flatMap((setting) => {
-    const name = PARTS.get(setting.name) ?? setting.name;
-    if (name.startsWith('ottla.') || (setting.layer.isShared ? all : used).includes(name)) return [];
-    if (all.includes(name)) return safeLine(`${placeOf(setting)} has no effect on this command`);
-    const nearest = sameName(name, [...all, ...OTHER_NAMES]) ?? closestName(name, [...all, ...OTHER_NAMES]);
-    return safeLine(`${placeOf(setting)} has no effect${nearest === undefined ? '' : `; did you mean ${nearest}?`}`);
+/** The names that have an effect in some command, without their other spellings. */
+export const EFFECTIVE_NAMES: readonly string[] = [
+  ...[...DEFINITIONS].filter(([, { isOnlyChecked }]) => !isOnlyChecked).map(([name]) => name),
+  ...OF_CONSOLE_TOOLS,
+];
+
+function isUsedBy(use: ClientUse, name: string): boolean {
+  return Object.hasOwn(TABLES[use], name) && !TABLES[use][name]?.isOnlyChecked;
+}
+
+/** Says for whom a setting is, when this command is not among them. */
+function otherUse(name: string): string {
+  if (isUsedBy('producer', name)) return 'it is for writing records';
+  if (isUsedBy('consumer', name)) return 'it is for reading records';
+  return isUsedBy('group', name) ? 'it is for reading in a group' : "it is for Kafka's console consumers";
+}
+
+/** The setting that keeps another one from having an effect, with the reason. */
+function obstacleOf({ name, value }: Setting, settings: Settings): { name: string; reason: string } | undefined {
+  const textOf = (other: string): string => settings.get(other)?.value.trim() ?? '';
+  const needs = (other: string, values = ''): { name: string; reason: string } => ({
+    name: other,
+    reason: ` without ${other}${values && `=${values}`}`,
   });
+  const protocol = protocolOf(settings);
+  if (/^(?:enable\.)?sasl\./.test(name) && !protocol.startsWith('SASL'))
+    return needs('security.protocol', 'SASL_SSL or SASL_PLAINTEXT');
+  if (/^(?:enable\.)?ssl\./.test(name) && !protocol.endsWith('SSL'))
+    return needs('security.protocol', 'SSL or SASL_SSL');
+  const hasToken = textOf('sasl.mechanism') === 'OAUTHBEARER';
+  if (/sasl\.(?:oauthbearer|login)\./.test(name) && !hasToken) return needs('sasl.mechanism', 'OAUTHBEARER');
+  if (/^sasl\.(?:username|password)$/.test(name) && hasToken)
+    return needs('sasl.mechanism', 'PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512');
+  const codec = /^compression\.(\w+)\.level$/.exec(name)?.[1];
+  if (codec !== undefined && textOf('compression.type') !== codec) return needs('compression.type', codec);
+  if (name === 'compression.level' && !/^(?:gzip|lz4|zstd)$/.test(textOf('compression.type')))
+    return needs('compression.type', 'gzip, lz4 or zstd');
+  if (name === 'transaction.timeout.ms' && !settings.has('transactional.id')) return needs('transactional.id');
+  if (name !== 'partitioner' || OTHER_PARTITIONERS.has(value.trim())) return undefined;
+  return { name, reason: `; it can be ${[...OTHER_PARTITIONERS.keys()].join(', ')}` };
+}
+
+function nearestName(name: string): string | undefined {
+  const known = [...EFFECTIVE_NAMES, ...OTHER_NAMES];
+  // Frameworks and variables put a prefix before the name, as in spring.kafka.bootstrap-servers.
+  const ending = (other: string): boolean => other.includes('.') && plainName(name).endsWith(plainName(other));
+  const lastWord = (other: string): boolean => other.endsWith(`.${name}`) && PARTS.has(other);
+  const longest = known.filter(ending).sort((a, b) => b.length - a.length)[0];
+  return sameName(name, known) ?? known.find(lastWord) ?? longest ?? closestName(name.toLowerCase(), known);
+}
+
+/** Says why no command gives a setting an effect. */
+function whyUnknown(name: string): string {
+  const lacks = (owner: string): string => `ottla does not implement this setting of ${owner}`;
+  if (DEFINITIONS.has(name) || OF_KAFKA.has(name)) return lacks('Kafka');
+  if (OF_LIBRDKAFKA.has(name)) return lacks('librdkafka');
+  if (OF_RPK.test(name)) return lacks('rpk');
+  if (OF_SERIALIZERS.test(name)) return lacks("Confluent's serializers");
+  const nearest = nearestName(name);
+  return `no client setting has this name${nearest === undefined ? '' : `; did you mean ${nearest}?`}`;
+}
+
+function saysTheUsual({ name, value }: Setting): boolean {
+  if (Object.hasOwn(USUAL_VALUES, name)) return USUAL_VALUES[name]?.test(value.trim()) === true;
+  return name === 'client.dns.lookup' && value.trim() === commonDefinitions[name].default;
+}
+
+/** False for a line that has lost its place, such as a part of a key or a password. It must not be shown. */
+function isNameToShow({ givenName, value, layer }: Setting): boolean {
+  if (!layer.isShared) return true;
+  return /^[\p{L}_][\p{L}\w.-]{0,99}$/u.test(givenName) && !/^=?$/.test(value.trim());
+}
+
+function remarkOn(setting: Setting, settings: Settings, uses: readonly ClientUse[]): string | undefined {
+  const name = PARTS.get(setting.name) ?? setting.name;
+  const { layer } = setting;
+  if (name.startsWith('ottla.') || saysTheUsual(setting)) return undefined;
+  const start = `${placeOf(setting)} has no effect`;
+  if (!EFFECTIVE_NAMES.includes(name)) {
+    const why = whyUnknown(name);
+    const isHidden = !isNameToShow(setting) && why.startsWith('no ') && !why.endsWith('?');
+    return isHidden ? `a line in ${layer.origin} has no effect: it is not NAME=VALUE` : `${start}: ${why}`;
+  }
+  if (!layer.isShared && ![...uses, 'admin' as const].some((use) => isUsedBy(use, name)))
+    return `${start} on this command: ${otherUse(name)}`;
+  const obstacle = obstacleOf(setting, settings);
+  if (obstacle === undefined) return undefined;
+  // A choice on the command line may set a part of a file aside.
+  const isSetAside = layer.isShared && settings.get(obstacle.name)?.layer.isShared === false;
+  return isSetAside ? undefined : start + obstacle.reason;
+}
+
+/**
+ * One sentence for each setting without effect; it never has a value. A setting of `-X` must have an effect on this command, and one
+ * of a shared layer on any command.
+ * @param layers the lowest first
+ */
+export function remarksOn(layers: readonly SettingsLayer[], uses: readonly ClientUse[]): string[] {
+  const { settings, outvoted } = mergeLayers(layers);
+  const remarks = [
+    ...[...outvoted].map(([loser, winner]) => `${placeOf(loser)} has no effect beside ${winner.givenName}`),
+    ...[...settings.values()].flatMap((setting) => remarkOn(setting, settings, uses) ?? []),
+  ];
+  return [...new Set(remarks.map(safeLine))];
 }

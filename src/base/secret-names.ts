@@ -1,0 +1,22 @@
+/** The one list of the settings whose values are secrets or contain one, in the spellings of Kafka, librdkafka, rpk and variables. */
+
+/** The end of such a name. It is a text, because the patterns take a millisecond to compile and most commands need none. */
+const SECRET_NAME = [
+  '(?:pas+w(?:or|ro)?d|passphrase|secret|auth[._]token)[\\w.-]*',
+  'pass|pwd',
+  'jaas[._]?conf(?:ig)?',
+  '(?:keystore|master|private|ssl)[._]key|key[._]pem',
+  'user[._]info',
+  'SCRAM-SHA-\\d+',
+].join('|');
+
+/** True when the value of a property must not be shown. */
+export function isSecretProperty(name: string): boolean {
+  return new RegExp(`(?:${SECRET_NAME})$`, 'i').test(name);
+}
+
+/** Replaces the password of a URL, and all that follows the name of a secret in an argument. A value may contain any separator. */
+export function maskSecrets(argument: string, mask: string): string {
+  const text = argument.includes('@') ? argument.replaceAll(/(:\/\/[^\s:/@]*:)[^\s/]*@/g, `$1${mask}@`) : argument;
+  return text.includes('=') ? text.replace(new RegExp(`((?:${SECRET_NAME})\\s*=).*`, 'is'), `$1${mask}`) : text;
+}

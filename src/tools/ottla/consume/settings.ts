@@ -1,0 +1,72 @@
+/** The client settings that say the same as an option of `ottla consume`. */
+import { parseOffsetReset } from '../../../client/consumer/fetcher-config.ts';
+import { withOwnDefaults } from '../../../client/own-defaults.ts';
+import type { Properties } from '../../../configs/properties.ts';
+import { mergeLayers, placeOf } from '../../../security/client-settings/merging.ts';
+import type { OpenTarget } from '../../shared/connection/ottla-session.ts';
+import { warnOfFile } from '../../shared/options/command-config.ts';
+import { mergedOptions } from '../../shared/targeting/words.ts';
+import type { ToolIo } from '../../shared/tool.ts';
+import { type ConsumeOptions, contradiction } from './options.ts';
+
+const DEFAULTS = [
+  ['isolation.level', 'read_committed'],
+  ['auto.offset.reset', 'earliest'],
+  ['fetch.max.wait.ms', '500'],
+] as const;
+
+/** The options and the client's settings, after each has had its effect on the other. */
+export interface Plan {
+  readonly options: ConsumeOptions;
+  readonly properties: Properties;
+}
+
+/**
+ * `-X group.id` means `--group`, unless an option needs a reader without a group. A file's group is not joined, because that would
+ * move the offsets of the application that owns it.
+ */
+export function withGroupOfSetting(options: ConsumeOptions, io: ToolIo): ConsumeOptions {
+  const group = options.group ?? mergedOptions(io.targetOptions, options).commandProperty?.['group.id']?.trim();
+  return group && contradiction({ ...options, group }) === undefined ? { ...options, group } : options;
+}
+
+/** The option that says where to start. */
+function startOption({ fromBeginning, since, offset, tail }: ConsumeOptions): string | undefined {
+  const given = { '--from-beginning': fromBeginning, '--since': since, '--offset': offset, '--tail': tail };
+  return Object.entries(given).find(([, value]) => value !== undefined)?.[0];
+}
+
+/** Prints a warning for each setting that loses. Throws ClientError for a malformed `auto.offset.reset` that would count. */
+export function planOf(options: ConsumeOptions, { target, settings }: OpenTarget, io: ToolIo): Plan {
+  const properties = withOwnDefaults(DEFAULTS, settings);
+  const given = mergeLayers(target.layers).settings;
+  // An option is expected to beat a file, so only `-X` gets a warning.
+  const overrule = (name: string, value: string, why: string): void => {
+    const setting = given.get(name);
+    if (setting?.layer.isShared === false && setting.value.trim() !== value)
+      warnOfFile(io, `${placeOf(setting)} has no effect ${why}`);
+    properties.set(name, value);
+  };
+  overrule('allow.auto.create.topics', 'false', 'on this command, which creates no topic');
+  if (options.uncommitted === true) overrule('isolation.level', 'read_uncommitted', 'beside --uncommitted');
+  const start = startOption(options);
+  if (start !== undefined) overrule('auto.offset.reset', 'earliest', `beside ${start}`);
+  if (options.group !== undefined) {
+    overrule('group.id', options.group, 'beside --group');
+    return { options, properties };
+  }
+  const [group, policy] = [given.get('group.id'), given.get('auto.offset.reset')];
+  if (group?.layer.isShared === true) warnOfFile(io, `${placeOf(group)} has no effect; to join a group, add --group`);
+  if (policy === undefined || properties.get('auto.offset.reset')?.trim().toLowerCase() === 'earliest')
+    return { options, properties };
+  properties.set('auto.offset.reset', 'earliest');
+  // A file's policy is for groups, as in kcat. Without a group, scripts rely on getting all records.
+  const reset = policy.layer.isShared ? 'none' : parseOffsetReset(policy.value.trim());
+  if (reset === 'none' || reset === 'earliest') {
+    warnOfFile(io, `${placeOf(policy)} has no effect without --group; --offset says where to start`);
+    return { options, properties };
+  }
+  const from =
+    reset === 'latest' ? { offset: { kind: 'end' } as const } : { since: io.clock.nowMs() - reset.durationMs };
+  return { options: { ...options, ...from }, properties };
+}
