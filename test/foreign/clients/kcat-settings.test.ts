@@ -115,10 +115,10 @@ describe.skipIf(isMissing('kcat', 'openssl'))("kcat's settings", () => {
       ...any<Given>({}, { acks: '-1' }, { 'request.required.acks': '1' }, { 'max.in.flight': '100' }),
       ...any<Given>(
         {},
-        { 'queue.buffering.max.ms': '0.5' },
+        { 'queue.buffering.max.ms': '0.5', 'socket.timeout.ms': '90000' },
         { 'message.timeout.ms': '20000', 'request.timeout.ms': '30000' },
       ),
-      ...any<Given>({}, { 'socket.timeout.ms': '90000' }, { 'topic.auto.offset.reset': 'smallest' }),
+      ...any<Given>({}, { 'fetch.wait.max.ms': '10' }, { 'topic.auto.offset.reset': 'smallest' }),
     };
   }
 

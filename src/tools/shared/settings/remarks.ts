@@ -77,15 +77,12 @@ function nearestName(name: string): string | undefined {
   return sameName(name, known) ?? known.find(lastWord) ?? longest ?? closestName(name.toLowerCase(), known);
 }
 
-/** Says why no command gives a setting an effect. */
-function whyUnknown(name: string): string {
-  const lacks = (owner: string): string => `ottla does not implement this setting of ${owner}`;
-  if (DEFINITIONS.has(name) || OF_KAFKA.has(name)) return lacks('Kafka');
-  if (OF_LIBRDKAFKA.has(name)) return lacks('librdkafka');
-  if (OF_RPK.test(name)) return lacks('rpk');
-  if (OF_SERIALIZERS.test(name)) return lacks("Confluent's serializers");
-  const nearest = nearestName(name);
-  return `no client setting has this name${nearest === undefined ? '' : `; did you mean ${nearest}?`}`;
+/** The other client that has a setting. */
+function ownerOf(name: string): string | undefined {
+  if (DEFINITIONS.has(name) || OF_KAFKA.has(name)) return 'Kafka';
+  if (OF_LIBRDKAFKA.has(name)) return 'librdkafka';
+  if (OF_RPK.test(name)) return 'rpk';
+  return OF_SERIALIZERS.test(name) ? "Confluent's serializers" : undefined;
 }
 
 function saysTheUsual({ name, value }: Setting): boolean {
@@ -94,9 +91,20 @@ function saysTheUsual({ name, value }: Setting): boolean {
 }
 
 /** False for a line that has lost its place, such as a part of a key or a password. It must not be shown. */
-function isNameToShow({ givenName, value, layer }: Setting): boolean {
-  if (!layer.isShared) return true;
-  return /^[\p{L}_][\p{L}\w.-]{0,99}$/u.test(givenName) && !/^=?$/.test(value.trim());
+function isNameToShow({ givenName, value, layer }: Setting, isNearName: boolean): boolean {
+  if (!/^[\p{L}_][\p{L}\w. -]{0,99}$/u.test(givenName)) return !layer.isShared;
+  return !layer.isShared || isNearName || !/^=?$/.test(value.trim());
+}
+
+/** The remark on a setting that no command gives an effect. */
+function remarkOnUnknown(setting: Setting): string {
+  const start = `${placeOf(setting)} has no effect`;
+  const owner = ownerOf(setting.name);
+  if (owner !== undefined) return `${start}: ottla does not implement this setting of ${owner}`;
+  const nearest = nearestName(setting.name);
+  if (!isNameToShow(setting, nearest !== undefined))
+    return `a line in ${setting.layer.origin} has no effect: it is not NAME=VALUE`;
+  return `${start}: no client setting has this name${nearest === undefined ? '' : `; did you mean ${nearest}?`}`;
 }
 
 function remarkOn(setting: Setting, settings: Settings, uses: readonly ClientUse[]): string | undefined {
@@ -104,11 +112,7 @@ function remarkOn(setting: Setting, settings: Settings, uses: readonly ClientUse
   const { layer } = setting;
   if (name.startsWith('ottla.') || saysTheUsual(setting)) return undefined;
   const start = `${placeOf(setting)} has no effect`;
-  if (!EFFECTIVE_NAMES.includes(name)) {
-    const why = whyUnknown(name);
-    const isHidden = !isNameToShow(setting) && why.startsWith('no ') && !why.endsWith('?');
-    return isHidden ? `a line in ${layer.origin} has no effect: it is not NAME=VALUE` : `${start}: ${why}`;
-  }
+  if (!EFFECTIVE_NAMES.includes(name)) return remarkOnUnknown(setting);
   if (!layer.isShared && ![...uses, 'admin' as const].some((use) => isUsedBy(use, name)))
     return `${start} on this command: ${otherUse(name)}`;
   const obstacle = obstacleOf(setting, settings);
