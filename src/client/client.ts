@@ -23,6 +23,7 @@ import { Network, SLOW_CONNECTION_MS } from './connections/network.ts';
 import { isAuthenticationFailure } from './connections/open-connection.ts';
 import { type ClientEnvironment, defaultEnvironment } from './environment.ts';
 import { ClusterMetadata, FIRST_VERSION_WITH_NULL_TOPICS, metadataBody, topicErrorsEvent } from './metadata.ts';
+import { readOnlyProfile } from './read-only.ts';
 import { ClientTimers } from './timers.ts';
 
 /** The node for a call: any node, the controller (with KRaft any broker forwards the request), or the broker with an id. */
@@ -321,10 +322,11 @@ export class KafkaClient {
   ): Promise<Decoded<typeof metadataResponse>> {
     const connection = await this.#anyConnection(deadlineMs);
     const correlationId = connection.nextCorrelationId;
+    const mayCreate = allowAutoTopicCreation && readOnlyProfile(this.config) === undefined;
     const response = await connection.send(
       metadataRequest,
       metadataResponse,
-      (version) => metadataBody(topicsField(topics, version), version, allowAutoTopicCreation),
+      (version) => metadataBody(topicsField(topics, version), version, mayCreate),
       { timeoutMs: this.#attemptMs(deadlineMs) },
     );
     throwIfError(response.errorCode);

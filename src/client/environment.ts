@@ -58,6 +58,8 @@ export interface ClientEnvironment {
   readonly random: Random;
   /** Receives the log lines of Kafka's clients, without time and level. */
   readonly logger: ClientLogger;
+  /** Sees each change that a read-only client refuses, before the caller gets the error. */
+  readonly onRefusal?: (error: KafkaError) => void;
   /** The value of KAFKA_OPTS. Its JAAS file counts when a login has no `sasl.jaas.config`. */
   readonly javaOptions?: string | undefined;
   /** Returns another address for a node, when this process knows a better one than the node advertises. */

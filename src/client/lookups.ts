@@ -7,6 +7,7 @@ import type { KafkaClient } from './client.ts';
 import type { Places } from './keyed-call.ts';
 import { type KeyedCall, keyedCall } from './keyed-call.ts';
 import { metadataBody } from './metadata.ts';
+import { readOnlyProfile } from './read-only.ts';
 import type { TopicPartition } from './types.ts';
 import { partitionName, type Results } from './types.ts';
 
@@ -38,12 +39,17 @@ export function callLeaders<P extends TopicPartition, V>(
 }
 
 /** Runs a call at the coordinators of groups or of transactional ids. */
-export function callCoordinators<V>(
+export async function callCoordinators<V>(
   client: KafkaClient,
   type: keyof typeof CoordinatorType,
   ids: readonly string[],
   { attempt, ...call }: CallForItems<string, V>,
 ): Promise<Results<string, V>> {
+  if (ids.length > 0 && readOnlyProfile(client.config) !== undefined) {
+    const { reasonNotToLookUp } = await import('./refusals/coordinator-topics.ts');
+    const errorFor = await reasonNotToLookUp(client, type, call.api);
+    if (errorFor !== undefined) return new Map(ids.map((id) => [id, errorFor(id)]));
+  }
   return keyedCall<string, V>(client, {
     ...call,
     lookupApi: 'FIND_COORDINATOR',

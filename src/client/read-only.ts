@@ -1,2 +1,101 @@
+/** A read-only client. Its connections ask here before they send a request. */
+
+import type { RequestGate } from '../network/connection.ts';
+import { ClientError } from '../network/errors.ts';
+import type { ApiKey } from '../protocol/api-keys.ts';
+import type { ClientConfig } from './client-config.ts';
+import type { ClientEnvironment } from './environment.ts';
+import { FIRST_VERSION_WITH_AUTO_TOPIC_CREATION } from './metadata.ts';
+
 /** A client with this setting sends no request that changes something. The value is the name of the read-only profile. */
 export const READ_ONLY_SETTING = 'ottla.read.only';
+
+/**
+ * The APIs that change nothing. All others are refused, also with `validateOnly`, because only the broker would keep that promise.
+ * Metadata and Fetch depend on their fields. FindCoordinator can create an internal topic, which `lookups.ts` prevents.
+ */
+export const READING_APIS: ReadonlySet<string> = new Set<keyof typeof ApiKey>([
+  'ApiVersions',
+  'SaslHandshake',
+  'SaslAuthenticate',
+  'Metadata',
+  'Fetch',
+  'ListOffsets',
+  'OffsetForLeaderEpoch',
+  'FindCoordinator',
+  'OffsetFetch',
+  'ListGroups',
+  'DescribeGroups',
+  'ConsumerGroupDescribe',
+  'ShareGroupDescribe',
+  'StreamsGroupDescribe',
+  'DescribeShareGroupOffsets',
+  'DescribeTopicPartitions',
+  'DescribeCluster',
+  'DescribeQuorum',
+  'DescribeLogDirs',
+  'DescribeConfigs',
+  'ListConfigResources',
+  'ListPartitionReassignments',
+  'DescribeProducers',
+  'ListTransactions',
+  'DescribeTransactions',
+  'DescribeAcls',
+  'DescribeClientQuotas',
+  'DescribeUserScramCredentials',
+  'DescribeDelegationToken',
+]);
+
+/** The fields that turn a read into a change. */
+interface Body {
+  readonly topics?: readonly unknown[] | null;
+  readonly allowAutoTopicCreation?: boolean;
+  readonly replicaId?: number;
+  readonly replicaState?: { readonly replicaId?: number };
+}
+
+/** The change that a request would make, as it continues "ottla does not"; undefined when it only reads. */
+function changeBy(apiName: string, version: number, body: Body): string | undefined {
+  if (apiName === 'Metadata') {
+    // Older versions have no field for it, and always create.
+    const creates = version < FIRST_VERSION_WITH_AUTO_TOPIC_CREATION || body.allowAutoTopicCreation !== false;
+    return creates && body.topics?.length ? 'send a Metadata request that may create a topic' : undefined;
+  }
+  // The fetch of a follower moves the high watermark and the ISR.
+  if (apiName === 'Fetch' && Math.max(body.replicaId ?? -1, body.replicaState?.replicaId ?? -1) >= 0)
+    return 'fetch as a replica';
+  return READING_APIS.has(apiName) ? undefined : sendingOf(apiName);
+}
+
+export function sendingOf(apiName: string): string {
+  return `send the request ${apiName}`;
+}
+
+/** The name of the client's read-only profile; undefined when the client may change things. */
+export function readOnlyProfile({ values }: ClientConfig): string | undefined {
+  return values.isSet(READ_ONLY_SETTING) ? values.string(READ_ONLY_SETTING) : undefined;
+}
+
+type Listener = Pick<ClientEnvironment, 'onRefusal'>;
+
+/** @param change continues the words "ottla does not" */
+export function readOnlyError(profile: string, change: string, { onRefusal }: Listener = {}): ClientError {
+  const text = `the profile ${JSON.stringify(profile)} is read-only, so ottla does not ${change}`;
+  const exception = 'org.apache.kafka.common.errors.PolicyViolationException';
+  const error = new ClientError(exception, 'POLICY_VIOLATION', text, false, { reason: 'read-only' });
+  onRefusal?.(error);
+  return error;
+}
+
+/** Throws for read-only settings. Work that is bound to be refused calls it first, so that it neither waits nor asks a person. */
+export function refuseIfReadOnly(properties: ReadonlyMap<string, string>, change: string, listener?: Listener): void {
+  const profile = properties.get(READ_ONLY_SETTING);
+  if (profile !== undefined) throw readOnlyError(profile.trim(), change, listener);
+}
+
+export function readOnlyGate(profile: string, listener?: Listener): RequestGate {
+  return (apiName, version, body) => {
+    const change = changeBy(apiName, version, body);
+    return change === undefined ? undefined : readOnlyError(profile, change, listener);
+  };
+}

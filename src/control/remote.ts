@@ -1,4 +1,5 @@
 /** Carries operations to brokers. Those for other processes travel by HTTP; `http/routes.ts` is the other end. */
+
 import { messageOf } from '../base/errors.ts';
 import { parseObject } from '../base/json-object.ts';
 import { KafkaError } from '../base/kafka-error.ts';
@@ -6,6 +7,7 @@ import type { BrokerOperations } from '../broker/operations.ts';
 import type { Diagnosis } from '../doctor/types.ts';
 import { getJson, type HttpTarget, sendRequest } from '../http/client.ts';
 import type { AccountSource } from '../inspect/accounts.ts';
+import { hasReason } from '../network/errors.ts';
 import type { AsyncOperations, BrokerHandle } from './target.ts';
 
 export const OPERATIONS_PATH = '/_/steer/';
@@ -83,7 +85,10 @@ export async function sendOperation(receiver: Receiver, path: string, input: unk
   const { name, target, key, timeoutMs } = receiver;
   const body = Buffer.from(JSON.stringify({ input }));
   const call = { method: 'POST', path: OPERATIONS_PATH + path, headers: { [KEY_HEADER]: key }, body, timeoutMs };
-  const response = await sendRequest(target, call).catch((error) => {
+  // The open operations only read.
+  const isReading = OPERATIONS[path as keyof BrokerOperations] === 'open';
+  const response = await sendRequest(target, { ...call, isReading }).catch((error) => {
+    if (hasReason(error, 'read-only')) throw error;
     throw new KafkaError('BROKER_NOT_AVAILABLE', `${name} does not answer by HTTP: ${messageOf(error)}`);
   });
   if (response.status !== 200) throw errorIn(response.body);

@@ -2,6 +2,7 @@ import { addAbortSignal } from 'node:stream';
 import type { Clock } from '../base/clock.ts';
 import type { NodeAddress } from '../client/environment.ts';
 import type { KafkaClient } from '../client/index.ts';
+import { readOnlyError, readOnlyProfile } from '../client/read-only.ts';
 import { tcpConnector } from '../network/connector.ts';
 import type { NodeRoute } from '../network/node-network.ts';
 import type { Settings } from '../network/settings.ts';
@@ -9,10 +10,15 @@ import { REFUSAL_HEADER, type RefusalKind } from './answer.ts';
 
 const MAX_BYTES = 32 * 1024 * 1024;
 
+interface HttpRoute extends NodeRoute {
+  /** The name of a read-only profile. Only calls that change nothing are sent then. */
+  readonly readOnlyProfile?: string;
+}
+
 /** The HTTP side of a broker, with the TLS and the login that its listener requires. */
 export interface HttpTarget {
   readonly address: NodeAddress;
-  readonly route: NodeRoute;
+  readonly route: HttpRoute;
   readonly clock: Clock;
   /** The options of Java, which may name a JAAS file. */
   readonly javaOptions?: string | undefined;
@@ -21,6 +27,8 @@ export interface HttpTarget {
 export interface HttpCall {
   readonly method?: string;
   readonly path: string;
+  /** True for a call that changes nothing, although its method is not GET. */
+  readonly isReading?: boolean;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: Buffer;
   readonly timeoutMs: number;
@@ -34,13 +42,18 @@ export interface HttpResponse {
   readonly refusal: RefusalKind | undefined;
 }
 
-/** The TLS and the login of a client. */
-export async function routeOf({ config: { securityProtocol, values } }: KafkaClient): Promise<NodeRoute> {
-  const login = securityProtocol.startsWith('SASL') ? { login: values } : {};
-  if (!securityProtocol.endsWith('SSL')) return login;
+/** The TLS, the login and the read-only profile of a client. */
+export async function routeOf({ config }: KafkaClient): Promise<HttpRoute> {
+  const { securityProtocol, values } = config;
+  const profile = readOnlyProfile(config);
+  const plain = {
+    ...(securityProtocol.startsWith('SASL') && { login: values }),
+    ...(profile !== undefined && { readOnlyProfile: profile }),
+  };
+  if (!securityProtocol.endsWith('SSL')) return plain;
   const { connectOver, tlsOptions } = await import('../network/tls/handshake.ts');
   return {
-    ...login,
+    ...plain,
     withTls: (connector) => (host, port) => connectOver(connector(host, port), host, tlsOptions(values)),
   };
 }
@@ -53,6 +66,8 @@ export async function routeOf({ config: { securityProtocol, values } }: KafkaCli
 export async function sendRequest(target: HttpTarget, call: HttpCall): Promise<HttpResponse> {
   const { address, route, clock } = target;
   const { method = 'GET', path, body = Buffer.alloc(0), timeoutMs, signal } = call;
+  if (route.readOnlyProfile !== undefined && method !== 'GET' && call.isReading !== true)
+    throw readOnlyError(route.readOnlyProfile, 'send a call that changes the broker');
   const { host, port } = address;
   const headers = {
     Host: `${host.includes(':') ? `[${host}]` : host}:${port}`,

@@ -5,13 +5,15 @@
  */
 
 import { getOrInsert } from '../base/get-or-insert.ts';
-import { byTopic } from '../client/admin/by-topic.ts';
+import { byTopic, groupBy } from '../client/admin/by-topic.ts';
+import type { ProducerState } from '../client/admin/producers.ts';
 import { type KafkaClient, partitionName, type TopicPartition } from '../client/index.ts';
 import { allowedTo } from '../client/refusals/allowed.ts';
 import { ifAnswered } from '../client/results.ts';
 import { ErrorCode } from '../protocol/error-codes.ts';
 import { type FetchResponse, fetchRequest, fetchResponse } from '../protocol/messages/01-fetch.ts';
 import * as batch from '../records/record-batch.ts';
+import { isGuest } from './guest.ts';
 import { transactionalProducers } from './transactions.ts';
 
 /** The offsets of a partition from `offset` up to `endOffset`, which is not included. */
@@ -68,6 +70,8 @@ export async function countRecords(
   const budget = { bytes: limits.maxTotalBytes, endMs: client.environment.clock.monotonicMs() + limits.timeoutMs };
   for (const backlog of await withTransactions(client, backlogs, limits)) {
     const key = keyOf(backlog);
+    if (isGuest(client))
+      counts.set(key, { count: offsetCount(backlog) - Number(backlog.endsWithMarker), isExact: false });
     const before = known.get(client)?.get(key);
     if (!counts.has(key)) counts.set(key, before?.isExact ? before : await readCount(client, backlog, limits, budget));
   }
@@ -80,16 +84,24 @@ async function withTransactions(
   client: KafkaClient,
   backlogs: readonly Backlog[],
   limits: CountLimits,
-): Promise<Backlog[]> {
+): Promise<(Backlog & { readonly endsWithMarker: boolean })[]> {
   const short = backlogs.filter((backlog) => offsetCount(backlog) > 0 && offsetCount(backlog) <= limits.maxOffsets);
   if (short.length === 0) return [];
   const allowed = await ifAnswered(allowedTo(client, limits));
   const readable = short.filter(({ topic }) => allowed?.onTopic('READ', topic));
   const producers = await transactionalProducers(client, readable);
-  const names = new Set(producers.map(({ topic, partition }) => partitionName(topic, partition)));
-  // Brokers forget a producer after a day, and its last marker stays.
-  return readable.filter(
-    (backlog) => names.has(partitionName(backlog.topic, backlog.partition)) || offsetCount(backlog) === 1,
+  const byPartition = groupBy(producers, ({ topic, partition }) => partitionName(topic, partition));
+  return readable.flatMap((backlog) => {
+    const own = byPartition.get(partitionName(backlog.topic, backlog.partition)) ?? [];
+    // Brokers forget a producer after a day, and its last marker stays.
+    return own.length > 0 || offsetCount(backlog) === 1 ? { ...backlog, endsWithMarker: endsWithMarker(own) } : [];
+  });
+}
+
+/** True when the transactions of a log's transactional producers have all ended. Its last offset is then most likely a marker. */
+export function endsWithMarker(producers: readonly ProducerState[]): boolean {
+  return (
+    producers.length > 0 && producers.every(({ currentTransactionStartOffset }) => currentTransactionStartOffset < 0)
   );
 }
 

@@ -1,15 +1,26 @@
 /**
  * Counts the records of whole logs for views that look again and again. It reads each batch once, and remembers the offsets that
  * have no record: markers, aborted records, and those that compaction has removed. Other logs are not read at all.
+ * A guest reads none, and only finds out which counts are estimates.
  */
+
 import { KafkaError } from '../base/kafka-error.ts';
 import { ConfigResourceType, describeConfigs } from '../client/admin/configs.ts';
 import { describeProducers } from '../client/admin/producers.ts';
 import { type KafkaClient, partitionName, type TopicPartition } from '../client/index.ts';
 import { type Allowed, allowedTo } from '../client/refusals/allowed.ts';
 import { ifAnswered } from '../client/results.ts';
-import { type Backlog, fetchCommitted, findGaps, LAG_LIMITS, offsetCount, type RecordCount } from './backlog.ts';
+import {
+  type Backlog,
+  endsWithMarker,
+  fetchCommitted,
+  findGaps,
+  LAG_LIMITS,
+  offsetCount,
+  type RecordCount,
+} from './backlog.ts';
 import type { GroupFacts, GroupPartitionFacts } from './groups.ts';
+import { isGuest, withoutForgottenProducers } from './guest.ts';
 import { type Logs, withLag } from './lag.ts';
 import { OffsetSet } from './offset-set.ts';
 import type { LogOffsets } from './topics.ts';
@@ -45,6 +56,8 @@ class Tally {
   gaps = new OffsetSet();
   /** The start of an open transaction, if no other producer can have written markers after it. */
   openOffset = Number.POSITIVE_INFINITY;
+  /** The offset that a guest takes for the last marker. Without this guess, many a group that has read everything would be behind. */
+  markerOffset = -1;
   /** The last look at the cleanup policy, and the log at that time. */
   checked: { readonly atMs: number; readonly log: CountedLog } | undefined;
   work: Promise<void> | undefined;
@@ -128,8 +141,11 @@ export class RecordCounter {
     const { offset, endOffset } = backlog;
     const offsets = offsetCount(backlog);
     if (tally === undefined || offsets === 0) return { count: offsets, isExact: offsets === 0 };
+    const { markerOffset, read } = tally;
+    const hasMarker =
+      markerOffset >= offset && markerOffset < endOffset && read.firstMissing(markerOffset) === markerOffset;
     return {
-      count: offsets - tally.gaps.sizeBetween(offset, endOffset),
+      count: offsets - tally.gaps.sizeBetween(offset, endOffset) - Number(hasMarker),
       isExact: tally.isPlain === true || tally.read.firstMissing(offset) >= Math.min(endOffset, tally.openOffset),
     };
   }
@@ -160,7 +176,8 @@ export class RecordCounter {
     const allowed = await allowedTo(client, QUICKLY);
     const tallies = due.filter(({ log }) => allowed.onTopic('READ', log.topic));
     await findCompacted(client, tallies, allowed);
-    const alone = await findTransactions(client, tallies.filter(hasUnread));
+    const alone = await findTransactions(client, tallies.filter(hasUnread), allowed);
+    if (isGuest(client)) return;
     const { clock } = client.environment;
     const startMs = clock.monotonicMs();
     const bytes = Math.min(MAX_BYTES, this.#budget.bytes + (startMs - this.#budget.atMs) * BYTES_PER_MS);
@@ -211,7 +228,7 @@ async function findCompacted(client: KafkaClient, tallies: readonly Tally[], all
 }
 
 /** Finds the logs with transactions, and notes the others as read. Returns those with one transactional producer. */
-async function findTransactions(client: KafkaClient, tallies: readonly Tally[]): Promise<Set<Tally>> {
+async function findTransactions(client: KafkaClient, tallies: readonly Tally[], allowed: Allowed): Promise<Set<Tally>> {
   // A log may grow during the question, and the answer holds only for the offsets before it.
   const asked = new Map(tallies.map((tally) => [tally, tally.log]));
   const answers = await describeProducers(client, [...asked.values()], QUICKLY);
@@ -224,25 +241,44 @@ async function findTransactions(client: KafkaClient, tallies: readonly Tally[]):
       ? producers.filter((it) => it.currentTransactionStartOffset >= 0 || it.coordinatorEpoch >= 0)
       : [];
     if (found.length === 1) alone.add(tally);
+    tally.markerOffset = isGuest(client) && endsWithMarker(found) ? log.endOffset - 1 : -1;
     // Brokers before Kafka 2.8 do not tell their producers.
     if (found.length > 0 || (producers instanceof KafkaError && producers.errorName === 'UNSUPPORTED_VERSION'))
       tally.isPlain = false;
     if (!isKnown || tally.isPlain === false) asked.delete(tally);
   }
   // Brokers forget a producer after a day, and its last marker stays.
-  const lastOffsets = [...asked].flatMap(([{ isPlain }, log]) =>
-    isPlain ? [] : { ...log, offset: log.endOffset - 1 },
-  );
-  const lastBatches = await fetchCommitted(client, lastOffsets, { ...MARKER_BYTES, ...QUICKLY });
+  const unknown = [...asked].flatMap(([{ isPlain }, log]) => (isPlain ? [] : log));
+  const findings = await (isGuest(client)
+    ? plainByOffsets(client, unknown, allowed)
+    : plainByLastBatch(client, unknown));
   for (const [tally, log] of asked) {
-    const last = lastBatches.get(nameOf(log));
-    if (last !== undefined) {
-      tally.isPlain = true;
-      findGaps(last, log.endOffset - 1, () => {
-        tally.isPlain = false;
-      });
-    }
+    tally.isPlain = findings.get(nameOf(log)) ?? tally.isPlain;
     if (tally.isPlain) tally.read.add(0, log.endOffset);
   }
   return alone;
+}
+
+/** Tells for each log that answers whether it ends with a record. */
+async function plainByLastBatch(client: KafkaClient, logs: readonly CountedLog[]): Promise<Map<string, boolean>> {
+  const lastOffsets = logs.map((log) => ({ ...log, offset: log.endOffset - 1 }));
+  const lastBatches = await fetchCommitted(client, lastOffsets, { ...MARKER_BYTES, ...QUICKLY });
+  const findings = new Map<string, boolean>();
+  for (const log of lastOffsets) {
+    const last = lastBatches.get(nameOf(log));
+    if (last === undefined) continue;
+    findings.set(nameOf(log), true);
+    findGaps(last, log.offset, () => findings.set(nameOf(log), false));
+  }
+  return findings;
+}
+
+/** Names only the logs that are known to be plain. A topic whose configs are hidden may be compacted. */
+async function plainByOffsets(
+  client: KafkaClient,
+  logs: readonly CountedLog[],
+  allowed: Allowed,
+): Promise<Map<string, boolean>> {
+  const uncompacted = logs.filter(({ topic }) => allowed.onTopic('DESCRIBE_CONFIGS', topic));
+  return new Map(Array.from(await withoutForgottenProducers(client, uncompacted, allowed), (name) => [name, true]));
 }

@@ -40,7 +40,7 @@ export interface TopicOverview {
   readonly records: number | null;
   /** Set when producers use transactions. */
   readonly openTransactions?: number;
-  /** Set when `records` may include offsets without a record: the topic is too large, may not be read, or has an open transaction. */
+  /** Set when `records` may include offsets without a record: the topic was not read to its end, or has an open transaction. */
   readonly isEstimate?: true;
   /** The size of the partitions, with the largest replica of each; null when no broker reported it. */
   readonly sizeBytes: number | null;

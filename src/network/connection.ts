@@ -28,6 +28,9 @@ export interface SendOptions extends VersionBounds {
   readonly timeoutMs: number;
 }
 
+/** Returns the error for a request that must not be sent. */
+export type RequestGate = (apiName: string, version: number, body: object) => KafkaError | undefined;
+
 type Done<P> = (error: KafkaError | undefined, response: P | undefined) => void;
 
 interface InFlight {
@@ -79,6 +82,8 @@ export class Connection {
   onClose: (error: KafkaError) => void = () => {};
   /** Sees each decoded response, with the body of its request or the function that has made that. */
   onResponse: ((apiName: string, request: object, response: object) => void) | undefined;
+  /** Sees each request before it is encoded. */
+  gate: RequestGate | undefined;
   readonly #stream: Duplex;
   readonly #environment: ConnectionOptions['environment'];
   readonly #splitter: FrameSplitter;
@@ -219,12 +224,12 @@ export class Connection {
     timeoutMs: number,
     done: Done<Buffer>,
   ): void {
-    if (this.#closedBy !== undefined) {
-      done(this.#closedBy, undefined);
+    const correlationId = this.#nextCorrelationId;
+    const chunks = this.#closedBy ?? this.#encode(request, version, body);
+    if (chunks instanceof KafkaError) {
+      done(chunks, undefined);
       return;
     }
-    const correlationId = this.#nextCorrelationId;
-    const chunks = this.#encode(request, version, body);
     const inFlight: InFlight = {
       correlationId,
       complete: (frame) => done(undefined, frame),
@@ -251,11 +256,11 @@ export class Connection {
     body: Body<Q>,
     done: (error: KafkaError | undefined) => void,
   ): void {
-    if (this.#closedBy !== undefined) {
-      done(this.#closedBy);
+    const chunks = this.#closedBy ?? this.#encode(request, version, body);
+    if (chunks instanceof KafkaError) {
+      done(chunks);
       return;
     }
-    const chunks = this.#encode(request, version, body);
     const send = (): void => {
       // The caller takes the request as sent, and may close the connection.
       this.#releaseRequests();
@@ -286,8 +291,10 @@ export class Connection {
     return held;
   }
 
-  #encode<Q extends Fields>(request: MessageSchema<Q>, version: number, body: Body<Q>): Uint8Array[] {
+  #encode<Q extends Fields>(request: MessageSchema<Q>, version: number, body: Body<Q>): Uint8Array[] | KafkaError {
     const value = typeof body === 'function' ? body(version) : body;
+    const refusal = this.gate?.(request.name, version, value);
+    if (refusal !== undefined) return refusal;
     const chunks = encodeRequest(request, version, this.#nextCorrelationId, this.clientId, value);
     this.#nextCorrelationId = (this.#nextCorrelationId + 1) & 0x7fffffff;
     return chunks;

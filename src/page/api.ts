@@ -32,6 +32,8 @@ export interface Hello {
   readonly isInside: boolean;
   /** True when ACLs may hide topics and groups from the user of `ottla ui`. */
   readonly isLimited: boolean;
+  /** The name of the read-only profile of `ottla ui`; null when the page can change things. */
+  readonly readOnlyProfile: string | null;
   /** True when the page can kill, pause and cut off nodes, because `ottla cluster` started them. */
   readonly hasFaults: boolean;
   /** True when the broker accepts the calls that disturb clients or destroy data: see `--allow-control`. */

@@ -1,6 +1,7 @@
 import { packageVersion } from '../base/package-version.ts';
 import { describeCluster } from '../client/admin/cluster/cluster.ts';
 import { listTopics } from '../client/admin/topics/list-topics.ts';
+import { READ_ONLY_SETTING } from '../client/read-only.ts';
 import { permissionOf } from '../control/http/context.ts';
 import { schemeOf } from '../http/addresses.ts';
 import { connectOptions } from '../inspect/words.ts';
@@ -23,6 +24,7 @@ async function describeUs(context: PageContext): Promise<Hello> {
     nodeId: broker?.node.nodeId ?? null,
     isInside: broker !== undefined,
     isLimited,
+    readOnlyProfile: context.clientProperties.get(READ_ONLY_SETTING) ?? null,
     hasFaults: clusterDirectory !== undefined,
     allowsControl: permissionOf(context).isForAll,
     hasSchemas: broker !== undefined || (onTopic('READ', '_schemas') && (await hasSchemasTopic(context))),

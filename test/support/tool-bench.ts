@@ -16,8 +16,8 @@ export class ToolBench {
     this.broker = broker;
   }
 
-  static async start(topics: readonly TopicDefinition[]): Promise<ToolBench> {
-    return new ToolBench(await startBroker({ topics, config: { 'group.initial.rebalance.delay.ms': 0 } }));
+  static async start(topics: readonly TopicDefinition[], page = false): Promise<ToolBench> {
+    return new ToolBench(await startBroker({ topics, page, config: { 'group.initial.rebalance.delay.ms': 0 } }));
   }
 
   async close(): Promise<void> {

@@ -53,12 +53,12 @@ export class TestIo implements ToolIo {
     return () => {};
   }
 
-  onInterrupt(run: (signal: Interrupt) => void): () => void {
+  readonly onInterrupt = (run: (signal: Interrupt) => void): (() => void) => {
     this.#interrupt = run;
     return () => {
       this.#interrupt = undefined;
     };
-  }
+  };
 
   /** True while the tool handles signals. */
   get isInterruptible(): boolean {

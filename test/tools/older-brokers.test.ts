@@ -62,7 +62,7 @@ test.each([
   ['kafka-configs --describe --all --topic t', 'cleanup.policy=delete'],
   ['kafka-get-offsets --topic t', 't:0:2'],
   ['ottla consume t --exit', 'a\na\n'],
-  ['ottla topics', 'g (2 behind)'],
+  ['ottla topics', 'g (~2 behind)'],
   ['ottla doctor', 'Group g has no members'],
 ])('%s', async (line, text) => {
   const { code, stdout, stderr } = await run(line, 'a\n');

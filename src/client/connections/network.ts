@@ -4,6 +4,7 @@ import { closedError, disconnectError, finalError, hasReason, PeerError } from '
 import { ExponentialBackoff } from '../backoff.ts';
 import type { ClientConfig } from '../client-config.ts';
 import type { ClientEnvironment, NodeNews } from '../environment.ts';
+import { readOnlyGate, readOnlyProfile } from '../read-only.ts';
 import { type Attempt, openConnection } from './open-connection.ts';
 
 type Suspicion = 'TLS' | 'login' | 'certificate';
@@ -183,6 +184,8 @@ export class Network {
         openConnection(link.node, this.#config, this.#environment, attempt),
       );
       connection.onResponse = this.onResponse;
+      const profile = readOnlyProfile(this.#config);
+      if (profile !== undefined) connection.gate = readOnlyGate(profile, this.#environment);
       link.failures = 0;
       link.connection = connection;
       link.uselessSinceMs ??= startedMs;

@@ -8,6 +8,7 @@ import type { RecordCursor } from '../../records/record-cursor.ts';
 import { sizeOfVarint } from '../../records/varint.ts';
 import { KafkaClient } from '../client.ts';
 import type { ClientEnvironment } from '../environment.ts';
+import { refuseIfReadOnly } from '../read-only.ts';
 import { withDeniedTopic } from '../refusals/denials.ts';
 import { PartitionQueue, ProducerBatch } from './batch.ts';
 import { type ProducerConfig, producerConfig, producerDefinitions } from './config.ts';
@@ -119,6 +120,7 @@ export class Producer {
 
   /** Rejects with ClientError (ConfigException) when a setting is invalid or no bootstrap address resolves. */
   static async create(properties: ReadonlyMap<string, string>, options: ProducerOptions = {}): Promise<Producer> {
+    refuseIfReadOnly(properties, 'send records', options.environment);
     const client = await KafkaClient.create('producer', properties, options.environment, producerDefinitions);
     return new Producer(client, producerConfig(client.config.values), options);
   }

@@ -3,13 +3,12 @@
 import type { BrokerAccount, CoordinatedGroup, Life, Mark, SeenReading } from '../../broker/operations.ts';
 import { groupBy } from '../../client/admin/by-topic.ts';
 import { comparePartitions, type KafkaClient, partitionName, type TopicPartition } from '../../client/index.ts';
-import { allowedTo } from '../../client/refusals/allowed.ts';
 import { ifAnswered, succeeded } from '../../client/results.ts';
-import * as batch from '../../records/record-batch.ts';
 import { type AccountSource, partitionsHad, readAccounts, wholeTopicsOf } from '../accounts.ts';
-import { countRecords, fetchCommitted, offsetCount } from '../backlog.ts';
+import { countRecords, offsetCount } from '../backlog.ts';
 import type { GroupFacts, GroupPartitionFacts } from '../groups.ts';
 import { withLags } from '../lag.ts';
+import { recordTimes } from '../record-times.ts';
 import { readLogOffsets, readTopics } from '../topics.ts';
 import type { OpenTransaction } from '../transactions.ts';
 import type { Terminal } from '../words.ts';
@@ -109,21 +108,10 @@ export class GroupObserver {
       partitions.filter(isWaiting).filter((it) => firstArrival(it, nowMs).fromMs === 0),
     );
     const unknown = old.filter((it) => !known.has(keyOf(it))).slice(0, MAX_TIMESTAMPS);
-    const allowed = unknown.length === 0 ? undefined : await allowedTo(client, { timeoutMs });
-    await Promise.all(
-      unknown
-        .filter(({ topic }) => allowed?.onTopic('READ', topic))
-        .map(async (it) => {
-          // A broker always sends the first batch. Markers may lie before the first record.
-          const place = { ...it, offset: it.log.endOffset - it.lag };
-          const [fetched] = (
-            await fetchCommitted(client, [place], { maxBytes: 1, partitionMaxBytes: 1, timeoutMs })
-          ).values();
-          const records = fetched?.records;
-          const timestamp = records && records.length >= batch.BATCH_HEADER_SIZE ? batch.maxTimestamp(records, 0) : -1;
-          if (timestamp > 0) known.set(keyOf(it), timestamp);
-        }),
-    );
+    // Markers may lie before the first record.
+    const places = unknown.map((it) => ({ ...it, offset: it.log.endOffset - it.lag }));
+    const times = await recordTimes(client, places, timeoutMs);
+    for (const [at, it] of unknown.entries()) if (times[at] !== undefined) known.set(keyOf(it), times[at]);
     return groups.map((group) => ({
       ...group,
       partitions: group.partitions.map((it) => ({ ...it, nextRecordMs: known.get(keyOf(it)) ?? null })),

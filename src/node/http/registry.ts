@@ -17,7 +17,7 @@ const REGISTRY_PATH =
 const READING_POST = /^(?:\/contexts\/[^/]+)?\/(?:subjects\/[^/]+\/?$|compatibility\/)/;
 
 /** True for a request that is not known to only read. */
-function isSchemaChange({ method, path }: RequestHead): boolean {
+export function isSchemaChange({ method, path }: RequestHead): boolean {
   return method !== 'GET' && method !== 'HEAD' && !(method === 'POST' && READING_POST.test(path));
 }
 

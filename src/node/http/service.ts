@@ -32,6 +32,8 @@ export interface HttpServiceOptions {
   readonly allowsControl?: boolean;
   /** The settings of the clients of another Kafka, with `bootstrap.servers`. */
   readonly clientProperties?: ReadonlyMap<string, string>;
+  /** True when the lists of that Kafka count by offsets, and download no records. */
+  readonly isGuest?: boolean;
   readonly terminal: Terminal;
   readonly clusterDirectory?: string | undefined;
   /** True when the service's own Kafka clients must not keep the process running. */

@@ -5,17 +5,19 @@ import { PAGE_CLIENT_ID } from '../../base/own-clients.ts';
 import { describeCluster } from '../../client/admin/cluster/cluster.ts';
 import { KafkaClient } from '../../client/index.ts';
 import { withOwnDefaults } from '../../client/own-defaults.ts';
+import { READ_ONLY_SETTING } from '../../client/read-only.ts';
 import { ALL_ALLOWED, allowedTo } from '../../client/refusals/allowed.ts';
 import type { Finding } from '../../doctor/types.ts';
 import { HttpError, type RequestHead } from '../../http/answer.ts';
 import type { Mount } from '../../http/mount.ts';
+import { makeGuest } from '../../inspect/guest.ts';
 import { pageAccess } from '../../page/access.ts';
 import type { PageContext } from '../../page/context.ts';
 import { Diagnoses } from '../../page/doctor.ts';
 import type { SchemaRegistry } from '../../registry/index.ts';
 import { innerEnvironment, innerProperties, interBrokerAddress } from './client-settings.ts';
 import { MOUNTS } from './mounts.ts';
-import { openRegistry } from './registry.ts';
+import { isSchemaChange, openRegistry } from './registry.ts';
 import type { HttpServiceOptions } from './service.ts';
 
 /** Another Kafka can be gone, and a cluster can be without a controller. A person wants to know it soon. */
@@ -36,6 +38,14 @@ const NOT_FOUND = {
   contentType: 'application/vnd.schemaregistry.v1+json',
 };
 
+/** The questions of the page that are too large for an address. */
+const READING_POST = /^\/_\/(?:records\/transactions|curves\/part|groups\/[^/]+\/offsets\/preview)$/;
+
+/** True for a request that is known to change nothing. */
+function isReading(request: RequestHead): boolean {
+  return !isSchemaChange(request) || (request.method === 'POST' && READING_POST.test(request.path));
+}
+
 /** The mounts, with the Kafka clients and the schema registry that they share. */
 export class Site {
   readonly #context: PageContext;
@@ -45,9 +55,11 @@ export class Site {
   readonly #clients = new Map<'admin' | 'reader', Promise<KafkaClient>>();
   #registry: Promise<SchemaRegistry> | undefined;
   #diagnoses: Diagnoses | undefined;
+  readonly #isGuest: boolean;
 
   constructor(options: HttpServiceOptions) {
     const { clock, random, logger, broker, terminal } = options;
+    this.#isGuest = options.isGuest === true;
     const properties = options.clientProperties ?? (broker === undefined ? [] : innerProperties(broker.view));
     const clientProperties = new Map([['client.id', PAGE_CLIENT_ID], ...properties]);
     const clientEnvironment = {
@@ -106,11 +118,14 @@ export class Site {
     const timeouts = { 'request.timeout.ms': timeoutMs, 'default.api.timeout.ms': timeoutMs };
     const properties = withOwnDefaults(Object.entries(timeouts), clientProperties);
     return getOrInsert(this.#clients, use, () =>
-      KafkaClient.create('admin', properties, clientEnvironment).catch((error) => {
-        // The name of the broker may be known later.
-        this.#clients.delete(use);
-        throw error;
-      }),
+      KafkaClient.create('admin', properties, clientEnvironment).then(
+        (client) => (this.#isGuest ? makeGuest(client) : client),
+        (error) => {
+          // The name of the broker may be known later.
+          this.#clients.delete(use);
+          throw error;
+        },
+      ),
     );
   }
 
@@ -134,6 +149,9 @@ export class Site {
   mountOf(head: RequestHead): Mount {
     const mount = this.#mounts.find(({ owns }) => owns(head)) ?? this.#unknownPaths;
     const answer: Mount['handler']['answer'] = async (request) => {
+      const profile = this.#context.clientProperties.get(READ_ONLY_SETTING);
+      if (profile !== undefined && !isReading(request))
+        throw new HttpError(403, `The profile ${JSON.stringify(profile)} is read-only, so this page changes nothing.`);
       try {
         return await mount.handler.answer(request);
       } catch (error) {

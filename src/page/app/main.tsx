@@ -10,7 +10,7 @@ import { followLinks, go, parts, query } from './route.ts';
 import { FaultMark } from './screens/faults.tsx';
 import { askEarlyForRecords } from './screens/records/state.ts';
 import { SCREENS, screenPath } from './screens.ts';
-import { allowsControl, closeEarly, otherPages, request } from './server.ts';
+import { allowsControl, canChange, closeEarly, otherPages, request } from './server.ts';
 
 const BADGE_MS = 15_000;
 const SLOW_MS = 1000;
@@ -89,6 +89,14 @@ function App({ hello }: { readonly hello: Hello }): JSX.Element {
           ))}
         </nav>
         {hello.isInside && <FaultMark />}
+        {hello.readOnlyProfile !== null && (
+          <span
+            class="badge open"
+            title={`The profile ${hello.readOnlyProfile} is read-only, so this page changes nothing.`}
+          >
+            read-only
+          </span>
+        )}
         <p class="where">{hello.bootstrapServers}</p>
       </header>
       <main>
@@ -110,6 +118,7 @@ async function start(): Promise<void> {
       clearTimeout(slow);
       otherPages.value = hello.otherPages;
       allowsControl.value = hello.allowsControl;
+      canChange.value = hello.readOnlyProfile === null;
       followLinks();
       listenToKeys();
       render(<App hello={hello} />, document.body);

@@ -15,6 +15,8 @@ export const livePaths = signal<readonly string[]>([]);
 /** The pages of the other brokers of the cluster. They help when the broker of this page is gone. */
 export const otherPages = signal<Hello['otherPages']>([]);
 export const allowsControl = signal(true);
+/** False with a read-only profile. It is set before the first screen is drawn. */
+export const canChange = signal(true);
 
 /** Sends a request to the server of the page. Throws an Error with the server's own text when it refuses. */
 export async function request<T>(method: 'GET' | 'POST' | 'PUT' | 'DELETE', path: string, body?: unknown): Promise<T> {

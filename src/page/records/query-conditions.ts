@@ -81,21 +81,3 @@ export function anyOf(parts: readonly Condition[]): Condition {
     afterMs: Math.min(...parts.map(({ afterMs }) => afterMs)),
   };
 }
-
-/** Compares texts with a pattern in which `*` stands for any text. Takes time in proportion to both lengths at most. */
-export function wildcard(pattern: string): (text: string) => boolean {
-  const [first = '', ...rest] = pattern.split('*');
-  const last = rest.pop();
-  if (last === undefined) return (text) => text === first;
-  return (text) => {
-    if (!text.startsWith(first) || !text.endsWith(last) || text.length < first.length + last.length) return false;
-    let at = first.length;
-    const end = text.length - last.length;
-    for (const part of rest) {
-      const found = text.indexOf(part, at);
-      if (found < 0 || found + part.length > end) return false;
-      at = found + part.length;
-    }
-    return true;
-  };
-}

@@ -8,6 +8,7 @@ import type { OptionDeclarations } from './options/option-types.ts';
 import { styledError } from './own-error.ts';
 import { plainError } from './plain-error.ts';
 import { printAdvice } from './refusals/advice.ts';
+import { takeRefusedChange } from './refusals/refused-change.ts';
 import type { TargetOptions } from './targeting/words.ts';
 
 /** An output stream of a tool. Small writes are collected. When the reader is gone, all further output is dropped. */
@@ -231,7 +232,10 @@ async function runAsking(tool: Tool, argv: readonly string[], io: ToolIo): Promi
 /** Runs a tool. It prints the texts of a thrown {@link ToolExit} and returns its exit code. Other errors are passed on. */
 export async function runInProcess(tool: Tool, argv: readonly string[], io: ToolIo): Promise<number> {
   try {
-    const exitCode = await runAsking(tool, argv, io);
+    const exitCode = await runAsking(tool, argv, io).finally(() => {
+      const reason = takeRefusedChange(io);
+      if (reason !== undefined) throw new ToolExit(1, { stderr: `${io.calledAs}: ${reason}\n`, reason });
+    });
     printAdvice(io);
     return exitCode;
   } catch (error) {

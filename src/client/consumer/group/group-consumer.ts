@@ -3,6 +3,7 @@ import { ClientError, configError, isRetriable } from '../../../network/errors.t
 import type { KafkaClient } from '../../client.ts';
 import { ConfigValues } from '../../config-parser.ts';
 import type { ClientEnvironment } from '../../environment.ts';
+import { refuseIfReadOnly } from '../../read-only.ts';
 import { isDenial } from '../../refusals/denials.ts';
 import { Pause } from '../../timers.ts';
 import { partitionName, type TopicPartition } from '../../types.ts';
@@ -81,6 +82,7 @@ export class GroupConsumer {
     request: SubscriptionRequest,
     options: GroupConsumerOptions = {},
   ): Promise<GroupConsumer> {
+    refuseIfReadOnly(properties, 'join a group', options.environment);
     const values = new ConfigValues(properties, groupDefinitions);
     if (values.string('group.id') === '') {
       throw configError(

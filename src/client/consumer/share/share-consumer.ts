@@ -8,6 +8,7 @@ import {
 import type { RecordCursor } from '../../../records/record-cursor.ts';
 import { KafkaClient } from '../../client.ts';
 import type { ClientEnvironment } from '../../environment.ts';
+import { refuseIfReadOnly } from '../../read-only.ts';
 import { Pause } from '../../timers.ts';
 import type { TopicPartition } from '../../types.ts';
 import { ConsumerMember, type HeartbeatProtocol } from '../group/consumer-member.ts';
@@ -83,6 +84,7 @@ export class ShareConsumer {
     topics: readonly string[],
     options: ShareConsumerOptions = {},
   ): Promise<ShareConsumer> {
+    refuseIfReadOnly(properties, 'join a group', options.environment);
     const config = shareConfig(properties);
     const client = await KafkaClient.create('consumer', properties, options.environment);
     return new ShareConsumer(client, config, topics, options);

@@ -1,5 +1,6 @@
 import { Fetcher } from '../../../client/consumer/fetcher.ts';
 import { GroupConsumer } from '../../../client/consumer/group/group-consumer.ts';
+import { LoneConsumer } from '../../../client/consumer/lone-consumer.ts';
 import { clientEnvironment } from '../../shared/connection/client-logger.ts';
 import { EMPTY_TOPIC, noteMissingTopic, runConsole } from '../../shared/console/console-run.ts';
 import type { RecordSource } from '../../shared/console/message-loop.ts';
@@ -46,18 +47,21 @@ async function openSource(settings: ConsumerSettings, io: ToolIo): Promise<Recor
   const isForPerson = io.terminal.stderr;
   const explainsWaits = isForPerson && properties.get('isolation.level') === 'read_committed';
   const environment = clientEnvironment(io);
-  if (partition !== undefined && topic !== undefined) {
-    const fetcher = await Fetcher.create(properties, { environment });
-    if (topic === '') throw illegalArgument('Topic partitions to assign to cannot have null or empty topic');
-    fetcher.assign([{ topic, partition, offset }]);
+  const withoutGroup = (fetcher: Fetcher, reader: Pick<RecordSource, 'poll'> = fetcher): RecordSource => {
     if (explainsWaits) void watchOpenTransactions(fetcher.client.apart, () => fetcher.assignment, io);
     return {
-      poll: (timeoutMs, visit, maxRecords) => fetcher.poll(timeoutMs, visit, maxRecords),
+      poll: (timeoutMs, visit, maxRecords) => reader.poll(timeoutMs, visit, maxRecords),
       close: async () => {
         fetcher.close();
         return true;
       },
     };
+  };
+  if (partition !== undefined && topic !== undefined) {
+    const fetcher = await Fetcher.create(properties, { environment });
+    if (topic === '') throw illegalArgument('Topic partitions to assign to cannot have null or empty topic');
+    fetcher.assign([{ topic, partition, offset }]);
+    return withoutGroup(fetcher);
   }
   const excludeInternal = properties.get('exclude.internal.topics')?.trim().toLowerCase() !== 'false';
   const protocol = properties.get('group.protocol') ?? DEFAULT_PROTOCOL;
@@ -71,6 +75,10 @@ async function openSource(settings: ConsumerSettings, io: ToolIo): Promise<Recor
   if (include === '') refuse(illegalArgument('Topic pattern to subscribe to cannot be empty'));
   if (isForPerson && topic !== undefined) void noteMissingTopic(topic, properties, io, true);
   const request = topic === undefined ? { pattern: javaRegex(include ?? ''), excludeInternal } : { topics: [topic] };
+  if (!properties.has('group.id')) {
+    const fetcher = await Fetcher.create(properties, { environment });
+    return withoutGroup(fetcher, new LoneConsumer(fetcher, request));
+  }
   const source = await GroupConsumer.create(properties, request, {
     environment,
     mayCommit: () => io.stdout.failure === undefined,

@@ -1,4 +1,5 @@
 import type { Random } from '../../../base/random.ts';
+import { READ_ONLY_SETTING } from '../../../client/read-only.ts';
 import type { Properties } from '../../../configs/properties.ts';
 import { givenProperties, timeoutOf } from '../../shared/console/settings.ts';
 import { clusterNames } from '../../shared/names/cluster-names.ts';
@@ -66,7 +67,8 @@ function consumerProperties(line: ConsumerLine, io: ToolIo): Properties {
   if (line.has('isolation-level') || !properties.has('isolation.level')) {
     properties.set('isolation.level', line.valueOf('isolation-level') ?? '');
   }
-  properties.set('group.id', groupId ?? randomGroup(io.random));
+  // A read-only client joins no group.
+  if (groupId === undefined && !properties.has(READ_ONLY_SETTING)) properties.set('group.id', randomGroup(io.random));
   // Nobody will use this random group name again, so its offsets need not be committed.
   if (groupId === undefined && !properties.has('enable.auto.commit')) properties.set('enable.auto.commit', 'false');
   return properties;

@@ -7,8 +7,10 @@ import {
   addSpellings,
   addVerb,
   dailyProgram,
+  EXACT,
   failure,
   hiddenOption,
+  refuseReadOnly,
   refuseWatch,
   withCommonOptions,
 } from '../../shared/daily/verbs.ts';
@@ -51,6 +53,7 @@ function action(io: ToolIo, work: Work, isChange = false) {
     const names = [...new Set([...words, ...(options.group ?? [])])];
     const open = await reachTarget(COMMAND, options, io, { changesData: isChange });
     await withOttlaAdmin(COMMAND, open, io, async (admin) => {
+      if (isChange && options.dryRun !== true) refuseReadOnly(admin, 'change groups');
       const look = await firstLook(admin);
       await work({
         admin,
@@ -127,7 +130,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
   if (options.some((word) => OF_KAFKA_GROUPS.test(word))) return runGuarded(kafkaGroups, argv, io, true);
   if (options.some((word) => OF_KAFKA_CONSUMER_GROUPS.test(word)))
     return runGuarded(kafkaConsumerGroups, argv, io, true);
-  const watchable = (command: Command) => command.option('-w, --watch', 'show it again every second');
+  const watchable = (command: Command) => command.option(...EXACT).option('-w, --watch', 'show it again every second');
   const program = dailyProgram(
     COMMAND,
     'Shows, resets and deletes the groups that read topics.',

@@ -21,6 +21,7 @@ export interface GroupsOptions extends DailyOptions {
   readonly topic?: readonly string[];
   readonly partition?: readonly number[];
   readonly create?: boolean;
+  readonly exact?: boolean;
   readonly dryRun?: boolean;
   readonly ifExists?: boolean;
   readonly yes?: boolean;

@@ -1,12 +1,21 @@
 /** Shows all groups in one table, or each named group with its partitions and members. */
-import { about, counted } from '../../../base/text/counts.ts';
+
+import { counted } from '../../../base/text/counts.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { partitionsByTopic } from '../../../client/admin/by-topic.ts';
 import type { GroupListing } from '../../../client/admin/groups/list-groups.ts';
 import { type GroupOverview, groupOverviews } from '../../../inspect/group-overview.ts';
+import { makeGuest } from '../../../inspect/guest.ts';
 import { nameText } from '../../../inspect/words.ts';
 import { verbSuggestion } from '../../shared/daily/verbs.ts';
-import { nextLook, paragraph, printNotes, verdictsNote } from '../../shared/daily/verdicts.ts';
+import {
+  countCell,
+  estimatesNote,
+  nextLook,
+  paragraph,
+  printNotes,
+  verdictsNote,
+} from '../../shared/daily/verdicts.ts';
 import { printJson } from '../../shared/json-output.ts';
 import { mayMissTopics } from '../../shared/refusals/hidden-topics.ts';
 import { type Cell, draw, terminalTable } from '../../shared/terminal/terminal.ts';
@@ -39,12 +48,16 @@ const MEMBER_COLUMNS = [
 
 const widthOf = (io: ToolIo): number | undefined => (io.terminal.stdout ? io.columns : undefined);
 
-function read({ admin, io, look, target }: GroupsRun, listings: readonly GroupListing[]): Promise<GroupOverview[]> {
+function read(
+  { admin, io, look, options, target }: GroupsRun,
+  listings: readonly GroupListing[],
+): Promise<GroupOverview[]> {
+  if (target.isNamed && options.exact !== true) makeGuest(admin);
   return groupOverviews(admin, listings, look, nextLook(admin, target, io));
 }
 
 function lagText({ lag, isLagPartial, isLagEstimate }: GroupOverview): string {
-  return lag === null ? '-' : isLagPartial ? `${lag} or more` : `${about(isLagEstimate)}${lag}`;
+  return lag === null ? '-' : isLagPartial ? `${lag} or more` : countCell(lag, isLagEstimate);
 }
 
 /** The place of a trouble is in the sentence below the table. */
@@ -74,7 +87,8 @@ export async function listNamedGroups(run: GroupsRun): Promise<void> {
   }
   if (gap !== undefined) printNotes(io, paragraph(`${gap}, so groups and numbers may be missing.`, io));
   const verdicts = groups.flatMap(({ verdict }) => verdict ?? []);
-  if (options.output !== 'json') printNotes(io, verdictsNote(verdicts, io));
+  const estimates = groups.some(({ isLagEstimate }) => isLagEstimate) ? estimatesNote(admin, io) : '';
+  if (options.output !== 'json') printNotes(io, estimates + verdictsNote(verdicts, io));
 }
 
 async function groupText(overview: GroupOverview, io: ToolIo): Promise<string> {

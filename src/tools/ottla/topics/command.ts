@@ -1,5 +1,6 @@
 import { type Command, InvalidArgumentError } from 'commander';
 import { offeredCommand } from '../../../base/text/offered-command.ts';
+import { isPattern } from '../../../base/text/wildcard.ts';
 import { tool as kafkaTopics } from '../../kafka/topics/command.ts';
 import {
   addForeignOptions,
@@ -7,8 +8,10 @@ import {
   addSpellings,
   addVerb,
   dailyProgram,
+  EXACT,
   failure,
   hiddenOption,
+  refuseReadOnly,
   refuseWatch,
   withCommonOptions,
 } from '../../shared/daily/verbs.ts';
@@ -32,6 +35,7 @@ const OVERVIEW_OPTIONS = new Set([
   'profile',
   'output',
   'internal',
+  'exact',
 ]);
 
 const adviseEmpty = (topic: string): string => `To delete all records: ${offeredCommand(`${COMMAND} empty`, [topic])}`;
@@ -49,19 +53,19 @@ const ELSEWHERE: Readonly<Record<string, (topic: string) => string>> = {
     `ottla delete-records deletes the records before an offset. To delete all: ${offeredCommand(`${COMMAND} empty`, [topic])}`,
 };
 
-const NO_PATTERNS = {
-  '-r, --regex': `Names are exact here; ${COMMAND} --describe --topic and --delete --topic take patterns.`,
+const NO_REGEX = {
+  '-r, --regex': `In a name, * stands for any text; ${COMMAND} --describe --topic takes a regular expression.`,
 };
 
 /** The advice for options of rpk and kaf, by verb. */
 const FOREIGN_OPTIONS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
-  list: { ...NO_PATTERNS, '-d, --detailed': `To see the partitions: ${COMMAND} describe NAME` },
+  list: { ...NO_REGEX, '-d, --detailed': `To see the partitions: ${COMMAND} describe NAME` },
   create: {
     '--compact': 'To make a compacted topic, add: -c cleanup.policy=compact',
     '-k, --kv': 'To set a config, add: -c NAME=VALUE',
   },
-  describe: NO_PATTERNS,
-  delete: NO_PATTERNS,
+  describe: NO_REGEX,
+  delete: { '-r, --regex': `Names are exact here; ${COMMAND} --describe --topic and --delete --topic take patterns.` },
 };
 
 type Work = (run: TopicsRun) => Promise<void>;
@@ -93,9 +97,19 @@ function action(io: ToolIo, work: Work) {
   };
 }
 
-function changing(work: Work): Work {
+function refusePatterns(words: readonly string[]): void {
+  // A word with `=` is a config, and its value may be `*`.
+  const pattern = words.find((word) => isPattern(word) && !word.includes('='));
+  if (pattern === undefined) return;
+  const remedy = `Name each topic; to see those that match: ${offeredCommand(COMMAND, [pattern])}`;
+  throw failure(COMMAND, `a change takes no pattern, received ${JSON.stringify(pattern)}. ${remedy}`);
+}
+
+function changing(work: Work, mayRepeat = false): Work {
   return (run) => {
-    refuseWatch(COMMAND, run.io);
+    if (!mayRepeat) refuseWatch(COMMAND, run.io);
+    refuseReadOnly(run.admin, 'change topics');
+    refusePatterns(run.names);
     return work(run);
   };
 }
@@ -125,10 +139,9 @@ function addVerbs(program: Command, io: ToolIo): void {
       .action(action(io, work));
   const alter = changing(async (run) => (await import('./alter.ts')).alterTopics(run));
   finish(
-    addVerb(program, ['list', 'ls'], 'show records, size and readers').option(
-      '-w, --watch',
-      'show it again every second',
-    ),
+    addVerb(program, ['list', 'ls'], 'show records, size and readers')
+      .option(...EXACT)
+      .option('-w, --watch', 'show it again every second'),
     show,
   );
   finish(
@@ -146,6 +159,7 @@ function addVerbs(program: Command, io: ToolIo): void {
       .addOption(hiddenOption('--print-configs').implies({ configs: true }))
       .addOption(hiddenOption('-p, --print-partitions'))
       .addOption(hiddenOption('-s, --print-summary'))
+      .option(...EXACT)
       .option('-w, --watch', 'show it again every second'),
     async (run) => (await import('./describe.ts')).describeNamedTopics(run),
   );
@@ -175,7 +189,7 @@ function addVerbs(program: Command, io: ToolIo): void {
       '-y, --yes',
       'do not confirm a topic chosen from a list',
     ),
-    async (run) => (await import('./empty.ts')).emptyNamedTopics(run),
+    changing(async (run) => (await import('./empty.ts')).emptyNamedTopics(run), true),
   );
   for (const [word, advice] of Object.entries(ELSEWHERE)) {
     const refuse: Work = ({ names: [first = ''] }) =>
@@ -205,7 +219,8 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
   const words = ownWords(argv);
   if (words === undefined) return runGuarded(kafkaTopics, argv, io, true);
   const program = dailyProgram(COMMAND, 'Shows, creates, changes and deletes topics.', EXAMPLES, io)
-    .argument('[topic...]', 'show only these topics')
+    .argument('[topic...]', 'show only these topics; * stands for any text')
+    .option(...EXACT)
     .option('--internal', "show Kafka's own topics, too")
     .option('-w, --watch', 'show it again every second')
     .addHelpText('after', '\nWith --list, --create, --delete, --alter or --describe, this is kafka-topics.');

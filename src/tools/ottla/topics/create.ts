@@ -56,5 +56,10 @@ export async function createNamedTopics(typed: TopicsRun): Promise<void> {
     if (options.ifNotExists) return { json, text: `Topic ${topic} exists already.` };
     return { json, error: `topic ${topic} exists already. Change it with alter, or add --if-not-exists.` };
   });
+  const number = names.slice(1).find((name) => /^\d+$/.test(name));
+  if (number !== undefined && numPartitions === undefined)
+    io.stderr.write(
+      `${number} is taken as the name of a topic. To give the number of partitions, write: -p ${number}\n`,
+    );
   printOutcomes(COMMAND, io, options, outcomes);
 }

@@ -11,9 +11,9 @@ import { readLogOffsets } from '../../../inspect/topics.ts';
 import { paragraph } from '../../shared/daily/verdicts.ts';
 import { printJson } from '../../shared/json-output.ts';
 import { type Cell, draw, terminalTable } from '../../shared/terminal/terminal.ts';
-import type { ToolIo } from '../../shared/tool.ts';
+import { ToolExit, type ToolIo } from '../../shared/tool.ts';
 import { readConfigs } from './configs.ts';
-import { chosenTopics } from './names.ts';
+import { chosenTopics, withMatches } from './names.ts';
 import { printRemarks, readOverviews } from './overview.ts';
 import { readerText, retentionText } from './print.ts';
 import type { TopicsRun } from './run.ts';
@@ -80,8 +80,10 @@ async function topicText(
   return parts.join('\n');
 }
 
-export async function describeNamedTopics(run: TopicsRun): Promise<void> {
+export async function describeNamedTopics(typed: TopicsRun): Promise<void> {
+  const run = withMatches(typed);
   const { admin, io, look, options } = run;
+  if (run.names.length === 0 && typed.names.length > 0) throw new ToolExit(1);
   const topics = await chosenTopics(run, 'describe');
   const names = topics.map(({ name }) => name);
   const overviews = await readOverviews({ ...run, names });

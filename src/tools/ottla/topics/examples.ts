@@ -5,6 +5,7 @@ export const EXAMPLES: readonly Example[] = [
   { does: 'make a topic with three partitions', line: 'ottla topics create orders -p 3' },
   { does: 'keep its records for one day', line: 'ottla topics alter orders -c retention.ms=1d' },
   ...verbExamples({
+    "ottla topics list 'billing.*'": 'see the topics whose names begin with billing.',
     'ottla topics list -w': 'see all topics, again every second',
     "ottla topics list --output json | jq -r '.[].topic'": 'print only their names',
     'ottla topics create prices -r 2 -c cleanup.policy=compact': 'keep two copies of the newest record of each key',

@@ -1,4 +1,6 @@
 /** Finds the topics that a verb works on. */
+import { safeLine } from '../../../base/text/escape.ts';
+import { isPattern, wildcard } from '../../../base/text/wildcard.ts';
 import { missingTopics } from '../../../inspect/topic-overview.ts';
 import type { TopicFacts } from '../../../inspect/topics.ts';
 import { failure } from '../../shared/daily/verbs.ts';
@@ -8,6 +10,26 @@ import { COMMAND, type TopicsRun } from './run.ts';
 
 export function refuseWithoutName(verb: string): never {
   throw failure(COMMAND, `the topic is missing. Name it: ${COMMAND} ${verb} NAME`);
+}
+
+/**
+ * Replaces each pattern with the topics that it matches, and says when there are none. As in the search of the web page, Kafka's
+ * own topics match only a pattern that begins with `_`; `--internal` adds them to any.
+ */
+export function withMatches(run: TopicsRun): TopicsRun {
+  const { io, look, options } = run;
+  const names = run.names.flatMap((word) => {
+    if (!isPattern(word)) return word;
+    const isMatch = wildcard(word);
+    const withInternal = options.internal === true || word.startsWith('_');
+    const matches = [...look.topics.values()].filter(
+      ({ name, isInternal }) => (withInternal || !isInternal) && isMatch(name),
+    );
+    const hint = /\.\*|[?[\]^$|+\\]/.test(word) ? ' Only * is special: it stands for any text.' : '';
+    if (matches.length === 0) io.stderr.write(`No topic matches ${safeLine(JSON.stringify(word))}.${hint}\n`);
+    return matches.map(({ name }) => name).sort();
+  });
+  return { ...run, names: [...new Set(names)] };
 }
 
 /** Throws when one of the named topics does not exist. */

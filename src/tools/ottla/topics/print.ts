@@ -1,7 +1,7 @@
-import { about } from '../../../base/text/counts.ts';
 import { durationText } from '../../../base/text/durations.ts';
 import { sizeText } from '../../../base/text/sizes.ts';
 import type { TopicOverview, TopicReader } from '../../../inspect/topic-overview.ts';
+import { countCell } from '../../shared/daily/verdicts.ts';
 import { terminalTable } from '../../shared/terminal/terminal.ts';
 
 const MOST_READERS = 3;
@@ -36,7 +36,11 @@ export function readerText(reader: TopicReader, topic: string, isForPerson: bool
   const lagMs = verdict?.lagMs ?? 0;
   // The time is that of the whole group.
   const time = isForPerson && lagMs >= MIN_LAG_MS && verdict?.lag === lag ? `, ${durationText(lagMs, 'short')}` : '';
-  const behind = isLagPartial ? [`${lag} or more behind`] : lag ? [`${about(isLagEstimate)}${lag} behind${time}`] : [];
+  const behind = isLagPartial
+    ? [`${lag} or more behind`]
+    : lag
+      ? [`${countCell(lag, isLagEstimate)} behind${time}`]
+      : [];
   const facts = [...(isForPerson ? troubleIn(topic, verdict) : []), ...behind];
   return facts.length === 0 ? group : `${group} (${facts.join(', ')})`;
 }
@@ -63,7 +67,7 @@ export function overviewTable(topics: readonly TopicOverview[], columns?: number
   const rows = topics.map((topic) => [
     topic.topic,
     String(topic.partitions),
-    String(topic.records ?? '-'),
+    countCell(topic.records, topic.isEstimate),
     topic.sizeBytes === null ? '-' : sizeText(topic.sizeBytes, 'down'),
     retentionText(topic),
     readersText(topic, columns !== undefined),
@@ -72,14 +76,14 @@ export function overviewTable(topics: readonly TopicOverview[], columns?: number
 }
 
 /** Tells a person what transactions do to the numbers of the table; empty when no topic has any. */
-export function transactionsNote(topics: readonly TopicOverview[]): string {
+export function transactionsNote(topics: readonly TopicOverview[], namesEstimates: boolean): string {
   const line = (isMeant: (topic: TopicOverview) => boolean, text: string): string => {
     const names = topics.filter(isMeant).map(({ topic }) => topic);
     return names.length === 0 ? '' : `${names.join(', ')}: ${text}\n`;
   };
   return (
     line(
-      ({ isEstimate }) => isEstimate === true,
+      ({ isEstimate }) => namesEstimates && isEstimate === true,
       'the numbers may include aborted or compacted records, and one for the end of each transaction',
     ) +
     line(

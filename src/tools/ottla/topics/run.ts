@@ -12,6 +12,7 @@ export const MOST_PARTITIONS = 0x7fffffff;
 export interface TopicsOptions extends DailyOptions {
   readonly topic?: readonly string[];
   readonly internal?: boolean;
+  readonly exact?: boolean;
   readonly partitions?: number;
   /** The number of partitions to add. */
   readonly num?: number;

@@ -1,3 +1,4 @@
+import { EXACT } from '../../shared/daily/verbs.ts';
 import {
   collect,
   type Example,
@@ -31,6 +32,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
       'port of the page, 0 for a free one (default: 8080, or the next free one)',
       wholeNumber(0, 65_535),
     )
+    .option(...EXACT)
     .option('--host <host>', 'address to listen on; 0.0.0.0 for all', notEmpty, '127.0.0.1')
     .option('--allowed-host <name>', 'a host name that browsers may use for the page; repeatable', collect, []);
   return runAction(program, argv, io, async (options: UiOptions) => {

@@ -14,6 +14,7 @@ import type { ToolIo } from '../../shared/tool.ts';
 export interface UiOptions extends TargetOptions {
   readonly port?: number;
   readonly host: string;
+  readonly exact?: boolean;
   readonly allowedHost: readonly string[];
 }
 
@@ -47,6 +48,7 @@ export async function serveUi(options: UiOptions, io: ToolIo): Promise<number> {
       error: (message, cause) => warn(cause === undefined ? message : `${message}: ${cause}`),
     },
     clientProperties: properties,
+    isGuest: target.isNamed && options.exact !== true,
     terminal: { command: 'ottla', bootstrapServers: bootstrapServer, options: fileOptions, principal },
     allowedHosts: options.allowedHost,
   });

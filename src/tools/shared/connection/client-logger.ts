@@ -3,6 +3,7 @@ import type { ClientEnvironment, ClientLogger, Exchange, LogEvent } from '../../
 import { logLine } from '../java/log-line.ts';
 import { addAdvice } from '../refusals/advice.ts';
 import { permissionAdvice } from '../refusals/missing-permissions.ts';
+import { noteRefusedChange } from '../refusals/refused-change.ts';
 import type { ToolIo } from '../tool.ts';
 import { BrokerWatch } from './broker-watch.ts';
 
@@ -50,7 +51,12 @@ export function clientLogger(io: ToolIo): ClientLogger {
 
 /** The environment of a client of one of Kafka's tools. */
 export function clientEnvironment(io: ToolIo): ClientEnvironment {
-  return { clock: io.clock, random: io.random, logger: clientLogger(io) };
+  return {
+    clock: io.clock,
+    random: io.random,
+    logger: clientLogger(io),
+    onRefusal: (error) => noteRefusedChange(io, error),
+  };
 }
 
 /** Requests that tools send on their own. They do without the answer, so a refusal needs no advice. */

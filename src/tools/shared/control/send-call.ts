@@ -10,6 +10,7 @@ import { CALLS, type CallName, type ResultOf } from '../../../control/calls.ts';
 import { errorIn } from '../../../control/remote.ts';
 import { CONTROL_PATH } from '../../../http/answer.ts';
 import { type HttpCall, type HttpResponse, type HttpTarget, routeOf, sendRequest } from '../../../http/client.ts';
+import { hasReason } from '../../../network/errors.ts';
 import { checkReachable, openTarget } from '../connection/ottla-session.ts';
 import { isAmong } from '../targeting/local-default.ts';
 import { ToolExit, type ToolIo } from '../tool.ts';
@@ -100,6 +101,7 @@ export async function resultOf<Name extends CallName>(
 ): Promise<ResultOf<Name>> {
   const { status, body } = await send().catch((error: unknown) => {
     if (error instanceof ToolExit) throw error;
+    if (hasReason(error, 'read-only')) throw failure(command, error.message);
     const causes =
       'This call needs a broker of ottla that was not started with --no-page, and its TLS settings in --command-config.';
     throw failure(command, `no answer by HTTP: ${messageOf(error)}. ${causes}`);

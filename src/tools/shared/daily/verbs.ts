@@ -2,6 +2,8 @@
 
 import { type Command, Option } from 'commander';
 import { similarName } from '../../../base/text/closest.ts';
+import type { KafkaClient } from '../../../client/index.ts';
+import { readOnlyError, readOnlyProfile } from '../../../client/read-only.ts';
 import { type Example, ottlaProgram, outputFormat } from '../options/ottla-command.ts';
 import { withTargetOptions } from '../targeting/options.ts';
 import type { TargetOptions } from '../targeting/words.ts';
@@ -10,6 +12,9 @@ import { ToolExit, type ToolIo } from '../tool.ts';
 export interface DailyOptions extends TargetOptions {
   readonly output?: 'text' | 'json';
 }
+
+/** The option of the verbs that count records. */
+export const EXACT = ['--exact', 'download records where offsets give only an estimate'] as const;
 
 /** Adds the options that every verb has. They come last in the help. */
 export function withCommonOptions(command: Command): Command {
@@ -79,6 +84,12 @@ export function verbSuggestion(program: Command, word: string): string {
 /** Ends a command with exit code 1. The text says what is wrong, and then what to do. */
 export function failure(command: string, text: string): ToolExit {
   return new ToolExit(1, { stderr: `${command}: ${text}\n`, reason: text });
+}
+
+/** Ends a change through a read-only profile, before it asks a person anything. */
+export function refuseReadOnly({ config }: KafkaClient, change: string): void {
+  const profile = readOnlyProfile(config);
+  if (profile !== undefined) throw readOnlyError(profile, change);
 }
 
 /** Keeps `--watch` from repeating a change. */

@@ -1,6 +1,8 @@
 /** Gets and prints the verdicts on groups for `ottla topics` and `ottla groups`. */
+
 import { safeLine } from '../../../base/text/escape.ts';
 import type { KafkaClient } from '../../../client/index.ts';
+import { isGuest } from '../../../inspect/guest.ts';
 import { RecordCounter } from '../../../inspect/record-counter.ts';
 import { GroupObserver } from '../../../inspect/verdict/observer.ts';
 import type { Verdict } from '../../../inspect/verdict/types.ts';
@@ -43,6 +45,18 @@ export function verdictsNote(verdicts: readonly Verdict[], io: ToolIo): string {
   );
   const lines = troubled.slice(0, MOST_VERDICTS).map(({ sentence }) => paragraph(sentence, io));
   return lines.length === 0 ? '' : `${lines.join('')}"ottla doctor" tells more, with the commands that help.\n`;
+}
+
+/** The number of a table. An estimate has `~` before it. */
+export function countCell(count: number | null, isEstimate: boolean | undefined): string {
+  return count === null ? '-' : `${isEstimate ? '~' : ''}${count}`;
+}
+
+/** Tells a person what `~` means in a guest's table. */
+export function estimatesNote(admin: KafkaClient, io: ToolIo): string {
+  const text =
+    '~ marks a count of offsets, which may include compacted or aborted records. --exact downloads the records to count them.';
+  return isGuest(admin) && io.terminal.stdout ? paragraph(text, io) : '';
 }
 
 /** Prints remarks on a table: below it for a person, and on stderr for a script. */

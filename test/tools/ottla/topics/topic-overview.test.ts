@@ -29,14 +29,14 @@ test('an action of kafka-topics may have one dash, as in that tool', async () =>
 describe('the overview', () => {
   test('shows partitions, records, size, retention and readers of every topic', async () => {
     const { stdout, stderr, code } = await bench.run(topics, []);
-    expect(stderr).toMatch(/^Group workers has no members, and 1 record waits/);
+    expect(stderr).toBe('');
     expect((await bench.run(topics, [], { terminal: true, columns: 120 })).stdout).toContain(
       'workers (stopped, 1 behind',
     );
     expect(code).toBe(0);
     expect(stdout).toMatch(/^Topic +Partitions +Records +Size +Kept +Read by$/m);
     expect(stdout).toMatch(/^orders +2 +5 +\d+ B +7 days +workers \(1 behind\)$/m);
-    expect(stdout).toMatch(/^state +1 +1 +\d+ B +compacted$/m);
+    expect(stdout).toMatch(/^state +1 +~1 +\d+ B +compacted$/m);
     expect(stdout).not.toContain('__consumer_offsets');
     expect((await bench.run(topics, ['--internal'])).stdout).toContain('__consumer_offsets');
   });

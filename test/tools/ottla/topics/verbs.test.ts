@@ -77,7 +77,7 @@ test.each([
   ['alter orders --delete-config retension.ms', 'Did you mean retention.ms?'],
   ['alter orders nope -p 5', 'there is no topic nope'],
   ['delete orders ordres', 'there is no topic ordres; did you mean orders?'],
-  ['delete ord.*', 'there is no topic "ord.*"'],
+  ['delete ord.*', 'a change takes no pattern'],
   ['lsit', 'Did you mean ottla topics list?'],
   ['craete x', 'Did you mean ottla topics create?'],
   ['consume orders -n 1 -f %v', 'To read records: ottla consume orders'],

@@ -18,7 +18,7 @@ import { useDialog } from '../../parts/hooks.ts';
 import { TablePanel } from '../../parts/table.tsx';
 import { CurvesPanel, LogBars } from '../../pictures/pictures.ts';
 import { go, to } from '../../route.ts';
-import { request, useLive } from '../../server.ts';
+import { canChange, request, useLive } from '../../server.ts';
 import { ForceButtons } from './force-buttons.tsx';
 import { MoveDialog } from './move-dialog.tsx';
 import { SharePartitions } from './share-partitions.tsx';
@@ -80,7 +80,7 @@ export function Group({ groupId, hello }: { readonly groupId: string; readonly h
         <h1>{groupId}</h1>
         <span class="space" />
         {hello.isInside && detail != null && detail.members.length > 0 && <ForceButtons group={detail} />}
-        {detail != null && <Actions group={detail} />}
+        {detail != null && canChange.value && <Actions group={detail} />}
       </div>
       {detail === null && <p class="panel">This group was deleted.</p>}
       {detail != null && (

@@ -6,7 +6,7 @@ import { Command, Loading, Lost, NoneVisible } from '../../parts/basics.tsx';
 import { List } from '../../parts/list.tsx';
 import { Filter, filterText, SortBy } from '../../parts/query-controls.tsx';
 import { parts, query, to } from '../../route.ts';
-import { useLatest } from '../../server.ts';
+import { canChange, useLatest } from '../../server.ts';
 import { Group, stateText } from './group.tsx';
 
 /** All groups, or one of them. */
@@ -80,6 +80,7 @@ function groupCells(group: GroupSummary): JSX.Element {
 function NoGroups({ hello, isEmpty }: { readonly hello: Hello; readonly isEmpty: boolean }): JSX.Element {
   if (!isEmpty) return <p class="empty">No group has this in its name or topics.</p>;
   if (hello.isLimited) return <NoneVisible what="groups" />;
+  if (!canChange.value) return <p class="empty">There are no groups.</p>;
   return (
     <div class="empty">
       <h1>There are no groups yet</h1>

@@ -7,7 +7,7 @@ import { useKeys } from '../../keys.ts';
 import { Copy } from '../../parts/basics.tsx';
 import { useDialog } from '../../parts/hooks.ts';
 import { go, to } from '../../route.ts';
-import { useAnswer } from '../../server.ts';
+import { canChange, useAnswer } from '../../server.ts';
 import { ago, exactTime } from '../../times.ts';
 import { ContentView, textOf } from './content.tsx';
 import { RecordForm } from './form.tsx';
@@ -55,7 +55,7 @@ export function RecordDetails({ topic, partition, offset, search }: RecordDetail
     { keys: 'Escape', does: 'close the record', run: close },
     { keys: '[', does: 'the previous record of the partition', run: () => previous !== undefined && go(previous) },
     { keys: ']', does: 'the next record of the partition', run: () => next !== undefined && go(next) },
-    { keys: 'e', does: 'edit the record and send it again', run: edit },
+    ...(canChange.value ? [{ keys: 'e', does: 'edit the record and send it again', run: edit }] : []),
   ]);
   return (
     <article
@@ -113,9 +113,11 @@ function Actions({ record, edit }: { readonly record: RecordDetail; readonly edi
   const query = `topic:${topic} partition:${partition} offset:${offset}`;
   return (
     <div class="tools">
-      <button type="button" onClick={edit}>
-        Edit and send again
-      </button>
+      {canChange.value && (
+        <button type="button" onClick={edit}>
+          Edit and send again
+        </button>
+      )}
       {value?.text != null && <Copy text={value.text} label="Copy value" />}
       <Copy text={command} label="Copy command" />
       <Copy text={`${location.origin}${to('topics', topic, partition, offset)}`} label="Copy link" />

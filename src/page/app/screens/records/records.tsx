@@ -9,6 +9,7 @@ import { Command, Loading, Lost, NoneVisible, Search } from '../../parts/basics.
 import { useDialog } from '../../parts/hooks.ts';
 import { List } from '../../parts/list.tsx';
 import { go, parts, query, setQuery, to } from '../../route.ts';
+import { canChange } from '../../server.ts';
 import { time } from '../../times.ts';
 import { RecordDetails } from './detail.tsx';
 import { RecordForm } from './form.tsx';
@@ -51,16 +52,18 @@ export function Records({ hello }: { readonly hello: Hello }): JSX.Element {
   };
   useKeys([
     { keys: 'n', does: 'show the newest records', run: showNewest },
-    { keys: 'w', does: 'write a record', run: write },
+    ...(canChange.value ? [{ keys: 'w', does: 'write a record', run: write }] : []),
   ]);
   return (
     <>
       <Lost connection={connection} />
       <div class="tools">
         <SearchLine text={text} problem={list.problem.value} />
-        <button type="button" onClick={write}>
-          Write a record
-        </button>
+        {canChange.value && (
+          <button type="button" onClick={write}>
+            Write a record
+          </button>
+        )}
         <a class="button" href={`/_/records/export?q=${encodeURIComponent(text)}`} download>
           Export
         </a>
@@ -262,6 +265,7 @@ function Empty({ hello, list, text }: EmptyProps): JSX.Element | null {
     const hasTopics = status.value.topicCount + status.value.unreadableTopics.length > 0;
     return hasTopics ? <p class="empty">There are no records that you may read.</p> : <NoneVisible what="topics" />;
   }
+  if (!canChange.value) return <p class="empty">There are no records yet.</p>;
   const [create = '', ...others] = hello.firstCommands;
   return (
     <div class="empty">

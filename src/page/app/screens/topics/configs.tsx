@@ -5,7 +5,7 @@ import { FormDialog } from '../../parts/form-dialog.tsx';
 import { useAction, useDialog } from '../../parts/hooks.ts';
 import { TablePanel } from '../../parts/table.tsx';
 import { to } from '../../route.ts';
-import { request } from '../../server.ts';
+import { canChange, request } from '../../server.ts';
 
 /** The configs that people need most; the server sends them first. */
 const FIRST_CONFIGS = 8;
@@ -25,9 +25,13 @@ export function Configs({ topic }: { readonly topic: TopicDetail }): JSX.Element
       row={(entry) => (
         <tr key={entry.name}>
           <td>
-            <button type="button" class="plain" title="Change" onClick={dialog.opener(entry.name)}>
-              {entry.name}
-            </button>
+            {canChange.value ? (
+              <button type="button" class="plain" title="Change" onClick={dialog.opener(entry.name)}>
+                {entry.name}
+              </button>
+            ) : (
+              entry.name
+            )}
           </td>
           <td>
             {entry.isSet ? <strong>{entry.value}</strong> : entry.value}{' '}

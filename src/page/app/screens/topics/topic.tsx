@@ -8,7 +8,7 @@ import { useDialog } from '../../parts/hooks.ts';
 import { ReplicaCells, TablePanel } from '../../parts/table.tsx';
 import { CurvesPanel, LogBars } from '../../pictures/pictures.ts';
 import { go, to } from '../../route.ts';
-import { request, useLatest } from '../../server.ts';
+import { canChange, request, useLatest } from '../../server.ts';
 import { Configs } from './configs.tsx';
 
 const FIRST_PARTITIONS = 50;
@@ -106,11 +106,12 @@ type DialogName = 'partitions' | 'empty' | 'delete';
 function Actions({ topic }: { readonly topic: TopicDetail }): JSX.Element {
   const dialog = useDialog<DialogName>();
   const path = `/_${to('topics', topic.name)}`;
-  const open = (name: DialogName, label: string, style = ''): JSX.Element => (
-    <button type="button" class={style} onClick={dialog.opener(name)}>
-      {label}
-    </button>
-  );
+  const open = (name: DialogName, label: string, style = ''): JSX.Element | false =>
+    canChange.value && (
+      <button type="button" class={style} onClick={dialog.opener(name)}>
+        {label}
+      </button>
+    );
   const danger = {
     isDangerous: true,
     confirmation: topic.recordCount > 0 ? topic.name : undefined,

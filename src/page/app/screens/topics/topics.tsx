@@ -10,7 +10,7 @@ import { useDialog } from '../../parts/hooks.ts';
 import { List } from '../../parts/list.tsx';
 import { Filter, filterText, SortBy, Switch } from '../../parts/query-controls.tsx';
 import { go, parts, query, to } from '../../route.ts';
-import { request, useLive } from '../../server.ts';
+import { canChange, request, useLive } from '../../server.ts';
 import { partitionProblems, Topic } from './topic.tsx';
 
 /** All topics, or one of them. */
@@ -52,7 +52,7 @@ function TopicList({ hello }: { readonly hello: Hello }): JSX.Element {
       topics.value = next;
     },
   });
-  useKeys([{ keys: 'n', does: 'a new topic', run: dialog.opener('new') }]);
+  useKeys([...(canChange.value ? [{ keys: 'n', does: 'a new topic', run: dialog.opener('new') }] : [])]);
   const text = filterText();
   const withInternal = query.value.has('internal');
   const sort = query.value.get('sort') ?? '';
@@ -64,9 +64,11 @@ function TopicList({ hello }: { readonly hello: Hello }): JSX.Element {
       <div class="tools">
         <Filter label="Find a topic" />
         <Switch name="internal" label="Internal topics" />
-        <button type="button" onClick={dialog.opener('new')}>
-          New topic
-        </button>
+        {canChange.value && (
+          <button type="button" onClick={dialog.opener('new')}>
+            New topic
+          </button>
+        )}
       </div>
       <List
         label="Topics"
@@ -112,6 +114,7 @@ function topicCells(topic: TopicSummary): JSX.Element {
 function NoTopics({ hello, isEmpty }: { readonly hello: Hello; readonly isEmpty: boolean }): JSX.Element {
   if (!isEmpty) return <p class="empty">No topic has this in its name.</p>;
   if (hello.isLimited) return <NoneVisible what="topics" />;
+  if (!canChange.value) return <p class="empty">There are no topics.</p>;
   return (
     <div class="empty">
       <h1>There are no topics yet</h1>

@@ -1,0 +1,39 @@
+import type { RecordVisitor } from './fetch-partition.ts';
+import type { Fetcher } from './fetcher.ts';
+import { Subscription, type SubscriptionRequest } from './group/subscription.ts';
+
+/** The time between two looks for a topic that does not exist yet. */
+const MISSING_TOPIC_MS = 500;
+
+/** Reads all partitions of a subscription without a group. It begins by `auto.offset.reset`, also in partitions that come later. */
+export class LoneConsumer {
+  readonly #fetcher: Fetcher;
+  readonly #subscription: Subscription;
+  #refreshAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor(fetcher: Fetcher, request: SubscriptionRequest) {
+    this.#fetcher = fetcher;
+    this.#subscription = new Subscription(fetcher.client, request, false);
+  }
+
+  /** See {@link Fetcher.poll}. */
+  async poll(timeoutMs: number, visit: RecordVisitor, maxRecords?: number): Promise<number> {
+    const { client } = this.#fetcher;
+    const { clock } = client.environment;
+    if (clock.monotonicMs() >= this.#refreshAtMs) {
+      if (await this.#subscription.refresh()) this.#assignAll();
+      const isComplete = client.metadata.isReady && !this.#subscription.isIncomplete;
+      this.#refreshAtMs = clock.monotonicMs() + (isComplete ? client.config.metadataMaxAgeMs : MISSING_TOPIC_MS);
+    }
+    return this.#fetcher.poll(timeoutMs, visit, maxRecords);
+  }
+
+  #assignAll(): void {
+    const { topics } = this.#fetcher.client.metadata;
+    this.#fetcher.assign(
+      this.#subscription.topics.flatMap(
+        (topic) => topics.get(topic)?.partitions.map(({ partition }) => ({ topic, partition })) ?? [],
+      ),
+    );
+  }
+}

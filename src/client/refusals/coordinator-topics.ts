@@ -1,0 +1,52 @@
+/** The first FindCoordinator in a cluster makes it create `__consumer_offsets` or `__transaction_state`. A read-only client must not. */
+import { KafkaError } from '../../base/kafka-error.ts';
+import { namedError } from '../../network/errors.ts';
+import { apiConstantName } from '../../network/node-versions.ts';
+import { apiNames } from '../../protocol/api-keys.ts';
+import { listGroups } from '../admin/groups/list-groups.ts';
+import { listTransactions } from '../admin/transactions.ts';
+import type { KafkaClient } from '../client.ts';
+import { READING_APIS, readOnlyError, readOnlyProfile, sendingOf } from '../read-only.ts';
+
+const OPTIONS = { timeoutMs: 2000 };
+
+/** The lists show all that the user may describe. A broker that does not answer may have more. */
+const KINDS = {
+  GROUP: {
+    topic: '__consumer_offsets',
+    clientsThatKnow: new WeakSet<KafkaClient>(),
+    async mayHaveAny(client: KafkaClient): Promise<boolean> {
+      const { groups, errors } = await listGroups(client, OPTIONS);
+      return groups.length + errors.length > 0;
+    },
+    missing: (id: string) => namedError('GROUP_ID_NOT_FOUND', `Group ${id} not found.`),
+  },
+  TRANSACTION: {
+    topic: '__transaction_state',
+    clientsThatKnow: new WeakSet<KafkaClient>(),
+    async mayHaveAny(client: KafkaClient): Promise<boolean> {
+      const lists = await listTransactions(client, OPTIONS);
+      return [...lists.values()].some((list) => list instanceof KafkaError || list.length > 0);
+    },
+    missing: (id: string) => namedError('TRANSACTIONAL_ID_NOT_FOUND', `The transactional id ${id} was not found.`),
+  },
+} as const;
+
+/**
+ * Gives the error of each key when the call is a change, or when the cluster has nothing to find; else undefined.
+ * @param api Kafka's constant for the request that follows the lookup
+ */
+export async function reasonNotToLookUp(
+  client: KafkaClient,
+  type: keyof typeof KINDS,
+  api: string,
+): Promise<((id: string) => KafkaError) | undefined> {
+  const apiName = [...apiNames.values()].find((name) => apiConstantName(name) === api) ?? api;
+  if (!READING_APIS.has(apiName))
+    return () => readOnlyError(readOnlyProfile(client.config) ?? '', sendingOf(apiName), client.environment);
+  const { topic, clientsThatKnow, mayHaveAny, missing } = KINDS[type];
+  if (clientsThatKnow.has(client) || client.metadata.topics.get(topic)?.partitions.length) return undefined;
+  if (!(await mayHaveAny(client))) return missing;
+  clientsThatKnow.add(client);
+  return undefined;
+}
