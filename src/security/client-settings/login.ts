@@ -86,5 +86,12 @@ function tokenLogin(settings: Settings): Record<string, string> {
 /** Kafka's settings for a login that is given in parts; none for a login in Kafka's own form. Throws KafkaError INVALID_CONFIG. */
 export function loginSettings(settings: Settings): Record<string, string> {
   const hasToken = settings.get('sasl.mechanism')?.value.trim() === 'OAUTHBEARER';
-  return hasToken ? tokenLogin(settings) : passwordLogin(settings);
+  const login = hasToken ? tokenLogin(settings) : passwordLogin(settings);
+  const mechanism = settings.get('sasl.mechanism');
+  // With Kafka's own name, the login may be in a JAAS file.
+  const isMissing = !settings.has('sasl.jaas.config') && login['sasl.jaas.config'] === undefined;
+  if (!isMissing || mechanism === undefined || mechanism.givenName === mechanism.name) return login;
+  if (mechanism.value === 'GSSAPI') throw invalid(mechanism, 'asks for Kerberos, which ottla does not implement');
+  const names = hasToken ? 'sasl.oauthbearer.method=oidc with its provider' : 'sasl.username and sasl.password';
+  throw invalid(mechanism, `needs a login; set ${names}, too`);
 }

@@ -151,7 +151,9 @@ function foreignValue(givenName: string, name: string, value: string): string {
 
 /** The settings of a layer in their order. The settings of a Java client keep their names and values. */
 export function settingsOf(layer: SettingsLayer): Setting[] {
-  const isForeign = [...layer.properties.keys()].some((name) => isLibrdkafkaName(name) || isRpkName(name));
+  const isForeign = [...layer.properties].some(
+    ([name, value]) => isLibrdkafkaName(name) || isRpkName(name) || withoutForeignWords(name, value) !== value,
+  );
   return [...layer.properties].flatMap(([givenName, given]) => {
     const name = commonName(givenName);
     const value = withoutForeignWords(name, isForeign ? foreignValue(givenName, name, given) : given);

@@ -105,7 +105,10 @@ test.each<[Given, Given]>([
   ],
   [{ 'compression.codec': 'lz4', 'topic.compression.codec': 'inherit' }, { 'compression.type': 'lz4' }],
   [{ 'topic.auto.offset.reset': 'largest' }, { 'auto.offset.reset': 'latest' }],
-  [{ 'auto.offset.reset': 'error' }, { 'auto.offset.reset': 'none' }],
+  [
+    { 'auto.offset.reset': 'error', 'enable.auto.commit': '0' },
+    { 'auto.offset.reset': 'none', 'enable.auto.commit': 'false' },
+  ],
   [
     { 'request.required.acks': '-1', 'enable.idempotence': 't' },
     { acks: '-1', 'enable.idempotence': 'true' },
@@ -217,6 +220,8 @@ describe('certificates', () => {
   });
 
   test.each<[Given, string]>([
+    [SASL, 'sasl.mechanisms in file0 needs a login; set sasl.username and sasl.password, too'],
+    [{ ...SASL, 'sasl.mechanisms': 'GSSAPI' }, 'asks for Kerberos'],
     [{ pass: 'hush' }, 'pass in file0 needs a user; set user, too'],
     [{ ...SASL, 'sasl.username': 'a' }, 'sasl.username in file0 needs a password; set sasl.password, too'],
     [{ 'security.protocol': 'sasl_ssl', 'sasl.username': 'a', 'sasl.password': 'hush' }, 'needs a mechanism'],

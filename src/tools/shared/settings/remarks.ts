@@ -98,7 +98,8 @@ function isNameToShow({ givenName, value, layer }: Setting, isNearName: boolean)
 
 /** The remark on a setting that no command gives an effect. */
 function remarkOnUnknown(setting: Setting): string {
-  const start = `${placeOf(setting)} has no effect`;
+  // With a colon for the equals sign, a part of the value is in the name.
+  const start = `${placeOf({ ...setting, givenName: setting.givenName.replace(/([:\s]).+/s, '$1…') })} has no effect`;
   const owner = ownerOf(setting.name);
   if (owner !== undefined) return `${start}: ottla does not implement this setting of ${owner}`;
   const nearest = nearestName(setting.name);

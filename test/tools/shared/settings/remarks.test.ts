@@ -89,6 +89,7 @@ test('a setting without effect in any command is named with its file, and never 
 
 test('a setting of -X must have an effect on this command, and one of a file on any', () => {
   const given = { 'compression.codec': 'gzip', 'fetch.wait.max.ms': '1', 'group.id': 'g', 'client.id': 'c' };
+  expect(onOption({ 'sasl.password:hush': 'x' }).join()).toMatch(/^-X sasl.password:… has no effect/);
   expect(onFile(given)).toEqual([]);
   expect(onOption(given, 'producer', 'group')).toEqual([]);
   expect(onOption(given, 'admin')).toEqual([
