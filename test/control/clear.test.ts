@@ -1,4 +1,6 @@
 /** Goal: `clear` changes no config, and a producer that is given the ids of its topics writes to no other topic. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { ConfigResourceType, describeConfigs } from '../../src/client/admin/configs.ts';
 import { Producer } from '../../src/client/producer/producer.ts';
@@ -73,4 +75,14 @@ test('with OTTLA_USE, a transaction with offsets stays open, because they may be
     [expect.stringContaining('the transaction theirs is open in mine'), 'OttlaWarning'],
   ]);
   expect((await producer.end(true)).errorCode).toBe(0);
+});
+
+test("with OTTLA_USE, the settings of the user's own producers do not stop a call", async () => {
+  const broker = await brokerWith();
+  const path = join(broker.dataDir, 'application.conf');
+  writeFileSync(path, 'request.required.acks=1\nmessage.timeout.ms=20000\nretries=0\ntransactional.id=application\n');
+  vi.stubEnv('OTTLA_USE', broker.bootstrapServers).stubEnv('OTTLA_COMMAND_CONFIG', path);
+  const guest = await brokerWith({ topics: ['mine'] }).finally(() => vi.unstubAllEnvs());
+  await guest.produce('mine', ['tea']);
+  expect(await valuesOf(broker, 'mine')).toEqual(['tea']);
 });

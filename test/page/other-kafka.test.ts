@@ -49,3 +49,14 @@ test('schemas are shown when there is a topic for them, and cannot be changed', 
   const same = await fetch(`${url}/subjects/orders-value`, { method: 'POST', body: '{"schema":"\\"string\\""}' });
   expect(await same.json()).toMatchObject({ version: 1 });
 });
+
+test.each<Record<string, string>>([
+  { 'request.timeout.ms': '30000', 'transactional.id': 'application' },
+  { 'default.api.timeout.ms': '3500', 'delivery.timeout.ms': '7000', 'max.in.flight.requests.per.connection': '10' },
+])("a record can be sent with the user's settings %o", async (settings) => {
+  const kafka = await start({ topics: ['orders'] });
+  const url = await servePage(kafka.bootstrapServers, settings);
+  const body = JSON.stringify({ topic: 'orders', value: { text: 'tea' } });
+  const answer = await fetch(`${url}/_/records`, { method: 'POST', body });
+  expect(await answer.json()).toEqual({ topic: 'orders', partition: 0, offset: 0 });
+});
