@@ -9,6 +9,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { STEP_MS } from '../../../src/base/recent-values.ts';
 import { alterConsumerGroupOffsets } from '../../../src/client/admin/groups/group-offsets.ts';
 import { KafkaClient } from '../../../src/client/index.ts';
+import { READ_ONLY_SETTING } from '../../../src/client/read-only.ts';
 import { type Broker, startBroker } from '../../../src/index.ts';
 import type { ClientsEvent } from '../../../src/page/api.ts';
 import type { CurveName, Curves } from '../../../src/page/curves/api.ts';
@@ -191,6 +192,30 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
       .getByRole('region', { name: 'Broker 1' })
       .getByText(/parcels\s*0 leader, 1 leader/)
       .waitFor();
+    expect(page.errors).toEqual([]);
+    await page.close();
+  }, 240_000);
+
+  test('ottla ui with a read-only profile says so, and offers no change', async () => {
+    await fill('stamps', 'licking');
+    const url = await servePage(broker.bootstrapServers, { [READ_ONLY_SETTING]: 'staging' });
+    const page = await open(url, 360);
+    const name =
+      /^(?:Write a record|Edit and send again|New topic|Add partitions|Empty|Delete|Set offsets|retention\.ms)$/;
+    for (const [path, text] of [
+      ['/', 'stamps'],
+      ['/topics/stamps/0/0', 'Copy command'],
+      ['/topics', 'stamps'],
+      ['/topics/stamps', 'retention.ms'],
+      ['/groups/licking', 'coordinated by'],
+    ] as const) {
+      await page.goto(url + path);
+      await page.locator('main').getByText(text).filter({ visible: true }).first().waitFor();
+      expect(await page.getByText('read-only').isVisible()).toBe(true);
+      expect(await page.getByRole('button', { name }).count()).toBe(0);
+      for (const key of 'wne') await page.keyboard.press(key);
+      expect(await page.locator('dialog[open]').count()).toBe(0);
+    }
     expect(page.errors).toEqual([]);
     await page.close();
   }, 240_000);

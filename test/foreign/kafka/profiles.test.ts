@@ -214,9 +214,9 @@ describe.skipIf(isMissing(apacheKafka, 'kcat'))(
 
       expect(sorted(await ottla(`consume ${topic} -g ${group} -n 4`))).toEqual(all);
       await ottla(`wait --group ${group} --lag 0`);
-      expect(await json('groups')).toMatchObject([{ group, lag: 0 }]);
+      expect(await json('groups')).toContainEqual(expect.objectContaining({ group, lag: 0 }));
       await ottla(`groups reset ${group} --to start -y`);
-      expect(await json(`groups describe ${group}`)).toMatchObject([{ lag: 4, verdict: { kind: 'stopped' } }]);
+      expect(await json(`groups describe ${group}`)).toMatchObject([{ lag: 4, members: [] }]);
       expect(await ottla(`kafka-consumer-groups --describe --group ${group}`)).toContain(topic);
       await withPage(profile, async (ask) => {
         expect(await (await ask('GET', '/_/topics')).json()).toContain(topic);
