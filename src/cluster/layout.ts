@@ -6,6 +6,7 @@ import {
   DATA_DIR_FILES,
   OWNER_ONLY,
   type OwnFiles,
+  ownFilesSizeBytes,
   removeDataDir,
   removeOwnFiles,
   SECURITY_FILES,
@@ -148,7 +149,7 @@ export class PortError extends ClusterError {
 
 const NODE_FILES: OwnFiles = [
   [/^data$/, DATA_DIR_FILES],
-  [/^(node\.log|(server\.properties|process\.json|faults\.json|faults\.json\.applied)(\.tmp)?)$/],
+  [/^(node\.log(\.older)?|(server\.properties|process\.json|faults\.json|faults\.json\.applied)(\.tmp)?)$/],
 ];
 
 /** The files of a cluster's folder. cluster.json is removed last, so that an interrupted removal can be repeated. */
@@ -303,6 +304,10 @@ export class ClusterLayout {
   remove(): string[] {
     const notes: OwnFiles = this.hasComposeNotes() ? [[/^compose\.json$/]] : [];
     return removeOwnFiles(this.fileSystem, this.directory, [...notes, ...CLUSTER_FILES]);
+  }
+
+  sizeBytes(): number {
+    return ownFilesSizeBytes(this.fileSystem, this.directory, CLUSTER_FILES);
   }
 
   /** True when compose.json was written by `ottla compose`; it may also be a compose file of the user's. */

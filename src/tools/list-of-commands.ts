@@ -10,6 +10,10 @@ export const COMMAND_GROUPS: readonly {
     title: 'Run a broker',
     commands: {
       serve: 'run a broker',
+      ps: 'list your brokers, clusters and compose projects',
+      stop: 'stop one of them',
+      logs: 'print the output of one of them',
+      purge: 'remove one of them with all its data',
       exec: 'run a command, as a test suite, with a fresh broker',
       ready: 'check whether a broker is ready, or wait for it',
       doctor: 'say what is wrong, why, and what mends it',

@@ -14,7 +14,7 @@ import { loadTool, toolNames } from './tools.ts';
 
 /** ottla's commands, each with the names that other tools have for it. */
 const OTHER_NAMES: Readonly<Record<string, string>> = {
-  serve: 'broker run server start',
+  serve: 'broker daemon run server start',
   consume: 'consumer cat read tail subscribe -C',
   produce: 'producer send write publish -P',
   topics: 'list ls metadata -L',
@@ -25,11 +25,12 @@ const OTHER_NAMES: Readonly<Record<string, string>> = {
   'groups reset NAME --to start': 'reset seek',
   'get-offsets --topic NAME': 'offset offsets -Q',
   'cluster start': 'container',
-  'cluster status': 'status info ps node nodes brokers',
+  ps: 'status running',
+  purge: 'rm remove wipe destroy',
+  'cluster status': 'info node nodes brokers',
   doctor: 'health check',
   ui: 'console web',
   profile: 'context contexts config use-context',
-  'server-stop': 'stop',
   'compose up': 'up',
   'compose down': 'down',
   'help --all': '--all commands',
@@ -53,7 +54,7 @@ function refuse(word: string, io: ToolIo): number {
 const VERSION_WORDS = new Set(['--version', '-V', '-v', 'version']);
 const HELP_WORDS = new Set(['--help', '-h', 'help']);
 /** `--watch` repeats these commands, and Kafka's tools. The others run for long, or have their own use for that word. */
-const CAN_WATCH = new Set(['topics', 'groups', 'wait', 'seed', 'clear', 'force', 'fault', 'requests']);
+const CAN_WATCH = new Set(['topics', 'groups', 'ps', 'wait', 'seed', 'clear', 'force', 'fault', 'requests']);
 
 /** `-w` may also be the value of an option, as in `--group -w`. */
 function isWatchOption(word: string, before = ''): boolean {

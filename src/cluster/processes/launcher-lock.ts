@@ -10,27 +10,37 @@ import { ClusterError } from '../layout.ts';
 const POLL_MS = 20;
 
 /**
- * Runs `act` while no other launcher starts a cluster in the same folder; waits until the lock is free. The lock file lies
- * outside the folder, because the folder may be removed meanwhile. The lock of a killed launcher is ignored. Throws
+ * Waits until no other launcher starts a cluster or a broker in the same folder, and returns the function that ends the lock. The
+ * lock file lies outside the folder, because the folder may be removed meanwhile. The lock of a killed launcher is ignored. Throws
  * ClusterError when `isCancelled` returns true while it waits.
  */
-export async function withLauncherLock<T>(
+export async function takeLauncherLock(
   directory: string,
   clock: Clock,
   isCancelled: () => boolean,
-  act: () => Promise<T>,
-): Promise<T> {
+): Promise<() => void> {
   const name = createHash('sha256').update(directory).digest('hex').slice(0, 16);
   const path = join(tmpdir(), `ottla-cluster-${name}.lock`);
   while (!tryLock(path)) {
     if (isCancelled()) throw new ClusterError('interrupted');
     await sleep(clock, POLL_MS);
   }
-  try {
-    return await act();
-  } finally {
-    rmSync(path, { force: true });
-  }
+  let isOurs = true;
+  return () => {
+    if (isOurs) rmSync(path, { force: true });
+    isOurs = false;
+  };
+}
+
+/** Runs `act` with the lock of {@link takeLauncherLock}. */
+export async function withLauncherLock<T>(
+  directory: string,
+  clock: Clock,
+  isCancelled: () => boolean,
+  act: () => Promise<T>,
+): Promise<T> {
+  const release = await takeLauncherLock(directory, clock, isCancelled);
+  return act().finally(release);
 }
 
 // The lock file is written under another name and then linked, so that nobody reads a lock without its owner.
@@ -42,19 +52,22 @@ function tryLock(path: string): boolean {
     return true;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
-    if (!isHeld(path)) rmSync(path, { force: true });
+    if (isAbandoned(path)) rmSync(path, { force: true });
     return false;
   } finally {
     rmSync(own, { force: true });
   }
 }
 
-function isHeld(path: string): boolean {
+function isAbandoned(path: string): boolean {
   try {
-    const { pid, startedAt } = parseObject(readFileSync(path, 'utf8')) ?? {};
-    return typeof pid === 'number' && typeof startedAt === 'string' && isSameProcess({ pid, startedAt });
-  } catch {
-    // The lock was released just now. The next attempt finds out.
-    return false;
+    const text = readFileSync(path, 'utf8');
+    const { pid, startedAt } = parseObject(text) ?? {};
+    if (typeof pid === 'number' && typeof startedAt === 'string' && isSameProcess({ pid, startedAt })) return false;
+    // The owner may have ended in the usual way meanwhile, and the file is then the lock of the next launcher.
+    return readFileSync(path, 'utf8') === text;
+  } catch (error) {
+    // The lock was released just now, or it is another user's. The next attempt finds out.
+    return (error as NodeJS.ErrnoException).code !== 'ENOENT';
   }
 }

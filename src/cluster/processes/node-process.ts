@@ -5,6 +5,7 @@ import { logDate } from '../../base/java/log-date.ts';
 import { parseObject } from '../../base/json-object.ts';
 import { lockHolder } from '../../base/system/files/file-lock.ts';
 import type { FileSystem } from '../../base/system/files/file-system.ts';
+import { openLog } from '../../base/system/files/log-file.ts';
 import { startDetached } from '../../base/system/processes/detached.ts';
 import { holdsLock } from '../../base/system/processes/lock-proof.ts';
 import { printsTo } from '../../base/system/processes/proc-files.ts';
@@ -88,10 +89,10 @@ export class NodeProcess {
   ): Promise<NodeStart> {
     if (this.state() !== 'stopped') throw new ClusterError(`node ${this.id} is running already`);
     const logPath = this.#layout.logPath(this.id);
-    const log = openSync(logPath, 'a');
+    const log = openLog(logPath);
     this.#note(log, `node ${this.id} starts`);
     const start = { id: this.id, hasAnnounced: watchForReadyEvent(logPath, fstatSync(log).size) };
-    const all = [...args, '--log-times', ...(endsWithUs ? ['--until-stdin-ends'] : [])];
+    const all = [...args, '--log-times', '--log-file', logPath, ...(endsWithUs ? ['--until-stdin-ends'] : [])];
     const stdin = endsWithUs ? 'pipe' : 'ignore';
     const variables = userChangesVariable(userChanges);
     const needsCertificates = process.env['NODE_EXTRA_CA_CERTS'] !== undefined && this.#asksOverHttps();
@@ -228,10 +229,9 @@ export class NodeProcess {
     return this.#linesSinceStart().filter((line) => !line.startsWith('{"event":'));
   }
 
-  /** The last lines of the node's output. Without a count: the messages since its last start, 15 at most. */
-  lastLines(count?: number): string {
-    const lines = count === undefined ? this.#messages().slice(-LAST_LINES) : this.#lines().slice(-count);
-    return lines.join('\n');
+  /** The messages since the node's last start, 15 at most. */
+  lastLines(): string {
+    return this.#messages().slice(-LAST_LINES).join('\n');
   }
 
   /** The reason why the node ended: its last message, or the last lines when the output ends with a crash. */

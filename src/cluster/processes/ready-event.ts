@@ -1,4 +1,4 @@
-import { closeSync, openSync, readSync, statSync } from 'node:fs';
+import { readFrom } from '../../base/system/files/log-file.ts';
 
 /** The start of the line with which a node says that it serves clients. */
 export const READY_EVENT = '{"event":"ready"';
@@ -14,19 +14,12 @@ export function watchForReadyEvent(path: string, position: number): () => boolea
   let tail = '\n';
   let isFound = false;
   return () => {
-    const size = statSync(path, { throwIfNoEntry: false })?.size ?? 0;
-    if (isFound || size <= readBytes) return isFound;
-    const bytes = Buffer.allocUnsafe(size - readBytes);
-    const descriptor = openSync(path, 'r');
-    try {
-      const count = readSync(descriptor, bytes, 0, bytes.length, readBytes);
-      readBytes += count;
-      const text = tail + bytes.toString('latin1', 0, count);
-      isFound = text.includes(READY_LINE);
-      tail = text.slice(-READY_LINE.length);
-    } finally {
-      closeSync(descriptor);
-    }
+    if (isFound) return true;
+    const bytes = readFrom(path, readBytes);
+    readBytes += bytes.length;
+    const text = tail + bytes.toString('latin1');
+    isFound = text.includes(READY_LINE);
+    tail = text.slice(-READY_LINE.length);
     return isFound;
   };
 }

@@ -143,7 +143,7 @@ const TABLE = {
   }),
   likeKafka: option('switch', '--like-kafka', ALL, {
     help: 'answer as Apache Kafka does where ottla is friendlier',
-    off: { cluster: 'end --like-kafka', compose: 'end --like-kafka' },
+    off: { serve: 'end --like-kafka of a named broker', cluster: 'end --like-kafka', compose: 'end --like-kafka' },
     isForNodes: true,
   }),
 

@@ -266,6 +266,10 @@ const TOOLS: Readonly<Record<string, readonly string[] | string>> = {
   cluster: NODES,
   compose: NODES,
   exec: NODES,
+  ps: NODES,
+  stop: NODES,
+  purge: NODES,
+  logs: 'it prints the log of serve',
   ready: NODES,
   produce: OF_TOPICS,
   ...reason(

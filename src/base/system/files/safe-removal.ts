@@ -116,6 +116,24 @@ export function removeDataDir(fileSystem: FileSystem, directory: string): string
   return kept;
 }
 
+/** The size of ottla's own files in a folder. Links are not followed, and a file that vanishes meanwhile does not count. */
+export function ownFilesSizeBytes(fileSystem: FileSystem, folder: string, own: OwnFiles): number {
+  const orZero = (measure: () => number): number => {
+    try {
+      return measure();
+    } catch {
+      return 0;
+    }
+  };
+  const sizeOf = (name: string): number => {
+    const path = join(folder, name);
+    const [pattern, inside] = own.find(([each]) => each.test(name)) ?? [];
+    if (pattern === undefined || fileSystem.isLink(path)) return 0;
+    return inside === undefined ? fileSystem.fileSizeBytes(path) : ownFilesSizeBytes(fileSystem, path, inside);
+  };
+  return orZero(() => fileSystem.list(folder).reduce((sum, name) => sum + orZero(() => sizeOf(name)), 0));
+}
+
 const MAX_NAMES_SHOWN = 5;
 
 /** A line that names the remaining files; undefined when there are none. */

@@ -42,6 +42,10 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
     return 0;
   }
   if (isDaemon) return (await import('./daemon.ts')).startDaemon(file, rest, io);
+  if (argv.includes('--daemon')) {
+    sayError(io, io.calledAs, 'there is no option --daemon; write -daemon, with one dash, before the file');
+    return 1;
+  }
   if (rest.includes('-daemon')) {
     sayError(io, io.calledAs, '-daemon is in the wrong place; put it before the file');
     return 1;

@@ -1,8 +1,10 @@
-import { sleep } from '../../../base/clock.ts';
-import { findProcess } from '../../../base/system/processes/process-identity.ts';
 import { askToStop } from '../../../base/system/processes/signals.ts';
 import { KAFKA_VERSION } from '../../shared/java/kafka-version.ts';
+import { titleOf } from '../../shared/local-nodes/choose-instance.ts';
+import type { LocalInstance } from '../../shared/local-nodes/instances.ts';
+import { keepInstances } from '../../shared/local-nodes/kept-instances.ts';
 import { isBrokerProcess, type RunningNode, startedNodes } from '../../shared/local-nodes/running-nodes.ts';
+import { awaitEnd, STOP_TIMEOUT_MS } from '../../shared/local-nodes/stop-nodes.ts';
 import { JoptError } from '../../shared/options/jopt-error.ts';
 import { tokenize } from '../../shared/options/jopt-tokens.ts';
 import { text } from '../../shared/options/option-types.ts';
@@ -18,14 +20,10 @@ const HELP = `Examples:
   kafka-server-stop --process-role=broker
 
 Stops the nodes that ottla serve, kafka-server-start and ottla cluster started
-on this machine. Waits until they have ended.
+on this machine. Waits until they have ended. ottla stop NAME stops only one.
 
 Usage: kafka-server-stop [--process-role=<broker|controller>] [--node-id=<id>]
 `;
-
-const POLL_MS = 50;
-/** The time limit for a node, which first hands over its partitions. */
-const TIMEOUT_MS = 30_000;
 
 const OPTIONS = { 'process-role': text('', ''), 'node-id': text('', '') };
 
@@ -54,8 +52,18 @@ function stop(node: RunningNode, io: ToolIo): void {
   }
 }
 
-function mayRun(node: RunningNode): boolean {
-  return findProcess(node) !== undefined;
+/** Tells a person what has ended. Kafka's script takes every node on the machine, which may be more than the user has meant. */
+function reportStopped(nodes: readonly RunningNode[], instances: readonly LocalInstance[], io: ToolIo): void {
+  const owners = nodes.map(({ pid, clusterId }) =>
+    instances.find(
+      ({ node, clusters }) => node?.pid === pid || clusters.some(({ spec }) => spec?.clusterId === clusterId),
+    ),
+  );
+  for (const [i, { nodeId, pid }] of nodes.entries()) {
+    const owner = owners[i];
+    io.stderr.write(`Stopped node ${nodeId} (process ${pid})${owner === undefined ? '' : ` of ${titleOf(owner)}`}.\n`);
+  }
+  if (new Set(owners).size > 1) io.stderr.write('ottla stop NAME stops only one of them; ottla ps lists the names.\n');
 }
 
 /** Kafka's script for stopping nodes. It prints Kafka's text when no node runs. */
@@ -79,18 +87,14 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
     io.stdout.write('No kafka server to stop\n');
     return 1;
   }
+  const instances = keepInstances(io.env);
   for (const node of nodes) stop(node, io);
-  const deadlineMs = io.clock.monotonicMs() + TIMEOUT_MS;
-  while (nodes.some(mayRun)) {
-    if (io.clock.monotonicMs() > deadlineMs) {
-      const pids = nodes.filter(mayRun).map(({ pid }) => pid);
-      io.stderr.write(`kafka-server-stop: still running after ${TIMEOUT_MS / 1000} s: process ${pids.join(', ')}\n`);
-      return 1;
-    }
-    await sleep(io.clock, POLL_MS);
+  const pids = (await awaitEnd(nodes, io)).map(({ pid }) => pid);
+  if (pids.length > 0) {
+    io.stderr.write(`kafka-server-stop: still running after ${STOP_TIMEOUT_MS / 1000} s: process ${pids.join(', ')}\n`);
+    return 1;
   }
-  if (io.terminal.stderr)
-    for (const { nodeId: id, pid } of nodes) io.stderr.write(`Stopped node ${id} (process ${pid}).\n`);
+  if (io.terminal.stderr) reportStopped(nodes, instances, io);
   return 0;
 }
 

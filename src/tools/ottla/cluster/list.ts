@@ -2,7 +2,9 @@ import type { ClusterEnvironment } from '../../../cluster/cluster.ts';
 import { holderOf, knownClusters } from '../../../cluster/known-clusters.ts';
 import type { PortError } from '../../../cluster/layout.ts';
 import { absentNodeAt } from '../../shared/local-nodes/absent-nodes.ts';
-import { clusterFolderOf, nodeOnPort, startedNodes } from '../../shared/local-nodes/running-nodes.ts';
+import { realFolder } from '../../shared/local-nodes/instance-records.ts';
+import { localInstances } from '../../shared/local-nodes/instances.ts';
+import { clusterFolderOf, nodeOnPort } from '../../shared/local-nodes/running-nodes.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import type { VerbContext } from './command.ts';
 
@@ -22,7 +24,13 @@ export async function list({ io, environment, output }: VerbContext): Promise<nu
     const state = running === 0 ? 'stopped' : running === nodes ? 'running' : `${running} of ${nodes} nodes running`;
     io.stdout.write(`${directory}\n  ${state}, ${bootstrapServers}\n`);
   }
-  if (found.length === 0) io.stdout.write('there is no cluster; start one with: ottla cluster start\n');
+  const listed = found.map(({ directory }) => realFolder(directory));
+  const others = localInstances(io.env).filter(({ directory }) => !listed.includes(directory));
+  const names = others.map(({ name }) => name).join(', ');
+  if (found.length > 0 && others.length > 0 && io.terminal.stdout) io.stdout.write(`ottla ps also lists: ${names}\n`);
+  if (found.length === 0 && others.length > 0)
+    io.stdout.write(`there is no cluster in your data folder; ottla ps lists: ${names}\n`);
+  else if (found.length === 0) io.stdout.write('there is no cluster; start one with: ottla cluster start\n');
   return 0;
 }
 
@@ -30,11 +38,11 @@ export async function list({ io, environment, output }: VerbContext): Promise<nu
 function brokerOn(port: number, io: ToolIo): string | undefined {
   const holder = nodeOnPort(port, io.env);
   if (holder === undefined) return undefined;
-  const { pid, nodeId, dataDir = '' } = holder;
+  const { pid, dataDir = '' } = holder;
   const directory = clusterFolderOf(dataDir);
   if (directory !== undefined) return `the cluster in ${directory}; stop that one`;
-  const isOnlyOne = startedNodes(io.env).every((node) => node.pid === pid || node.nodeId !== nodeId);
-  return `ottla serve (process ${pid}); stop it with Ctrl-C${isOnlyOne ? ` or "kafka-server-stop --node-id=${nodeId}"` : ''}`;
+  const { name } = localInstances(io.env).find(({ node }) => node?.pid === pid) ?? {};
+  return `ottla serve (process ${pid}); stop it with "ottla stop${name === undefined ? '' : ` ${name}`}"`;
 }
 
 /**

@@ -18,6 +18,8 @@ import type { StartOptions } from '../../../node/options/table.ts';
 import { passwordResetText } from '../../../security/setup/choice.ts';
 import { writeStartSeed } from '../../shared/control/start-seed.ts';
 import { clusterCommand } from '../../shared/local-nodes/absent-nodes.ts';
+import { printLogs, ShownLog } from '../../shared/local-nodes/follow-logs.ts';
+import { keepInstances } from '../../shared/local-nodes/kept-instances.ts';
 import { noteSeeding } from '../../shared/local-nodes/seeding-note.ts';
 import type { StartFlags } from '../../shared/options/start-options.ts';
 import { readStartValues } from '../../shared/options/start-values.ts';
@@ -79,6 +81,7 @@ async function findOrCreate(
   } finally {
     endSeeding?.();
   }
+  keepInstances(io.env, [directory]);
   const warnings = runningBefore < cluster.nodes.length ? cluster.startWarnings() : [];
   for (const warning of warnings) io.stderr.write(`ottla cluster: ${warning}\n`);
   const hint = recoveryAdvice(cluster);
@@ -219,28 +222,8 @@ export async function logs(
   id: number,
   options: { lines: number; follow?: boolean },
 ): Promise<number> {
-  const { io } = context;
   const cluster = context.open();
-  const process = cluster.process(id);
-  io.stdout.write(`${process.lastLines(options.lines)}\n`);
-  if (options.follow !== true) return 0;
-  const { fileSystem } = context.environment;
-  const path = cluster.layout.logPath(id);
-  let at = fileSystem.exists(path) ? fileSystem.fileSizeBytes(path) : 0;
-  let stopped = false;
-  io.onInterrupt(() => {
-    stopped = true;
-  });
-  while (!stopped && !io.stdout.closed) {
-    await sleep(io.clock, 200);
-    const size = fileSystem.exists(path) ? fileSystem.fileSizeBytes(path) : 0;
-    if (size <= at) continue;
-    const file = fileSystem.open(path, 'read');
-    const chunk = Buffer.alloc(size - at);
-    at += file.read(chunk, 0, chunk.length, at);
-    file.close();
-    io.stdout.write(chunk);
-  }
+  await printLogs([new ShownLog(cluster.layout.logPath(cluster.node(id).id))], options, context.io);
   return 0;
 }
 

@@ -16,6 +16,7 @@ import { profileNames } from '../../shared/targeting/profile-file.ts';
 import { findTarget, settingsOf } from '../../shared/targeting/target.ts';
 import { targetOptionsAmong } from '../../shared/targeting/words.ts';
 import type { ToolIo } from '../../shared/tool.ts';
+import { instanceNames } from './instance-names.ts';
 
 /** The place of a value on a command line. */
 export interface ValuePlace {
@@ -116,6 +117,8 @@ export async function valuesOf(place: ValuePlace): Promise<readonly string[]> {
   const choices = /^[<{]([\w-]+(?:[|,][\w-]+)+)[>}]$/.exec(argument ?? '')?.[1];
   if (choices !== undefined) return choices.split(/[|,]/);
   if (Object.hasOwn(WORDS_OF, option)) return WORDS_OF[option] ?? [];
+  const names = instanceNames(place);
+  if (names !== undefined) return names;
   const isCreation = subcommand === 'create' || (tool.endsWith('topics') && place.before.includes('--create'));
   switch (option) {
     case '--topic':

@@ -259,7 +259,8 @@ class ComposeProgram {
       );
     this.#verb('ls', 'all projects on this machine').action(() =>
       this.#guard(async () => {
-        const { clusterEnvironment, projectsFolder } = await import('./project.ts');
+        const { projectsFolder } = await import('./project.ts');
+        const { clusterEnvironment } = await import('../../shared/local-nodes/stop-nodes.ts');
         const { list } = await import('./verbs.ts');
         const { dataDir, output } = this.#options();
         const context = { io: this.#io, output, environment: clusterEnvironment(this.#io) };
@@ -313,7 +314,7 @@ class ComposeProgram {
     const io = this.#io;
     const options = this.#options();
     const { projectName, projectDirectory, profile, envFile, output } = options;
-    const environment = projects.clusterEnvironment(io);
+    const environment = (await import('../../shared/local-nodes/stop-nodes.ts')).clusterEnvironment(io);
     const folder = (): string => projects.projectsFolder(options.dataDir, io);
     const common = { io, output, environment, hasLateOptions: Object.keys(this.#late).length > 0 };
     const at = (path: string): string => resolve(io.cwd, path);

@@ -5,7 +5,6 @@ import { Cluster, type ClusterEnvironment } from '../../../cluster/cluster.ts';
 import type { FormerCluster, PlannedCluster, ServiceAddress } from '../../../cluster/compose/planning/plan.ts';
 import type { ComposeFile } from '../../../cluster/compose/project/file.ts';
 import { ClusterError, ClusterLayout, requireDefaultFolder } from '../../../cluster/layout.ts';
-import { ottlaCommand } from '../../../cluster/processes/ottla-command.ts';
 import { launcherServers } from '../../../cluster/security/access.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import { areSameServices, hasSameBroker, plainProjectName } from './first-release.ts';
@@ -49,10 +48,6 @@ export interface ProjectCluster extends FormerCluster {
 /** The folder with the data of all projects. */
 export function projectsFolder(dataDir: string | undefined, io: ToolIo): string {
   return dataDir === undefined ? requireDefaultFolder('compose', io.env) : resolve(io.cwd, dataDir);
-}
-
-export function clusterEnvironment(io: ToolIo): ClusterEnvironment {
-  return { fileSystem: nodeFileSystem, clock: io.clock, random: io.random, command: ottlaCommand() };
 }
 
 /** Finds the clusters in a folder. `isWanted` filters by the name of the cluster's folder. */

@@ -19,6 +19,7 @@ import { withFlags } from '../../../cluster/spec/plan.ts';
 import { unknownPropertyIn } from '../../../configs/unknown-property.ts';
 import { nodeFlagsOf } from '../../../node/options/cluster-plan.ts';
 import type { UserChanges } from '../../../security/setup/user-changes.ts';
+import { keepInstances } from '../../shared/local-nodes/kept-instances.ts';
 import type { StartFlags } from '../../shared/options/start-options.ts';
 import { startedJson } from '../cluster/print.ts';
 import { NODES_TO_STOP } from '../cluster/supervise.ts';
@@ -164,6 +165,10 @@ async function startAll(
   const usersOf = (found: ProjectCluster): UserChanges | undefined =>
     formerUserChanges(found, plan, wholeFile, project.clusters());
   for (const planned of plan.clusters) started.push(await startOne(context, planned, options, isCancelled, usersOf));
+  keepInstances(
+    io.env,
+    started.map(({ found }) => found.directory),
+  );
   if (isCancelled()) return started;
   const grants = options.start === false ? [] : await createGrants(plan, context.file, project.clusters(), isCancelled);
   const topics = await createMissingTopics(plan.topics, plan.configs, project.clusters());

@@ -1,15 +1,12 @@
-import { resolve } from 'node:path';
 import { commandName } from '../../../cluster/processes/command-name.ts';
-import { INTERNAL_LISTENER } from '../../../cluster/spec/server-properties.ts';
 import type { StartedNode } from '../../../node/start-node.ts';
-import { clientFilesIn } from '../../../security/setup/client-settings.ts';
 import {
+  type ClientAccess,
   exportLine,
   otherClientsText,
   protectionJson,
   protectionText,
 } from '../../shared/local-nodes/client-access.ts';
-import { clusterFolderOf, noteRunningNode } from '../../shared/local-nodes/running-nodes.ts';
 import { isAmong } from '../../shared/targeting/local-default.ts';
 import { findTarget } from '../../shared/targeting/target.ts';
 import type { ToolIo } from '../../shared/tool.ts';
@@ -36,29 +33,27 @@ async function firstCommands(bootstrapServers: string, settings: SettingsFile, i
     .join('');
 }
 
-/** Registers the running node. Tools then find it without an address, and kafka-server-stop without a process id. */
-function noteNode({ broker, access }: Pick<StartedNode, 'broker' | 'access'>, io: ToolIo, isStarting = false): void {
-  const { node, clusterId, bootstrapServers: bound } = broker;
-  const { nodeId, roles } = node;
-  const bootstrapServers = bound.replace(/^(?:0\.0\.0\.0|\[::\]):/, 'localhost:');
-  const startedAtMs = io.clock.nowMs();
-  const dataDir = resolve(node.logDirs[0] ?? '');
-  // The nodes of a cluster share the file in the cluster's folder.
-  const directory = access !== undefined ? dataDir : clusterFolderOf(dataDir);
-  const commandConfig = directory && clientFilesIn(directory).commandConfig;
-  const note = { nodeId, roles: [...roles], bootstrapServers, clusterId, startedAtMs, commandConfig };
-  const listeners = node.listeners.filter(({ type }) => type === 'broker');
-  const addresses = listeners.map(broker.addressOf);
-  const internalAddress = addresses.find((_, i) => listeners[i]?.name === INTERNAL_LISTENER);
-  const forget = noteRunningNode(io.env, { ...note, dataDir, addresses, internalAddress, isStarting });
-  process.once('exit', forget);
-}
-
-/** A node that waits for its controllers is not announced, and kafka-server-stop must find it all the same. */
-export function noteStart(broker: StartedNode['broker'], options: ServeOptions, io: ToolIo): void {
-  const { quorumVoters, quorumBootstrapServers } = broker.node;
-  const mayWait = quorumVoters.length + quorumBootstrapServers.length > 0;
-  if (mayWait && options.untilStdinEnds !== true) noteNode({ broker, access: undefined }, io, true);
+/** All that a start prints, as plain data without passwords. The launcher of `--detach` prints it for the broker. */
+export interface Announcement {
+  /** The line of `--output json`. */
+  readonly ready: {
+    readonly event: 'ready';
+    readonly nodeId: number;
+    readonly clusterId: string;
+    readonly bootstrapServers: string;
+    readonly dataDir: string;
+    readonly url?: string | undefined;
+    readonly registryUrl?: string | undefined;
+    readonly pid: number;
+    readonly name?: string | undefined;
+    readonly security?: object | undefined;
+    readonly containers?: object | undefined;
+  };
+  readonly clientAccess?: ClientAccess | undefined;
+  /** The lines about the page, the registry and containers. */
+  readonly details?: string;
+  readonly securityProtocol?: string;
+  readonly wrongAddress?: string | undefined;
 }
 
 async function containersOf(started: StartedNode) {
@@ -75,52 +70,70 @@ async function wrongAddressText({ broker }: StartedNode, io: ToolIo): Promise<st
   return (await new AddressCheck(broker, io.clock).finding('this machine'))?.sentence;
 }
 
-/**
- * Announces on stdout that the broker is ready. Example commands for the user go to stderr. From now on tools find the broker,
- * unless it belongs to the program that started it.
- */
-export async function announce(started: StartedNode, options: ServeOptions, io: ToolIo): Promise<void> {
-  if (options.untilStdinEnds !== true) noteNode(started, io);
+function httpText({ http }: StartedNode): string {
+  if (http === undefined) return '';
+  const registries = http.registryUrls.map((url) => `ottla: schema registry on ${url}\n`).join('');
+  if (http.url !== undefined) return `ottla: to see what happens, open ${http.url}\n${registries}`;
+  if (http.localUrl === undefined || registries !== '') return registries;
+  return `ottla: schema registry on ${http.localUrl}, only for this machine; --page opens it and the page to all\n`;
+}
+
+export async function announcementOf(started: StartedNode, options: ServeOptions, io: ToolIo): Promise<Announcement> {
   const { broker, http, access } = started;
   const { nodeId, logDirs } = broker.node;
-  const dataDir = logDirs.join(',');
   const { bootstrapServers, clusterId } = broker;
   const acls = broker.node.authorizer !== undefined;
-  const clientAccess = access && { ...access, directory: logDirs[0] ?? '', bootstrapServers, acls };
+  const users = access?.users.map(({ name }) => ({ name, password: '' })) ?? [];
+  const clientAccess = access && { ...access, users, directory: logDirs[0] ?? '', bootstrapServers, acls };
   const containers = options.containers === true ? await containersOf(started) : undefined;
-  if (options.output === 'json') {
-    // A person reads this at a terminal, or in the log of `kafka-server-start -daemon`. A cluster chooses its addresses itself.
-    const isRead = io.terminal.stderr || (options.logTimes === true && options.clusterDir === undefined);
-    const warning = isRead ? await wrongAddressText(started, io) : undefined;
-    if (warning !== undefined) {
-      io.stderr.write(`ottla: ${warning}\n`);
+  // A person reads JSON at a terminal, or in the log of a launched broker. A cluster chooses its addresses itself.
+  const isRead =
+    options.output === 'text' || io.terminal.stderr || (options.logTimes === true && options.clusterDir === undefined);
+  const { url, registryUrls: [registryUrl] = [] } = http ?? {};
+  const ready = { nodeId, clusterId, bootstrapServers, dataDir: logDirs.join(','), url, registryUrl, pid: process.pid };
+  const security = clientAccess && protectionJson(clientAccess);
+  return {
+    ready: { event: 'ready', ...ready, name: options.name, security, containers: containers?.addresses },
+    clientAccess,
+    details: httpText(started) + (containers?.text ?? ''),
+    securityProtocol: broker.firstListener.securityProtocol,
+    wrongAddress: isRead ? await wrongAddressText(started, io) : undefined,
+  };
+}
+
+/** The lines on stdout about a broker that runs. */
+export function readyText({ ready, clientAccess, details = '' }: Announcement, subject: string): string {
+  const protection = clientAccess === undefined ? '' : `ottla: ${protectionText(clientAccess)}\n`;
+  return `ottla: ${subject} on ${ready.bootstrapServers} (data in ${ready.dataDir})\n${protection}${details}`;
+}
+
+/**
+ * Announces on stdout that the broker is ready. Example commands for the user go to stderr.
+ * @param lastLine tells how to stop the broker
+ */
+export async function announce(
+  announcement: Announcement,
+  { output, detach }: ServeOptions,
+  io: ToolIo,
+  lastLine = 'Ctrl-C stops the broker.',
+): Promise<void> {
+  const { ready, clientAccess, securityProtocol = 'PLAINTEXT', wrongAddress } = announcement;
+  if (output === 'json') {
+    if (wrongAddress !== undefined) {
+      io.stderr.write(`ottla: ${wrongAddress}\n`);
       await io.stderr.drained();
     }
-    const { url, registryUrls: [registryUrl] = [] } = http ?? {};
-    const ready = { event: 'ready', nodeId, clusterId, bootstrapServers, dataDir, url, registryUrl, pid: process.pid };
-    io.stdout.write(
-      `${JSON.stringify({ ...ready, security: clientAccess && protectionJson(clientAccess), containers: containers?.addresses })}\n`,
-    );
+    io.stdout.write(`${JSON.stringify(ready)}\n`);
     return;
   }
-  io.stdout.write(`ottla: broker ${nodeId} ready on ${bootstrapServers} (data in ${dataDir})\n`);
-  if (clientAccess !== undefined) io.stdout.write(`ottla: ${protectionText(clientAccess)}\n`);
-  if (http?.url !== undefined) io.stdout.write(`ottla: to see what happens, open ${http.url}\n`);
-  else if (http?.localUrl !== undefined && http.registryUrls.length === 0)
-    io.stdout.write(
-      `ottla: schema registry on ${http.localUrl}, only for this machine; --page opens it and the page to all\n`,
-    );
-  for (const url of http?.registryUrls ?? []) io.stdout.write(`ottla: schema registry on ${url}\n`);
-  if (containers !== undefined) io.stdout.write(containers.text);
-  const wrongAddress = await wrongAddressText(started, io);
+  io.stdout.write(readyText(announcement, `broker ${ready.nodeId} ready`));
   if (wrongAddress !== undefined) {
     await io.stdout.drained();
-    io.stderr.write(`ottla: ${wrongAddress}\n\nCtrl-C stops the broker.\n`);
+    io.stderr.write(`ottla: ${wrongAddress}\n\n${lastLine}\n`);
     return;
   }
-  const { securityProtocol } = broker.firstListener;
   const settings = clientAccess !== undefined ? 'written' : securityProtocol === 'PLAINTEXT' ? 'none' : 'missing';
-  const commands = await firstCommands(bootstrapServers, settings, io);
+  const commands = await firstCommands(ready.bootstrapServers, settings, io);
   const lines =
     clientAccess === undefined
       ? commands
@@ -128,5 +141,5 @@ export async function announce(started: StartedNode, options: ServeOptions, io: 
   const needs = settings === 'missing' ? `, with your settings for ${securityProtocol} in client.properties` : '';
   // The ready lines must be out before stderr continues them.
   await io.stdout.drained();
-  io.stderr.write(`\nIn another terminal${needs}:\n${lines}\nCtrl-C stops the broker.\n`);
+  io.stderr.write(`\n${detach === true ? 'To try it' : 'In another terminal'}${needs}:\n${lines}\n${lastLine}\n`);
 }

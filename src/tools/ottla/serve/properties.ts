@@ -1,31 +1,82 @@
 import { resolve } from 'node:path';
+import { isPipeOrDevice } from '../../../base/system/files/bounded-read.ts';
 import { defaultFolder, NO_HOME_TEXT } from '../../../base/system/files/user-folders.ts';
 import { listOf } from '../../../configs/properties.ts';
+import type { SeedSource } from '../../../control/seeds/source.ts';
 import type { StartOptions } from '../../../node/options/table.ts';
 import { readSettingsFile } from '../../shared/options/command-config.ts';
 import type { StartFlags } from '../../shared/options/start-options.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import { propertiesFromEnvironment } from './environment.ts';
 
-/** The command line of `ottla serve`. */
+/** The command line of `ottla serve`, with all that was read for it. It is plain data, so a launcher can hand it over. */
 export interface ServeOptions extends StartFlags {
   readonly output: 'text' | 'json';
+  readonly name?: string | undefined;
+  readonly detach?: boolean | undefined;
+  /** The file to which stdout and stderr of this process lead. The process keeps it within its limit. */
+  readonly logFile?: string | undefined;
+  /** True in the process that `--detach` or `-daemon` has started. It gets its options on stdin. */
+  readonly launched?: boolean | undefined;
+  /** The content of `--config`, and the seed. A pipe gives them only once, and only to the process that the user has started. */
+  readonly fileProperties?: Readonly<Record<string, string>> | undefined;
+  readonly seedSource?: SeedSource | undefined;
+  /** The data folders of a named broker, unless its options name others. */
+  readonly ownFolders?: string | undefined;
+  /** The port that ottla has chosen for a named broker. */
+  readonly ownPort?: number | undefined;
+  /** True when `--config` is no file that can be read again. */
+  readonly isFilePiped?: boolean | undefined;
 }
 
+/** The options after `--config` was read. Throws TextError. */
+export function withFileProperties(options: ServeOptions, io: ToolIo): ServeOptions {
+  const { configFile, fileProperties } = options;
+  if (configFile === undefined || fileProperties !== undefined) return options;
+  const properties = Object.fromEntries(readSettingsFile(configFile, io));
+  const isFilePiped =
+    /^\/(?:dev\/(?:stdin$|fd\/)|proc\/)/.test(configFile) || isPipeOrDevice(resolve(io.cwd, configFile));
+  return { ...options, fileProperties: properties, isFilePiped };
+}
+
+/** The options with the passwords that were asked for, and with the users of OTTLA_USERS. */
+export function withUsers(options: ServeOptions, { users }: StartOptions): ServeOptions {
+  return users === undefined
+    ? options
+    : { ...options, users: users.map(({ name, password }) => `${name}:${password}`) };
+}
+
+export function checkFolderOptions({ ephemeral, dataDir }: ServeOptions): void {
+  if (ephemeral === true && dataDir !== undefined)
+    throw new RangeError('--ephemeral keeps no data, so it cannot be used with --data-dir');
+}
+
+/** The first data folder that the properties name; undefined for a temporary one. */
+export function firstDataDir(properties: ReadonlyMap<string, string>, io: ToolIo): string | undefined {
+  const [first] = listOf(properties.get('log.dirs') ?? properties.get('log.dir'));
+  return first && resolve(io.cwd, first);
+}
+
+type BrokerOptions = Pick<ServeOptions, 'fileProperties' | 'ownFolders' | 'ownPort'> &
+  Pick<StartOptions, 'configFile' | 'config' | 'ephemeral' | 'dataDir' | 'port' | 'host'>;
+
 export const DEFAULT_HOST = '127.0.0.1';
-const DEFAULT_PORT = 9092;
+export const DEFAULT_PORT = 9092;
 
 /**
  * Collects the broker's properties from the file, the KAFKA_* variables, --override, and --port, --host and --data-dir; later
  * sources win. Throws an error with a readable message when the file cannot be read.
  */
 export function brokerProperties(
-  options: StartOptions,
+  options: BrokerOptions,
   io: ToolIo,
 ): { properties: Map<string, string>; hasListeners: boolean; warnings: string[] } {
   const properties = new Map<string, string>();
+  const { configFile, fileProperties } = options;
   const sources = [
-    options.configFile === undefined ? new Map<string, string>() : readSettingsFile(options.configFile, io),
+    configFile === undefined || fileProperties
+      ? Object.entries(fileProperties ?? {})
+      : readSettingsFile(configFile, io),
     propertiesFromEnvironment(io.env),
     new Map(Object.entries(options.config ?? {})),
   ];
@@ -38,14 +89,14 @@ export function brokerProperties(
     else properties.set('log.dirs', resolve(io.cwd, options.dataDir));
     properties.delete('metadata.log.dir');
   } else if (!properties.has('log.dirs') && !properties.has('log.dir')) {
-    const folder = defaultFolder('broker', io.env);
+    const folder = options.ownFolders ?? defaultFolder('broker', io.env);
     if (folder === undefined) throw new RangeError(NO_HOME_TEXT);
     properties.set('log.dirs', folder);
   }
   const hasListeners = properties.has('listeners');
   if (options.port !== undefined || options.host !== undefined || !hasListeners) {
     const host = options.host ?? DEFAULT_HOST;
-    const address = `${host.includes(':') ? `[${host}]` : host}:${options.port ?? DEFAULT_PORT}`;
+    const address = `${host.includes(':') ? `[${host}]` : host}:${options.ownPort ?? options.port ?? DEFAULT_PORT}`;
     properties.set('listeners', withBrokerAddress(properties, address));
   }
   return {
@@ -56,7 +107,7 @@ export function brokerProperties(
 }
 
 /** `--data-dir` and `--ephemeral` are meant to replace the folders of a file. A folder on the same command line contradicts them. */
-function lostFolders(properties: ReadonlyMap<string, string>, options: StartOptions, io: ToolIo): string[] {
+function lostFolders(properties: ReadonlyMap<string, string>, options: BrokerOptions, io: ToolIo): string[] {
   if (options.ephemeral !== true && options.dataDir === undefined) return [];
   const winner = options.ephemeral === true ? '--ephemeral' : '--data-dir';
   return ['log.dirs', 'log.dir', 'metadata.log.dir'].flatMap((name) => {
@@ -70,7 +121,7 @@ function lostFolders(properties: ReadonlyMap<string, string>, options: StartOpti
 function lostListeners(
   given: ReadonlyMap<string, string>,
   properties: ReadonlyMap<string, string>,
-  { port, config = {} }: StartOptions,
+  { port, config = {} }: BrokerOptions,
 ): string[] {
   const kept = listOf(properties.get('listeners'));
   const lost = listOf(given.get('listeners')).filter((listener) => !kept.includes(listener));

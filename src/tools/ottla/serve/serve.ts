@@ -1,56 +1,25 @@
-import { tmpdir } from 'node:os';
-import { logDate } from '../../../base/java/log-date.ts';
+import { parseObject } from '../../../base/json-object.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import type { Logger } from '../../../base/logger.ts';
-import { FileInUseError } from '../../../base/system/files/file-lock.ts';
-import { TEMPORARY_FOLDER_VARIABLE } from '../../../base/system/files/temporary-folder.ts';
-import { whyPortIsTaken } from '../../../base/system/listen.ts';
 import { acceptStopRequests, stopWithParent } from '../../../base/system/processes/signals.ts';
-import { TextError } from '../../../base/text/decode.ts';
-import { safeLine, safeText } from '../../../base/text/escape.ts';
+import { safeLine } from '../../../base/text/escape.ts';
 import { listOf } from '../../../configs/properties.ts';
-import { type NodeOptions, startNode } from '../../../node/start-node.ts';
+import type { StartOptions } from '../../../node/options/table.ts';
+import { type NodeOptions, type StartedNode, startNode } from '../../../node/start-node.ts';
 import { writeStartSeed } from '../../shared/control/start-seed.ts';
 import { runningNodes } from '../../shared/local-nodes/running-nodes.ts';
 import { noteSeeding } from '../../shared/local-nodes/seeding-note.ts';
 import { readStartValues } from '../../shared/options/start-values.ts';
-import { sayError } from '../../shared/own-error.ts';
-import { systemFailure, systemFailureOf } from '../../shared/system-failure.ts';
 import { ToolExit, type ToolIo } from '../../shared/tool.ts';
-import { announce, noteStart } from './announcement.ts';
+import { failure, report, reportFailure } from './failure.ts';
 import { watchFaultFile } from './fault-file.ts';
 import { nodeOptions } from './node-options.ts';
-import type { ServeOptions } from './properties.ts';
+import { OwnLog } from './own-log.ts';
+import { checkFolderOptions, type ServeOptions, withFileProperties, withUsers } from './properties.ts';
+import { Registration } from './registration.ts';
 
 /** Opening stdin takes 2 ms, so it waits until most brokers are ready. */
 const USUAL_START_MS = 100;
-
-/** Describes an error and its remedy in one line. */
-function failure(error: unknown): string {
-  if (error instanceof TextError) return systemFailureOf(error) ?? error.message;
-  if (!(error instanceof KafkaError) && !(error instanceof RangeError)) {
-    const { code, syscall, path } = error as NodeJS.ErrnoException;
-    // Before a temporary folder is made, the system's folder is searched for abandoned ones.
-    if (syscall === 'mkdtemp' || path === tmpdir()) {
-      const why = systemFailure({ ...(error as NodeJS.ErrnoException), path: tmpdir(), message: String(error) });
-      return `the temporary folder cannot be created (see ${TEMPORARY_FOLDER_VARIABLE}): ${why}`;
-    }
-    if (code !== undefined) return systemFailure(error as NodeJS.ErrnoException);
-    return error instanceof Error ? (error.stack ?? error.message) : String(error);
-  }
-  if ((error.cause as NodeJS.ErrnoException | undefined)?.code === 'EADDRINUSE') {
-    return `${error.message}; a broker may run there already. --port 0 takes any free port`;
-  }
-  if (whyPortIsTaken(error.cause) !== undefined) return `${error.message}; --port 0 takes any free port`;
-  const isInUse = error.cause instanceof FileInUseError;
-  return isInUse ? `${error.message} For another broker use --ephemeral or --data-dir DIR.` : error.message;
-}
-
-function report(message: string, { logTimes }: ServeOptions, io: ToolIo): void {
-  const prefix = logTimes === true ? `[${logDate(io.clock.nowMs())}]` : 'ottla:';
-  // Only a stack or a failure of the start has several lines. The others are indented, so none looks like a new entry.
-  io.stderr.write(`${prefix} ${safeText(message).replaceAll(/\n(?=\S)/g, '\n  ')}\n`);
-}
 
 function brokerLogger(options: ServeOptions, io: ToolIo): Logger {
   return {
@@ -85,11 +54,31 @@ async function warnOfClusterPorts(
 
 /** Runs a broker until it is interrupted. Returns the exit code: 0 after a clean stop, 1 when the broker cannot run. */
 export async function serve(options: ServeOptions, io: ToolIo): Promise<number> {
-  const command = io.calledAs.includes('server-start') ? io.calledAs : 'ottla serve';
-  if (options.ephemeral === true && options.dataDir !== undefined) {
-    sayError(io, command, '--ephemeral keeps no data, so it cannot be used with --data-dir', 'ottla');
+  try {
+    if (options.launched === true) return await runLogged(await handedOver(options, io), io);
+    checkFolderOptions(options);
+    if (options.name === undefined && options.detach !== true) return await runLogged(options, io);
+    const { startOnce } = await import('./start-once.ts');
+    return await startOnce(options, io, runLogged);
+  } catch (error) {
+    if (error instanceof ToolExit) throw error;
+    reportFailure(failure(error), options, io);
     return 1;
   }
+}
+
+/** Reads the options that the launcher sends. They are not on the command line, because they may hold passwords. */
+async function handedOver({ output, logFile }: ServeOptions, io: ToolIo): Promise<ServeOptions> {
+  const { text } = await import('node:stream/consumers');
+  const options = parseObject(await text(io.stdin));
+  if (options === undefined) throw new RangeError('the launcher has ended before it had sent the options');
+  return { ...options, output, logFile, logTimes: true, launched: true };
+}
+
+/** @param onReady is called when tools can find the broker */
+async function runLogged(options: ServeOptions, plainIo: ToolIo, onReady = (): void => {}): Promise<number> {
+  const log = new OwnLog(options, plainIo);
+  const { io } = log;
   const logger = brokerLogger(options, io);
   // A person reads the cause of a failed start first. So the warnings about the settings wait until the broker is open.
   const held: string[] = [];
@@ -100,19 +89,34 @@ export async function serve(options: ServeOptions, io: ToolIo): Promise<number> 
   };
   const warn = (message: string): void => void (isHolding ? held.push(message) : logger.warn(message));
   try {
-    return await runBroker(options, { ...logger, warn }, release, io);
+    return await runBroker(withFileProperties(options, io), { ...logger, warn }, { onOpen: release, onReady }, log);
   } catch (error) {
     if (error instanceof ToolExit) throw error;
-    if (io.terminal.stderr) sayError(io, command, safeText(failure(error)));
-    else report(failure(error), options, io);
+    reportFailure(failure(error), options, io);
     return 1;
   } finally {
     release();
+    log.close();
   }
 }
 
-async function runBroker(options: ServeOptions, logger: Logger, onOpen: () => void, io: ToolIo): Promise<number> {
-  const values = await readStartValues(options, io);
+/** Returns the options of the broker, and those with which it can be started again. May ask for passwords. */
+async function readValues(options: ServeOptions, io: ToolIo): Promise<[StartOptions, ServeOptions]> {
+  const { seed: _, ...withoutSeed } = options;
+  const { seedSource } = options;
+  const values = await readStartValues(seedSource === undefined ? options : withoutSeed, io);
+  return [{ ...values, ...(seedSource && { seed: seedSource }) }, withUsers(options, values)];
+}
+
+async function runBroker(
+  options: ServeOptions,
+  logger: Logger,
+  { onOpen, onReady }: { onOpen(): void; onReady(): void },
+  log: OwnLog,
+): Promise<number> {
+  const { io } = log;
+  const [values, complete] = await readValues(options, io);
+  const registration = new Registration(complete, log);
   const { seed } = values;
   const translated = nodeOptions(values, logger, io);
   if (seed !== undefined && translated.properties.get('process.roles')?.includes('broker') === false)
@@ -146,10 +150,16 @@ async function runBroker(options: ServeOptions, logger: Logger, onOpen: () => vo
   const onOpened: NodeOptions['onOpened'] = (node) => {
     opened = node;
     onOpen();
-    noteStart(node.view, options, io);
+    registration.noteOpen(node.view);
     if (seed !== undefined) endSeeding = noteSeeding(node.clusterId, io.env);
     const { cutsFile: path } = options;
     if (path !== undefined) faults = watchFaultFile(path, io.clock, (nodeIds) => node.cutOffFrom(nodeIds));
+  };
+  const announceReady = async (node: StartedNode): Promise<void> => {
+    // The parent may kill this broker as soon as it is ready.
+    if (options.untilStdinEnds === true) io.keepCompiledCode?.();
+    await registration.announce(node);
+    onReady();
   };
   try {
     const node = await startNode({
@@ -157,14 +167,13 @@ async function runBroker(options: ServeOptions, logger: Logger, onOpen: () => vo
       onFatal: fatal,
       onOpened,
       prepare: seed && ((target) => writeStartSeed('ottla', target, seed, io, finished).then(endSeeding)),
-      announce(ready) {
-        // The parent may kill this broker as soon as it is ready.
-        if (options.untilStdinEnds === true) io.keepCompiledCode?.();
-        return announce(ready, options, io);
-      },
+      ...(options.launched !== true && { announce: announceReady }),
     });
+    // The launcher reads the log up to the ready event, so that comes after the last warning.
+    if (options.launched === true) await io.stderr.drained().then(() => announceReady(node));
     await finished;
     await node.close();
+    if (exitCode === 0) registration.noteStop();
     // A new line is needed, because the terminal shows ^C on the present one.
     if (options.output === 'text') io.stderr.write(`${io.terminal.stderr ? '\n' : ''}ottla: the broker has stopped\n`);
   } catch (error) {

@@ -17,6 +17,8 @@ export interface InstanceRecord {
   readonly name: string;
   /** The real path of a broker's first data folder, or of a cluster's folder. */
   readonly directory: string;
+  /** A cluster's folder as the user has named it, which may be a link. */
+  readonly path?: string;
   /** The note of a broker's last process; undefined for a cluster. */
   readonly node?: RunningNode;
   /** The data that `ottla serve` keeps of a broker's last start. */
@@ -56,21 +58,35 @@ function recordPath(directory: string, env: Environment): string | undefined {
   return folder && join(folder, `${digestOf(directory).slice(0, 16)}.json`);
 }
 
-function readRecord(path: string): InstanceRecord | [] {
+function readRecord(path: string): InstanceRecord[] {
   try {
     const record: Partial<InstanceRecord> = parseObject(readFileSync(path, 'utf8')) ?? {};
     const { name, directory, node } = record;
     const isValid = typeof name === 'string' && INSTANCE_NAME.test(name) && typeof directory === 'string';
-    return isValid && (node === undefined || isNote(node)) ? { ...record, name, directory } : [];
+    return isValid && (node === undefined || isNote(node)) ? [{ ...record, name, directory }] : [];
   } catch {
     // Another process has removed the file just now.
     return [];
   }
 }
 
+/** True when a data folder is one of this cluster. Apache Kafka or a later broker may have formatted the folder anew. */
+export function holdsCluster(dataDir: string, clusterId: string): boolean {
+  try {
+    return readFileSync(join(dataDir, 'meta.properties'), 'latin1').replaceAll('\\', '').includes(`=${clusterId}`);
+  } catch {
+    return false;
+  }
+}
+
 /** True while the folder of a record holds its broker or cluster. A user may have deleted it. */
 export function hasData({ directory, node }: InstanceRecord): boolean {
-  return existsSync(join(directory, node === undefined ? 'cluster.json' : 'meta.properties'));
+  return node === undefined ? existsSync(join(directory, 'cluster.json')) : holdsCluster(directory, node.clusterId);
+}
+
+export function recordOf(directory: string, env: Environment): InstanceRecord | undefined {
+  const path = recordPath(directory, env);
+  return path === undefined ? undefined : readRecord(path).find(hasData);
 }
 
 export function readRecords(env: Environment): InstanceRecord[] {

@@ -38,8 +38,10 @@ export interface LocalInstance {
   readonly url?: string | undefined;
   /** The line that starts it again. */
   readonly startCommand: string;
-  /** A broker's first data folder, or the folder of the first cluster. Only a broker of an old release may have none. */
+  /** The real path of a broker's first data folder, or of the first cluster. Only a broker of an old release may have none. */
   readonly directory: string;
+  /** All its folders, as the user has named them. One may be a link. */
+  readonly dataDirs: readonly string[];
   /** The note of a broker's present or last process. */
   readonly node?: RunningNode | undefined;
   /** Empty for a broker. A compose project may have several; the addresses above are those of the first that runs. */
@@ -47,6 +49,8 @@ export interface LocalInstance {
 }
 
 export interface LocalCluster {
+  /** The folder as the user has named it. The layout has its real path. */
+  readonly path: string;
   readonly layout: ClusterLayout;
   /** Undefined when cluster.json cannot be read. */
   readonly spec: ClusterSpec | undefined;
@@ -93,7 +97,8 @@ interface Candidate extends Omit<LocalInstance, 'name' | 'startCommand'> {
   startCommand(name: string): string;
 }
 
-function brokerIn(directory: string, node: RunningNode | undefined, isRunning: boolean, env: Environment): Candidate {
+function brokerIn(path: string, node: RunningNode | undefined, isRunning: boolean, env: Environment): Candidate {
+  const directory = path && realFolder(path);
   const commandConfig = node === undefined || node.commandConfig !== undefined ? ownClientFile(directory) : undefined;
   const ofFolder = directory === '' ? `broker-${node?.pid}` : nameOfFolder(directory, env);
   return {
@@ -108,6 +113,7 @@ function brokerIn(directory: string, node: RunningNode | undefined, isRunning: b
     url: node?.url,
     startCommand: (name) => `ottla serve --name ${name} --detach`,
     directory,
+    dataDirs: node?.dataDirs ?? (path === '' ? [] : [path]),
     node,
     clusters: [],
   };
@@ -127,25 +133,28 @@ function readable<T, R>(items: Iterable<T>, read: (item: T) => R | []): R[] {
 function brokers(running: readonly RunningNode[], records: readonly InstanceRecord[], env: Environment): Candidate[] {
   const usual = [defaultFolder('broker', env) ?? [], entriesOf(defaultFolder('brokers', env))].flat();
   const all = [
-    ...readable(running, (node) => brokerIn(node.dataDir ? realFolder(node.dataDir) : '', node, true, env)),
+    ...readable(running, (node) => brokerIn(node.dataDir ?? '', node, true, env)),
     ...readable(records, ({ directory, node }) => {
       // The note in the temporary folder is missing when this shell has another TMPDIR, or when the system has cleaned up.
       const isRunning = node !== undefined && stillRuns(node);
-      return node && (isRunning || !node.isEphemeral) ? brokerIn(directory, node, isRunning, env) : [];
+      if (node === undefined || (node.isEphemeral && !isRunning)) return [];
+      // A link on the way to the folder may lead elsewhere by now.
+      const isMoved = realFolder(node.dataDir ?? '') !== directory;
+      return brokerIn(directory, isMoved ? { ...node, dataDirs: [directory] } : node, isRunning, env);
     }),
     ...readable(usual, (folder) =>
-      existsSync(join(folder, 'meta.properties')) ? brokerIn(realFolder(folder), undefined, false, env) : [],
+      existsSync(join(folder, 'meta.properties')) ? brokerIn(folder, undefined, false, env) : [],
     ),
   ];
   return all.filter(({ directory }, i) => directory === '' || all.findIndex((b) => b.directory === directory) === i);
 }
 
-function clusterIn(directory: string): LocalCluster {
+function clusterIn(directory: string, path: string): LocalCluster {
   const layout = new ClusterLayout(directory, nodeFileSystem);
   layout.checkIsOwn();
   const [spec] = readable([layout], () => layout.readSpec());
   const runs = (id: number): boolean => new NodeProcess(id, layout, nodeFileSystem, systemClock).state() !== 'stopped';
-  return { layout, spec, runningIds: layout.nodeIds().filter(runs) };
+  return { path, layout, spec, runningIds: layout.nodeIds().filter(runs) };
 }
 
 function addressesOf({ layout, spec, runningIds }: LocalCluster) {
@@ -184,9 +193,11 @@ function composeStart(base: string, env: Environment): string {
 function clusters(folders: readonly string[], records: readonly InstanceRecord[], env: Environment): Candidate[] {
   const usual = [defaultFolder('cluster', env) ?? [], entriesOf(defaultFolder('compose', env))].flat();
   const recorded = records.filter(({ node }) => node === undefined);
-  const all = new Set([...usual, ...folders, ...recorded.map(({ directory }) => directory)].map(realFolder).sort());
+  const paths = [...usual, ...recorded.flatMap(({ path }) => path ?? []), ...folders];
+  const realPaths = paths.map(realFolder);
+  const all = new Set([...realPaths, ...recorded.map(({ directory }) => directory)].sort());
   const found = readable(all, (directory) => {
-    const cluster = clusterIn(directory);
+    const cluster = clusterIn(directory, paths[realPaths.indexOf(directory)] ?? directory);
     const project = projectOf(cluster);
     return { cluster, project, key: project?.base ?? directory, bornMs: statSync(directory).birthtimeMs };
   });
@@ -211,6 +222,7 @@ function clusters(folders: readonly string[], records: readonly InstanceRecord[]
       ...addressesOf(running ?? cluster),
       startCommand: () => (project ? composeStart(key, env) : clusterStart(key, env)),
       directory: cluster.layout.directory,
+      dataDirs: own.map(({ path }) => path),
       clusters: own,
     };
   });
@@ -228,11 +240,14 @@ function named(candidates: readonly Candidate[]): LocalInstance[] {
     .sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-/** Lists them by name. It reads only a few small files for each, and never throws. The brokers of tests are not among them. */
-export function localInstances(env: Environment): LocalInstance[] {
+/**
+ * Lists them by name. It reads only a few small files for each, and never throws. The brokers of tests are not among them.
+ * @param newClusters the folders of clusters that may have no record yet
+ */
+export function localInstances(env: Environment, newClusters: readonly string[] = []): LocalInstance[] {
   const records = readRecords(env).filter(hasData);
   const alone: RunningNode[] = [];
-  const folders: string[] = [];
+  const folders = [...newClusters];
   for (const node of startedNodes(env)) {
     const folder = node.name === undefined ? clusterFolderOf(node.dataDir ?? '') : undefined;
     if (folder !== undefined && existsSync(join(folder, 'cluster.json'))) folders.push(folder);

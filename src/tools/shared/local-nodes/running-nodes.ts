@@ -33,7 +33,7 @@ export interface RunningNode extends ProcessIdentity {
   readonly addresses?: readonly string[];
   /** The name in `ottla ps` of a broker that belongs to no cluster's folder. Earlier releases wrote none. */
   readonly name?: string | undefined;
-  /** All data folders, when there are several. */
+  /** All data folders, also that of the metadata. */
   readonly dataDirs?: readonly string[] | undefined;
   readonly isEphemeral?: boolean | undefined;
   readonly logPath?: string | undefined;
@@ -178,6 +178,10 @@ function removeStaleNote(path: string): void {
   }
 }
 
+export function noteOfThisProcess(node: Omit<RunningNode, keyof ProcessIdentity | 'network'>): RunningNode {
+  return { ...identifySelf(), ...node, network: networkNamespace() };
+}
+
 /**
  * Writes a note that this process is a node, so that tools find it without an address. Returns a function that removes the note.
  * A failure is ignored: the user can still type the address.
@@ -191,7 +195,7 @@ export function noteRunningNode(
   try {
     makeFolder(folder);
     if (!isPrivateFolder(folder)) return () => {};
-    writeFileSync(path, JSON.stringify({ ...identifySelf(), ...node, network: networkNamespace() }));
+    writeFileSync(path, JSON.stringify(noteOfThisProcess(node)));
     // Only the ids are checked here, because a proof may need another program, and that would slow the start down.
     keptNotes(folder, ({ pid }) => isIdInUse(pid));
   } catch {

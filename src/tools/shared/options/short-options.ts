@@ -4,6 +4,7 @@ import { Command, Option } from 'commander';
 /** The letters are those of kcat and rpk. */
 const LETTERS: Readonly<Record<string, string>> = {
   '--bootstrap-server': '-b',
+  '--detach': '-d',
   '--exit': '-e',
   '--format': '-f',
   '--group': '-g',

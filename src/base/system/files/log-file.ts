@@ -1,0 +1,73 @@
+/** Files with the output of a process. They have a limit: a full one gives its lines to a second file, whose lines are dropped. */
+import { closeSync, fstatSync, openSync, readSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import { StringDecoder } from 'node:string_decoder';
+import { OWNER_ONLY } from './safe-removal.ts';
+
+export const MAX_LOG_BYTES = 4 * 1024 * 1024;
+
+const olderLogOf = (path: string): string => `${path}.older`;
+const sizeOf = (path: string): number => statSync(path, { throwIfNoEntry: false })?.size ?? 0;
+
+/** The bytes of a file from a position on; none when the file is missing. */
+export function readFrom(path: string, position: number): Buffer {
+  if (sizeOf(path) <= position) return Buffer.alloc(0);
+  const descriptor = openSync(path, 'r');
+  try {
+    const bytes = Buffer.allocUnsafe(Math.max(0, fstatSync(descriptor).size - position));
+    return bytes.subarray(0, readSync(descriptor, bytes, 0, bytes.length, position));
+  } finally {
+    closeSync(descriptor);
+  }
+}
+
+/** The position of the part of a log that is still kept. The logs of earlier releases may have any size. */
+const keptFrom = (path: string): number => Math.max(0, sizeOf(path) - 2 * MAX_LOG_BYTES);
+
+/** Empties a full log. It is not renamed, because a process cannot open its stdout again. Never throws. */
+export function limitLog(path: string, maxBytes = MAX_LOG_BYTES): void {
+  try {
+    if (sizeOf(path) <= maxBytes) return;
+    try {
+      writeFileSync(olderLogOf(path), readFrom(path, keptFrom(path)), { mode: OWNER_ONLY });
+    } finally {
+      truncateSync(path);
+    }
+  } catch {
+    // A full disk has no room for the copy. A process does not end for its log.
+  }
+}
+
+/** Opens a log for a new process. There is room for the whole start, so that the launcher finds all of its lines. */
+export function openLog(path: string, mode?: number): number {
+  limitLog(path, 0.75 * MAX_LOG_BYTES);
+  return openSync(path, 'a', mode);
+}
+
+export function removeLog(path: string): void {
+  for (const file of [olderLogOf(path), path]) rmSync(file, { force: true });
+}
+
+/** Reads a log line by line, from its oldest kept line on. */
+export class LogReader {
+  readonly #path: string;
+  readonly #decoder = new StringDecoder();
+  #position: number | undefined;
+  #rest = '';
+
+  constructor(path: string) {
+    this.#path = path;
+  }
+
+  /** The whole lines since the last call, at most the last `count` ones. */
+  read(count = Number.POSITIVE_INFINITY): string[] {
+    const path = this.#path;
+    const isEmptied = this.#position === undefined || sizeOf(path) < this.#position;
+    const older = isEmptied ? [readFrom(olderLogOf(path), this.#position ?? 0)] : [];
+    const position = isEmptied ? keptFrom(path) : (this.#position ?? 0);
+    const bytes = readFrom(path, position);
+    this.#position = position + bytes.length;
+    const lines = (this.#rest + this.#decoder.write(Buffer.concat([...older, bytes]))).split('\n');
+    this.#rest = lines.pop() ?? '';
+    return count === 0 ? [] : lines.slice(-count);
+  }
+}

@@ -1,0 +1,138 @@
+/** The options of a broker's last start. A start by name repeats them, and a second start is compared with them. */
+import { resolve } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { flagOf, type OptionName, optionsTakenBy } from '../../../node/options/table.ts';
+import { digestOf, type InstanceRecord } from '../../shared/local-nodes/instance-records.ts';
+import { withoutSecrets } from '../../shared/process-title.ts';
+import type { ToolIo } from '../../shared/tool.ts';
+import type { Announcement } from './announcement.ts';
+import { propertiesFromEnvironment } from './environment.ts';
+import type { ServeOptions } from './properties.ts';
+
+type Options = Partial<ServeOptions>;
+
+export interface KeptStart {
+  readonly options: Options;
+  /** The folder at which relative paths in the properties start. */
+  readonly cwd: string;
+  /** False when the secrets were left out of `options`. They are kept only for `--name`, `--detach` and `-daemon`. */
+  readonly hasSecrets: boolean;
+  /** The digests of the properties in the file and in the variables. */
+  readonly file: string;
+  readonly variables: string;
+  readonly announcement: Announcement;
+}
+
+/** These options act once, so a start by name does not repeat them. */
+const ONCE: readonly OptionName[] = [
+  ...(['topics', 'seed', 'faults', 'verbose', 'exitWithParent', 'untilStdinEnds', 'logTimes'] as const),
+  ...(['clusterId', 'directoryId', 'initialControllers'] as const),
+];
+/** A named broker keeps its folder and its port in any case. */
+const PLACE: readonly OptionName[] = ['dataDir', 'ephemeral', 'port'];
+
+const OPTIONS = optionsTakenBy('serve');
+const LASTING = OPTIONS.map(([name]) => name).filter((name) => !ONCE.includes(name) && !PLACE.includes(name));
+
+function pick(options: Options, names: readonly (keyof ServeOptions)[]): Options {
+  return Object.fromEntries(names.flatMap((name) => (options[name] === undefined ? [] : [[name, options[name]]])));
+}
+
+function flagsOf(names: readonly OptionName[]): string[] {
+  return OPTIONS.filter(([name]) => names.includes(name)).map(([, option]) => flagOf(option));
+}
+
+const HIDDEN = '*';
+const isSecret = ([name, value]: [string, string]): boolean =>
+  withoutSecrets([`${name}=${value}`])[0] !== `${name}=${value}`;
+const digestOfProperties = (properties: Iterable<[string, string]>): string =>
+  digestOf(JSON.stringify([...properties].filter((entry) => !isSecret(entry)).sort()));
+
+function hidden(properties: Readonly<Record<string, string>>): Record<string, string> {
+  return Object.fromEntries(Object.entries(properties).map((entry) => (isSecret(entry) ? [entry[0], HIDDEN] : entry)));
+}
+
+function keptOptions(options: ServeOptions, hasSecrets: boolean, io: ToolIo): Options {
+  const { configFile, seed, users, config, fileProperties, isFilePiped } = options;
+  const piped = isFilePiped === true ? fileProperties : undefined;
+  return {
+    ...pick(options, [...LASTING, ...ONCE, 'port', 'ephemeral']),
+    ...(configFile !== undefined && { configFile: piped ? '/dev/stdin' : resolve(io.cwd, configFile) }),
+    ...(seed !== undefined && { seed: resolve(io.cwd, seed) }),
+    ...(piped && { fileProperties: hasSecrets ? piped : hidden(piped), isFilePiped }),
+    ...(!hasSecrets && users && { users: users.map((user) => user.replace(/:.*/s, '')) }),
+    ...(!hasSecrets && config && { config: hidden(config) }),
+  };
+}
+
+export function keptStartOf(options: ServeOptions, announcement: Announcement, io: ToolIo): KeptStart {
+  const hasSecrets = options.name !== undefined || options.launched === true;
+  return {
+    options: keptOptions(options, hasSecrets, io),
+    cwd: io.cwd,
+    hasSecrets,
+    file: digestOfProperties(Object.entries(options.fileProperties ?? {})),
+    variables: digestOfProperties(propertiesFromEnvironment(io.env)),
+    announcement,
+  };
+}
+
+export function keptStartIn(record: InstanceRecord | undefined): KeptStart | undefined {
+  const start = record?.start as Partial<KeptStart> | undefined;
+  return start?.options && start.announcement?.ready && typeof start.cwd === 'string'
+    ? (start as KeptStart)
+    : undefined;
+}
+
+/** The options that switch something on, and that a start by name would repeat. OTTLA_USERS replaces the last users. */
+function lastingIn(options: Options, { env }: ToolIo): OptionName[] {
+  return LASTING.filter((name) => name !== 'users' || !env['OTTLA_USERS']).filter(
+    (name) => name !== 'noUsers' && options[name] !== undefined && (options[name] !== false || name === 'page'),
+  );
+}
+
+/** True for a command line that only names its broker, and perhaps its port, topics or seed. */
+export function isRepetition(options: ServeOptions): boolean {
+  return LASTING.every((name) => options[name] === undefined);
+}
+
+/** Adds the options of the last start to a command line that has none. Throws RangeError when one of them was not kept. */
+export function repeated(options: ServeOptions, { options: last, hasSecrets }: KeptStart, io: ToolIo): ServeOptions {
+  const lost = Object.entries({ ...last.fileProperties, ...last.config }).filter(([, value]) => value === HIDDEN);
+  if (!hasSecrets && lost.length > 0)
+    throw new RangeError(
+      `ottla has not kept ${lost[0]?.[0]} of the last start, because it is secret; give all options again`,
+    );
+  return { ...pick(last, [...lastingIn(last, io), 'fileProperties', 'isFilePiped', 'port']), ...options };
+}
+
+/** Tells the user what a start by name takes over from the last one, or what it leaves out. */
+export function remarkOnOptions(given: ServeOptions, { options: last }: KeptStart, io: ToolIo): string | undefined {
+  const missing = lastingIn(last, io).filter(
+    (name) => given[name] === undefined && !(name === 'users' && given.noUsers),
+  );
+  const flags = flagsOf(missing).map((flag) => (flag === '--page' && last.page === false ? '--no-page' : flag));
+  if (flags.length === 0) return undefined;
+  return isRepetition(given)
+    ? `${given.name} starts with the options of its last start: ${flags.join(', ')}`
+    : `${given.name} starts without these options of its last start: ${flags.join(', ')}`;
+}
+
+/** The options in which a command line differs from that of the running broker. The port is not among them. */
+export function differences(options: ServeOptions, start: KeptStart, io: ToolIo): string[] {
+  const now = keptStartOf(options, start.announcement, io);
+  const wanted = keptOptions(options, start.hasSecrets, io);
+  const had = start.options;
+  const isSameUser = (user: string, i: number): boolean =>
+    [had.users?.[i], had.users?.[i]?.replace(/:.*/s, '')].includes(user);
+  const differs = (name: OptionName): boolean => {
+    if (name === 'configFile') return now.file !== start.file;
+    if (name === 'noUsers') return false;
+    if (name === 'users')
+      return wanted.users?.length !== had.users?.length || wanted.users?.every(isSameUser) === false;
+    const valueIn = (of: Options): unknown => (name === 'page' ? of[name] : of[name] || undefined);
+    return !isDeepStrictEqual(valueIn(wanted), valueIn(had));
+  };
+  const names = [...LASTING, ...ONCE.filter((name) => wanted[name] !== undefined)].filter(differs);
+  return [...flagsOf(names), ...(now.variables === start.variables ? [] : ['KAFKA_* variables'])];
+}

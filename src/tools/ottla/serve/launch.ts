@@ -1,0 +1,129 @@
+/** Starts a broker that outlives this process, for `ottla serve --detach` and `kafka-server-start -daemon`. */
+import type { ChildProcess } from 'node:child_process';
+import { closeSync, fstatSync } from 'node:fs';
+import { sleep } from '../../../base/clock.ts';
+import { parseObject } from '../../../base/json-object.ts';
+import { readFrom } from '../../../base/system/files/log-file.ts';
+import { startDetached } from '../../../base/system/processes/detached.ts';
+import type { ProcessIdentity } from '../../../base/system/processes/process-identity.ts';
+import { askToStop } from '../../../base/system/processes/signals.ts';
+import { safeText } from '../../../base/text/escape.ts';
+import { ottlaCommand } from '../../../cluster/processes/ottla-command.ts';
+import { READY_EVENT } from '../../../cluster/processes/ready-event.ts';
+import { startedNodes } from '../../shared/local-nodes/running-nodes.ts';
+import { isSeeding } from '../../shared/local-nodes/seeding-note.ts';
+import { readStartValues } from '../../shared/options/start-values.ts';
+import type { ToolIo } from '../../shared/tool.ts';
+import type { Announcement } from './announcement.ts';
+import { beginLog } from './own-log.ts';
+import { type ServeOptions, withFileProperties, withUsers } from './properties.ts';
+
+const POLL_MS = 10;
+/** Reading the notes of all nodes may need another program, so it is done less often. */
+const NOTES_POLL_MS = 250;
+/** The time for an election. A node that needs longer waits for other nodes. */
+const QUORUM_MS = 3000;
+/** The start of a message in the log; the further lines of a stack have none. */
+const MESSAGE_START = /^(?:\[\d{4}-[\d :,-]+\]|ottla(?: serve)?:) /m;
+
+/** Reads all that only this process can get: the passwords from the terminal, and the files, which may be pipes. */
+export async function readInputs(options: ServeOptions, io: ToolIo): Promise<ServeOptions> {
+  const values = await readStartValues(options, io);
+  return { ...withUsers(withFileProperties(options, io), values), seedSource: values.seed };
+}
+
+/** The process of a broker during its start. */
+export class Launch {
+  readonly #child: ChildProcess;
+  readonly #identity: ProcessIdentity | undefined;
+  readonly #logPath: string;
+  readonly #logStart: number;
+  readonly #io: ToolIo;
+  #ending: string | undefined;
+
+  /** @param options the result of {@link readInputs} */
+  constructor(options: ServeOptions, logPath: string, io: ToolIo) {
+    this.#io = io;
+    this.#logPath = logPath;
+    const { program, args } = ottlaCommand();
+    const output = beginLog(logPath, io);
+    try {
+      this.#logStart = fstatSync(output).size;
+      // The name and the file are only there for people who read the process list.
+      const { name, configFile } = options;
+      const labels = [
+        name === undefined ? [] : ['--name', name],
+        configFile === undefined ? [] : ['--config', configFile],
+      ];
+      const words = ['serve', ...labels.flat(), '--launched', '--output', 'json', '--log-file', logPath];
+      const env = { ...io.env, OTTLA_USERS: undefined };
+      const started = startDetached(program, [...args, ...words], { stdin: 'pipe', output, env });
+      this.#child = started.child;
+      this.#identity = started.identity;
+    } finally {
+      closeSync(output);
+    }
+    this.#child.stdin?.end(JSON.stringify(options));
+    this.#child.once('error', ({ message }) => {
+      this.#ending = `the broker could not be started: ${message}`;
+    });
+    this.#child.once('exit', (code, signal) => {
+      this.#ending = `the broker has ended before it was ready, ${signal === null ? `with exit code ${code}` : `by ${signal}`}`;
+    });
+  }
+
+  get pid(): number | undefined {
+    return this.#child.pid;
+  }
+
+  #lines(): string[] {
+    return readFrom(this.#logPath, this.#logStart).toString().split('\n');
+  }
+
+  /** Other nodes may write to the same log, so the event must have the id of this process. */
+  readyEvent(): Announcement['ready'] | undefined {
+    const events = this.#lines().flatMap((line) => (line.startsWith(READY_EVENT) ? [parseObject(line)] : []));
+    return events.find((event) => event?.['pid'] === this.pid) as Announcement['ready'] | undefined;
+  }
+
+  /** The messages since the start. */
+  messages(): string[] {
+    const text = this.#lines().filter((line) => !line.startsWith(READY_EVENT));
+    return safeText(text.join('\n'))
+      .split(MESSAGE_START)
+      .flatMap((message) => message.trim() || [])
+      .filter((message) => !/^---- .* ----$/.test(message));
+  }
+
+  /** The outcome of a start that has ended. The broker's last message is the cause; those before it are warnings. */
+  failure(): { readonly cause: string; readonly warnings: string[]; readonly exitCode: number } {
+    const warnings = this.messages();
+    const { exitCode } = this.#child;
+    return { cause: (exitCode && warnings.pop()) || (this.#ending ?? ''), warnings, exitCode: exitCode || 1 };
+  }
+
+  /** Waits for the next step of the start, for a limited time. `waiting` is a node that waits for its controllers. */
+  async next(timeoutMs: number): Promise<'ready' | 'ended' | 'waiting' | 'starting'> {
+    const { clock, env } = this.#io;
+    const deadlineMs = clock.monotonicMs() + timeoutMs;
+    let lookAtMs = clock.monotonicMs() + NOTES_POLL_MS;
+    let openAtMs: number | undefined;
+    while (this.#ending === undefined) {
+      if (this.readyEvent() !== undefined) return 'ready';
+      const nowMs = clock.monotonicMs();
+      if (nowMs > deadlineMs) return 'starting';
+      if (openAtMs !== undefined && nowMs > openAtMs + QUORUM_MS) return 'waiting';
+      if (openAtMs === undefined && nowMs > lookAtMs) {
+        lookAtMs = nowMs + NOTES_POLL_MS;
+        const note = startedNodes(env).find(({ pid }) => pid === this.pid);
+        if (note?.isStarting && !isSeeding(note.clusterId, env)) openAtMs = nowMs;
+      }
+      await sleep(clock, POLL_MS);
+    }
+    return 'ended';
+  }
+
+  stop(): void {
+    if (this.#ending === undefined && this.#identity !== undefined) askToStop(this.#identity);
+  }
+}

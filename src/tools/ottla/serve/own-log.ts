@@ -1,0 +1,95 @@
+import { closeSync, writeSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { logDate } from '../../../base/java/log-date.ts';
+import { nodeFileSystem } from '../../../base/system/files/file-system.ts';
+import { limitLog, openLog } from '../../../base/system/files/log-file.ts';
+import { OWNER_ONLY } from '../../../base/system/files/safe-removal.ts';
+import { ioWith } from '../../shared/io-with.ts';
+import type { ToolIo, ToolOutput } from '../../shared/tool.ts';
+import type { ServeOptions } from './properties.ts';
+
+/** The size of a log is checked after so much output, and at the first output after so much time. */
+const CHECK_BYTES = 64 * 1024;
+const CHECK_MS = 1000;
+
+/** A line in a log that is not the broker's. */
+export function markerLine(text: string, io: ToolIo): string {
+  return `[${logDate(io.clock.nowMs())}] ---- ${text} ----\n`;
+}
+
+/** Opens the log of a broker that starts, and returns its descriptor. */
+export function beginLog(path: string, io: ToolIo): number {
+  nodeFileSystem.makeDirectory(dirname(path));
+  const descriptor = openLog(path, OWNER_ONLY);
+  writeSync(descriptor, markerLine('the broker starts', io));
+  return descriptor;
+}
+
+/** Keeps the log of this process within its limit. In the foreground it also writes that log, as a copy of the output. */
+export class OwnLog {
+  /** The streams through which all output of the broker must pass. */
+  readonly io: ToolIo;
+  path: string | undefined;
+  #copy: number | undefined;
+  /** The output before it is known whether it gets a copy. */
+  #early: (string | Uint8Array)[] | undefined = [];
+  #uncheckedBytes = 0;
+  #checkedAtMs = 0;
+
+  constructor({ logFile }: ServeOptions, io: ToolIo) {
+    this.path = logFile;
+    this.io = ioWith(io, { stdout: this.#watched(io.stdout), stderr: this.#watched(io.stderr) });
+  }
+
+  #watched(output: ToolOutput): ToolOutput {
+    return {
+      write: (data) => {
+        this.#onWrite(data);
+        output.write(data);
+      },
+      drained: () => output.drained(),
+      get needsDrain() {
+        return output.needsDrain;
+      },
+      get closed() {
+        return output.closed;
+      },
+    };
+  }
+
+  /** Ends the start: from now on the output is copied to `path`, if there is one. A broker also runs without a log. */
+  copyTo(path: string | undefined): void {
+    const early = this.#early ?? [];
+    this.#early = undefined;
+    if (path === undefined || this.path !== undefined) return;
+    try {
+      this.#copy = beginLog(path, this.io);
+      this.path = path;
+    } catch {
+      return;
+    }
+    for (const data of early) this.#onWrite(data);
+  }
+
+  #onWrite(data: string | Uint8Array): void {
+    this.#early?.push(data);
+    if (this.path === undefined) return;
+    this.#uncheckedBytes += data.length;
+    const nowMs = this.io.clock.monotonicMs();
+    if (this.#uncheckedBytes > CHECK_BYTES || nowMs > this.#checkedAtMs + CHECK_MS) {
+      limitLog(this.path);
+      this.#uncheckedBytes = 0;
+      this.#checkedAtMs = nowMs;
+    }
+    try {
+      if (this.#copy !== undefined) writeSync(this.#copy, Buffer.from(data));
+    } catch {
+      // The disk is full. The user still sees the output.
+    }
+  }
+
+  close(): void {
+    if (this.#copy !== undefined) closeSync(this.#copy);
+    this.#copy = undefined;
+  }
+}

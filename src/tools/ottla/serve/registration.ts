@@ -1,0 +1,124 @@
+import { resolve } from 'node:path';
+import { INTERNAL_LISTENER } from '../../../cluster/spec/server-properties.ts';
+import type { StartedNode } from '../../../node/start-node.ts';
+import { clientFilesIn } from '../../../security/setup/client-settings.ts';
+import { type InstanceRecord, realFolder, recordOf, writeRecord } from '../../shared/local-nodes/instance-records.ts';
+import { nameOfFolder } from '../../shared/local-nodes/instances.ts';
+import { forget, forgetLost, isOwnLog, logOfName } from '../../shared/local-nodes/kept-instances.ts';
+import {
+  clusterFolderOf,
+  noteOfThisProcess,
+  noteRunningNode,
+  type RunningNode,
+} from '../../shared/local-nodes/running-nodes.ts';
+import { announce, announcementOf } from './announcement.ts';
+import { keptStartOf } from './kept-start.ts';
+import { markerLine, type OwnLog } from './own-log.ts';
+import type { ServeOptions } from './properties.ts';
+
+type Broker = StartedNode['broker'];
+
+/**
+ * Makes a node known on this machine. Its note lets tools find it without an address, and kafka-server-stop without a process id.
+ * Its record keeps it in `ottla ps` when it is stopped. A node that belongs to the program that started it has neither.
+ */
+export class Registration {
+  readonly #options: ServeOptions;
+  readonly #log: OwnLog;
+  readonly #isKnown: boolean;
+  /** Undefined for the node of a cluster, which is listed with its cluster. */
+  #record: InstanceRecord | undefined;
+
+  constructor(options: ServeOptions, log: OwnLog) {
+    this.#options = options;
+    this.#log = log;
+    this.#isKnown = options.untilStdinEnds !== true || options.name !== undefined;
+  }
+
+  /** A broker in the foreground whose data is temporary leaves nothing behind, not even after a crash. */
+  get #isRecorded(): boolean {
+    const { ephemeral, launched, name } = this.#options;
+    return this.#record !== undefined && (ephemeral !== true || launched === true || name !== undefined);
+  }
+
+  #noteOf(broker: Broker, more: Partial<RunningNode>, hasAccess = false): RunningNode {
+    const { node, clusterId, bootstrapServers: bound } = broker;
+    const dataDirs = [...new Set([...node.logDirs, node.metadataLogDir].map((folder) => resolve(folder)))];
+    const [dataDir = ''] = dataDirs;
+    // The nodes of a cluster share the file in the cluster's folder.
+    const directory = hasAccess ? dataDir : clusterFolderOf(dataDir);
+    const listeners = node.listeners.filter(({ type }) => type === 'broker');
+    const addresses = listeners.map(broker.addressOf);
+    return noteOfThisProcess({
+      nodeId: node.nodeId,
+      roles: [...node.roles],
+      bootstrapServers: bound.replace(/^(?:0\.0\.0\.0|\[::\]):/, 'localhost:'),
+      clusterId,
+      startedAtMs: this.#log.io.clock.nowMs(),
+      commandConfig: directory && clientFilesIn(directory).commandConfig,
+      dataDir,
+      dataDirs,
+      addresses,
+      internalAddress: addresses.find((_, i) => listeners[i]?.name === INTERNAL_LISTENER),
+      name: this.#record?.name,
+      isEphemeral: this.#options.ephemeral,
+      logPath: this.#log.path,
+      ...more,
+    });
+  }
+
+  #publish(note: RunningNode): void {
+    process.once('exit', noteRunningNode(this.#log.io.env, note));
+  }
+
+  /** Called when the folder and the ports are open. */
+  noteOpen(broker: Broker): void {
+    const { env } = this.#log.io;
+    const { clusterDir, cutsFile, name } = this.#options;
+    const directory = realFolder(resolve(broker.node.logDirs[0] ?? ''));
+    const isAlone = this.#isKnown && clusterDir === undefined && cutsFile === undefined;
+    const former = isAlone ? recordOf(directory, env) : undefined;
+    if (isAlone) this.#record = { ...former, name: name ?? former?.name ?? nameOfFolder(directory, env), directory };
+    const record = this.#isRecorded ? this.#record : undefined;
+    const formerLog = former?.node?.logPath;
+    this.#log.copyTo(record && (isOwnLog(formerLog, env) ? formerLog : logOfName(record.name, env)));
+    if (!this.#isKnown) return;
+    const note = this.#noteOf(broker, { isStarting: true });
+    // The start may still fail, and `ottla purge` must find the new data then.
+    if (record !== undefined && former === undefined) writeRecord({ ...record, node: note }, env);
+    // A node that waits for its controllers is not announced, and it must be possible to stop it all the same.
+    const { quorumVoters, quorumBootstrapServers } = broker.node;
+    if (quorumVoters.length + quorumBootstrapServers.length > 0 || this.#options.seed !== undefined)
+      this.#publish(note);
+  }
+
+  /** Lets tools find the ready broker, and then tells the user. */
+  async announce(started: StartedNode): Promise<void> {
+    const { io } = this.#log;
+    const { broker, http, access } = started;
+    const announcement = await announcementOf(started, { ...this.#options, name: this.#record?.name }, io);
+    const url = http?.url;
+    const registryUrl = http?.registryUrls[0] ?? url ?? http?.localUrl;
+    const node = this.#noteOf(broker, { url, registryUrl, isStarting: false }, access !== undefined);
+    if (this.#record !== undefined)
+      this.#record = { ...this.#record, node, start: keptStartOf(this.#options, announcement, io) };
+    if (this.#record !== undefined && this.#isRecorded) writeRecord(this.#record, io.env);
+    if (this.#isKnown) this.#publish(node);
+    await announce(announcement, this.#options, io);
+    if (this.#isRecorded) forgetLost(io.env);
+  }
+
+  /** Called after a clean stop. */
+  noteStop(): void {
+    const { io } = this.#log;
+    const { launched, ephemeral } = this.#options;
+    if (launched === true) io.stderr.write(markerLine('the broker has stopped', io));
+    if (ephemeral !== true || this.#record === undefined || !this.#isRecorded) return;
+    this.#log.close();
+    try {
+      forget(this.#record, io.env);
+    } catch {
+      // The next start of a broker removes the files.
+    }
+  }
+}

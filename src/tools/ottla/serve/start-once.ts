@@ -1,0 +1,131 @@
+/** `ottla serve` with `--name` or `--detach`. It starts its broker unless that runs already. */
+import { sleep } from '../../../base/clock.ts';
+import { removeLog } from '../../../base/system/files/log-file.ts';
+import { commandName } from '../../../cluster/processes/command-name.ts';
+import { takeLauncherLock } from '../../../cluster/processes/launcher-lock.ts';
+import { ioWith } from '../../shared/io-with.ts';
+import { realFolder, recordOf } from '../../shared/local-nodes/instance-records.ts';
+import { localInstances } from '../../shared/local-nodes/instances.ts';
+import { isOwnLog, logOfName } from '../../shared/local-nodes/kept-instances.ts';
+import type { RunningNode } from '../../shared/local-nodes/running-nodes.ts';
+import { readStartValues } from '../../shared/options/start-values.ts';
+import { EXIT_CODE_OF, type Interrupt, type ToolIo } from '../../shared/tool.ts';
+import { type Announcement, announce, readyText } from './announcement.ts';
+import { report, reportFailure } from './failure.ts';
+import { differences, keptStartIn, remarkOnOptions } from './kept-start.ts';
+import { Launch, readInputs } from './launch.ts';
+import { DEFAULT_PORT, type ServeOptions, withFileProperties, withUsers } from './properties.ts';
+import { planStart, portOf, type StartPlan, withOwnPort } from './start-plan.ts';
+
+const POLL_MS = 100;
+
+type RunInForeground = (options: ServeOptions, io: ToolIo, onReady: () => void) => Promise<number>;
+
+/** The note of the plan's broker, when that is ready. */
+function readyNodeOf({ known }: StartPlan): RunningNode | undefined {
+  return known?.isRunning && !known.node?.isStarting ? known.node : undefined;
+}
+
+async function otherOptions({ options, name, known, last, hasListeners }: StartPlan, io: ToolIo): Promise<string[]> {
+  const { port, users, noUsers, ephemeral } = options;
+  const wantedPort = port ?? (options.name === undefined && !hasListeners ? DEFAULT_PORT : 0);
+  // The users of OTTLA_USERS count, too. A password is not asked for.
+  const ofVariable = users === undefined && !noUsers ? await readStartValues({}, io) : {};
+  return [
+    ...(name === known?.name ? [] : ['--name']),
+    ...(wantedPort === 0 || wantedPort === portOf(known) ? [] : ['--port']),
+    ...(known?.node?.isEphemeral && !ephemeral && options.dataDir !== undefined ? ['--data-dir'] : []),
+    ...(last === undefined ? [] : differences(withUsers(options, ofVariable), last, io)),
+  ];
+}
+
+async function sayRunning(plan: StartPlan, node: RunningNode, io: ToolIo): Promise<number> {
+  const { nodeId, clusterId, bootstrapServers, dataDir = '', url, pid } = node;
+  const { name = plan.name } = plan.known ?? {};
+  const ofNote = { ready: { event: 'ready', nodeId, clusterId, bootstrapServers, dataDir, url, pid, name } } as const;
+  const announcement = plan.last?.announcement.ready.pid === pid ? plan.last.announcement : ofNote;
+  const others = await otherOptions(plan, io);
+  if (plan.options.output === 'json')
+    io.stdout.write(`${JSON.stringify({ ...announcement.ready, wasRunning: true, otherOptions: others })}\n`);
+  else io.stdout.write(readyText(announcement, `the broker ${name} runs already`));
+  await io.stdout.drained();
+  const remedy = `for them to take effect, first run: ${commandName(io.env, io.cwd)} stop ${name}`;
+  if (others.length > 0) io.stderr.write(`ottla: it runs with other options (${others.join(', ')}); ${remedy}\n`);
+  return 0;
+}
+
+async function announceLaunched(launch: Launch, { name, options }: StartPlan, io: ToolIo): Promise<void> {
+  const ready = launch.readyEvent() as Announcement['ready'];
+  const { directory } = localInstances(io.env).find(({ node }) => node?.pid === ready.pid) ?? {};
+  const kept = keptStartIn(recordOf(directory ?? realFolder(ready.dataDir), io.env))?.announcement;
+  const announcement = kept?.ready.pid === ready.pid ? kept : { ready };
+  for (const message of launch.messages()) if (message !== announcement.wrongAddress) report(message, options, io);
+  await io.stderr.drained();
+  const ottla = commandName(io.env, io.cwd);
+  const lastLine = `It runs in the background. "${ottla} stop ${name}" stops it, and "${ottla} logs ${name}" shows its output.`;
+  await announce(announcement, options, io, lastLine);
+}
+
+/** @param replan looks at the brokers again */
+async function detach(plan: StartPlan, options: ServeOptions, replan: () => StartPlan, io: ToolIo): Promise<number> {
+  const formerLog = plan.known?.node?.logPath;
+  const logPath = isOwnLog(formerLog, io.env) ? formerLog : logOfName(plan.name, io.env);
+  if (logPath === undefined) throw new RangeError('this user has no home folder for the log; set HOME');
+  const launch = new Launch({ ...options, name: plan.name }, logPath, io);
+  let interrupt: Interrupt | undefined;
+  const unhook = io.onInterrupt((signal) => {
+    interrupt = signal;
+    launch.stop();
+  }, 'the broker to stop cleanly');
+  const next = () => launch.next(Number.POSITIVE_INFINITY);
+  let state = await next();
+  if (state === 'waiting')
+    io.stderr.write('ottla: the node waits for its controllers; start them, too. Ctrl-C stops it\n');
+  for (; state === 'waiting' || (state === 'ready' && interrupt !== undefined); state = await next())
+    await sleep(io.clock, POLL_MS);
+  unhook();
+  if (state === 'ready') return announceLaunched(launch, plan, io).then(() => 0);
+  // A start without the lock, such as a plain `ottla serve`, may have been faster.
+  const now = replan();
+  const winner = readyNodeOf(now);
+  if (winner !== undefined && interrupt === undefined) return sayRunning(now, winner, io);
+  const { cause, warnings, exitCode } = launch.failure();
+  if (now.known === undefined) removeLog(logPath);
+  if (interrupt !== undefined) return EXIT_CODE_OF[interrupt];
+  // A person reads the cause first, as in the foreground.
+  if (io.terminal.stderr) reportFailure(cause, options, io);
+  for (const warning of warnings) report(warning, options, io);
+  if (!io.terminal.stderr) reportFailure(cause, options, io);
+  return exitCode;
+}
+
+/** Returns the exit code. Throws when the start fails before the broker has begun it. */
+export async function startOnce(line: ServeOptions, io: ToolIo, runInForeground: RunInForeground): Promise<number> {
+  const tie = line.exitWithParent ? '--exit-with-parent' : line.untilStdinEnds ? '--until-stdin-ends' : undefined;
+  if (line.detach === true && tie !== undefined)
+    throw new RangeError(`--detach leaves the broker running, so it cannot be used with ${tie}`);
+  const given = withFileProperties(line, io);
+  const replan = (): StartPlan => planStart(given, io);
+  const first = replan();
+  const running = readyNodeOf(first);
+  if (running !== undefined) return sayRunning(first, running, io);
+  const { users, seedSource } = await readInputs(first.options, io);
+  const release = await takeLauncherLock(first.lockName, io.clock, () => false);
+  try {
+    let plan = replan();
+    for (; plan.known?.isRunning && plan.known.node?.isStarting; plan = replan()) await sleep(io.clock, POLL_MS);
+    const winner = readyNodeOf(plan);
+    if (winner !== undefined) return await sayRunning(plan, winner, io);
+    const remark =
+      given.name !== undefined && plan.last !== undefined ? remarkOnOptions(given, plan.last, io) : undefined;
+    if (remark !== undefined) report(remark, given, io);
+    const options = { ...(await withOwnPort(plan)), ...(users && { users }), seedSource };
+    if (plan.cwd !== io.cwd) process.chdir(plan.cwd);
+    const inFolder = ioWith(io, { cwd: plan.cwd });
+    return await (given.detach === true
+      ? detach(plan, options, replan, inFolder)
+      : runInForeground(options, inFolder, release));
+  } finally {
+    release();
+  }
+}

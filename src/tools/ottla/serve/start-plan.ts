@@ -1,0 +1,159 @@
+/** Finds the broker that a command line with `--name` or `--detach` means: its name, folder, port and options. */
+import { existsSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { defaultFolder, NO_HOME_TEXT } from '../../../base/system/files/user-folders.ts';
+import { safeLine } from '../../../base/text/escape.ts';
+import { portsOf } from '../../../cluster/layout.ts';
+import { isFree } from '../../../cluster/spec/ports.ts';
+import { listOf } from '../../../configs/properties.ts';
+import { ioWith } from '../../shared/io-with.ts';
+import { titleOf } from '../../shared/local-nodes/choose-instance.ts';
+import { digestOf, INSTANCE_NAME, realFolder, recordOf } from '../../shared/local-nodes/instance-records.ts';
+import {
+  DEFAULT_BROKER,
+  DEFAULT_CLUSTER,
+  type LocalInstance,
+  nameOfFolder,
+} from '../../shared/local-nodes/instances.ts';
+import { keepInstances } from '../../shared/local-nodes/kept-instances.ts';
+import type { ToolIo } from '../../shared/tool.ts';
+import { isRepetition, type KeptStart, keptStartIn, repeated } from './kept-start.ts';
+import { brokerProperties, DEFAULT_PORT, firstDataDir, type ServeOptions, withFileProperties } from './properties.ts';
+
+/** Named brokers leave 9092 to the default broker. With 20000 more, for containers, these ports are still not ephemeral ones. */
+const NAMED_PORTS = { first: 10_300, count: 900 };
+/** Windows has no files with these names. */
+const DEVICE_NAME = /^(?:con|prn|aux|nul|com\d|lpt\d)(?:\.|$)/i;
+
+export interface StartPlan {
+  readonly name: string;
+  readonly options: ServeOptions;
+  /** The real path of the first data folder; undefined for a temporary one. */
+  readonly directory: string | undefined;
+  /** The folder at which relative paths in the properties start. */
+  readonly cwd: string;
+  /** The broker as `ottla ps` lists it, and its last start. */
+  readonly known: LocalInstance | undefined;
+  readonly last: KeptStart | undefined;
+  readonly all: readonly LocalInstance[];
+  /** True when the properties decide the port. */
+  readonly hasListeners: boolean;
+  /** The same for all command lines that mean this broker. */
+  readonly lockName: string;
+}
+
+function checkName(name: string): void {
+  const shown = safeLine(JSON.stringify(name));
+  if (!INSTANCE_NAME.test(name)) {
+    const rule = 'use up to 64 letters, digits, dots, - and _, with a letter or digit first and no dot last';
+    throw new RangeError(`${shown} cannot be the name of a broker; ${rule}`);
+  }
+  const isReserved = [DEFAULT_BROKER, DEFAULT_CLUSTER].includes(name.toLowerCase()) && name !== DEFAULT_BROKER;
+  if (isReserved || DEVICE_NAME.test(name)) throw new RangeError(`the name ${shown} is reserved; take another one`);
+}
+
+/** Names that differ only in case would share a folder on macOS and Windows. */
+function brokerNamed(name: string, all: readonly LocalInstance[]): LocalInstance | undefined {
+  checkName(name);
+  const found = all.find((instance) => instance.name.toLowerCase() === name.toLowerCase());
+  if (found === undefined || (found.kind === 'broker' && found.name === name)) return found;
+  throw new RangeError(
+    `${titleOf(found)} has this name already; take another one, or start it with: ${found.startCommand}`,
+  );
+}
+
+function ownFoldersOf(name: string, known: LocalInstance | undefined, io: ToolIo): string | undefined {
+  if (known !== undefined && !known.node?.isEphemeral) return known.dataDirs.join(',');
+  if (name === DEFAULT_BROKER) return undefined;
+  const folder = defaultFolder('brokers', io.env);
+  if (folder === undefined) throw new RangeError(NO_HOME_TEXT);
+  return join(folder, name);
+}
+
+/** A name and a folder belong together for good. Only a name that ottla has made up gives way to one of the user's. */
+function checkFolder(
+  name: string,
+  directory: string | undefined,
+  named: LocalInstance | undefined,
+  inFolder: LocalInstance | undefined,
+  io: ToolIo,
+): void {
+  if (named !== undefined && named !== inFolder && !named.node?.isEphemeral) {
+    const remedy = `take another name, or remove that broker with: ottla purge ${name}`;
+    throw new RangeError(safeLine(`the broker ${name} keeps its data in ${named.directory}; ${remedy}`));
+  }
+  const ofFolder = directory && nameOfFolder(directory, io.env);
+  if (name === DEFAULT_BROKER && ofFolder !== name)
+    throw new RangeError(`the name ${name} is reserved for the broker in the default folder; take another one`);
+  const owner = inFolder?.name ?? ofFolder;
+  const isMadeUp =
+    directory !== undefined && owner === ofFolder && owner?.endsWith(`-${digestOf(directory).slice(0, 4)}`);
+  if (owner !== undefined && owner !== name && !isMadeUp)
+    throw new RangeError(
+      safeLine(`${directory} is the folder of the broker ${owner}; use that name, or another --data-dir`),
+    );
+}
+
+const portIn = (address = ''): number | undefined => Number(/:(\d+)$/.exec(address)?.[1]) || undefined;
+const firstPortIn = (properties: ReadonlyMap<string, string>) => portIn(listOf(properties.get('listeners'))[0]);
+
+/** Throws RangeError for a name that cannot be used, and TextError for a file that cannot be read. */
+export function planStart(given: ServeOptions, io: ToolIo): StartPlan {
+  const all = keepInstances(io.env);
+  const { name } = given;
+  const named = name === undefined ? undefined : brokerNamed(name, all);
+  const lastOf = (instance: LocalInstance | undefined) => instance && keptStartIn(recordOf(instance.directory, io.env));
+  const toRepeat = isRepetition(given) ? lastOf(named) : undefined;
+  const cwd = toRepeat !== undefined && existsSync(toRepeat.cwd) ? toRepeat.cwd : io.cwd;
+  const options = {
+    ...withFileProperties(toRepeat === undefined ? given : repeated(given, toRepeat, io), io),
+    ...(given.dataDir !== undefined && { dataDir: resolve(io.cwd, given.dataDir) }),
+    ownFolders: name === undefined || given.ephemeral === true ? undefined : ownFoldersOf(name, named, io),
+  };
+  const { properties, hasListeners } = brokerProperties(options, ioWith(io, { cwd }));
+  const path = options.ephemeral === true ? undefined : firstDataDir(properties, ioWith(io, { cwd }));
+  const directory = path && realFolder(path);
+  const inFolder = all.find((instance) => instance.kind === 'broker' && instance.directory === directory);
+  if (name !== undefined) checkFolder(name, directory, named, inFolder, io);
+  // An ephemeral broker without a name is known by its port.
+  const port = name === undefined && !directory ? firstPortIn(properties) : undefined;
+  const onPort = all.find((instance) => port !== undefined && instance.node?.isEphemeral && portOf(instance) === port);
+  const known = named ?? inFolder ?? onPort;
+  const madeUp = directory ? nameOfFolder(directory, io.env) : `ephemeral-${io.random.bytes(3).toString('hex')}`;
+  return {
+    name: name ?? known?.name ?? madeUp,
+    options,
+    directory,
+    cwd,
+    known,
+    last: lastOf(known),
+    all,
+    hasListeners,
+    lockName: directory ?? `broker ${name ?? port ?? madeUp}`,
+  };
+}
+
+export function portOf(instance: LocalInstance | undefined): number | undefined {
+  return portIn(instance?.node?.bootstrapServers);
+}
+
+/** The first port of a name. It depends only on the name, so a team has the same address on all its machines. */
+async function firstPortOf(name: string, all: readonly LocalInstance[]): Promise<number> {
+  const ofClusters = all.flatMap(({ clusters }) => clusters.flatMap(({ spec }) => spec?.nodes.flatMap(portsOf) ?? []));
+  const taken = new Set([...all.map(portOf), ...ofClusters]);
+  const offset = Number.parseInt(digestOf(name).slice(0, 8), 16);
+  for (let i = 0; i < NAMED_PORTS.count; i++) {
+    const port = NAMED_PORTS.first + ((offset + i) % NAMED_PORTS.count);
+    if (!taken.has(port) && (await isFree(port))) return port;
+  }
+  return 0;
+}
+
+/** Chooses the port of a named broker whose options name none, or ask for any. It keeps its last one. */
+export async function withOwnPort({ options, known, all, hasListeners }: StartPlan): Promise<ServeOptions> {
+  const { name, port } = options;
+  if (name === undefined || port || (port === undefined && hasListeners)) return options;
+  const last = portOf(known);
+  if (port === 0) return { ...options, ownPort: last !== undefined && (await isFree(last)) ? last : 0 };
+  return { ...options, ownPort: last ?? (name === DEFAULT_BROKER ? DEFAULT_PORT : await firstPortOf(name, all)) };
+}

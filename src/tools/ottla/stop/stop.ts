@@ -1,0 +1,41 @@
+import { safeLine } from '../../../base/text/escape.ts';
+import { ClusterError } from '../../../cluster/layout.ts';
+import { chooseInstances, reportingErrors, titleOf } from '../../shared/local-nodes/choose-instance.ts';
+import type { LocalInstance } from '../../shared/local-nodes/instances.ts';
+import { keepInstances } from '../../shared/local-nodes/kept-instances.ts';
+import { clusterEnvironment, STOP_TIMEOUT_MS, stopBroker } from '../../shared/local-nodes/stop-nodes.ts';
+import type { ToolIo } from '../../shared/tool.ts';
+
+type Output = 'text' | 'json';
+
+async function stopOne(instance: LocalInstance, output: Output, io: ToolIo): Promise<void> {
+  const { name, kind, isRunning, node, clusters, startCommand } = instance;
+  const title = titleOf(instance);
+  if (!(await stopBroker(instance, io)))
+    throw new ClusterError(`${title} did not stop within ${STOP_TIMEOUT_MS / 1000} s and was killed`);
+  for (const { layout, runningIds } of clusters) {
+    if (runningIds.length === 0) continue;
+    const { Cluster } = await import('../../../cluster/cluster.ts');
+    await Cluster.open(layout.directory, clusterEnvironment(io)).stop();
+  }
+  const next = node?.isEphemeral ? 'it was ephemeral, so its data is gone' : `to start it again: ${startCommand}`;
+  const text = isRunning ? `stopped ${title}; ${next}` : `${title} was not running`;
+  const event = { event: 'stopped', name, kind, wasRunning: isRunning };
+  io.stdout.write(`${output === 'json' ? JSON.stringify(event) : safeLine(text)}\n`);
+}
+
+export function stop(names: readonly string[], output: Output, io: ToolIo): Promise<number> {
+  return reportingErrors('ottla stop', io, async () => {
+    const all = keepInstances(io.env);
+    const candidates = all.filter(({ isRunning }) => isRunning);
+    const chosen = await chooseInstances({ names, all, candidates, question: 'Which one shall stop?', output }, io);
+    if (chosen.length === 0) {
+      const event = { event: 'stopped', name: null, kind: null, wasRunning: false };
+      io.stdout.write(`${output === 'json' ? JSON.stringify(event) : 'no broker, cluster or compose project runs'}\n`);
+    }
+    let exitCode = 0;
+    for (const instance of chosen)
+      exitCode = (await reportingErrors('ottla stop', io, () => stopOne(instance, output, io))) || exitCode;
+    return exitCode;
+  });
+}
