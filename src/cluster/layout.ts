@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { type JsonObject, parseObject } from '../base/json-object.ts';
 import { type ErrorCause, KafkaError } from '../base/kafka-error.ts';
 import { FileInUseError } from '../base/system/files/file-lock.ts';
 import type { FileSystem } from '../base/system/files/file-system.ts';
@@ -314,6 +315,12 @@ export class ClusterLayout {
   hasComposeNotes(): boolean {
     const path = this.composeNotesPath;
     return this.fileSystem.exists(path) && /^\{"keepsData":/.test(this.fileSystem.readFile(path).toString());
+  }
+
+  /** The content of compose.json; undefined for a cluster that belongs to no project. */
+  readComposeNotes(): JsonObject | undefined {
+    if (!this.hasComposeNotes()) return undefined;
+    return parseObject(this.fileSystem.readFile(this.composeNotesPath).toString()) ?? {};
   }
 
   writeSpec(spec: ClusterSpec): void {

@@ -1,7 +1,9 @@
 /** Runs before each test file. */
+import { rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers';
+import { threadId } from 'node:worker_threads';
 import { afterAll, afterEach } from 'vitest';
 import { systemClock } from '../../src/base/clock.ts';
 import { ownTimeClock } from '../support/own-time.ts';
@@ -25,6 +27,11 @@ if (process.env['NODE_EXTRA_CA_CERTS'] !== undefined) {
 for (const name of ['OTTLA_PROFILE', 'OTTLA_BOOTSTRAP_SERVERS', 'OTTLA_COMMAND_CONFIG', 'OTTLA_URL'])
   delete process.env[name];
 process.env['XDG_CONFIG_HOME'] = join(tmpdir(), 'ottla-tests-without-profiles');
+
+// A broker leaves a record and a log in the user's data folder. Those of tests must not get into the developer's `ottla ps`.
+const dataHome = join(tmpdir(), `ottla-tests-data-${process.pid}-${threadId}`);
+process.env['XDG_DATA_HOME'] = dataHome;
+afterAll(() => rmSync(dataHome, { recursive: true, force: true, maxRetries: 5 }));
 
 // The next file runs in the same process, and must not inherit variables.
 const variables = { ...process.env };

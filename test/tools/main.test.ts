@@ -85,7 +85,8 @@ test.each([
   ['start', 'serve'],
   ['-L', 'topics'],
   ['create', 'topics create NAME'],
-  ['status', 'cluster status'],
+  ['status', 'ps'],
+  ['nodes', 'cluster status'],
 ])('%s, a command of other tools, is answered with %s', async (word, command) => {
   expect((await ottla(word)).stderr).toContain(` Did you mean ${command}?`);
 });

@@ -26,11 +26,13 @@ export async function list({ io, environment, output }: VerbContext): Promise<nu
   }
   const listed = found.map(({ directory }) => realFolder(directory));
   const others = localInstances(io.env).filter(({ directory }) => !listed.includes(directory));
+  // Scripts know the sentence about no cluster. For a person it would be misleading beside the other names.
+  if (found.length === 0 && (others.length === 0 || !io.terminal.stdout))
+    io.stdout.write('there is no cluster; start one with: ottla cluster start\n');
+  await io.stdout.drained();
   const names = others.map(({ name }) => name).join(', ');
-  if (found.length > 0 && others.length > 0 && io.terminal.stdout) io.stdout.write(`ottla ps also lists: ${names}\n`);
-  if (found.length === 0 && others.length > 0)
-    io.stdout.write(`there is no cluster in your data folder; ottla ps lists: ${names}\n`);
-  else if (found.length === 0) io.stdout.write('there is no cluster; start one with: ottla cluster start\n');
+  if (others.length > 0)
+    io.stderr.write(`ottla ps lists single brokers and clusters in other folders, too: ${names}\n`);
   return 0;
 }
 

@@ -1,5 +1,4 @@
-import { existsSync, readFileSync } from 'node:fs';
-import { parseObject } from '../../../base/json-object.ts';
+import { existsSync } from 'node:fs';
 import { ClusterError } from '../../../cluster/layout.ts';
 import { chooseInstances, NONE_TEXT, reportingErrors, titleOf } from '../../shared/local-nodes/choose-instance.ts';
 import { labelledLogs, printLogs, ShownLog } from '../../shared/local-nodes/follow-logs.ts';
@@ -20,8 +19,7 @@ interface NodeLog {
 
 /** The nodes of a compose project are labelled with their services. */
 function logsOfCluster({ layout }: LocalCluster): NodeLog[] {
-  const notes = layout.hasComposeNotes() ? parseObject(readFileSync(layout.composeNotesPath, 'utf8')) : undefined;
-  const services = new Map(Object.entries(notes?.['serviceNames'] ?? {}));
+  const services = new Map(Object.entries(layout.readComposeNotes()?.['serviceNames'] ?? {}));
   return layout
     .nodeIds()
     .sort((a, b) => a - b)

@@ -96,13 +96,15 @@ export function isRepetition(options: ServeOptions): boolean {
   return LASTING.every((name) => options[name] === undefined);
 }
 
-/** Adds the options of the last start to a command line that has none. Throws RangeError when one of them was not kept. */
-export function repeated(options: ServeOptions, { options: last, hasSecrets }: KeptStart, io: ToolIo): ServeOptions {
-  const lost = Object.entries({ ...last.fileProperties, ...last.config }).filter(([, value]) => value === HIDDEN);
-  if (!hasSecrets && lost.length > 0)
-    throw new RangeError(
-      `ottla has not kept ${lost[0]?.[0]} of the last start, because it is secret; give all options again`,
-    );
+/** Throws RangeError when a start would repeat a secret that was not kept. */
+export function checkRepetition(options: ServeOptions, { options: last, hasSecrets }: KeptStart): void {
+  const [lost] = Object.entries({ ...last.fileProperties, ...last.config }).find(([, value]) => value === HIDDEN) ?? [];
+  if (isRepetition(options) && !hasSecrets && lost !== undefined)
+    throw new RangeError(`${lost} of the last start was not kept, because it is secret; give all options again`);
+}
+
+/** Adds the options of the last start to a command line that has none. */
+export function repeated(options: ServeOptions, { options: last }: KeptStart, io: ToolIo): ServeOptions {
   return { ...pick(last, [...lastingIn(last, io), 'fileProperties', 'isFilePiped', 'port']), ...options };
 }
 

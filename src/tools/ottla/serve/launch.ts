@@ -15,7 +15,7 @@ import { isSeeding } from '../../shared/local-nodes/seeding-note.ts';
 import { readStartValues } from '../../shared/options/start-values.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import type { Announcement } from './announcement.ts';
-import { beginLog } from './own-log.ts';
+import { beginLog, MARKER_LINE } from './own-log.ts';
 import { type ServeOptions, withFileProperties, withUsers } from './properties.ts';
 
 const POLL_MS = 10;
@@ -88,11 +88,10 @@ export class Launch {
 
   /** The messages since the start. */
   messages(): string[] {
-    const text = this.#lines().filter((line) => !line.startsWith(READY_EVENT));
+    const text = this.#lines().filter((line) => !line.startsWith(READY_EVENT) && !MARKER_LINE.test(line));
     return safeText(text.join('\n'))
       .split(MESSAGE_START)
-      .flatMap((message) => message.trim() || [])
-      .filter((message) => !/^---- .* ----$/.test(message));
+      .flatMap((message) => message.trim() || []);
   }
 
   /** The outcome of a start that has ended. The broker's last message is the cause; those before it are warnings. */

@@ -12,6 +12,8 @@ import type { ServeOptions } from './properties.ts';
 const CHECK_BYTES = 64 * 1024;
 const CHECK_MS = 1000;
 
+export const MARKER_LINE = /^\[[^\]]+\] ---- .* ----$/;
+
 /** A line in a log that is not the broker's. */
 export function markerLine(text: string, io: ToolIo): string {
   return `[${logDate(io.clock.nowMs())}] ---- ${text} ----\n`;
@@ -38,7 +40,8 @@ export class OwnLog {
 
   constructor({ logFile }: ServeOptions, io: ToolIo) {
     this.path = logFile;
-    this.io = ioWith(io, { stdout: this.#watched(io.stdout), stderr: this.#watched(io.stderr) });
+    const onInterrupt: ToolIo['onInterrupt'] = (run, waitsFor) => io.onInterrupt(run, waitsFor);
+    this.io = ioWith(io, { onInterrupt, stdout: this.#watched(io.stdout), stderr: this.#watched(io.stderr) });
   }
 
   #watched(output: ToolOutput): ToolOutput {

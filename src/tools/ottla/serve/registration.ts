@@ -1,4 +1,5 @@
 import { resolve } from 'node:path';
+import type { Timer } from '../../../base/clock.ts';
 import { INTERNAL_LISTENER } from '../../../cluster/spec/server-properties.ts';
 import type { StartedNode } from '../../../node/start-node.ts';
 import { clientFilesIn } from '../../../security/setup/client-settings.ts';
@@ -16,6 +17,9 @@ import { keptStartOf } from './kept-start.ts';
 import { markerLine, type OwnLog } from './own-log.ts';
 import type { ServeOptions } from './properties.ts';
 
+/** The note is written again after this time, because systems delete temporary files that are a few days old. */
+const RENEWAL_MS = 60 * 60 * 1000;
+
 type Broker = StartedNode['broker'];
 
 /**
@@ -28,6 +32,7 @@ export class Registration {
   readonly #isKnown: boolean;
   /** Undefined for the node of a cluster, which is listed with its cluster. */
   #record: InstanceRecord | undefined;
+  #renewal: Timer | undefined;
 
   constructor(options: ServeOptions, log: OwnLog) {
     this.#options = options;
@@ -68,7 +73,18 @@ export class Registration {
   }
 
   #publish(note: RunningNode): void {
-    process.once('exit', noteRunningNode(this.#log.io.env, note));
+    const { env, clock } = this.#log.io;
+    process.once('exit', noteRunningNode(env, note));
+    const renew = (): void => {
+      noteRunningNode(env, note);
+      this.#renewal = clock.schedule(RENEWAL_MS, renew, true);
+    };
+    this.close();
+    this.#renewal = clock.schedule(RENEWAL_MS, renew, true);
+  }
+
+  close(): void {
+    this.#renewal?.cancel();
   }
 
   /** Called when the folder and the ports are open. */

@@ -180,6 +180,7 @@ async function runBroker(
     if (!(error instanceof KafkaError) || (error.errorName !== 'SHUTDOWN_IN_PROGRESS' && !isStopping)) throw error;
   } finally {
     endSeeding();
+    registration.close();
     unhook();
     endStopRequests();
     faults?.stop();

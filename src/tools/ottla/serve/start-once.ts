@@ -12,7 +12,7 @@ import { readStartValues } from '../../shared/options/start-values.ts';
 import { EXIT_CODE_OF, type Interrupt, type ToolIo } from '../../shared/tool.ts';
 import { type Announcement, announce, readyText } from './announcement.ts';
 import { report, reportFailure } from './failure.ts';
-import { differences, keptStartIn, remarkOnOptions } from './kept-start.ts';
+import { checkRepetition, differences, keptStartIn, remarkOnOptions } from './kept-start.ts';
 import { Launch, readInputs } from './launch.ts';
 import { DEFAULT_PORT, type ServeOptions, withFileProperties, withUsers } from './properties.ts';
 import { planStart, portOf, type StartPlan, withOwnPort } from './start-plan.ts';
@@ -109,6 +109,7 @@ export async function startOnce(line: ServeOptions, io: ToolIo, runInForeground:
   const first = replan();
   const running = readyNodeOf(first);
   if (running !== undefined) return sayRunning(first, running, io);
+  if (given.name !== undefined && first.last !== undefined) checkRepetition(given, first.last);
   const { users, seedSource } = await readInputs(first.options, io);
   const release = await takeLauncherLock(first.lockName, io.clock, () => false);
   try {
@@ -121,7 +122,7 @@ export async function startOnce(line: ServeOptions, io: ToolIo, runInForeground:
     if (remark !== undefined) report(remark, given, io);
     const options = { ...(await withOwnPort(plan)), ...(users && { users }), seedSource };
     if (plan.cwd !== io.cwd) process.chdir(plan.cwd);
-    const inFolder = ioWith(io, { cwd: plan.cwd });
+    const inFolder = plan.cwd === io.cwd ? io : ioWith(io, { cwd: plan.cwd });
     return await (given.detach === true
       ? detach(plan, options, replan, inFolder)
       : runInForeground(options, inFolder, release));

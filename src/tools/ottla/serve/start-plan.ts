@@ -16,6 +16,7 @@ import {
   nameOfFolder,
 } from '../../shared/local-nodes/instances.ts';
 import { keepInstances } from '../../shared/local-nodes/kept-instances.ts';
+import { profileNames } from '../../shared/targeting/profile-file.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import { isRepetition, type KeptStart, keptStartIn, repeated } from './kept-start.ts';
 import { brokerProperties, DEFAULT_PORT, firstDataDir, type ServeOptions, withFileProperties } from './properties.ts';
@@ -53,9 +54,11 @@ function checkName(name: string): void {
 }
 
 /** Names that differ only in case would share a folder on macOS and Windows. */
-function brokerNamed(name: string, all: readonly LocalInstance[]): LocalInstance | undefined {
+function brokerNamed(name: string, all: readonly LocalInstance[], io: ToolIo): LocalInstance | undefined {
   checkName(name);
   const found = all.find((instance) => instance.name.toLowerCase() === name.toLowerCase());
+  if (found === undefined && profileNames(io.env).includes(name))
+    throw new RangeError(`a profile has the name ${name} already; take another one`);
   if (found === undefined || (found.kind === 'broker' && found.name === name)) return found;
   throw new RangeError(
     `${titleOf(found)} has this name already; take another one, or start it with: ${found.startCommand}`,
@@ -101,7 +104,7 @@ const firstPortIn = (properties: ReadonlyMap<string, string>) => portIn(listOf(p
 export function planStart(given: ServeOptions, io: ToolIo): StartPlan {
   const all = keepInstances(io.env);
   const { name } = given;
-  const named = name === undefined ? undefined : brokerNamed(name, all);
+  const named = name === undefined ? undefined : brokerNamed(name, all, io);
   const lastOf = (instance: LocalInstance | undefined) => instance && keptStartIn(recordOf(instance.directory, io.env));
   const toRepeat = isRepetition(given) ? lastOf(named) : undefined;
   const cwd = toRepeat !== undefined && existsSync(toRepeat.cwd) ? toRepeat.cwd : io.cwd;

@@ -1,14 +1,14 @@
 /** The brokers, clusters and compose projects of this user on this machine, each with its name. `ottla ps` prints this list. */
-import { existsSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { systemClock } from '../../../base/clock.ts';
-import { parseObject } from '../../../base/json-object.ts';
 import { nodeFileSystem } from '../../../base/system/files/file-system.ts';
 import { isForeignFile, SECURITY_FILE_NAMES } from '../../../base/system/files/safe-removal.ts';
 import { defaultFolder } from '../../../base/system/files/user-folders.ts';
 import { offeredCommand } from '../../../base/text/offered-command.ts';
 import { ClusterLayout, type ClusterSpec, isBroker, launcherAddress, pageUrlOf } from '../../../cluster/layout.ts';
 import { NodeProcess } from '../../../cluster/processes/node-process.ts';
+import { profileNames } from '../targeting/profile-file.ts';
 import {
   digestOf,
   entriesOf,
@@ -169,8 +169,9 @@ function addressesOf({ layout, spec, runningIds }: LocalCluster) {
 
 /** The project of a compose file's cluster. The further clusters of a project add `.SERVICE` to the folder of its first. */
 function projectOf({ layout }: LocalCluster): { base: string; project: string } | undefined {
-  if (!layout.hasComposeNotes()) return undefined;
-  const { project } = parseObject(readFileSync(layout.composeNotesPath, 'utf8')) ?? {};
+  const notes = layout.readComposeNotes();
+  if (notes === undefined) return undefined;
+  const { project } = notes;
   const [own = ''] = basename(layout.directory).split('.');
   return { base: join(dirname(layout.directory), own), project: typeof project === 'string' ? project : own };
 }
@@ -205,6 +206,7 @@ function clusters(folders: readonly string[], records: readonly InstanceRecord[]
   const firsts = found
     .filter((one) => found.find(({ key }) => key === one.key) === one)
     .sort((a, b) => a.bornMs - b.bornMs);
+  const reserved = [DEFAULT_BROKER, DEFAULT_CLUSTER, ...profileNames(env)];
   return readable(firsts, ({ cluster, project, key }): Candidate => {
     const own = found.filter((other) => other.key === key).map((other) => other.cluster);
     const given = recorded.find(({ directory }) => own.some(({ layout }) => layout.directory === directory))?.name;
@@ -212,10 +214,7 @@ function clusters(folders: readonly string[], records: readonly InstanceRecord[]
     const names = label ? [label, `${label}-${digestOf(key).slice(0, 4)}`] : [nameOfFolder(key, env)];
     const running = own.find(({ runningIds }) => runningIds.length > 0);
     return {
-      names: [
-        given ?? [],
-        names.filter((name) => !project || ![DEFAULT_BROKER, DEFAULT_CLUSTER].includes(name)),
-      ].flat(),
+      names: [given ?? [], names.filter((name) => !project || !reserved.includes(name))].flat(),
       isNamed: given !== undefined,
       kind: project ? 'compose' : 'cluster',
       isRunning: running !== undefined,
