@@ -8,7 +8,7 @@ import { askChoice, canAsk } from '../terminal/terminal.ts';
 import type { ToolIo } from '../tool.ts';
 import type { LocalInstance } from './instances.ts';
 
-export const KIND_TEXT = { broker: 'broker', cluster: 'cluster', compose: 'compose project' } as const;
+const KIND_TEXT = { broker: 'broker', cluster: 'cluster', compose: 'compose project' } as const;
 export const NONE_TEXT = 'there is no broker, cluster or compose project; start one with: ottla serve --detach';
 
 const namesOf = (instances: readonly LocalInstance[]): string => instances.map(({ name }) => name).join(', ');

@@ -2,7 +2,7 @@
 import { sleep } from '../../../base/clock.ts';
 import { nodeFileSystem } from '../../../base/system/files/file-system.ts';
 import { findProcess } from '../../../base/system/processes/process-identity.ts';
-import { askToStop, killProcess } from '../../../base/system/processes/signals.ts';
+import { askToStop, CAN_PAUSE, killProcess, resumeProcess } from '../../../base/system/processes/signals.ts';
 import type { ClusterEnvironment } from '../../../cluster/cluster.ts';
 import { ClusterError } from '../../../cluster/layout.ts';
 import { ottlaCommand } from '../../../cluster/processes/ottla-command.ts';
@@ -34,6 +34,8 @@ export async function stopBroker({ isRunning, node }: LocalInstance, io: ToolIo)
   if (!isBrokerProcess(node))
     throw new ClusterError(`process ${node.pid} is not one of ottla serve, so it is left alone`);
   askToStop(node);
+  // Ctrl-Z may have frozen a broker in the foreground.
+  if (CAN_PAUSE) resumeProcess(node);
   if ((await awaitEnd([node], io)).length === 0 || !isBrokerProcess(node)) return true;
   killProcess(node);
   await awaitEnd([node], io);
