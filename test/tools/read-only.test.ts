@@ -38,6 +38,8 @@ const CHANGES = [
   'groups reset billing --to start -y',
   'groups delete billing',
   'produce orders',
+  'produce',
+  'consume missing -g billing',
   'consume orders -g billing',
   'seed seed.json',
   'clear',

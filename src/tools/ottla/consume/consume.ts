@@ -11,6 +11,7 @@ import { CLOSE_MS } from '../../shared/end-request.ts';
 import { cutRanges, type OffsetRange, wholeRanges } from '../../shared/records/offset-ranges.ts';
 import { openTransactionsText, watchOpenTransactions } from '../../shared/records/open-transactions.ts';
 import {
+  checkWritable,
   chooseTopic,
   failureOf,
   missingPartitionText,
@@ -80,6 +81,7 @@ export async function consume(topics: readonly string[], given: ConsumeOptions, 
   const problem = contradiction(given);
   if (problem !== undefined) throw refusal(COMMAND, problem);
   const { options, properties } = await plan(withGroupOfSetting(given, io), io);
+  if (options.group !== undefined) checkWritable(COMMAND, properties, 'join a group');
   const topicsToRead = topics.length > 0 ? [...new Set(topics)] : [await chooseTopic(COMMAND, properties, io)];
   const printer = await printerOf(options, topicsToRead, io);
   const reading = new Reading(io, printer, {

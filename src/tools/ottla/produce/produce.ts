@@ -13,7 +13,7 @@ import { connectionNews } from '../../shared/connection/connection-news.ts';
 import { reachTarget } from '../../shared/connection/ottla-session.ts';
 import { sayError } from '../../shared/own-error.ts';
 import { allowLargeBatches } from '../../shared/records/large-batches.ts';
-import { chooseTopic, failureOf, refusal } from '../../shared/records/topic-client.ts';
+import { checkWritable, chooseTopic, failureOf, refusal } from '../../shared/records/topic-client.ts';
 import { TypedLines } from '../../shared/records/typed-lines.ts';
 import type { TargetOptions } from '../../shared/targeting/words.ts';
 import { NO_PROGRESS, type Progress, startProgress } from '../../shared/terminal/progress.ts';
@@ -73,6 +73,7 @@ export async function produce(given: string | undefined, options: ProduceOptions
     io.stderr.write(`${COMMAND}: a header is named ${safeLine(name)}; to end its name at the colon, write = there\n`);
   const opened = await reachTarget(COMMAND, options, io, { uses: ['producer'], changesData: true });
   const properties = opened.settings;
+  checkWritable(COMMAND, properties, 'send records');
   const topic = given ?? (options.input === 'json' ? undefined : await chooseTopic(COMMAND, properties, io));
   const isTyped = io.terminal.stdin && io.terminal.stdout;
   const progress = io.terminal.stdin ? NO_PROGRESS : startProgress(io, { what: 'Sent', unit: 'records' });

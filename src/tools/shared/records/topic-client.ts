@@ -6,6 +6,7 @@ import { describeTopics } from '../../../client/admin/topics/describe-topics.ts'
 import { listTopics } from '../../../client/admin/topics/list-topics.ts';
 import { createTopics } from '../../../client/admin/topics/topic-changes.ts';
 import { KafkaClient } from '../../../client/index.ts';
+import { READ_ONLY_SETTING, readOnlyError } from '../../../client/read-only.ts';
 import type { Properties } from '../../../configs/properties.ts';
 import { errorOf, isRetriable, PeerError } from '../../../network/errors.ts';
 import { addressIn } from '../../../security/client-settings/addresses.ts';
@@ -30,6 +31,12 @@ export function refusal(command: string, sentence: string): ToolExit {
 export function failureOf(command: string, error: unknown): ToolExit {
   if (error instanceof ToolExit) return error;
   return refusal(command, systemFailureOf(error) ?? messageOf(error));
+}
+
+/** Ends a change through a read-only profile, before the command asks for a topic or waits for one. Throws ToolExit. */
+export function checkWritable(command: string, properties: Properties, change: string): void {
+  const profile = properties.get(READ_ONLY_SETTING);
+  if (profile !== undefined) throw failureOf(command, readOnlyError(profile, change));
 }
 
 /** Finds the topic for a command line that names none: the only topic, or the one that the user chooses. Throws ToolExit. */
