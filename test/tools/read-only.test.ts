@@ -143,6 +143,16 @@ test('kafka-console-consumer reads without a group, and creates no topic', async
   expect(await everything()).toEqual(before);
 });
 
+test("kafka-console-consumer does not join the group of a profile's settings, and says so", async () => {
+  const file = bench.file('with-group.properties', 'ottla.read.only=staging\ngroup.id=billing\n');
+  const { stdout, stderr } = await ottla(
+    'kafka-console-consumer --topic orders --from-beginning --max-messages 1',
+    new TestIo(),
+    file,
+  );
+  expect([stdout, stderr]).toEqual(['v0\n', expect.stringContaining('group.id has no effect')]);
+});
+
 test('kafka-console-consumer waits for a topic', async () => {
   const io = new TestIo();
   const reading = ottla('kafka-console-consumer --topic later --from-beginning --max-messages 1', io);

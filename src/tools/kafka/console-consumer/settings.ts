@@ -3,6 +3,7 @@ import { READ_ONLY_SETTING } from '../../../client/read-only.ts';
 import type { Properties } from '../../../configs/properties.ts';
 import { givenProperties, timeoutOf } from '../../shared/console/settings.ts';
 import { clusterNames } from '../../shared/names/cluster-names.ts';
+import { warnOfFile } from '../../shared/options/command-config.ts';
 import type { CommandLine } from '../../shared/options/command-line.ts';
 import { ToolExit, type ToolIo } from '../../shared/tool.ts';
 import type { CONSOLE_CONSUMER_OPTIONS } from './options.ts';
@@ -59,6 +60,8 @@ function setOffsetReset(line: ConsumerLine, properties: Properties): void {
 
 function consumerProperties(line: ConsumerLine, io: ToolIo): Properties {
   const properties = givenProperties(line, io, 'consumer.config');
+  if (properties.has(READ_ONLY_SETTING) && !line.has('group') && properties.delete('group.id'))
+    warnOfFile(io, 'group.id has no effect, because a read-only profile joins no group');
   const groupId = properties.get('group.id');
   if (groupId !== undefined && line.has('partition'))
     line.refuse('Options group and partition cannot be specified together.');
