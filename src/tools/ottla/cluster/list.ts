@@ -1,3 +1,4 @@
+import { homeFolder } from '../../../base/system/files/user-folders.ts';
 import type { ClusterEnvironment } from '../../../cluster/cluster.ts';
 import { holderOf, knownClusters } from '../../../cluster/known-clusters.ts';
 import type { PortError } from '../../../cluster/layout.ts';
@@ -31,7 +32,7 @@ export async function list({ io, environment, output }: VerbContext): Promise<nu
     io.stdout.write('there is no cluster; start one with: ottla cluster start\n');
   await io.stdout.drained();
   const names = others.map(({ name }) => name).join(', ');
-  if (others.length > 0)
+  if (others.length > 0 && (io.terminal.stderr || (found.length === 0 && homeFolder(io.env) !== undefined)))
     io.stderr.write(`ottla ps lists single brokers and clusters in other folders, too: ${names}\n`);
   return 0;
 }
@@ -40,11 +41,11 @@ export async function list({ io, environment, output }: VerbContext): Promise<nu
 function brokerOn(port: number, io: ToolIo): string | undefined {
   const holder = nodeOnPort(port, io.env);
   if (holder === undefined) return undefined;
-  const { pid, dataDir = '' } = holder;
+  const { pid, isDetached, dataDir = '' } = holder;
   const directory = clusterFolderOf(dataDir);
   if (directory !== undefined) return `the cluster in ${directory}; stop that one`;
   const { name } = localInstances(io.env).find(({ node }) => node?.pid === pid) ?? {};
-  return `ottla serve (process ${pid}); stop it with "ottla stop${name === undefined ? '' : ` ${name}`}"`;
+  return `ottla serve (process ${pid}); stop it with ${isDetached ? '' : 'Ctrl-C or '}"ottla stop${name === undefined ? '' : ` ${name}`}"`;
 }
 
 /**

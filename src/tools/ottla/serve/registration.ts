@@ -67,6 +67,7 @@ export class Registration {
       internalAddress: addresses.find((_, i) => listeners[i]?.name === INTERNAL_LISTENER),
       name: this.#record?.name,
       isEphemeral: this.#options.ephemeral,
+      isDetached: this.#options.launched,
       logPath: this.#log.path,
       ...more,
     });

@@ -36,6 +36,7 @@ export interface RunningNode extends ProcessIdentity {
   /** All data folders, also that of the metadata. */
   readonly dataDirs?: readonly string[] | undefined;
   readonly isEphemeral?: boolean | undefined;
+  readonly isDetached?: boolean | undefined;
   readonly logPath?: string | undefined;
   /** The address of the page. */
   readonly url?: string | undefined;

@@ -46,7 +46,6 @@ test('each kind is listed, and is stopped, read and removed by its name', async 
   expect(rows.every(({ sizeBytes }) => sizeBytes > 0)).toBe(true);
   const names = rows.map(({ name }) => name);
   const mine = names[1] ?? '';
-  expect((await user.run('cluster', 'list')).stderr).toContain(`ottla ps lists`);
 
   for (const command of ['stop', 'logs', 'purge']) {
     expect(await user.run(command)).toMatchObject({ code: 1, stderr: expect.stringContaining(names.join(', ')) });
@@ -93,6 +92,7 @@ test('purge leaves the files of the user, the targets of links, and a folder tha
   // The note is gone after a cleaning of the temporary folder, and a shell with another TMPDIR does not see it.
   user.env = { ...user.env, TMPDIR: user.path('precious') };
   expect(await states()).toEqual(['shop running']);
+  expect((await user.run('cluster', 'list')).stderr).toMatch(/^ottla ps lists .*: shop\n$/);
   await user.run('stop');
   symlinkSync(user.path('precious'), user.path('real', 'orders-0'), 'junction');
   writeFileSync(user.path('second', 'notes.txt'), 'mine');
