@@ -8,7 +8,10 @@ declare const BUILD_DIGEST: string;
 /** Runs `ottla` or one of Kafka's tools with the arguments of this process. */
 export async function launch(name: string): Promise<void> {
   const argv = process.argv.slice(2);
-  const use = name === 'ottla' && /^[a-z][a-z\d-]*$/.test(argv[0] ?? '') ? `ottla-${argv[0]}` : name;
+  const command = name === 'ottla' && /^[a-z][a-z\d-]*$/.test(argv[0] ?? '') ? `ottla-${argv[0]}` : name;
+  // The compiled code of a launcher has no broker in it, so it would slow every later broker down.
+  const isLauncher = /serve/.test(command) && argv.some((word) => ['--detach', '-d', '-daemon'].includes(word));
+  const use = isLauncher ? `${command}-detach` : command;
   const { exports, keepCode } = loadBundle(join(__dirname, 'commands-bundle.js'), BUILD_DIGEST, use, require);
   process.exitCode = await (exports as typeof import('./main.ts')).runTool(name, argv, keepCode);
 }

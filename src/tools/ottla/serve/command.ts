@@ -42,5 +42,5 @@ export function runServe(
 
 export const tool: Tool = {
   name: 'serve',
-  run: (argv, io) => runServe(argv, io, async (options) => (await import('./serve.ts')).serve(options, io)),
+  run: (argv, io) => runServe(argv, io, async (options) => (await import('./start.ts')).start(options, io)),
 };

@@ -1,4 +1,3 @@
-import { parseObject } from '../../../base/json-object.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import type { Logger } from '../../../base/logger.ts';
 import { acceptStopRequests, stopWithParent } from '../../../base/system/processes/signals.ts';
@@ -15,7 +14,7 @@ import { failure, report, reportFailure } from './failure.ts';
 import { watchFaultFile } from './fault-file.ts';
 import { nodeOptions } from './node-options.ts';
 import { OwnLog } from './own-log.ts';
-import { checkFolderOptions, type ServeOptions, withFileProperties, withUsers } from './properties.ts';
+import { type ServeOptions, withFileProperties, withUsers } from './properties.ts';
 import { Registration } from './registration.ts';
 
 /** Opening stdin takes 2 ms, so it waits until most brokers are ready. */
@@ -52,31 +51,11 @@ async function warnOfClusterPorts(
   }
 }
 
-/** Runs a broker until it is interrupted. Returns the exit code: 0 after a clean stop, 1 when the broker cannot run. */
-export async function serve(options: ServeOptions, io: ToolIo): Promise<number> {
-  try {
-    if (options.launched === true) return await runLogged(await handedOver(options, io), io);
-    checkFolderOptions(options);
-    if (options.name === undefined && options.detach !== true) return await runLogged(options, io);
-    const { startOnce } = await import('./start-once.ts');
-    return await startOnce(options, io, runLogged);
-  } catch (error) {
-    if (error instanceof ToolExit) throw error;
-    reportFailure(failure(error), options, io);
-    return 1;
-  }
-}
-
-/** Reads the options that the launcher sends. They are not on the command line, because they may hold passwords. */
-async function handedOver({ output, logFile }: ServeOptions, io: ToolIo): Promise<ServeOptions> {
-  const { text } = await import('node:stream/consumers');
-  const options = parseObject(await text(io.stdin));
-  if (options === undefined) throw new RangeError('the launcher has ended before it had sent the options');
-  return { ...options, output, logFile, logTimes: true, launched: true };
-}
-
-/** @param onReady is called when tools can find the broker */
-async function runLogged(options: ServeOptions, plainIo: ToolIo, onReady = (): void => {}): Promise<number> {
+/**
+ * Runs a broker until it is interrupted. Returns the exit code: 0 after a clean stop, 1 when the broker cannot run.
+ * @param onReady is called when tools can find the broker
+ */
+export async function serve(options: ServeOptions, plainIo: ToolIo, onReady = (): void => {}): Promise<number> {
   const log = new OwnLog(options, plainIo);
   const { io } = log;
   const logger = brokerLogger(options, io);

@@ -1,0 +1,32 @@
+import { parseObject } from '../../../base/json-object.ts';
+import { ToolExit, type ToolIo } from '../../shared/tool.ts';
+import { failure, reportFailure } from './failure.ts';
+import { checkFolderOptions, type ServeOptions } from './properties.ts';
+
+/** The code of the broker is loaded late, because the launcher of `--detach` does not need it. */
+async function serve(options: ServeOptions, io: ToolIo, onReady?: () => void): Promise<number> {
+  return (await import('./serve.ts')).serve(options, io, onReady);
+}
+
+/** Chooses the way to start, and returns the exit code. */
+export async function start(options: ServeOptions, io: ToolIo): Promise<number> {
+  try {
+    if (options.launched === true) return await serve(await handedOver(options, io), io);
+    checkFolderOptions(options);
+    if (options.name === undefined && options.detach !== true) return await serve(options, io);
+    const { startOnce } = await import('./start-once.ts');
+    return await startOnce(options, io, serve);
+  } catch (error) {
+    if (error instanceof ToolExit) throw error;
+    reportFailure(failure(error), options, io);
+    return 1;
+  }
+}
+
+/** Reads the options that the launcher sends. They are not on the command line, because they may hold passwords. */
+async function handedOver({ output, logFile }: ServeOptions, io: ToolIo): Promise<ServeOptions> {
+  const { text } = await import('node:stream/consumers');
+  const options = parseObject(await text(io.stdin));
+  if (options === undefined) throw new RangeError('the launcher has ended before it had sent the options');
+  return { ...options, output, logFile, logTimes: true, launched: true };
+}
