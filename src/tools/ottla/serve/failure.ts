@@ -13,6 +13,12 @@ import { systemFailure, systemFailureOf } from '../../shared/system-failure.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import type { ServeOptions } from './properties.ts';
 
+/** True when another process has the folder or the port. */
+export function isInUse(error: unknown): boolean {
+  const cause = error instanceof KafkaError ? error.cause : undefined;
+  return cause instanceof FileInUseError || (cause as NodeJS.ErrnoException | undefined)?.code === 'EADDRINUSE';
+}
+
 /** Describes an error and its remedy in one line. */
 export function failure(error: unknown): string {
   if (error instanceof TextError) return systemFailureOf(error) ?? error.message;
@@ -31,8 +37,8 @@ export function failure(error: unknown): string {
     return `${error.message}; a broker may run there already. --port 0 takes any free port`;
   }
   if (whyPortIsTaken(error.cause) !== undefined) return `${error.message}; --port 0 takes any free port`;
-  const isInUse = error.cause instanceof FileInUseError;
-  return isInUse ? `${error.message} For another broker use --ephemeral or --data-dir DIR.` : error.message;
+  const isLocked = error.cause instanceof FileInUseError;
+  return isLocked ? `${error.message} For another broker use --ephemeral or --data-dir DIR.` : error.message;
 }
 
 export function report(message: string, { logTimes }: ServeOptions, io: ToolIo): void {

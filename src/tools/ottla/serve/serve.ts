@@ -10,7 +10,7 @@ import { runningNodes } from '../../shared/local-nodes/running-nodes.ts';
 import { noteSeeding } from '../../shared/local-nodes/seeding-note.ts';
 import { readStartValues } from '../../shared/options/start-values.ts';
 import { ToolExit, type ToolIo } from '../../shared/tool.ts';
-import { failure, report, reportFailure } from './failure.ts';
+import { failure, isInUse, report, reportFailure } from './failure.ts';
 import { watchFaultFile } from './fault-file.ts';
 import { nodeOptions } from './node-options.ts';
 import { OwnLog } from './own-log.ts';
@@ -72,6 +72,9 @@ export async function serve(options: ServeOptions, plainIo: ToolIo, onReady = ()
   } catch (error) {
     if (error instanceof ToolExit) throw error;
     reportFailure(failure(error), options, io);
+    // The broker in the way may run in the background, where its user has forgotten it.
+    if (io.terminal.stderr && isInUse(error) && runningNodes(io.env).length > 0)
+      io.stderr.write('ottla ps lists the brokers that run here, and ottla stop stops one.\n');
     return 1;
   } finally {
     release();
