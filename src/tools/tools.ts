@@ -68,7 +68,6 @@ const ALIASES: Readonly<Record<string, string>> = {
   'kafka-topic': 'kafka-topics',
   faults: 'fault',
   group: 'groups',
-  profiles: 'profile',
   topic: 'topics',
 };
 

@@ -53,6 +53,7 @@ export class TestIo implements ToolIo {
     return () => {};
   }
 
+  /** A field, because a tool may call it on a copy that `ioWith` has made. */
   readonly onInterrupt = (run: (signal: Interrupt) => void): (() => void) => {
     this.#interrupt = run;
     return () => {

@@ -8,7 +8,9 @@ import { setVariableLine } from '../../../src/base/system/shell-word.ts';
 import { BrokerServer } from '../../../src/broker/broker-server.ts';
 import { createTopics } from '../../../src/client/admin/topics/topic-changes.ts';
 import { type Broker, startBroker } from '../../../src/index.ts';
+import { runNamed } from '../../../src/tools/main.ts';
 import { noteRunningNode } from '../../../src/tools/shared/local-nodes/running-nodes.ts';
+import type { Tool } from '../../../src/tools/shared/tool.ts';
 import { loadTool } from '../../../src/tools/tools.ts';
 import { certified, otherAuthority, serverKey, stores } from '../../broker/tls/harness.ts';
 import { GuardedBroker } from '../../support/guarded-broker.ts';
@@ -143,8 +145,9 @@ describe('a broker with --user, --tls and --acls', () => {
     const { 'bootstrap.servers': _, ...settings } = broker.clientOptions('admin').properties;
     const options = `--num-records 1 --record-size 1 --throughput -1 --command-config ${settingsFile(folder, settings)}`;
     const env = { OTTLA_BOOTSTRAP_SERVERS: broker.bootstrapServers };
-    const { text } = await runLine(`kafka-producer-perf-test --topic orders ${options}`, { env });
-    expect(text).toContain('1 records sent');
+    const tool: Tool = { name: 'test', run: (argv, io) => runNamed('kafka-producer-perf-test', argv, io) };
+    const { stdout } = await runCaptured(tool, `--topic orders ${options}`.split(' '), { env });
+    expect(stdout).toContain('1 records sent');
   });
 });
 

@@ -2,6 +2,7 @@
 import { JoptError } from '../../shared/options/jopt-error.ts';
 import { type TokenizedLine, tokenize } from '../../shared/options/jopt-tokens.ts';
 import { text } from '../../shared/options/option-types.ts';
+import { looksLikeAddress, refusalFor, strayWordIn } from '../../shared/options/stray-words.ts';
 import { TargetError } from '../../shared/targeting/words.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import { ACTIONS, TOPICS_OPTIONS } from './options.ts';
@@ -28,6 +29,9 @@ export function withoutVerb(argv: readonly string[], io: ToolIo): readonly strin
     if (!io.terminal.stderr) return undefined;
     throw new TargetError(`${verb} is no action here; write --${verb} --topic NAME, or use: ottla topics ${verb} NAME`);
   }
+  const address = names.find(looksLikeAddress);
+  if (address !== undefined)
+    throw new TargetError(refusalFor(strayWordIn({ words: argv, leftOver: [address], absentOptions: [] }) ?? ''));
   if (names.length > (verb === 'create' ? 1 : 0)) {
     const takes = verb === 'create' ? 'one name' : 'no name';
     throw new TargetError(`${verb} takes ${takes} here, so nothing was done; ottla topics ${verb} takes several`);

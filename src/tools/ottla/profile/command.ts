@@ -57,6 +57,7 @@ function addAdd(program: Command, io: ToolIo): void {
 
 async function run(argv: readonly string[], io: ToolIo): Promise<number> {
   const program = ottlaProgram(COMMAND, 'Gives names to Kafka clusters, each with its own login.', EXAMPLES, io);
+  program.configureHelp({ ...program.configureHelp(), subcommandTerm: (verb) => verb.name() });
   addAdd(program, io);
   withOutput(
     program.command('list', { isDefault: true }).alias('ls').description('show the profiles, without secrets'),

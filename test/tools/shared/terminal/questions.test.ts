@@ -7,6 +7,7 @@ import { tool as deleteRecords } from '../../../../src/tools/kafka/delete-record
 import { tool as getOffsets } from '../../../../src/tools/kafka/get-offsets/command.ts';
 import { tool as leaderElection } from '../../../../src/tools/kafka/leader-election/command.ts';
 import { tool as topics } from '../../../../src/tools/kafka/topics/command.ts';
+import { runGuarded } from '../../../../src/tools/shared/run-guarded.ts';
 import type { Tool } from '../../../../src/tools/shared/tool.ts';
 import { answerPrompts } from '../../../support/prompts.ts';
 import { ToolBench } from '../../../support/tool-bench.ts';
@@ -191,7 +192,11 @@ describe('at a terminal', () => {
   test('kafka-delete-records asks the same questions when it is called without arguments', async () => {
     person.answers = ['orders', 'all', false];
     const env = { OTTLA_BOOTSTRAP_SERVERS: bench.broker.bootstrapServers };
-    const { stderr } = await runCaptured(deleteRecords, [], { ...atTerminal, env });
+    const { stderr } = await runCaptured(
+      { ...deleteRecords, run: (argv, io) => runGuarded(deleteRecords, argv, io) },
+      [],
+      { ...atTerminal, env },
+    );
     expect(person.asked.map(({ message }) => message)).toEqual([
       'Topic:',
       'Partition:',

@@ -1,0 +1,206 @@
+/** Goal: a profile keeps an address with its login in a private file, shows no secret, and never leads a command to another Kafka. */
+import { appendFileSync, chmodSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { type Broker, startBroker } from '../../../../src/testing/start-broker.ts';
+import { IS_WINDOWS } from '../../../support/system.ts';
+import { twoBrokers, type Variables } from '../../../support/two-brokers.ts';
+
+const PASSWORD = 's3"cr\\et$&';
+const VARIABLE = ['$', '{env:STAGING_PASSWORD}'].join('');
+const { addressOf, machine, file, run } = twoBrokers();
+let guarded: Broker;
+let env: Variables;
+beforeAll(async () => {
+  guarded = await startBroker({ users: { alice: PASSWORD }, topics: ['guarded'] });
+});
+afterAll(() => guarded.close());
+beforeEach(() => {
+  env = machine('left');
+});
+
+const ottla = (line: string, more: Variables = {}) =>
+  run(line.replace('RIGHT', addressOf('right')).replace('GUARDED', guarded.bootstrapServers).split(' '), {
+    env: { ...env, ...more },
+  });
+const pathOf = (name: string): string => join(env['XDG_CONFIG_HOME'] ?? '', 'ottla', 'profiles', `${name}.properties`);
+const failure = (text: string) => ({ code: 1, reached: [], stderr: expect.stringContaining(text) });
+const LOGIN = '-X security.protocol=SASL_PLAINTEXT -X sasl.mechanism=PLAIN';
+const jaas = (password: string): string =>
+  `org.apache.kafka.common.security.plain.PlainLoginModule required username="alice" password="${password}";`;
+
+test('add, use, list and remove', async () => {
+  expect((await ottla('profile')).stdout).toContain('There are no profiles');
+  expect((await ottla('profile add staging -b RIGHT --schema-registry https://registry.example.com')).code).toBe(0);
+  expect((await ottla('topics')).reached).toEqual(['left']);
+  await ottla('profile use staging');
+  expect((await ottla('topics')).reached).toEqual(['right']);
+  expect(JSON.parse((await ottla('profile list --output json')).stdout)).toEqual({
+    current: 'staging',
+    profiles: [
+      {
+        name: 'staging',
+        current: true,
+        bootstrapServers: addressOf('right'),
+        securityProtocol: 'PLAINTEXT',
+        saslMechanism: null,
+        schemaRegistryUrl: 'https://registry.example.com',
+        readOnly: false,
+        file: pathOf('staging'),
+        problem: null,
+      },
+    ],
+  });
+  await ottla('profile use --none');
+  expect((await ottla('topics')).reached).toEqual(['left']);
+  await ottla('profile use staging');
+  expect((await ottla('profile remove staging')).stdout).toContain('No profile is in use');
+  expect((await ottla('topics')).reached).toEqual(['left']);
+});
+
+describe('the login', () => {
+  test('of a file is copied, and no output has the password', async () => {
+    const kcat = file(
+      `metadata.broker.list=${guarded.bootstrapServers}\nsecurity.protocol=sasl_plaintext\nsasl.mechanisms=PLAIN\nsasl.username=alice\nsasl.password=${PASSWORD}\n`,
+    );
+    const added = await ottla(
+      `profile add staging --command-config ${kcat} --schema-registry https://alice:s3@x@registry.example.com/?token=s3`,
+    );
+    rmSync(kcat);
+    const outputs = [
+      added,
+      await ottla('profile list'),
+      await ottla('profile list --output json'),
+      await ottla('doctor --profile staging'),
+    ];
+    expect(outputs.map(({ code }) => code)).toEqual([0, 0, 0, 0]);
+    expect(JSON.stringify(outputs)).not.toMatch(/s3["@\\]|=s3/);
+    expect((await ottla('topics --profile staging')).stdout).toContain('guarded');
+    if (!IS_WINDOWS)
+      expect([pathOf('staging'), dirname(pathOf('staging'))].map((path) => statSync(path).mode & 0o777)).toEqual([
+        0o600, 0o700,
+      ]);
+  });
+
+  test.each([
+    ['librdkafka', ['-X', 'sasl.username=alice', '-X', `sasl.password=${VARIABLE}`]],
+    ['JAAS', ['-X', `sasl.jaas.config=${jaas(VARIABLE)}`]],
+  ])('takes its password from a variable, in the form of %s', async (_, login) => {
+    const add = `profile add staging -b ${guarded.bootstrapServers} ${LOGIN}`.split(' ');
+    expect(await run([...add, ...login], { env: { ...env, STAGING_PASSWORD: PASSWORD } })).toMatchObject({
+      code: 0,
+      stderr: '',
+    });
+    expect(readFileSync(pathOf('staging'), 'utf8')).not.toContain('s3');
+    expect((await ottla('topics --profile staging', { STAGING_PASSWORD: PASSWORD })).stdout).toContain('guarded');
+    expect(await ottla('topics --profile staging')).toMatchObject(failure('STAGING_PASSWORD'));
+  });
+
+  test('of -X wins over that of the file, in another spelling', async () => {
+    const java = file(`sasl.jaas.config=${jaas('wrong')}`);
+    await ottla(`profile add staging -b GUARDED --command-config ${java} ${LOGIN} -X user=alice -X pass=${PASSWORD}`);
+    expect((await ottla('topics --profile staging')).stdout).toContain('guarded');
+  });
+
+  test('of the chosen profile does not go to an address that the user names', async () => {
+    await ottla(`profile add staging -b GUARDED ${LOGIN} -X user=alice -X pass=wrong`);
+    await ottla('profile use staging');
+    expect(await ottla('topics -b RIGHT')).toMatchObject({ code: 0, reached: ['right'] });
+    expect(await ottla('topics --profile staging -b RIGHT')).toMatchObject(failure('only for its own address'));
+  });
+
+  test('keeps the files that it names, from any folder', async () => {
+    const authority = file('', 'ca.pem');
+    await ottla(
+      `profile add staging -b RIGHT -X ssl.truststore.location=${join(basename(dirname(authority)), 'ca.pem')}`,
+    );
+    expect(readFileSync(pathOf('staging'), 'utf8').replaceAll('\\\\', '\\')).toContain(`=${authority}\n`);
+  });
+});
+
+test('no setting makes a read-only profile writable', async () => {
+  await ottla('profile add live -b RIGHT --read-only');
+  for (const line of [
+    'topics delete right',
+    'topics delete right -X ottla.read.only=',
+    'topics --delete --topic right',
+  ])
+    expect(await ottla(`${line} --profile live`), line).toMatchObject({ code: 1 });
+  expect((await ottla('topics --profile live')).stdout).toContain('right');
+});
+
+describe('a profile that cannot be used leads to no other Kafka', () => {
+  beforeEach(async () => {
+    await ottla('profile add staging -b RIGHT');
+    await ottla('profile use staging');
+  });
+
+  test('a misspelt name', async () => {
+    expect(await ottla('topics --profile stagin')).toMatchObject(failure('did you mean staging?'));
+    expect(await ottla('topics', { OTTLA_PROFILE: '../staging' })).toMatchObject(failure('OTTLA_PROFILE is set'));
+  });
+
+  test('a file that is gone', async () => {
+    rmSync(pathOf('staging'));
+    expect(await ottla('topics')).toMatchObject(failure('ottla profile use --none'));
+  });
+
+  test('a misspelt switch', async () => {
+    appendFileSync(pathOf('staging'), 'ottla.readonly=true\n');
+    expect(await ottla('topics')).toMatchObject(failure('did you mean ottla.read.only?'));
+    expect((await ottla('profile list')).stderr).toContain('ottla.readonly');
+  });
+
+  test.skipIf(IS_WINDOWS)('a file that others can change', async () => {
+    chmodSync(pathOf('staging'), 0o666);
+    expect(await ottla('topics')).toMatchObject(failure('other users can change'));
+  });
+
+  test('a name that a local broker has got, too', async () => {
+    await ottla('profile add local-right -b RIGHT');
+    expect(await ottla('topics --profile local-right', { TMPDIR: machine('right')['TMPDIR'] })).toMatchObject(
+      failure('is both'),
+    );
+  });
+});
+
+test.each([
+  ['add ../up -b RIGHT', 'cannot be the name'],
+  ['add local-left -b RIGHT', 'a name of ottla ps'],
+  ['add staging', 'add -b HOST:PORT'],
+  ['add staging -X broker=RIGHT', '"broker" is no setting'],
+  ['add staging -b nowhere', 'HOST:PORT'],
+  ['add staging -b RIGHT --command-config missing.properties', 'is not there'],
+  ['add staging -b RIGHT --schema-registry registry:8081', 'begins with http'],
+  ['use', 'the name is missing'],
+  ['use nothing', 'no profile is named'],
+  ['remove local-left', 'ottla purge'],
+])('ottla profile %s is refused', async (line, text) => {
+  expect(await ottla(`profile ${line}`)).toMatchObject(failure(text));
+  expect((await ottla('profile list')).stdout).toContain('There are no profiles');
+});
+
+test('a profile is only replaced on request', async () => {
+  await ottla('profile add staging -b RIGHT');
+  expect(await ottla('profile add staging -b GUARDED')).toMatchObject(failure('--replace'));
+  expect((await ottla('topics --profile staging')).reached).toEqual(['right']);
+  expect((await ottla('profile add staging -b GUARDED --replace')).code).toBe(0);
+  expect((await ottla('profile list')).stdout).toContain(guarded.bootstrapServers);
+});
+
+test('ottla profile use warns of a variable that comes first', async () => {
+  await ottla('profile add staging -b RIGHT');
+  const { stderr } = await ottla('profile use staging', { OTTLA_BOOTSTRAP_SERVERS: addressOf('left') });
+  expect(stderr).toContain('until you unset OTTLA_BOOTSTRAP_SERVERS');
+});
+
+test('the Tab key offers the names, and the topics of the profile', async () => {
+  await ottla('profile add staging -b RIGHT');
+  const offered = async (line: string) =>
+    (await ottla(`completion candidates ottla ${line}`)).stdout.split('\t\n').filter(Boolean);
+  for (const line of ['topics --profile ', '--profile ', 'profile use ', 'configs --profile '])
+    expect(await offered(line), line).toEqual(['staging', 'local-left']);
+  expect(await offered('profile remove ')).toEqual(['staging']);
+  for (const line of ['--profile staging consume ', 'consume --profile staging ', 'consume -X brokers=RIGHT '])
+    expect(await offered(line), line).toEqual(['orders', 'right']);
+});

@@ -1,0 +1,247 @@
+/**
+ * Goal: a command says which Kafka it works on when that tells something, uses no default when the user may have named another, and
+ * keeps a login with its address.
+ */
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { type Broker, startBroker } from '../../../../src/testing/start-broker.ts';
+import { repository } from '../../../support/processes.ts';
+import { twoBrokers } from '../../../support/two-brokers.ts';
+
+const { addressOf, machine, file, run } = twoBrokers();
+const words = (line: string): string[] =>
+  line.replaceAll(/LEFT|RIGHT/g, (side) => addressOf(side === 'LEFT' ? 'left' : 'right')).split(' ');
+let topics = 0;
+const create = (): string => `topics create made-${++topics}`;
+
+describe('naming the target', () => {
+  test.each(['topics', 'groups', 'produce orders', 'consume orders -e', 'get-offsets --topic orders', 'requests'])(
+    'ottla %s says nothing about the only local broker, however it is named',
+    async (line) => {
+      for (const more of [{}, { OTTLA_BOOTSTRAP_SERVERS: addressOf('left').replace('localhost', '127.0.0.1') }]) {
+        const { reached, stderr } = await run(words(line), { env: { ...machine('left'), ...more }, isWatched: true });
+        expect(reached).toEqual(['left']);
+        expect(stderr).not.toContain('using');
+      }
+    },
+  );
+
+  test('a script is told when a change has chosen among several brokers, or has taken the chosen profile', async () => {
+    const chosen = machine('left');
+    await run(words('profile add staging -b RIGHT'), { env: chosen });
+    await run(words('profile use staging'), { env: chosen });
+    for (const env of [machine('left', 'right'), chosen]) {
+      const changes = [
+        create(),
+        'produce orders',
+        'consume orders -e -g g',
+        'topics empty orders',
+        'fault remove --all',
+      ];
+      for (const line of [
+        ...changes,
+        'topics --create --topic by-kafka --if-not-exists',
+        'configs --alter --topic orders --add-config retention.ms=9999999',
+      ])
+        expect((await run(words(line), { env })).stderr, line).toMatch(
+          new RegExp(`^ottla: using ${addressOf('right')}, [^\\n]+\\n(?!ottla: using)`),
+        );
+      for (const line of ['topics', 'topics describe orders', 'consume orders -e', 'topics --list', 'fault list'])
+        expect((await run(words(line), { env })).stderr, line).not.toContain('using');
+    }
+  });
+
+  test('a script that has named its broker, or has only one, is not told', async () => {
+    expect((await run(words(create()), { env: machine('left') })).stderr).toBe('');
+    expect((await run(words(`${create()} -b LEFT`), { env: machine('left', 'right') })).stderr).toBe('');
+  });
+
+  test('the line about the target is not taken for the error in JSON', async () => {
+    const { stdout, stderr } = await run(words('topics delete missing --output json'), {
+      env: machine('left', 'right'),
+    });
+    expect(stderr).toContain('ottla: using');
+    expect(stdout).toContain('missing');
+    expect(stdout).not.toContain('using');
+  });
+
+  test('a variable that loses against another one gets a remark', async () => {
+    const env = { ...machine(), OTTLA_COMMAND_CONFIG: file(`bootstrap.servers=${addressOf('left')}`) };
+    const more = { OTTLA_BOOTSTRAP_SERVERS: addressOf('right'), OTTLA_PROFILE: 'staging' };
+    const { stderr } = await run(words(create()), { env: { ...env, ...more } });
+    expect(stderr).toContain('OTTLA_BOOTSTRAP_SERVERS has no effect, because OTTLA_COMMAND_CONFIG names');
+    expect(stderr).toContain('OTTLA_PROFILE has no effect');
+  });
+});
+
+describe('a setting that may be meant as an address', () => {
+  const LINES = ['topics delete orders', 'produce orders', 'clear', 'doctor', 'configs --describe --topic orders'];
+  test.each(['bootstrap.server=RIGHT', 'broker=RIGHT', 'BOOTSTRAP_SERVERS=RIGHT', 'where=RIGHT', 'brokers='])(
+    '%s stops the use of every default',
+    async (setting) => {
+      const [text = ''] = words(setting);
+      const envs = [machine('left'), { ...machine(), OTTLA_BOOTSTRAP_SERVERS: addressOf('left') }];
+      for (const line of LINES)
+        for (const env of envs)
+          for (const more of [
+            ['-X', text],
+            ['--command-config', file(text)],
+          ]) {
+            const outcome = await run([...words(line), ...more], { env });
+            expect(outcome, line).toMatchObject({
+              code: 1,
+              reached: [],
+              stderr: expect.stringContaining('Nothing was done'),
+            });
+          }
+    },
+  );
+
+  test('gets only a remark beside an address', async () => {
+    const outcome = await run(words('topics -b LEFT -X bootstrap.server=RIGHT'));
+    expect(outcome).toMatchObject({ code: 0, reached: ['left'], stderr: expect.stringContaining('bootstrap.servers') });
+  });
+});
+
+describe('the options', () => {
+  test('before the command, before the verb and after it all count', async () => {
+    const { stderr } = await run(words('-X frist=1 topics -X secnod=2 list -X thrid=3 -b LEFT'));
+    for (const name of ['frist', 'secnod', 'thrid']) expect(stderr).toContain(name);
+  });
+
+  test.each(['serve', 'exec -- node -v', 'cluster status', 'profile list', 'dump-log --files x', 'server-stop'])(
+    'are refused before %s, which connects to nothing',
+    async (line) => {
+      const outcome = await run(words(`-b LEFT ${line}`));
+      expect(outcome).toMatchObject({ code: 1, reached: [], stderr: expect.stringContaining('connects to no Kafka') });
+    },
+  );
+
+  test.each([
+    '-b',
+    '-b --profile x topics',
+    '--profile= topics',
+    '-X brokers topics',
+    'configs --describe --topic orders -b',
+  ])('%s is refused', async (line) => {
+    const outcome = await run(words(line), { env: machine('left') });
+    expect(outcome).toMatchObject({ code: 1, reached: [], stderr: expect.stringMatching(/lacks its value|KEY=VALUE/) });
+  });
+
+  test('are not taken from the values of a Kafka tool', async () => {
+    const { stdout } = await run(words('consumer-groups --describe --group -b --bootstrap-server LEFT'));
+    expect(stdout).toContain('-b');
+  });
+
+  test("a Kafka tool in a script keeps Kafka's error, also when a profile is chosen", async () => {
+    const env = machine('left');
+    await run(words('profile use local-left'), { env });
+    const outcome = await run(['--list'], { env, program: 'kafka-topics' });
+    expect(outcome).toMatchObject({
+      code: 1,
+      reached: [],
+      stderr: expect.stringContaining('--bootstrap-server must be'),
+    });
+    expect((await run(words('--list -b LEFT -X client.id=me'), { env, program: 'kafka-topics' })).stdout).toContain(
+      'left',
+    );
+  });
+});
+
+test.each(['request.timeout.ms=30000', 'request.timeout.ms=120000', 'default.api.timeout.ms=4000'])(
+  "%s in a file suits ottla's own time limits",
+  async (setting) => {
+    for (const line of [
+      'topics',
+      create(),
+      'groups',
+      'doctor --topic left',
+      'ready',
+      'wait --topic orders --count 0',
+    ]) {
+      const { code, stderr } = await run([...words(`${line} -b LEFT`), '--command-config', file(setting)]);
+      expect({ code, stderr }, line).toEqual({ code: 0, stderr: expect.not.stringMatching(/timeout/) });
+    }
+  },
+);
+
+describe('the login in OTTLA_COMMAND_CONFIG', () => {
+  let guarded: Broker;
+  beforeAll(async () => {
+    guarded = await startBroker({ users: { alice: 'secret' }, topics: ['guarded'] });
+  });
+  afterAll(() => guarded.close());
+  const exported = (address: string) => ({
+    ...machine(),
+    OTTLA_COMMAND_CONFIG: file(
+      `bootstrap.servers=${address}\nsecurity.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.username=alice\nsasl.password=secret`,
+    ),
+  });
+
+  test.each(['topics', 'topics --list'])(
+    'does not keep "ottla %s" from an open broker at another address',
+    async (line) => {
+      const outcome = await run(words(`${line} -b LEFT`), { env: exported(guarded.bootstrapServers) });
+      expect(outcome).toMatchObject({ code: 0, stdout: expect.stringContaining('left') });
+    },
+  );
+
+  test('still serves another address that needs it, with a remark', async () => {
+    const { stdout, stderr } = await run(['topics', '-b', guarded.bootstrapServers], {
+      env: exported(addressOf('left')),
+      isWatched: true,
+    });
+    expect(stdout).toContain('guarded');
+    expect(stderr).toContain(`the login in OTTLA_COMMAND_CONFIG is for ${addressOf('left')}`);
+  });
+
+  test('never goes to the address of a profile', async () => {
+    const env = exported(guarded.bootstrapServers);
+    expect(await run(words('topics --profile local-left'), { env: { ...env, ...machine('left') } })).toMatchObject({
+      code: 0,
+      reached: ['left'],
+    });
+  });
+});
+
+describe('kafka-topics with a verb', () => {
+  const topicsTool = (line: string, isWatched = false) =>
+    run(words(line), { env: machine('left'), program: 'kafka-topics', isWatched });
+
+  test('creates and lists, also in a script without an address', async () => {
+    expect(await topicsTool('create payments --partitions 2 --replication-factor 1')).toMatchObject({
+      code: 0,
+      stdout: 'Created topic payments.\n',
+    });
+    expect((await topicsTool('--bootstrap-server LEFT create --topic refunds -p 3')).code).toBe(0);
+    expect((await topicsTool('--describe --topic payments -b LEFT')).stdout).toContain('PartitionCount: 2');
+    expect((await topicsTool('list')).stdout).toBe((await topicsTool('--list --bootstrap-server LEFT')).stdout);
+    expect((await topicsTool('list')).stdout).toContain('refunds\n');
+  });
+
+  test("leaves a line with one of Kafka's actions as it is", async () => {
+    expect((await topicsTool('create ignored --list --bootstrap-server LEFT')).stdout).not.toContain('ignored');
+  });
+
+  test.each([
+    ['create one two', 'one name'],
+    ['create one RIGHT', 'belongs to no option'],
+    ['create RIGHT', 'belongs to no option'],
+    ['list orders', 'no name'],
+    ['delete orders', '--delete --topic NAME'],
+  ])('refuses "%s"', async (line, text) => {
+    expect(await topicsTool(line, true)).toMatchObject({ code: 1, reached: [], stderr: expect.stringContaining(text) });
+  });
+});
+
+test('no command but the target reads the variables that name a Kafka', () => {
+  const folder = join(repository, 'src/tools');
+  const readers = readdirSync(folder, { recursive: true, encoding: 'utf8' })
+    .filter((path) => path.endsWith('.ts'))
+    .filter((path) => /env\['OTTLA_(?:BOOTSTRAP_SERVERS|PROFILE)'\]/.test(readFileSync(join(folder, path), 'utf8')));
+  expect(readers.map((path) => path.replaceAll('\\', '/')).sort()).toEqual([
+    'shared/targeting/kafka-line.ts',
+    'shared/targeting/target.ts',
+  ]);
+});
