@@ -82,6 +82,7 @@ export class KafkaClient {
   ): Promise<KafkaClient> {
     const fullEnvironment = { ...defaultEnvironment, ...environment };
     const config = new ClientConfig(kind, properties, definitions);
+    fullEnvironment.onSettings?.(properties, kind);
     const setting = config.usesControllers ? 'bootstrap.controllers' : 'bootstrap.servers';
     const nodes = await bootstrapNodes(config.bootstrapServers, setting, fullEnvironment.logger);
     return new KafkaClient(config, nodes, fullEnvironment);

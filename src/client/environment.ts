@@ -6,6 +6,7 @@ import { type Random, systemRandom } from '../base/random.ts';
 import type { Connector } from '../network/connector.ts';
 import type { NodeRoute } from '../network/node-network.ts';
 import type { KafkaClient } from './client.ts';
+import type { ClientKind } from './client-config.ts';
 
 /** An event of a client's connection to a node. */
 export interface NodeNews {
@@ -60,6 +61,8 @@ export interface ClientEnvironment {
   readonly logger: ClientLogger;
   /** Sees each change that a read-only client refuses, before the caller gets the error. */
   readonly onRefusal?: (error: KafkaError) => void;
+  /** Sees the settings of each new client. */
+  readonly onSettings?: ((properties: ReadonlyMap<string, string>, kind: ClientKind) => void) | undefined;
   /** The value of KAFKA_OPTS. Its JAAS file counts when a login has no `sasl.jaas.config`. */
   readonly javaOptions?: string | undefined;
   /** Returns another address for a node, when this process knows a better one than the node advertises. */

@@ -52,6 +52,8 @@ export interface ToolIo {
   readonly targetOptions?: TargetOptions | undefined;
   /** Returns the client settings of a Kafka tool's target. It gets the file that the tool has found on its line. */
   readonly clientSettings?: ((file: string | undefined) => Properties) | undefined;
+  /** Gets the settings with which a Kafka tool really reads or writes, to remark on those of the user's that the tool has replaced. */
+  readonly checkSettings?: ((used: ReadonlyMap<string, string>) => void) | undefined;
   /** The current width of the terminal in characters; 80 when there is no terminal. */
   readonly columns: number;
   /** Calls `run` when the window changes its size; returns a function that removes the hook. */

@@ -1,6 +1,5 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { safeLine } from '../../../base/text/escape.ts';
-import { offeredCommand } from '../../../base/text/offered-command.ts';
 import { type AlterConfigOp, AlterConfigOpType, incrementalAlterConfigs } from '../../../client/admin/configs.ts';
 import {
   alterUserScramCredentials,
@@ -13,6 +12,7 @@ import { addressOf, asExecution, withAdmin } from '../../shared/connection/admin
 import { illegalArgument, JavaException } from '../../shared/java/errors.ts';
 import { printJson } from '../../shared/json-output.ts';
 import { readSettingsFile } from '../../shared/options/command-config.ts';
+import { offeredOnTarget } from '../../shared/targeting/offered.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import { printLine } from '../../shared/tool.ts';
 import { type Entities, nounOf } from './entities.ts';
@@ -189,14 +189,13 @@ function pointToLoggers(io: ToolIo, brokerId: string, added: Changes['added']): 
   const given = levels.map(([name, value]) => `${name}=${value.toUpperCase()}`).join(',');
   io.stderr.write(
     `${given} is now stored as a config, but it changes no log level. For that, run\n` +
-      `  ${offeredCommand(io.calledAs, ['--broker-logger', brokerId || 'ID', '--alter', '--add-config', given])}\n`,
+      `  ${offeredOnTarget(io, io.calledAs, ['--broker-logger', brokerId || 'ID', '--alter', '--add-config', given])}\n`,
   );
 }
 
 /** Tells a person who has changed or removed one SCRAM credential of a user that the other one still lets the user in. */
 async function pointToOtherMechanism(
   admin: KafkaClient,
-  line: ConfigsLine,
   user: string,
   { added, deleted }: Changes,
   io: ToolIo,
@@ -209,16 +208,12 @@ async function pointToOtherMechanism(
   const credentials = (await describeUserScramCredentials(admin, [user]).catch(() => undefined))?.get(user);
   const [name, id] = other;
   if (!Array.isArray(credentials) || credentials.every(({ mechanism }) => mechanism !== id)) return;
-  const way = (['bootstrap-server', 'bootstrap-controller', 'command-config'] as const).flatMap((option) => {
-    const value = line.valueOf(option);
-    return value === undefined ? [] : [`--${option}`, value];
-  });
   const news =
     added.size > 0
       ? `${user} can still log in with ${name} and the password that it had. To remove that`
       : `${user} keeps ${name}, and logs in with that from now on. Only to lock ${user} out`;
   const removal = ['--alter', '--entity-type', 'users', '--entity-name', user, '--delete-config', name];
-  io.stderr.write(`${safeLine(news)}, run\n  ${offeredCommand(io.calledAs, [...way, ...removal])}\n`);
+  io.stderr.write(`${safeLine(news)}, run\n  ${offeredOnTarget(io, io.calledAs, removal)}\n`);
 }
 
 /** Runs `--alter`. Throws JavaException, or a KafkaError as the cause of an ExecutionException. */
@@ -240,7 +235,6 @@ export async function alter(line: ConfigsLine, entities: Entities, io: ToolIo): 
     } else if (name === '') io.stdout.write(`Completed updating default config for ${type} in the cluster.\n`);
     else printLine(io, `Completed updating config for ${nounOf(type)} ${name}.`);
     if (type === 'brokers' && io.terminal.stderr) pointToLoggers(io, name ?? '', added);
-    if (type === 'users' && io.terminal.stderr)
-      await pointToOtherMechanism(admin, line, name ?? '', { added, deleted }, io);
+    if (type === 'users' && io.terminal.stderr) await pointToOtherMechanism(admin, name ?? '', { added, deleted }, io);
   });
 }

@@ -97,7 +97,7 @@ async function produceWithProgress(progress: Progress, line: ProducerLine, io: T
   const [partition, ...others] = report.partitions;
   const isLopsided = partition !== undefined && others.length === 0 && partitionCount > 1 && report.accepted > 1;
   if (isLopsided && reader.isPlain && io.terminal.stderr && !io.terminal.stdin)
-    io.stderr.write(onePartitionText(reader.topic, partition, line));
+    io.stderr.write(onePartitionText(reader.topic, partition, io));
   if (report.lost === 0) return endRequest.exitCode ?? 0;
   // Kafka's tool ends with 0 here. But a script that sends data through a pipe must notice when records are lost.
   io.stderr.write(`${report.lost} of ${report.accepted} records were not delivered\n`);

@@ -77,7 +77,7 @@ const SETTING_OPTIONS: readonly (readonly [setting: string, option: Name, type: 
   ['max.block.ms', 'max-block-ms', 'long'],
 ];
 
-// The option without a value means gzip. Properties cannot set the codec.
+// The option without a value means gzip.
 function codecOf(line: ProducerLine): string {
   if (!line.has('compression-codec')) return 'none';
   const codec = line.valueOf('compression-codec');
@@ -100,7 +100,10 @@ export function hasBatchSize(line: ProducerLine, io: ToolIo): boolean {
 export function producerProperties(line: ProducerLine, io: ToolIo): Properties {
   const properties = givenProperties(line, io);
   properties.set('bootstrap.servers', line.valueOf('bootstrap-server') ?? '');
-  properties.set('compression.type', codecOf(line));
+  // Kafka's tool ignores a codec among its settings. A line with ottla's options does not.
+  const keepsCodec =
+    io.targetOptions !== undefined && !line.has('compression-codec') && properties.has('compression.type');
+  if (!keepsCodec) properties.set('compression.type', codecOf(line));
   if (!properties.has('client.id')) properties.set('client.id', 'console-producer');
   for (const [setting, option, type] of SETTING_OPTIONS) {
     if (!line.has(option) && properties.has(setting)) continue;

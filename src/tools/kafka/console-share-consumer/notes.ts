@@ -1,17 +1,16 @@
 import type { Timer } from '../../../base/clock.ts';
 import { counted } from '../../../base/text/counts.ts';
 import { safeLine } from '../../../base/text/escape.ts';
-import { offeredCommand } from '../../../base/text/offered-command.ts';
 import { ConfigResourceType, describeConfigs } from '../../../client/admin/configs.ts';
 import { listShareGroupOffsets } from '../../../client/admin/groups/share-groups.ts';
 import type { AcknowledgeResult } from '../../../client/consumer/share/share-consumer.ts';
 import { type KafkaClient, partitionName, type TopicPartition } from '../../../client/index.ts';
-
 import type { RecordOrigin } from '../../shared/formatters/formatter.ts';
 import { siblingTool } from '../../shared/groups/sibling-tools.ts';
 import { wholeRanges } from '../../shared/records/offset-ranges.ts';
 import { openTransactionsText } from '../../shared/records/open-transactions.ts';
 import type { OutputBuffer } from '../../shared/records/output-buffer.ts';
+import { offeredOnTarget } from '../../shared/targeting/offered.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import { partitionsText } from '../../shared/topics/partitions.ts';
 
@@ -134,11 +133,10 @@ export class ShareNotes {
     if (config('share.auto.offset.reset') === 'earliest')
       return 'waiting for new records; the group has finished the older ones';
     const reset = ['--reset-offsets', '--group', this.#group, '--topic', this.#topic, '--to-earliest', '--execute'];
-    const address = ['--bootstrap-server', client.config.bootstrapServers.join(',')];
     return (
       'waiting for new records. The older ones are finished or were skipped: a new share group starts at the latest offset, ' +
       'unless its config share.auto.offset.reset says otherwise. To read them, stop all members and run\n' +
-      `  ${offeredCommand(siblingTool(this.#io, 'share-groups'), [...address, ...reset])}`
+      `  ${offeredOnTarget(this.#io, siblingTool(this.#io, 'share-groups'), reset)}`
     );
   }
 }

@@ -1,7 +1,7 @@
-import { offeredCommand } from '../../../base/text/offered-command.ts';
 import { messageAndTrace } from '../../shared/connection/admin-session.ts';
 import { illegalArgument } from '../../shared/java/errors.ts';
 import { type CommandLineSpec, parseCommandLine } from '../../shared/options/command-line.ts';
+import { offeredOnTarget } from '../../shared/targeting/offered.ts';
 import { canAsk } from '../../shared/terminal/terminal.ts';
 import { type Tool, ToolExit, type ToolIo } from '../../shared/tool.ts';
 import { ACTIONS, TOPICS_OPTIONS, type TopicsLine } from './options.ts';
@@ -85,12 +85,10 @@ function checkLine(line: TopicsLine, io: ToolIo): TopicsAction {
 }
 
 /** Suggests the kafka-configs command for a user who typed `--alter --config`. */
-function configsAdvice(line: TopicsLine, { calledAs }: ToolIo): ToolExit {
+function configsAdvice(line: TopicsLine, io: ToolIo): ToolExit {
   const topic = line.valuesGiven('topic')[0] ?? 'TOPIC';
-  const address = line.valuesGiven('bootstrap-server').flatMap((server) => ['--bootstrap-server', server]);
   const changes = line.valuesGiven('config').join(',');
-  const command = offeredCommand(calledAs.replace('topics', 'configs'), [
-    ...address,
+  const command = offeredOnTarget(io, io.calledAs.replace('topics', 'configs'), [
     '--alter',
     '--topic',
     topic,

@@ -2,12 +2,12 @@
 
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { safeLine } from '../../../base/text/escape.ts';
-import { offeredCommand } from '../../../base/text/offered-command.ts';
 import { describeTransactions, listTransactions } from '../../../client/admin/transactions.ts';
 import { type KafkaClient, partitionName, type TopicPartition } from '../../../client/index.ts';
 import { transactionalIds } from '../../../inspect/transactions.ts';
 import type { SubcommandRun } from '../../shared/connection/admin-session.ts';
 import { LOOKUP, suggestion, wrongBrokerText, wrongTopicText } from '../../shared/names/wrong-names.ts';
+import { offeredOnTarget } from '../../shared/targeting/offered.ts';
 import { askYesNo, canAsk, isWatched } from '../../shared/terminal/terminal.ts';
 import { ToolExit } from '../../shared/tool.ts';
 
@@ -66,7 +66,7 @@ async function abortWarning(run: SubcommandRun, at: TopicPartition, producerId: 
     if (id === undefined) return undefined;
     return (
       `This transaction does not hang: the coordinator of ${safeLine(id)} knows it.\nAfter this abort ${danger}.\n` +
-      `To abort the whole transaction safely, run\n  ${offeredCommand(run.io.calledAs, ['forceTerminateTransaction', '--transactionalId', id])}`
+      `To abort the whole transaction safely, run\n  ${offeredOnTarget(run.io, run.io.calledAs, ['forceTerminateTransaction', '--transactionalId', id])}`
     );
   } catch (error) {
     if (!(error instanceof KafkaError)) throw error;

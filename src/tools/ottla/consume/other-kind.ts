@@ -1,8 +1,8 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { safeLine } from '../../../base/text/escape.ts';
-import { offeredCommand } from '../../../base/text/offered-command.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { kindOf, siblingTool } from '../../shared/groups/sibling-tools.ts';
+import { offeredOnTarget } from '../../shared/targeting/offered.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 
 /** The errors for joining a group of another kind, in the classic protocol and in the consumer protocol. */
@@ -23,6 +23,6 @@ export async function otherKindText(
   if (kind === 'streams')
     return `${safeLine(group)} is a streams group, which a consumer cannot join; choose another --group`;
   if (kind !== 'share') return undefined;
-  const command = offeredCommand(siblingTool(io, 'console-share-consumer'), ['--topic', topic, '--group', group]);
+  const command = offeredOnTarget(io, siblingTool(io, 'console-share-consumer'), ['--topic', topic, '--group', group]);
   return `${safeLine(group)} is a share group, which only share consumers can join. Choose another --group, or run\n  ${command}`;
 }

@@ -1,7 +1,6 @@
 import type { KafkaClient } from '../../../client/index.ts';
 import { createdTopicText, partitionCounts, topicCommand } from '../../shared/records/topic-client.ts';
 import { addAdvice } from '../../shared/refusals/advice.ts';
-import { mergedOptions, type TargetOptions } from '../../shared/targeting/words.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 
 /**
@@ -12,18 +11,14 @@ export async function openTopic(
   command: string,
   client: KafkaClient,
   topic: string,
-  options: TargetOptions & { readonly create?: number | true },
+  options: { readonly create?: number | true },
   io: ToolIo,
 ): Promise<{ count: number; remark: string | undefined }> {
   let isCreated = false;
   const counts = await partitionCounts(command, client, [topic], options.create, () => {
     if (!io.terminal.stderr) return;
     if (options.create !== undefined) isCreated = true;
-    else
-      addAdvice(
-        io,
-        `To create it, add --create, or run: ${topicCommand('ottla topics create', topic, mergedOptions<TargetOptions>(io.targetOptions, options))}`,
-      );
+    else addAdvice(io, `To create it, add --create, or run: ${topicCommand('ottla topics create', topic, io)}`);
   });
   return { count: counts.get(topic) ?? 0, remark: isCreated ? await createdTopicText(client, topic) : undefined };
 }

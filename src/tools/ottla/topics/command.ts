@@ -1,5 +1,4 @@
 import { type Command, InvalidArgumentError } from 'commander';
-import { offeredCommand } from '../../../base/text/offered-command.ts';
 import { isPattern } from '../../../base/text/wildcard.ts';
 import { tool as kafkaTopics } from '../../kafka/topics/command.ts';
 import {
@@ -17,6 +16,7 @@ import {
 } from '../../shared/daily/verbs.ts';
 import { collect, collectPairs, notEmpty, runProgram, wholeNumber } from '../../shared/options/ottla-command.ts';
 import { runGuarded } from '../../shared/run-guarded.ts';
+import { offeredOnTarget } from '../../shared/targeting/offered.ts';
 import { optionsOf } from '../../shared/targeting/options.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
 import { EXAMPLES } from './examples.ts';
@@ -38,19 +38,22 @@ const OVERVIEW_OPTIONS = new Set([
   'exact',
 ]);
 
-const adviseEmpty = (topic: string): string => `To delete all records: ${offeredCommand(`${COMMAND} empty`, [topic])}`;
+type Advice = (topic: string, offer: (command: string, ...words: string[]) => string) => string;
+
+const adviseEmpty: Advice = (topic, offer) => `To delete all records: ${offer(`${COMMAND} empty`, topic)}`;
 
 /** The advice for the verbs of other tools that are not verbs here. */
-const ELSEWHERE: Readonly<Record<string, (topic: string) => string>> = {
-  consume: (topic) => `To read records: ${offeredCommand('ottla consume', [topic])}`,
-  produce: (topic) => `To send records: ${offeredCommand('ottla produce', [topic])}`,
-  'describe-storage': (topic) => `To see the size of each replica: ottla log-dirs --describe --topic-list ${topic}`,
-  analyze: (topic) => `To see its records and size: ${offeredCommand(`${COMMAND} describe`, [topic])}`,
-  'add-config': (topic) => `To set a config: ${offeredCommand(`${COMMAND} alter`, [topic])} -c NAME=VALUE`,
+const ELSEWHERE: Readonly<Record<string, Advice>> = {
+  consume: (topic, offer) => `To read records: ${offer('ottla consume', topic)}`,
+  produce: (topic, offer) => `To send records: ${offer('ottla produce', topic)}`,
+  'describe-storage': (topic, offer) =>
+    `To see the size of each replica: ${offer('ottla log-dirs', '--describe', '--topic-list', topic)}`,
+  analyze: (topic, offer) => `To see its records and size: ${offer(`${COMMAND} describe`, topic)}`,
+  'add-config': (topic, offer) => `To set a config: ${offer(`${COMMAND} alter`, topic)} -c NAME=VALUE`,
   ...Object.fromEntries(['truncate', 'purge', 'clear'].map((word) => [word, adviseEmpty])),
-  lag: (topic) => `To see the lag of its readers: ${offeredCommand(COMMAND, [topic])}`,
-  'trim-prefix': (topic) =>
-    `ottla delete-records deletes the records before an offset. To delete all: ${offeredCommand(`${COMMAND} empty`, [topic])}`,
+  lag: (topic, offer) => `To see the lag of its readers: ${offer(COMMAND, topic)}`,
+  'trim-prefix': (topic, offer) =>
+    `ottla delete-records deletes the records before an offset. To delete all: ${offer(`${COMMAND} empty`, topic)}`,
 };
 
 const NO_REGEX = {
@@ -97,11 +100,11 @@ function action(io: ToolIo, work: Work) {
   };
 }
 
-function refusePatterns(words: readonly string[]): void {
+function refusePatterns(words: readonly string[], io: ToolIo): void {
   // A word with `=` is a config, and its value may be `*`.
   const pattern = words.find((word) => isPattern(word) && !word.includes('='));
   if (pattern === undefined) return;
-  const remedy = `Name each topic; to see those that match: ${offeredCommand(COMMAND, [pattern])}`;
+  const remedy = `Name each topic; to see those that match: ${offeredOnTarget(io, COMMAND, [pattern])}`;
   throw failure(COMMAND, `a change takes no pattern, received ${JSON.stringify(pattern)}. ${remedy}`);
 }
 
@@ -109,7 +112,7 @@ function changing(work: Work, mayRepeat = false): Work {
   return (run) => {
     if (!mayRepeat) refuseWatch(COMMAND, run.io);
     refuseReadOnly(run.admin, 'change topics');
-    refusePatterns(run.names);
+    refusePatterns(run.names, run.io);
     return work(run);
   };
 }
@@ -191,10 +194,11 @@ function addVerbs(program: Command, io: ToolIo): void {
     ),
     changing(async (run) => (await import('./empty.ts')).emptyNamedTopics(run), true),
   );
+  const offer = (command: string, ...words: string[]): string => offeredOnTarget(io, command, words);
   for (const [word, advice] of Object.entries(ELSEWHERE)) {
     const refuse: Work = ({ names: [first = ''] }) =>
       Promise.reject(
-        failure(COMMAND, `there is no verb ${word}. ${advice(/^\w[\w.-]*$/.test(first) ? first : 'TOPIC')}`),
+        failure(COMMAND, `there is no verb ${word}. ${advice(/^\w[\w.-]*$/.test(first) ? first : 'TOPIC', offer)}`),
       );
     addForeignVerb(program, word).addOption(hiddenOption('--internal')).action(action(io, refuse));
   }

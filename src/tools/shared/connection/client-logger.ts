@@ -56,6 +56,7 @@ export function clientEnvironment(io: ToolIo): ClientEnvironment {
     random: io.random,
     logger: clientLogger(io),
     onRefusal: (error) => noteRefusedChange(io, error),
+    onSettings: (properties, kind) => kind !== 'admin' && io.checkSettings?.(properties),
   };
 }
 

@@ -1,6 +1,6 @@
 import { safeLine } from '../../../base/text/escape.ts';
-import { offeredCommand } from '../../../base/text/offered-command.ts';
 import type { GroupListing } from '../../../client/admin/groups/list-groups.ts';
+import { offeredOnTarget } from '../targeting/offered.ts';
 import type { ToolIo } from '../tool.ts';
 
 /** The kinds of groups that have a tool: kafka-consumer-groups, kafka-share-groups, kafka-streams-groups. */
@@ -30,7 +30,7 @@ export function pointToTools(io: ToolIo, groups: readonly GroupListing[], ownKin
     const tool = siblingTool(io, `${kind}-groups`);
     io.stderr.write(
       more.length === 0
-        ? `${safeLine(first)} is a ${kind} group: ${offeredCommand(tool, ['--describe', '--group', first])}\n`
+        ? `${safeLine(first)} is a ${kind} group: ${offeredOnTarget(io, tool, ['--describe', '--group', first])}\n`
         : `${safeLine(first)} and ${more.length} more are ${kind} groups: ${tool} --describe --all-groups\n`,
     );
   }

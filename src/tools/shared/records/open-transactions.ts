@@ -1,5 +1,4 @@
 import { safeLine } from '../../../base/text/escape.ts';
-import { offeredCommand } from '../../../base/text/offered-command.ts';
 import { type KafkaClient, partitionName, type TopicPartition } from '../../../client/index.ts';
 import {
   type OpenTransaction,
@@ -9,6 +8,7 @@ import {
   transactionalProducers,
 } from '../../../inspect/transactions.ts';
 import { siblingTool } from '../groups/sibling-tools.ts';
+import { offeredOnTarget } from '../targeting/offered.ts';
 import type { ToolIo } from '../tool.ts';
 
 /** A transaction that is open at two checks in a row holds readers up long enough to be noticed. */
@@ -29,7 +29,7 @@ async function holdUpText(
   const words = id === undefined ? ['find-hanging', '--topic', topic] : ['describe', '--transactional-id', id];
   return (
     `records of ${partitionName(topic, partition)} from offset ${startOffset} on are held back until the ` +
-    `open transaction of ${safeLine(id ?? `producer ${producerId}`)} ends${more}\n  ${offeredCommand(siblingTool(io, 'transactions'), words)}`
+    `open transaction of ${safeLine(id ?? `producer ${producerId}`)} ends${more}\n  ${offeredOnTarget(io, siblingTool(io, 'transactions'), words)}`
   );
 }
 

@@ -1,7 +1,6 @@
 import { messageOf } from '../../../base/errors.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { closestName, similarName } from '../../../base/text/closest.ts';
-import { offeredCommand } from '../../../base/text/offered-command.ts';
 import { describeTopics } from '../../../client/admin/topics/describe-topics.ts';
 import { listTopics } from '../../../client/admin/topics/list-topics.ts';
 import { createTopics } from '../../../client/admin/topics/topic-changes.ts';
@@ -9,10 +8,9 @@ import { KafkaClient } from '../../../client/index.ts';
 import { READ_ONLY_SETTING, readOnlyError } from '../../../client/read-only.ts';
 import type { Properties } from '../../../configs/properties.ts';
 import { errorOf, isRetriable, PeerError } from '../../../network/errors.ts';
-import { addressIn } from '../../../security/client-settings/addresses.ts';
 import { mayMissTopics } from '../refusals/hidden-topics.ts';
 import { systemFailureOf } from '../system-failure.ts';
-import type { TargetOptions } from '../targeting/words.ts';
+import { offeredOnTarget } from '../targeting/offered.ts';
 import { askName, canAsk } from '../terminal/terminal.ts';
 import { ToolExit, type ToolIo } from '../tool.ts';
 
@@ -81,18 +79,8 @@ export async function createdTopicText(client: KafkaClient, topic: string): Prom
 }
 
 /** A line of one of ottla's commands for a topic, in the cluster that the running command was given. */
-export function topicCommand(
-  command: string,
-  topic: string,
-  { commandProperty = {}, profile, commandConfig, ...options }: TargetOptions,
-): string {
-  const { bootstrapServer = addressIn(new Map(Object.entries(commandProperty))) } = options;
-  return offeredCommand(command, [
-    ...(bootstrapServer === undefined ? [] : ['-b', bootstrapServer]),
-    ...(profile === undefined ? [] : ['--profile', profile]),
-    ...(commandConfig === undefined ? [] : ['--command-config', commandConfig]),
-    ...(topic.startsWith('-') ? ['--', topic] : [topic]),
-  ]);
+export function topicCommand(command: string, topic: string, io: ToolIo): string {
+  return offeredOnTarget(io, command, topic.startsWith('-') ? ['--', topic] : [topic]);
 }
 
 /** An error text for a partition that a topic with `count` partitions does not have. */

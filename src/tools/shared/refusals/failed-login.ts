@@ -3,7 +3,7 @@ import type { KafkaError } from '../../../base/kafka-error.ts';
 import { isAuthenticationFailure } from '../../../client/connections/open-connection.ts';
 import { ClientError, TlsError } from '../../../network/errors.ts';
 
-const FILE = 'the file of --command-config or OTTLA_COMMAND_CONFIG';
+const FILE = 'the profile, or in the file of --command-config or OTTLA_COMMAND_CONFIG';
 
 /** Tells a person why a broker has refused a connection, and what to do. Undefined for an error that a retry may mend. */
 export function failedLoginText(address: string, error: KafkaError | undefined): string | undefined {

@@ -4,6 +4,7 @@ import { printOnce } from '../options/command-config.ts';
 import type { ClientUse } from '../settings/remarks.ts';
 import type { ToolIo } from '../tool.ts';
 import { isOnlyLocal } from './local-default.ts';
+import { noteTarget } from './offered.ts';
 import type { Origin, Target } from './target.ts';
 
 /** The work that a command has for its target. */
@@ -34,6 +35,7 @@ function isWatched({ terminal, endWatch }: ToolIo): boolean {
 /** Prints each line once, however often a command asks for its target. */
 export async function announce(target: Target, purpose: Purpose, io: ToolIo): Promise<void> {
   const { uses = ['admin'], changesData = false, imitatesKafka = false } = purpose;
+  noteTarget(io, target);
   const isQuiet = imitatesKafka && !isWatched(io);
   const remarks = isWatched(io) || (changesData && !isQuiet) ? [...target.overruled] : [];
   if (target.layers.length > 0 && !isQuiet)

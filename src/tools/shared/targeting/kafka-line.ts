@@ -2,12 +2,13 @@
 import { TextError } from '../../../base/text/decode.ts';
 import { ioWith } from '../io-with.ts';
 import { LOCAL_BROKER } from '../local-nodes/local-broker.ts';
-import { fileLayer } from '../options/command-config.ts';
+import { fileLayer, warnOfFile } from '../options/command-config.ts';
 import { pastedWordIn, refusalFor, strayWordIn } from '../options/stray-words.ts';
 import type { ClientUse } from '../settings/remarks.ts';
 import { printLine, type Tool, ToolExit, type ToolIo } from '../tool.ts';
 import { announce } from './announce.ts';
 import { type KafkaLine, namedOn, readKafkaLine } from './kafka-words.ts';
+import { noteTarget } from './offered.ts';
 import { findTarget, settingsOf, type Target } from './target.ts';
 import { mergedOptions, NEEDS_NO_TARGET, TargetError, type TargetOptions, takeAddedOptions } from './words.ts';
 
@@ -57,12 +58,17 @@ function checkWords(line: KafkaLine, usesDefault: boolean, io: ToolIo): void {
 }
 
 /** The tool asks for its settings with the file that it has found. An abbreviated option may have hidden that file here. */
-function withSettingsOf(target: Target, file: string | undefined, io: ToolIo): ToolIo {
+function withSettingsOf(target: Target, file: string | undefined, remarks: boolean, io: ToolIo): ToolIo {
   const clientSettings = (given: string | undefined) => {
     const more = given === undefined || given === file ? [] : [fileLayer(given, io)];
     return settingsOf({ ...target, layers: [...target.layers, ...more] }, io.cwd);
   };
-  return ioWith(io, { clientSettings });
+  const checkSettings = (used: ReadonlyMap<string, string>): void => {
+    for (const [name, value] of clientSettings(file))
+      if (name !== 'bootstrap.servers' && used.get(name)?.trim() !== value.trim())
+        warnOfFile(io, `${name} has no effect, because ${io.calledAs} sets it itself or from an option`);
+  };
+  return ioWith(io, { clientSettings, checkSettings: remarks ? checkSettings : undefined });
 }
 
 interface Way {
@@ -97,8 +103,9 @@ async function targeted(tool: Tool, argv: readonly string[], way: Way, io: ToolI
     const target = await findTarget(question, io);
     const changesData = isOurs && (CHANGING_TOOL.test(tool.name) || has(CHANGING_WORD));
     await announce(target, { uses: usesOf(tool), changesData, imitatesKafka: !isOurs }, io);
+    if (has(/^(?:bootstrap-c.*|C)$/)) noteTarget(io, target, '--bootstrap-controller');
     const complete = getsTarget ? withAddress(tool, argv, target.bootstrapServers) : argv;
-    return { argv: complete, io: withSettingsOf(target, own.commandConfig, io) };
+    return { argv: complete, io: withSettingsOf(target, own.commandConfig, isOurs || io.terminal.stderr, io) };
   } catch (error) {
     if (!(error instanceof TextError)) throw error;
     // Each tool reports a file that cannot be read in its own way, and then connects to nothing.

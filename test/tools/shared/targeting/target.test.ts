@@ -205,6 +205,23 @@ describe('the login in OTTLA_COMMAND_CONFIG', () => {
   });
 });
 
+test('a Kafka tool takes the codec of -X, and remarks on a setting that it replaces', async () => {
+  const produce = (more: string) =>
+    run(words(`console-producer --topic orders -b LEFT -X compression.codec=gzip${more}`));
+  expect(await produce('')).toMatchObject({ code: 0, stderr: '' });
+  expect((await produce(' --compression-codec lz4')).stderr).toContain('compression.type has no effect, because');
+});
+
+test.each([
+  ['topics truncate orders -b RIGHT', 'topics empty --bootstrap-server RIGHT orders'],
+  ['-X brokers=RIGHT topics truncate orders', 'topics empty --bootstrap-server RIGHT orders'],
+  ['produce missing --profile local-right', 'topics create --profile local-right missing'],
+  ['topics --alter --topic orders --config a=b --profile local-right', 'configs --profile local-right --alter'],
+])('the command that "%s" offers reaches the same broker', async (line, offered) => {
+  const { stderr } = await run(words(line), { env: machine('right', 'left'), isWatched: true });
+  expect(stderr).toContain(words(offered).join(' '));
+});
+
 describe('kafka-topics with a verb', () => {
   const topicsTool = (line: string, isWatched = false) =>
     run(words(line), { env: machine('left'), program: 'kafka-topics', isWatched });

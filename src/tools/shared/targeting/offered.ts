@@ -1,0 +1,26 @@
+/** Commands that ottla offers for pasting. They must reach the Kafka that the running command was given. */
+import { offeredCommand } from '../../../base/text/offered-command.ts';
+import type { ToolIo, ToolOutput } from '../tool.ts';
+import type { Target } from './target.ts';
+
+/** The options that lead to the target of each running command, by its stderr. */
+const OPTIONS = new WeakMap<ToolOutput, readonly string[]>();
+
+/** Notes what the command line has said about the target. The variables and the chosen profile hold for the next command, too. */
+export function noteTarget(
+  { stderr, env }: ToolIo,
+  { origin, bootstrapServers, profile, commandConfig }: Target,
+  addressOption = '--bootstrap-server',
+): void {
+  const isExported = commandConfig === env['OTTLA_COMMAND_CONFIG'] && profile === undefined;
+  OPTIONS.set(stderr, [
+    ...(origin === '--bootstrap-server' || origin === '-X' ? [addressOption, bootstrapServers] : []),
+    ...(origin === '--profile' && profile !== undefined ? ['--profile', profile.name] : []),
+    ...(commandConfig === undefined || isExported ? [] : ['--command-config', commandConfig]),
+  ]);
+}
+
+/** Does the same as {@link offeredCommand}, with the options for the target before the other words. */
+export function offeredOnTarget({ stderr }: ToolIo, command: string, words: readonly string[]): string {
+  return offeredCommand(command, [...(OPTIONS.get(stderr) ?? []), ...words]);
+}
