@@ -3,9 +3,19 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Producer } from '../../src/client/producer/producer.ts';
 import { type Broker, startBroker, type TopicDefinition } from '../../src/index.ts';
+import { withTarget } from '../../src/tools/shared/targeting/kafka-line.ts';
 import type { Tool } from '../../src/tools/shared/tool.ts';
 import { type CapturedOptions, runCaptured, runTool, type ToolResult, TypingIo } from './tool-io.ts';
 import { until } from './wait.ts';
+
+/** A tool that first gets its target, as it does from the command line. */
+export function targeted(tool: Tool): Tool {
+  const run: Tool['run'] = async (argv, io) => {
+    const ready = await withTarget(tool, argv, io);
+    return tool.run(ready.argv, ready.io);
+  };
+  return { ...tool, run };
+}
 
 /** A broker in this process, for tests that run tools against it, and a folder for their files. */
 export class ToolBench {
@@ -27,13 +37,13 @@ export class ToolBench {
 
   /** Runs a tool with `--bootstrap-server` in front of its arguments. */
   run(tool: Tool, argv: readonly string[], options: CapturedOptions = {}): Promise<ToolResult> {
-    return runCaptured(tool, ['--bootstrap-server', this.broker.bootstrapServers, ...argv], options);
+    return runCaptured(targeted(tool), ['--bootstrap-server', this.broker.bootstrapServers, ...argv], options);
   }
 
   /** Runs a tool at a terminal, and presses Ctrl-C when its stderr matches `told`. */
   async runUntilTold(tool: Tool, argv: readonly string[], told: RegExp): Promise<ToolResult> {
     const io = new TypingIo();
-    const result = runTool(tool, ['--bootstrap-server', this.broker.bootstrapServers, ...argv], io);
+    const result = runTool(targeted(tool), ['--bootstrap-server', this.broker.bootstrapServers, ...argv], io);
     await until(`the tool says ${told}`, () => told.test(io.stderr.text)).finally(() => io.interrupt('SIGINT'));
     return result;
   }

@@ -56,8 +56,13 @@ test.each([
   const names = tableOf(document, '| option | meaning | default |', heading).flatMap(
     ([cell = '']) => cell.match(/(?<=`)--[\w-]+/g) ?? [],
   );
-  // The commands for tests share these, and tools.md lists them once.
-  const shared = stdout.includes('those of OTTLA_URL') ? ['--bootstrap-server', '--command-config', '--output'] : [];
+  // The commands that connect share these, and tools.md lists them once.
+  const shared = [
+    ...(stdout.includes('-b, --bootstrap-server')
+      ? ['--bootstrap-server', '--profile', '--command-config', '--command-property']
+      : []),
+    ...(stdout.includes('those of OTTLA_URL') ? ['--output'] : []),
+  ];
   expect([...names, ...shared].sort()).toEqual(stdout.match(/(?<=^ {2}(?:-[^h], )?)--[\w-]+/gm)?.sort());
 });
 

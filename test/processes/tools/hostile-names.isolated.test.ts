@@ -257,6 +257,7 @@ const TOOLS: Readonly<Record<string, readonly string[] | string>> = {
   topic: 'another name of topics',
   'kafka-topic': 'another name of kafka-topics',
   completion: 'it offers only plain names; see its own tests',
+  profile: 'it asks no broker, and takes only plain names',
   serve: 'its log is checked below',
   ui: 'the commands of the page are checked below',
   ...reason(PAYLOADS, 'console-consumer console-producer console-share-consumer'),

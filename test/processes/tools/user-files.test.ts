@@ -112,7 +112,7 @@ test.each([
   [ELECT, partitions(100_001), /has 100001 entries, and the limit is 100000/],
   ['kafka-reassign-partitions --verify --reassignment-json-file f', '{"a":“b”}', /f is not valid JSON: .*“/],
   [RESET, 't,0,\n', /f has no offset in the line "t,0,"/],
-  ['doctor --command-config f', '\0', /^\S+ f is not text.*\n$/],
+  ['doctor --command-config f', '\0', /^ottla doctor: f is not text.*\n$/],
   [RESET, utf16('t,0,3,\n\n'), /g +t +0 +3/],
 ])('%s: %#', async (line, content, expected) => {
   write(content);

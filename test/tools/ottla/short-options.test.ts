@@ -14,6 +14,7 @@ import { runCaptured } from '../../support/tool-io.ts';
 const MEANINGS: Record<string, RegExp> = {
   b: /^bootstrap-server$/,
   c: /^configs?$/,
+  d: /^detach$/,
   e: /^exit$/,
   f: /^format$/,
   g: /^group$/,
@@ -51,7 +52,7 @@ test('each letter has one meaning, except where it is that of docker compose or 
     const [, letter = '', long = ''] = /-(\w) --(.*)$/.exec(line) ?? [];
     return MEANINGS[letter]?.test(long) !== true;
   });
-  expect(others).toEqual(['cluster logs -f --follow']);
+  expect(others).toEqual(['cluster logs -f --follow', 'logs -f --follow']);
   expect(all).toEqual(
     expect.arrayContaining([
       'wait -g --group',

@@ -6,7 +6,7 @@ import { tool as runClass } from '../../../src/tools/kafka/run-class/command.ts'
 import { tool as topics } from '../../../src/tools/kafka/topics/command.ts';
 import { tool as produce } from '../../../src/tools/ottla/produce/command.ts';
 import type { Tool } from '../../../src/tools/shared/tool.ts';
-import { ToolBench } from '../../support/tool-bench.ts';
+import { ToolBench, targeted } from '../../support/tool-bench.ts';
 import { runCaptured, runTool, TestIo } from '../../support/tool-io.ts';
 
 let bench: ToolBench;
@@ -21,7 +21,7 @@ const atTerminal = (tool: Tool, line: string) => bench.run(tool, line.split(' ')
 function piped(tool: Tool, line: string) {
   const terminal = { stdin: false, stdout: true, stderr: true };
   const io = Object.assign(new TestIo('1\n2\n3\n4\n5\n6\n'), { terminal, calledAs: tool.name });
-  return runTool(tool, ['--bootstrap-server', bench.broker.bootstrapServers, ...line.split(' ')], io);
+  return runTool(targeted(tool), ['--bootstrap-server', bench.broker.bootstrapServers, ...line.split(' ')], io);
 }
 
 describe('a removed option', () => {

@@ -1,6 +1,6 @@
 import { lstatSync, type Stats } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
-import { join } from 'node:path';
+import { join, win32 } from 'node:path';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -49,4 +49,16 @@ export function isPrivateFolder(folder: string): boolean {
 /** True when only this user can write to a file or a folder. Windows does not tell; its folders for users are private. */
 export function isPrivate({ uid, mode }: Stats): boolean {
   return process.getuid === undefined || (uid === process.getuid() && (mode & 0o022) === 0);
+}
+
+/**
+ * The folder `ottla` among the user's settings: in $XDG_CONFIG_HOME, by default ~/.config; on Windows in %APPDATA%. Undefined when no
+ * variable names such a folder.
+ */
+export function configFolder(env: Environment, platform: NodeJS.Platform = process.platform): string | undefined {
+  const xdg = env['XDG_CONFIG_HOME'];
+  // The XDG specification requires that relative paths are ignored.
+  if (xdg?.startsWith('/') || (platform === 'win32' && xdg && win32.isAbsolute(xdg))) return join(xdg, 'ottla');
+  if (platform === 'win32' && env['APPDATA']) return join(env['APPDATA'], 'ottla');
+  return env['HOME'] ? join(env['HOME'], '.config', 'ottla') : undefined;
 }

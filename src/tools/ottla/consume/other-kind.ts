@@ -24,5 +24,5 @@ export async function otherKindText(
     return `${safeLine(group)} is a streams group, which a consumer cannot join; choose another --group`;
   if (kind !== 'share') return undefined;
   const command = offeredOnTarget(io, siblingTool(io, 'console-share-consumer'), ['--topic', topic, '--group', group]);
-  return `${safeLine(group)} is a share group, which only share consumers can join. Choose another --group, or run\n  ${command}`;
+  return `${safeLine(group)} is a share group, which only share consumers can join. Choose another --group, or run:\n  ${command}`;
 }

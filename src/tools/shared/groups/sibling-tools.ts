@@ -31,7 +31,7 @@ export function pointToTools(io: ToolIo, groups: readonly GroupListing[], ownKin
     io.stderr.write(
       more.length === 0
         ? `${safeLine(first)} is a ${kind} group: ${offeredOnTarget(io, tool, ['--describe', '--group', first])}\n`
-        : `${safeLine(first)} and ${more.length} more are ${kind} groups: ${tool} --describe --all-groups\n`,
+        : `${safeLine(first)} and ${more.length} more are ${kind} groups: ${offeredOnTarget(io, tool, ['--describe', '--all-groups'])}\n`,
     );
   }
 }

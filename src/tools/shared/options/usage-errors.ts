@@ -62,7 +62,10 @@ export function usageError(name: string, asked: string, text: string, { terminal
     const [, answer = similar] = GUESSES[name]?.find(([verbs]) => verbs.split(' ').includes(verb)) ?? [];
     return `${name}: there is no command ${JSON.stringify(verb)}.\n${answer ?? `${name} --help lists them.`}\n`;
   }
-  const plain = text.replace(/^error: /, '');
+  // A setting without its `=` may hold a password, too.
+  const plain = text
+    .replace(/^error: /, '')
+    .replace(/(?<=--command-property <key=value>' argument) '.*'(?= is invalid)/s, '');
   if (option === undefined)
     return terminal.stderr ? `${styledError(name, plain)}${asked} --help shows examples.\n` : `${name}: ${plain}`;
   const answer = OTHER_LETTERS[name]?.[option.slice(0, 2)] ?? similar;

@@ -22,5 +22,8 @@ export function noteTarget(
 
 /** Does the same as {@link offeredCommand}, with the options for the target before the other words. */
 export function offeredOnTarget({ stderr }: ToolIo, command: string, words: readonly string[]): string {
-  return offeredCommand(command, [...(OPTIONS.get(stderr) ?? []), ...words]);
+  // A line with Kafka's name should also work with Kafka's own tool.
+  const spelled = (option: string): string =>
+    option === '--bootstrap-server' && command.startsWith('ottla ') ? '-b' : option;
+  return offeredCommand(command, [...(OPTIONS.get(stderr) ?? []).map(spelled), ...words]);
 }

@@ -34,11 +34,12 @@ afterAll(() => bench.close());
 
 describe('groups of several kinds', () => {
   test.each([
-    [consumerGroups, '--describe --group idle', 'idle is a share group: kafka-share-groups --describe --group idle'],
-    [consumerGroups, '--list', 'kafka-share-groups --describe'],
-    [groups, '--list', 'kafka-share-groups --describe'],
-    [shareGroups, '--describe --group index', 'index is a consumer group: kafka-consumer-groups --describe'],
-  ])('a person is pointed to the right tool, a pipe is not (%#)', async (tool, line, hint) => {
+    [consumerGroups, '--describe --group idle', 'idle is a share group: kafka-share-groups @ --describe --group idle'],
+    [consumerGroups, '--list', 'kafka-share-groups @ --describe'],
+    [groups, '--list', 'kafka-share-groups @ --describe'],
+    [shareGroups, '--describe --group index', 'index is a consumer group: kafka-consumer-groups @ --describe'],
+  ])('a person is pointed to the right tool, a pipe is not (%#)', async (tool, line, text) => {
+    const hint = text.replace('@', `--bootstrap-server ${bench.broker.bootstrapServers}`);
     expect((await run(tool, line, true)).stderr).toContain(hint);
     expect((await run(tool, line)).stderr).not.toContain(hint);
   });

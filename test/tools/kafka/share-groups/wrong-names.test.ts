@@ -58,5 +58,7 @@ test('the reset of a group that exists has no remark', async () => {
 test('ottla consume says that a group is a share group, and names the tool for it', async () => {
   const { code, stderr } = await run(consume, 'jobs --group workers');
   expect(code).toBe(1);
-  expect(stderr).toMatch(/workers is a share group.*console-share-consumer --topic jobs --group workers/s);
+  expect(stderr).toMatch(
+    /workers is a share group.*console-share-consumer --bootstrap-server \S+ --topic jobs --group workers/s,
+  );
 });

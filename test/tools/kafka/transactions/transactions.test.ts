@@ -67,7 +67,7 @@ describe('readers', () => {
       ),
     ]);
     expect(own.stderr).toMatch(/at most 4 records.*\n.*--uncommitted shows them/);
-    expect(kafkas.stderr).toContain('kafka-transactions describe --transactional-id shop');
+    expect(kafkas.stderr).toMatch(/kafka-transactions --bootstrap-server \S+ describe --transactional-id shop/);
   });
 
   test('a share group that has read nothing yet is told for which transaction it waits', async () => {
@@ -88,7 +88,7 @@ describe('readers', () => {
   });
 
   test('ottla topics explains its numbers', async () => {
-    expect((await run(topics, 'orders', true)).stdout).toMatch(
+    expect((await run(topics, 'orders --exact', true)).stdout).toMatch(
       /orders: the numbers may include aborted.*\norders: a transaction is open/,
     );
     expect(await json(topics, 'orders')).toMatchObject([{ records: 3, openTransactions: 1, isEstimate: true }]);

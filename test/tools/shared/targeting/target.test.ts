@@ -129,6 +129,15 @@ describe('the options', () => {
     expect(outcome).toMatchObject({ code: 1, reached: [], stderr: expect.stringMatching(/lacks its value|KEY=VALUE/) });
   });
 
+  test.each(['topics -X pass:hunter2', '-X pass:hunter2 topics', 'configs -X pass:hunter2'])(
+    '%s does not repeat the value',
+    async (line) => {
+      const { code, stderr } = await run(words(line));
+      expect([code, stderr]).toEqual([1, expect.stringContaining('KEY=VALUE')]);
+      expect(stderr).not.toContain('hunter2');
+    },
+  );
+
   test('are not taken from the values of a Kafka tool', async () => {
     const { stdout } = await run(words('consumer-groups --describe --group -b --bootstrap-server LEFT'));
     expect(stdout).toContain('-b');
@@ -213,8 +222,8 @@ test('a Kafka tool takes the codec of -X, and remarks on a setting that it repla
 });
 
 test.each([
-  ['topics truncate orders -b RIGHT', 'topics empty --bootstrap-server RIGHT orders'],
-  ['-X brokers=RIGHT topics truncate orders', 'topics empty --bootstrap-server RIGHT orders'],
+  ['topics truncate orders -b RIGHT', 'topics empty -b RIGHT orders'],
+  ['-X brokers=RIGHT topics truncate orders', 'topics empty -b RIGHT orders'],
   ['produce missing --profile local-right', 'topics create --profile local-right missing'],
   ['topics --alter --topic orders --config a=b --profile local-right', 'configs --profile local-right --alter'],
 ])('the command that "%s" offers reaches the same broker', async (line, offered) => {

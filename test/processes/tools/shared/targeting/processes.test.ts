@@ -1,7 +1,15 @@
 /** Goal: the target is also right where other processes take part: in `ottla exec`, with a pipe as the file, and for a named broker. */
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { ottla, removeFolder, repository, run, type ServedBroker, serve, temporaryFolder } from '../../../../support/processes.ts';
+import {
+  ottla,
+  removeFolder,
+  repository,
+  run,
+  type ServedBroker,
+  serve,
+  temporaryFolder,
+} from '../../../../support/processes.ts';
 import { IS_WINDOWS, withTemporaryFolder } from '../../../../support/system.ts';
 
 const OTTLA = join(repository, 'bin/ottla');
@@ -19,7 +27,11 @@ afterAll(async () => {
 });
 
 test('the name of a protected local broker brings its login', async () => {
-  expect(await ottla('ottla', ['--profile', 'shop', 'topics', '--list'], { env })).toEqual({ code: 0, stdout: 'guarded\n', stderr: '' });
+  expect(await ottla('ottla', ['--profile', 'shop', 'topics', '--list'], { env })).toEqual({
+    code: 0,
+    stdout: 'guarded\n',
+    stderr: '',
+  });
 });
 
 test('a command in ottla exec ignores the profiles', async () => {
@@ -30,10 +42,13 @@ test('a command in ottla exec ignores the profiles', async () => {
   expect(result).toEqual({ code: 0, stdout: 'Deleted topic private.\n', stderr: '' });
 });
 
-test.skipIf(IS_WINDOWS).each(['topics --list', 'ready'])('ottla %s takes its address and its login from one pipe', async (line) => {
-  const login = 'security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nuser=alice\npass=secret';
-  const script = `printf %s "$1" | "$2" "$3" ${line} --command-config /dev/stdin`;
-  const words = [`brokers=${guarded.bootstrap}\n${login}`, process.execPath, OTTLA];
-  const { code, stderr } = await run('sh', ['-c', script, 'sh', ...words], { env });
-  expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
-});
+test.skipIf(IS_WINDOWS).each(['topics --list', 'ready'])(
+  'ottla %s takes its address and its login from one pipe',
+  async (line) => {
+    const login = 'security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nuser=alice\npass=secret';
+    const script = `printf %s "$1" | "$2" "$3" ${line} --command-config /dev/stdin`;
+    const words = [`brokers=${guarded.bootstrap}\n${login}`, process.execPath, OTTLA];
+    const { code, stderr } = await run('sh', ['-c', script, 'sh', ...words], { env });
+    expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
+  },
+);
