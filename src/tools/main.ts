@@ -15,7 +15,7 @@ import { loadTool, toolNames } from './tools.ts';
 /** ottla's commands, each with the names that other tools have for it. */
 const OTHER_NAMES: Readonly<Record<string, string>> = {
   serve: 'broker daemon run server start',
-  consume: 'consumer cat read tail subscribe -C',
+  consume: 'consumer cat query read tail subscribe -C',
   produce: 'producer send write publish -P',
   topics: 'list ls metadata -L',
   'topics create NAME': 'create',
@@ -27,7 +27,7 @@ const OTHER_NAMES: Readonly<Record<string, string>> = {
   'cluster start': 'container',
   ps: 'status running',
   purge: 'rm remove wipe destroy',
-  'cluster status': 'info node nodes brokers',
+  'kafka-cluster list-endpoints': 'info node nodes brokers',
   doctor: 'health check',
   ui: 'console web',
   profile: 'context contexts config use-context',

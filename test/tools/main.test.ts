@@ -86,7 +86,8 @@ test.each([
   ['-L', 'topics'],
   ['create', 'topics create NAME'],
   ['status', 'ps'],
-  ['nodes', 'cluster status'],
+  ['nodes', 'kafka-cluster list-endpoints'],
+  ['query', 'consume'],
 ])('%s, a command of other tools, is answered with %s', async (word, command) => {
   expect((await ottla(word)).stderr).toContain(` Did you mean ${command}?`);
 });

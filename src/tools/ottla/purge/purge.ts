@@ -64,6 +64,9 @@ export function purge(names: readonly string[], options: PurgeOptions, io: ToolI
     const question = 'Which one shall be removed?';
     const chosen = await chooseInstances({ names, all, candidates: all, question, output }, io);
     if (chosen.length === 0) throw new ClusterError(NONE_TEXT);
+    // A script whose variable for the name is empty must not remove whatever is there.
+    if (names.length === 0 && yes === true)
+      throw new ClusterError(`--yes needs a name; name ${chosen[0]?.name} to remove it`);
     const texts = chosen.map((one) => `${titleOf(one)} with all its data in ${one.dataDirs.join(', ')}`);
     const what = safeLine(texts.join(', and '));
     if (yes !== true && !canAsk(io)) throw new ClusterError(`purge removes ${what}; confirm with --yes`);

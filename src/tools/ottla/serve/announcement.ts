@@ -15,12 +15,11 @@ import type { ServeOptions } from './properties.ts';
 /** The file of client settings that the tools need: none, the one that ottla has written, or one of the user's. */
 type SettingsFile = 'none' | 'written' | 'missing';
 
-/** Returns example commands that the user can paste into another terminal. */
+/** Returns example commands that the user can paste. */
 async function firstCommands(bootstrapServers: string, settings: SettingsFile, io: ToolIo): Promise<string> {
   const ottla = commandName(io.env, io.cwd);
-  // The tools find this broker without an address, unless they would find a profile or another running broker first.
-  const env = { ...io.env, OTTLA_BOOTSTRAP_SERVERS: undefined, OTTLA_COMMAND_CONFIG: undefined };
-  const found = await findTarget({}, { env, cwd: io.cwd, clock: io.clock }).catch(() => undefined);
+  // The tools find this broker without an address, unless a variable, a profile or another running broker comes first.
+  const found = await findTarget({}, { env: io.env, cwd: io.cwd, clock: io.clock }).catch(() => undefined);
   const isFound = settings === 'written' || isAmong(bootstrapServers, found?.bootstrapServers ?? '');
   const file = settings === 'missing' ? ' --command-config client.properties' : '';
   const server = `${isFound ? '' : ` --bootstrap-server ${bootstrapServers}`}${file}`;

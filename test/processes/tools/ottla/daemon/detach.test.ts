@@ -3,7 +3,9 @@ import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { commandLineOf } from '../../../../../src/base/system/processes/proc-files.ts';
+import { tool as serve } from '../../../../../src/tools/ottla/serve/command.ts';
 import { BackgroundProcess, freePort, repository } from '../../../../support/processes.ts';
+import { runCaptured } from '../../../../support/tool-io.ts';
 import { User } from './harness.ts';
 
 const user = new User();
@@ -107,3 +109,10 @@ test.each(['../x', 'a/b', 'a\\b', '.', '..', '-x', 'a b', 'x.', 'x\n', 'x'.repea
     expect(readdirSync(user.folder)).toEqual([]);
   },
 );
+
+test('the first commands name the broker when a variable would lead them elsewhere', async () => {
+  const env = { ...user.env, OTTLA_BOOTSTRAP_SERVERS: '127.0.0.1:1' };
+  const { stderr } = await runCaptured(serve, ['-d', '--name', 'shop'], { env, terminal: true });
+  const [shop] = await user.rows();
+  expect(stderr).toContain(`topics create --bootstrap-server ${shop?.bootstrapServers} first-topic`);
+});

@@ -119,6 +119,7 @@ test('a running broker keeps its log within the limit, and logs -f goes on', asy
   await user.run('topics', 'create', 'last', '--profile', 'shop');
   await follower.untilPrinted(/topic-0.*last/s);
   await follower.stop();
-  await user.run('purge', '--yes');
+  expect(await user.run('purge', '--yes')).toMatchObject({ code: 1, stderr: expect.stringContaining('needs a name') });
+  await user.run('purge', 'shop', '--yes');
   expect(readdirSync(user.path('ottla', 'logs'))).toEqual([]);
 });
