@@ -44,6 +44,8 @@ export interface GroupPartitionFacts extends TopicPartition {
   readonly log?: LogOffsets | undefined;
   /** The waiting records. Set by `withLags`; undefined without `committed` or `log`. */
   readonly lag?: number | undefined;
+  /** True when the lag includes offsets that were not read. */
+  readonly isLagEstimate?: true;
 }
 
 export interface GroupFacts extends DescribedGroup {

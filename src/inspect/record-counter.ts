@@ -160,7 +160,15 @@ export class RecordCounter {
 
   /** Sets `log` and `lag` of a group's partitions, without a request. The broker counts for a share group. */
   withLag<G extends GroupFacts>(group: G, logs: Logs): G {
-    return withLag(group, logs, group.groupType === 'share' ? offsetCount : (backlog) => this.count(backlog).count);
+    const counted = withLag(
+      group,
+      logs,
+      group.groupType === 'share' ? offsetCount : (backlog) => this.count(backlog).count,
+    );
+    const partitions = counted.partitions.map((it) =>
+      this.isLagEstimate([it]) ? { ...it, isLagEstimate: true as const } : it,
+    );
+    return { ...counted, partitions };
   }
 
   /** True when a lag from {@link withLag} includes offsets that were not read. */

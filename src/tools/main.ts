@@ -31,6 +31,7 @@ const OTHER_NAMES: Readonly<Record<string, string>> = {
   doctor: 'health check',
   ui: 'console web',
   profile: 'context contexts config use-context',
+  'stop NAME, and then serve --name NAME --detach': 'restart',
   'compose up': 'up',
   'compose down': 'down',
   'help --all': '--all commands',

@@ -185,6 +185,7 @@ function evidenceOf(
       log: log === undefined ? null : { startOffset: log.startOffset, endOffset: log.endOffset },
       next: start === null ? null : Math.max(start, log?.startOffset ?? 0),
       lag: committed === null ? null : (entry.lag ?? null),
+      ...(entry.isLagEstimate && { isLagEstimate: true }),
       moves: moves.get(name)?.moves ?? [],
       isCut: moves.get(name)?.isCut ?? false,
       ends: seen.ends.get(name) ?? [],

@@ -55,7 +55,8 @@ export function waitingText(waiting: readonly Waiting[], nowMs: number): string 
   const lagMs = maxOf(waiting, (partition) => lagMsOf(partition, nowMs));
   if (lag === 1 && lagMs >= 1000) return `1 record waits, which came ${durationText(lagMs)} ago`;
   const age = lagMs < 1000 ? '' : `, the oldest for ${durationText(lagMs)}`;
-  return `${counted(lag, 'record')} ${plural(lag, 'waits', 'wait')}${age}`;
+  const roughly = waiting.some(({ isLagEstimate }) => isLagEstimate) ? '~' : '';
+  return `${roughly}${counted(lag, 'record')} ${plural(lag, 'waits', 'wait')}${age}`;
 }
 
 export function showRecordCommand(terminal: Terminal, { topic, partition, offset }: Place, max = 1): string {

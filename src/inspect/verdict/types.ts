@@ -28,6 +28,7 @@ export interface PartitionEvidence extends TopicPartition {
   readonly next: number | null;
   /** The records from `next` on; null without `next` or `log`. */
   readonly lag: number | null;
+  readonly isLagEstimate?: true;
   /** The timestamp of the record at `next`. It is only read when `ends` do not tell when that record came. */
   readonly nextRecordMs: number | null;
   /** The last moves of the commit, oldest first. */

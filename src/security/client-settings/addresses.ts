@@ -39,7 +39,7 @@ const OTHER_SUBJECT =
 /** The last word of a name that says "address". */
 const ADDRESS_WORD =
   /(?:bootstrap|broker|server|host(?:name)?|addr(?:ess(?:es)?)?|endpoint|url|uri|seed|listener|controller|node|cluster|connect(?:ion)?|(?<!re|sup|ex|im|trans)port|kafka|profile|context)s?(?:list|string|config)?$/;
-const LOOKS_LIKE_ADDRESS = /(?:^|[\s,"'[/])(?:[a-z][\w.-]*|\d+(?:\.\d+){3}|\[[\da-f:.]+\]):\d{2,5}(?:$|[\s,"'\]/])/i;
+const LOOKS_LIKE_ADDRESS = /(?:^|[\s,"'[/=])(?:[a-z][\w.-]*|\d+(?:\.\d+){3}|\[[\da-f:.]+\]):\d{2,5}(?:$|[\s,"'\]/])/i;
 const MISSPELLABLE = [...ADDRESS_NAMES, 'bootstrap', 'broker.list'];
 
 /** Two slips of the fingers change at most this many letters. */

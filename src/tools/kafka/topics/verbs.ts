@@ -27,7 +27,7 @@ export function withoutVerb(argv: readonly string[], io: ToolIo): readonly strin
   if (!isAction(verb) || options.some(({ name }) => isAction(name))) return undefined;
   if (verb !== 'create' && verb !== 'list') {
     if (!io.terminal.stderr) return undefined;
-    throw new TargetError(`${verb} is no action here; write --${verb} --topic NAME, or use: ottla topics ${verb} NAME`);
+    throw new TargetError(`${verb} is no action here; write --${verb} --topic NAME in its place`);
   }
   const address = names.find(looksLikeAddress);
   if (address !== undefined)

@@ -16,6 +16,7 @@ import {
 } from '../../shared/daily/verbs.ts';
 import { collect, notEmpty, runProgram } from '../../shared/options/ottla-command.ts';
 import { runGuarded } from '../../shared/run-guarded.ts';
+import { offeredOnTarget } from '../../shared/targeting/offered.ts';
 import { optionsOf } from '../../shared/targeting/options.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
 import { EXAMPLES } from './examples.ts';
@@ -26,13 +27,17 @@ import { parseTarget, type Target } from './target.ts';
 const OF_KAFKA_GROUPS = /^--?(?:list|version|group-type|protocol|consumer|share|streams)(?:=|$)/;
 const OF_KAFKA_CONSUMER_GROUPS = /^--(?:describe|delete|reset-offsets|delete-offsets)$/;
 
-const FORGET = `To make a group forget a topic: ${COMMAND} --delete-offsets --group GROUP --topic TOPIC`;
+type Advice = (offer: (command: string, words: string) => string) => string;
+
+const FORGET: Advice = (offer) =>
+  `To make a group forget a topic: ${offer(COMMAND, '--delete-offsets --group GROUP --topic TOPIC')}`;
 
 /** The advice for the verbs of other tools that are not verbs here. */
-const ELSEWHERE: Readonly<Record<string, string>> = {
+const ELSEWHERE: Readonly<Record<string, Advice>> = {
   'offset-delete': FORGET,
   'delete-offsets': FORGET,
-  peek: `${COMMAND} GROUP shows its offsets. To see the record at one: ottla consume TOPIC -p N -o OFFSET -n 1`,
+  peek: (offer) =>
+    `${COMMAND} GROUP shows its offsets. To see the record at one: ${offer('ottla consume', 'TOPIC -p N -o OFFSET -n 1')}`,
 };
 
 type Work = (run: GroupsRun) => Promise<void>;
@@ -153,8 +158,11 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
       .option('-y, --yes', 'do not confirm a group chosen from a list'),
   ).action(action(io, async (it) => (await import('./delete.ts')).deleteNamedGroups(it), true));
   for (const [word, advice] of Object.entries(ELSEWHERE))
-    addForeignVerb(program, word).action(() => {
-      throw failure(COMMAND, `there is no verb ${word}. ${advice}`);
+    addForeignVerb(program, word).action(async (_words, _options, verb: Command) => {
+      const { openTarget } = await import('../../shared/connection/ottla-session.ts');
+      await openTarget(COMMAND, optionsOf(verb), io);
+      const offer = (command: string, words: string): string => offeredOnTarget(io, command, words.split(' '));
+      throw failure(COMMAND, `there is no verb ${word}. ${advice(offer)}`);
     });
   return runProgram(program, argv, io);
 }

@@ -2,6 +2,7 @@ import { existsSync, mkdirSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '../../../base/errors.ts';
+import { isSecretProperty } from '../../../base/secret-names.ts';
 import { nodeFileSystem } from '../../../base/system/files/file-system.ts';
 import { OWNER_ONLY } from '../../../base/system/files/safe-removal.ts';
 import { safeLine } from '../../../base/text/escape.ts';
@@ -24,7 +25,7 @@ import { profileSummary } from './list.ts';
 
 export interface AddOptions extends TargetOptions, OutputOption {
   readonly schemaRegistry?: string;
-  readonly readOnly?: true;
+  readonly readOnly?: boolean;
   readonly replace?: true;
 }
 
@@ -96,8 +97,12 @@ function remarksOnProfile(layers: readonly SettingsLayer[], properties: Properti
     properties: new Map([...layer.properties].filter(([name]) => name !== REGISTRY_SETTING)),
   }));
   const variables = [...properties].filter(([, value]) => SHELL_VARIABLE.test(value));
+  const empty = [...properties].filter(([name, value]) => value === '' && isSecretProperty(name));
   return [
     ...remarksOn(shared, ['admin']),
+    ...empty.map(
+      ([name]) => `${name} is empty; put single quotes around \u0024{env:NAME}, so that the shell leaves it`,
+    ),
     ...variables.map(([name]) => `${name} is kept as it is written; a variable is written \u0024{env:NAME}`),
   ];
 }
@@ -118,10 +123,11 @@ export function addProfile(name: string, options: AddOptions, io: ToolIo): void 
       throw new TargetError('the address of a schema registry begins with http:// or https://');
     properties.set(REGISTRY_SETTING, schemaRegistry);
   }
-  if (options.readOnly === true) properties.set(READ_ONLY_SETTING, 'true');
   const path = profilePath(makeProfileFolder(io.env), name);
   if (existsSync(path) && options.replace !== true)
     throw new TargetError(`the profile ${name} exists; add --replace, or edit ${path}`);
+  // A new password must not make a profile writable.
+  if (options.readOnly ?? profileSummary(name, io).readOnly) properties.set(READ_ONLY_SETTING, 'true');
   nodeFileSystem.writeFileAtomically(path, propertiesText(Object.fromEntries(properties)), OWNER_ONLY);
   for (const remark of remarksOnProfile(layers, properties)) warnOfFile(io, safeLine(remark));
   const summary = profileSummary(name, io);

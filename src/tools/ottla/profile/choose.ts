@@ -1,18 +1,16 @@
 /** `ottla profile use` and `ottla profile remove`. Both change which cluster a command without an address gets. */
 import { nodeFileSystem } from '../../../base/system/files/file-system.ts';
 import { OWNER_ONLY } from '../../../base/system/files/safe-removal.ts';
-import { safeLine } from '../../../base/text/escape.ts';
 import { printJson } from '../../shared/json-output.ts';
-import { warnOfFile } from '../../shared/options/command-config.ts';
 import { clusterNamesOf, noProfileText } from '../../shared/targeting/named-cluster.ts';
 import { profileNames, profilePath } from '../../shared/targeting/profile-file.ts';
 import { profileFolder, rememberedProfile, rememberedProfilePath } from '../../shared/targeting/profile-folder.ts';
-import { findTarget } from '../../shared/targeting/target.ts';
 import { TargetError } from '../../shared/targeting/words.ts';
 import { askName, canAsk } from '../../shared/terminal/terminal.ts';
 import { printLine, type ToolIo } from '../../shared/tool.ts';
 import { makeProfileFolder } from './add.ts';
 import type { OutputOption } from './command.ts';
+import { warnOfVariable } from './list.ts';
 
 const NONE_IN_USE = 'No profile is in use. Commands find the broker that runs here.';
 
@@ -27,13 +25,6 @@ async function chosenName(given: string | undefined, io: ToolIo): Promise<string
   if (given === undefined) throw new TargetError('the name is missing; name a profile, or add --none');
   if (!names.includes(given)) throw new TargetError(noProfileText(given, names));
   return given;
-}
-
-/** Warns when a variable of this shell comes before the choice. */
-async function warnOfVariable(io: ToolIo): Promise<void> {
-  const target = await findTarget({}, io).catch(() => undefined);
-  if (target?.origin.startsWith('OTTLA_') === true)
-    warnOfFile(io, safeLine(`commands use ${target.bootstrapServers} until you unset ${target.origin}`));
 }
 
 /** Throws TargetError. */

@@ -48,7 +48,8 @@ function addAdd(program: Command, io: ToolIo): void {
     .option('--command-property <key=value>', 'one client setting; repeatable', collectPairs)
     .option('--schema-registry <url>', 'the address of its schema registry', notEmpty)
     .option('--read-only', 'refuse every request that changes something')
-    .option('--replace', 'replace a profile of this name')
+    .option('--replace', 'replace a profile of this name; a read-only one stays so')
+    .option('--no-read-only', 'with --replace: allow changes again')
     .addHelpText('after', "\nTo take a secret from a variable: -X 'sasl.password=\u0024{env:STAGING_PASSWORD}'");
   withOutput(add).action(async (name: string, options: AddOptions) =>
     (await import('./add.ts')).addProfile(name, options, io),

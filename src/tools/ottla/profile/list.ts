@@ -7,6 +7,7 @@ import { printJson } from '../../shared/json-output.ts';
 import { warnOfFile } from '../../shared/options/command-config.ts';
 import { profileNames, profilePath, readProfileFile } from '../../shared/targeting/profile-file.ts';
 import { profileFolder, rememberedProfile } from '../../shared/targeting/profile-folder.ts';
+import { findTarget } from '../../shared/targeting/target.ts';
 import { writeTable } from '../../shared/terminal/terminal.ts';
 import { printLine, type ToolIo } from '../../shared/tool.ts';
 import type { OutputOption } from './command.ts';
@@ -58,6 +59,13 @@ export function profileSummary(name: string, { env, cwd }: ToolIo): ProfileSumma
   }
 }
 
+/** Warns when a variable of this shell comes before the choice. */
+export async function warnOfVariable(io: ToolIo): Promise<void> {
+  const target = await findTarget({}, io).catch(() => undefined);
+  if (target?.origin.startsWith('OTTLA_') === true)
+    warnOfFile(io, safeLine(`commands use ${target.bootstrapServers} until you unset ${target.origin}`));
+}
+
 export async function listProfiles({ output }: OutputOption, io: ToolIo): Promise<void> {
   const profiles = profileNames(io.env).map((name) => profileSummary(name, io));
   const current = rememberedProfile(io.env) ?? null;
@@ -77,5 +85,6 @@ export async function listProfiles({ output }: OutputOption, io: ToolIo): Promis
     none,
   );
   if (current !== null) printLine(io, `In use: ${current}. To use none: ottla profile use --none`);
+  if (current !== null) await warnOfVariable(io);
   for (const { problem } of profiles) if (problem !== null) warnOfFile(io, safeLine(problem));
 }

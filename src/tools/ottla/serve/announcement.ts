@@ -1,3 +1,4 @@
+import { basename, dirname } from 'node:path';
 import { commandName } from '../../../cluster/processes/command-name.ts';
 import type { StartedNode } from '../../../node/start-node.ts';
 import {
@@ -16,13 +17,24 @@ import type { ServeOptions } from './properties.ts';
 type SettingsFile = 'none' | 'written' | 'missing';
 
 /** Returns example commands that the user can paste. */
-async function firstCommands(bootstrapServers: string, settings: SettingsFile, io: ToolIo): Promise<string> {
+async function firstCommands(
+  { bootstrapServers, name, dataDir }: Announcement['ready'],
+  settings: SettingsFile,
+  io: ToolIo,
+): Promise<string> {
   const ottla = commandName(io.env, io.cwd);
   // The tools find this broker without an address, unless a variable, a profile or another running broker comes first.
   const found = await findTarget({}, { env: io.env, cwd: io.cwd, clock: io.clock }).catch(() => undefined);
   const isFound = settings === 'written' || isAmong(bootstrapServers, found?.bootstrapServers ?? '');
   const file = settings === 'missing' ? ' --command-config client.properties' : '';
-  const server = `${isFound ? '' : ` --bootstrap-server ${bootstrapServers}`}${file}`;
+  // The broker of another project may come first tomorrow.
+  const isOfProject =
+    name !== undefined &&
+    settings !== 'written' &&
+    basename(dirname(dataDir)) === 'brokers' &&
+    basename(dataDir) === name;
+  const address = isOfProject ? ` --profile ${name}` : isFound ? '' : ` --bootstrap-server ${bootstrapServers}`;
+  const server = address + file;
   return [
     `${ottla} topics create${server} first-topic -p 3`,
     `${ottla} produce${server} first-topic`,
@@ -132,7 +144,7 @@ export async function announce(
     return;
   }
   const settings = clientAccess !== undefined ? 'written' : securityProtocol === 'PLAINTEXT' ? 'none' : 'missing';
-  const commands = await firstCommands(ready.bootstrapServers, settings, io);
+  const commands = await firstCommands(ready, settings, io);
   const lines =
     clientAccess === undefined
       ? commands

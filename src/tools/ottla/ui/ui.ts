@@ -57,7 +57,9 @@ export async function serveUi(options: UiOptions, io: ToolIo): Promise<number> {
   const host = /^(?:127\.0\.0\.1|0\.0\.0\.0)$/.test(options.host) ? 'localhost' : options.host;
   const lent = proofIn(properties);
   const rights = lent ? ` (without a login of its own: every user of this machine can use it with your ${lent})` : '';
-  io.stdout.write(`${COMMAND}: ${bootstrapServer} is on http://${host}:${port}${rights}\n`);
+  io.stdout.write(
+    `${COMMAND}: ${bootstrapServer} is on http://${host}:${port}${target.profile ? `, as ${target.profile.description}` : ''}${rights}\n`,
+  );
   const own = runningNodes(io.env).find(({ bootstrapServers }) => bootstrapServers === bootstrapServer);
   if (own !== undefined && !isLimited && io.terminal.stderr) {
     const scheme = schemeOf({ securityProtocol: properties.get('security.protocol')?.toUpperCase() ?? '' });

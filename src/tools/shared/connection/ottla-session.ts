@@ -29,7 +29,7 @@ export async function checkReachable(command: string, addresses: string, io: Too
   const endpoints = endpointsOf(addresses);
   const [first] = endpoints;
   if (first === undefined) {
-    const received = JSON.stringify(addresses);
+    const received = JSON.stringify(addresses.replace(/^.*@/s, '[hidden]@'));
     throw new ToolExit(1, { stderr: `${command}: a broker's address is HOST:PORT, received ${received}\n` });
   }
   if (await isAnyListening(addresses)) return;

@@ -1,7 +1,7 @@
 import { type Command, CommanderError, Help, InvalidArgumentError, type Option } from 'commander';
 import { safeLine } from '../../../base/text/escape.ts';
 import { sayError } from '../own-error.ts';
-import { NEEDS_NO_TARGET } from '../targeting/words.ts';
+import { NEEDS_NO_TARGET, RepeatedOption, targetOptionsAmong } from '../targeting/words.ts';
 import { wrapped } from '../terminal/table-width.ts';
 import { printLine, type ToolIo } from '../tool.ts';
 import { type Example, examplesFor, examplesText } from './examples.ts';
@@ -103,6 +103,22 @@ function readLine(verb: Command, argv: readonly string[]): ReadLine {
   };
 }
 
+/** Commander takes the last of two addresses or files. Lines of earlier releases may rely on that, so they get only a warning. */
+function checkRepeats(verb: Command, words: readonly string[], io: ToolIo): void {
+  try {
+    targetOptionsAmong(words, io.targetOptions);
+  } catch (error) {
+    // Commander has accepted the line, so any other error comes from a value that looks like an option.
+    if (!(error instanceof RepeatedOption)) return;
+    if (io.targetOptions === undefined && !words.some((word) => /^--profile(?:=|$)/.test(word))) {
+      io.stderr.write(`WARNING: ${error.message}; only the last one counts\n`);
+      return;
+    }
+    sayError(io, (verb.parent ?? verb).name(), `${error.message}; leave one out`);
+    throw new CommanderError(1, 'ottla.repeatedOption', error.message);
+  }
+}
+
 /** Refuses a stray word before a verb acts on a default broker or folder. For a named one, a person gets a warning. */
 function checkWords(verb: Command, argv: readonly string[], io: ToolIo): void {
   const connects = ['bootstrap-server', 'profile'].every((name) => optionsGivenTo(verb).some((it) => it.name === name));
@@ -111,6 +127,7 @@ function checkWords(verb: Command, argv: readonly string[], io: ToolIo): void {
     throw new CommanderError(1, 'ottla.needsNoTarget', NEEDS_NO_TARGET);
   }
   const line = readLine(verb, argv);
+  if (connects) checkRepeats(verb, line.words, io);
   const strayWord = strayWordIn(line);
   const namesTarget = optionsGivenTo(verb).some(({ name, isGiven }) => isGiven && NAMES_TARGET.includes(name));
   if (strayWord !== undefined && !namesTarget) {

@@ -49,6 +49,15 @@ const OTHER_LETTERS: Readonly<Record<string, Readonly<Record<string, string>>>> 
   'ottla groups': { '-o': AS_JSON },
 };
 
+/** The answer for an option with which people try to name a broker or its settings. */
+function guessedOption(name: string, option: string): string | undefined {
+  const takesName = /^ottla (?:stop|logs|purge)$/.test(name);
+  if (takesName && ['--name', '--profile', '--all'].includes(option)) return `Write a name from ottla ps: ${name} NAME`;
+  if (!/^ottla (?:topics|groups|produce|consume|doctor|ui)$/.test(name)) return undefined;
+  if (option === '-F') return 'For a file of kcat, write --command-config FILE.';
+  return ['--name', '--context', '--cluster'].includes(option) ? 'To name a cluster, write --profile NAME.' : undefined;
+}
+
 const UNKNOWN = /^error: unknown (?:option '(--?[^=']*).*?'|command '(.*?)')(?:\n\((Did you mean .*)\))?\n$/s;
 
 /**
@@ -68,7 +77,7 @@ export function usageError(name: string, asked: string, text: string, { terminal
     .replace(/(?<=--command-property <key=value>' argument) '.*'(?= is invalid)/s, '');
   if (option === undefined)
     return terminal.stderr ? `${styledError(name, plain)}${asked} --help shows examples.\n` : `${name}: ${plain}`;
-  const answer = OTHER_LETTERS[name]?.[option.slice(0, 2)] ?? similar;
+  const answer = OTHER_LETTERS[name]?.[option.slice(0, 2)] ?? guessedOption(name, option) ?? similar;
   const hint = terminal.stderr ? `\n${answer ?? `${asked} --help lists them.`}` : ` ${answer ?? '--help lists them.'}`;
   return `${name}: there is no option ${option}.${hint}\n`;
 }

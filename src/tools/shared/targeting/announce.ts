@@ -38,6 +38,12 @@ export async function announce(target: Target, purpose: Purpose, io: ToolIo): Pr
   noteTarget(io, target);
   const isQuiet = imitatesKafka && !isWatched(io);
   const remarks = isWatched(io) || (changesData && !isQuiet) ? [...target.overruled] : [];
+  // A command that fills a pipe with the settings may have failed.
+  const empty = target.layers.find(
+    ({ origin, properties }) => origin === target.commandConfig && properties.size === 0,
+  );
+  if (empty !== undefined && !isQuiet && target.origin !== '--bootstrap-server')
+    remarks.push(`${empty.origin} has no settings, so the command uses ${target.bootstrapServers}`);
   if (target.layers.length > 0 && !isQuiet)
     remarks.push(...(await import('../settings/remarks.ts')).remarksOn(target.layers, uses));
   const lines = [

@@ -86,8 +86,11 @@ async function targeted(tool: Tool, argv: readonly string[], way: Way, io: ToolI
     return { argv, io };
   }
   const own = namedOn(tool, line);
-  if (own.bootstrapServer !== undefined && (added?.bootstrapServer ?? own.bootstrapServer) !== own.bootstrapServer)
-    throw new TargetError('the line has two options for the address; leave one out');
+  for (const field of ['bootstrapServer', 'commandConfig'] as const)
+    if (own[field] !== undefined && (added?.[field] ?? own[field]) !== own[field])
+      throw new TargetError(
+        `the line has two ${field === 'commandConfig' ? 'files of settings' : 'addresses'}; leave one out`,
+      );
   const options = mergedOptions(added, own);
   const isOurs = isCalledByOurName || added !== undefined;
   const hasVariable = Boolean(io.env['OTTLA_BOOTSTRAP_SERVERS'] || io.env['OTTLA_PROFILE']);
@@ -130,10 +133,9 @@ export async function withTarget(
   try {
     const connects = !SERVER_SCRIPT.test(tool.name) && !WITHOUT_BROKER.test(tool.name);
     if (!connects && io.targetOptions !== undefined) throw new TargetError(NEEDS_NO_TARGET);
-    const { options, rest } = connects
-      ? takeAddedOptions(argv, tool.options, (flag) => isOwnOption(tool, flag))
+    const { options: added, rest } = connects
+      ? takeAddedOptions(argv, tool.options, (flag) => isOwnOption(tool, flag), io.targetOptions)
       : { options: undefined, rest: argv };
-    const added = options === undefined ? io.targetOptions : mergedOptions(io.targetOptions, options);
     const asksForAll = tool.asksForAll?.(io) === true;
     // A tool without arguments prints its help.
     if (SERVER_SCRIPT.test(tool.name) || (argv.length === 0 && added === undefined && !asksForAll)) return { argv, io };

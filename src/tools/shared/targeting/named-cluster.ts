@@ -5,6 +5,7 @@ import type { SettingsLayer } from '../../../security/client-settings/layers.ts'
 import { type LocalInstance, localInstances } from '../local-nodes/instances.ts';
 import { fileLayer } from '../options/command-config.ts';
 import type { ToolIo } from '../tool.ts';
+import { isAmong, isPartOf } from './local-default.ts';
 import { profileNames, readProfileFile, withVariables } from './profile-file.ts';
 import { AbsentCluster, TargetError } from './words.ts';
 
@@ -51,10 +52,11 @@ export function noProfileText(name: string, names: readonly string[]): string {
  * Throws TargetError and TextError.
  * @param origin the option, variable or command that gave the name
  */
-export function namedCluster(name: string, origin: string, io: Place): NamedCluster {
+export function namedCluster(name: string, origin: string, io: Place, withLogin = true): NamedCluster {
   const instance = localInstances(io.env).find((candidate) => candidate.name === name);
   if (!profileNames(io.env).includes(name)) {
-    if (instance !== undefined) return localCluster(instance, io);
+    if (instance !== undefined)
+      return localCluster(withLogin ? instance : { ...instance, commandConfig: undefined }, io);
     if (origin === 'ottla profile use')
       throw new TargetError(
         `the chosen profile ${JSON.stringify(name)} is gone; to forget it, run: ottla profile use --none`,
@@ -66,7 +68,26 @@ export function namedCluster(name: string, origin: string, io: Place): NamedClus
   if (instance !== undefined)
     throw new TargetError(`${name} is both a profile and ${KINDS[instance.kind]} of ottla ps; rename ${file.path}`);
   const description = `the profile ${name}`;
-  const properties = withVariables(file, io.env);
-  const layer = { origin: description, properties, isShared: true };
+  const needed = [...file.properties].filter((entry) => withLogin || addressIn(new Map([entry])) !== undefined);
+  const properties = withVariables({ ...file, properties: new Map(needed) }, io.env);
+  const layer = withLogin ? { origin: description, properties, isShared: true } : undefined;
   return { name, description, bootstrapServers: addressIn(properties) ?? '', layer, isReadOnly: file.isReadOnly };
+}
+
+/** The cluster of a name, if some of the addresses are its own. It has its login only if that is wanted, and all of them are. */
+export function namedClusterAt(
+  name: string,
+  addresses: string,
+  wantsLogin: boolean,
+  io: Place,
+): NamedCluster | undefined {
+  let bare: NamedCluster;
+  try {
+    bare = namedCluster(name, '--profile', io, false);
+  } catch {
+    // A broken profile has no address, and must not stop a command that names its own.
+    return undefined;
+  }
+  if (!isAmong(addresses, bare.bootstrapServers)) return undefined;
+  return wantsLogin && isPartOf(addresses, bare.bootstrapServers) ? namedCluster(name, '--profile', io) : bare;
 }

@@ -50,7 +50,7 @@ export function readProfileFile(name: string, env: ToolIo['env']): ProfileFile {
     throw new TargetError(`other users can change ${path}; make it private with chmod 600`);
   if (!addressIn(properties)) throw new TargetError(`${path} has no address; add bootstrap.servers=HOST:PORT`);
   // A misspelt switch must not leave a profile writable.
-  const unknown = [...properties.keys()].find((key) => key !== READ_ONLY_SETTING && /^ottla\.|^read.?only$/i.test(key));
+  const unknown = [...properties.keys()].find((key) => key !== READ_ONLY_SETTING && /^ottla\.|read.?only/i.test(key));
   if (unknown !== undefined)
     throw new TargetError(`${path} has the unknown setting ${unknown}; did you mean ${READ_ONLY_SETTING}?`);
   const isReadOnly = (properties.get(READ_ONLY_SETTING) ?? 'false').trim().toLowerCase() !== 'false';

@@ -79,7 +79,8 @@ function localAddress(env: Place['env']): Address {
     return { bootstrapServers: LOCAL_BROKER, origin: 'the usual address', source: 'the usual address' };
   const bootstrapServers = addressesOf(cluster);
   if (others.length === 0) return { bootstrapServers, origin: 'the only local broker', source: 'which runs here' };
-  const source = `one of ${others.length + 1} that run here; -b or --profile takes another, and ottla ps lists them`;
+  const which = cluster[0]?.name === undefined ? '' : `${cluster[0].name}, `;
+  const source = `${which}one of ${others.length + 1} that run here; --profile takes another from ottla ps`;
   return { bootstrapServers, origin: 'one of several local brokers', source };
 }
 
@@ -151,8 +152,19 @@ function overruledBy({ origin, bootstrapServers }: Address, { given }: Layers, e
       ? ['OTTLA_BOOTSTRAP_SERVERS']
       : []),
     ...(isVariable && env['OTTLA_PROFILE'] ? ['OTTLA_PROFILE'] : []),
+    ...(origin === 'OTTLA_COMMAND_CONFIG' && !env['OTTLA_BOOTSTRAP_SERVERS'] && rememberedProfile(env)
+      ? ['ottla profile use']
+      : []),
   ];
   return losers.map((loser) => `${loser} has no effect, because ${origin} names ${bootstrapServers}`);
+}
+
+/** The chosen profile also holds when its address is named in another way. Test brokers set the variable, and ignore profiles. */
+async function chosenProfileAt(address: Address, wantsLogin: boolean, io: Place): Promise<NamedCluster | undefined> {
+  if (io.env['OTTLA_BOOTSTRAP_SERVERS'] || address.url !== undefined) return undefined;
+  const name = io.env['OTTLA_PROFILE'] || rememberedProfile(io.env);
+  if (name === undefined) return undefined;
+  return (await import('./named-cluster.ts')).namedClusterAt(name, address.bootstrapServers, wantsLogin, io);
 }
 
 /**
@@ -174,10 +186,12 @@ export async function findTarget(options: TargetQuestion, io: Place): Promise<Ta
     file = layer;
     if (remark !== undefined) overruled.push(remark);
   }
+  const profile = address.profile ?? (await chosenProfileAt(address, file === undefined, io));
   return {
     ...address,
+    ...(profile && { profile }),
     isNamed: !FOUND.includes(address.origin),
-    layers: [address.profile?.layer, file, given].filter((layer) => layer !== undefined),
+    layers: [profile?.layer, file, given].filter((layer) => layer !== undefined),
     commandConfig: file === layers.file ? path : undefined,
     overruled,
   };

@@ -15,6 +15,9 @@ export class TargetError extends Error {}
 /** A name stands for nothing that runs. A broker of that name may start later. */
 export class AbsentCluster extends TargetError {}
 
+/** An option that takes one value has got two. */
+export class RepeatedOption extends TargetError {}
+
 export const NEEDS_NO_TARGET = 'this command connects to no Kafka, so it takes no option before its name';
 
 /** Later options win, and the settings of both count. */
@@ -50,7 +53,10 @@ function takeOption(rest: string[], options: TargetOptions): TargetOptions {
   const value = joined ?? (rest[0]?.startsWith('-') === true ? undefined : rest.shift());
   if (!value) throw new TargetError(`${flag} lacks its value`);
   const field = FIELDS[flag] ?? 'bootstrapServer';
-  if (field !== 'commandProperty') return { ...options, [field]: value };
+  if (field !== 'commandProperty') {
+    if ((options[field] ?? value) !== value) throw new RepeatedOption(`${flag} is given twice, with different values`);
+    return { ...options, [field]: value };
+  }
   const at = value.indexOf('=');
   if (at <= 0) throw new TargetError(`${flag} takes KEY=VALUE`);
   return mergedOptions(options, { commandProperty: { [value.slice(0, at).trim()]: value.slice(at + 1).trim() } });
@@ -74,14 +80,16 @@ export function takeLeadingOptions(argv: readonly string[]): SplitLine {
  * Takes the options from the line of a Kafka tool that the tool does not have. Throws TargetError.
  * @param declared the options of a parser that takes any word for a value; the other parser takes none that begins with a dash
  * @param isOwn tells the options that the tool reads itself
+ * @param leading the options before the command's name, which the result includes
  */
 export function takeAddedOptions(
   argv: readonly string[],
   declared: OptionDeclarations | undefined,
   isOwn: (flag: string) => boolean,
+  leading?: TargetOptions,
 ): SplitLine {
   const [unread, rest]: [string[], string[]] = [[...argv], []];
-  let options: TargetOptions | undefined;
+  let options = leading;
   while (unread.length > 0 && unread[0] !== '--') {
     const { flag, value } = optionIn(unread[0] ?? '');
     const takesNext = value === undefined && declared?.[/^--?(.+)/s.exec(flag)?.[1] ?? '']?.takes === 'argument';
@@ -91,7 +99,7 @@ export function takeAddedOptions(
   return { options, rest: [...rest, ...unread] };
 }
 
-/** The options among the first words of any command's line, for completion. Throws TargetError. */
-export function targetOptionsAmong(words: readonly string[]): TargetOptions {
-  return takeAddedOptions(words, undefined, () => false).options ?? {};
+/** The options among the words of any command's line, without its parser. Throws TargetError. */
+export function targetOptionsAmong(words: readonly string[], leading?: TargetOptions): TargetOptions {
+  return takeAddedOptions(words, undefined, () => false, leading).options ?? {};
 }

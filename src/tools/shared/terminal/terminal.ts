@@ -151,7 +151,7 @@ export type Cell = string | { readonly text: string; readonly colour: 'red' | 'y
 /** True when a column holds only numbers, or `-` for unknown ones. */
 function isNumeric(cells: readonly string[]): boolean {
   const texts = cells.map((cell) => stripVTControlCharacters(cell));
-  return texts.some((text) => /\d/.test(text)) && texts.every((text) => /^-?\d*$/.test(text));
+  return texts.some((text) => /\d/.test(text)) && texts.every((text) => /^[-~]?\d*$/.test(text));
 }
 
 /**

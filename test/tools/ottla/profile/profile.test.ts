@@ -129,6 +129,38 @@ test('no setting makes a read-only profile writable', async () => {
   expect((await ottla('topics --profile live')).stdout).toContain('right');
 });
 
+test('the chosen profile holds for its address, however a command names that', async () => {
+  await ottla('profile add live -b RIGHT --read-only');
+  await ottla('profile use live');
+  const own = file(`brokers=${addressOf('right')}`);
+  for (const way of ['-b RIGHT', '-X brokers=RIGHT', `--command-config ${own}`])
+    for (const line of ['topics delete right', 'kafka-topics --delete --topic right -X client.id=me'])
+      expect((await ottla(`${line} ${way}`)).stderr, `${line} ${way}`).toContain('is read-only');
+  expect((await ottla('kafka-topics --delete --topic right --bootstrap-server RIGHT')).stderr).toContain(
+    'is read-only',
+  );
+  const { stderr } = await ottla('topics delete right', { OTTLA_COMMAND_CONFIG: own });
+  expect(stderr).toContain('is read-only');
+  // A test run names its brokers with this variable.
+  expect((await ottla('topics empty right', { OTTLA_BOOTSTRAP_SERVERS: addressOf('right') })).code).toBe(0);
+
+  await ottla(`profile add staging -b GUARDED ${LOGIN} -X user=alice -X pass=${VARIABLE}`);
+  const chosen = { OTTLA_PROFILE: 'staging', STAGING_PASSWORD: PASSWORD };
+  expect((await ottla('topics -b GUARDED', chosen)).stdout).toContain('guarded');
+});
+
+test('a read-only profile stays so when it is replaced, unless that is turned off', async () => {
+  await ottla('profile add live -b RIGHT --read-only');
+  expect((await ottla('profile add live -b RIGHT --replace')).stdout).toContain('the read-only profile');
+  expect((await ottla('profile add live -b RIGHT --replace --no-read-only')).stdout).toContain('Added the profile');
+});
+
+test('a password that the shell has emptied gets a warning', async () => {
+  expect((await ottla(`profile add staging -b RIGHT ${LOGIN} -X user=alice -X pass=`)).stderr).toContain(
+    'pass is empty',
+  );
+});
+
 describe('a profile that cannot be used leads to no other Kafka', () => {
   beforeEach(async () => {
     await ottla('profile add staging -b RIGHT');
@@ -192,6 +224,9 @@ test('ottla profile use warns of a variable that comes first', async () => {
   await ottla('profile add staging -b RIGHT');
   const { stderr } = await ottla('profile use staging', { OTTLA_BOOTSTRAP_SERVERS: addressOf('left') });
   expect(stderr).toContain('until you unset OTTLA_BOOTSTRAP_SERVERS');
+  const exported = { OTTLA_COMMAND_CONFIG: file(`brokers=${addressOf('left')}`) };
+  expect((await ottla('profile list', exported)).stderr).toContain('until you unset OTTLA_COMMAND_CONFIG');
+  expect((await ottla('topics empty left', exported)).stderr).toContain('ottla profile use has no effect');
 });
 
 test('the Tab key offers the names, and the topics of the profile', async () => {

@@ -77,26 +77,30 @@ describe('naming the target', () => {
 
 describe('a setting that may be meant as an address', () => {
   const LINES = ['topics delete orders', 'produce orders', 'clear', 'doctor', 'configs --describe --topic orders'];
-  test.each(['bootstrap.server=RIGHT', 'broker=RIGHT', 'BOOTSTRAP_SERVERS=RIGHT', 'where=RIGHT', 'brokers='])(
-    '%s stops the use of every default',
-    async (setting) => {
-      const [text = ''] = words(setting);
-      const envs = [machine('left'), { ...machine(), OTTLA_BOOTSTRAP_SERVERS: addressOf('left') }];
-      for (const line of LINES)
-        for (const env of envs)
-          for (const more of [
-            ['-X', text],
-            ['--command-config', file(text)],
-          ]) {
-            const outcome = await run([...words(line), ...more], { env });
-            expect(outcome, line).toMatchObject({
-              code: 1,
-              reached: [],
-              stderr: expect.stringContaining('Nothing was done'),
-            });
-          }
-    },
-  );
+  test.each([
+    'bootstrap.server=RIGHT',
+    'broker=RIGHT',
+    'BOOTSTRAP_SERVERS=RIGHT',
+    'where=RIGHT',
+    'export=KAFKA=RIGHT',
+    'brokers=',
+  ])('%s stops the use of every default', async (setting) => {
+    const [text = ''] = words(setting);
+    const envs = [machine('left'), { ...machine(), OTTLA_BOOTSTRAP_SERVERS: addressOf('left') }];
+    for (const line of LINES)
+      for (const env of envs)
+        for (const more of [
+          ['-X', text],
+          ['--command-config', file(text)],
+        ]) {
+          const outcome = await run([...words(line), ...more], { env });
+          expect(outcome, line).toMatchObject({
+            code: 1,
+            reached: [],
+            stderr: expect.stringContaining('Nothing was done'),
+          });
+        }
+  });
 
   test('gets only a remark beside an address', async () => {
     const outcome = await run(words('topics -b LEFT -X bootstrap.server=RIGHT'));
@@ -137,6 +141,36 @@ describe('the options', () => {
       expect(stderr).not.toContain('hunter2');
     },
   );
+
+  test.each([
+    '--profile local-left topics --profile local-right',
+    'topics --profile local-left list --profile=local-right',
+    '-b LEFT topics -b RIGHT',
+    '-b LEFT configs --describe --topic orders --bootstrap-server RIGHT',
+    'configs --describe --topic orders -b LEFT -b RIGHT',
+    '--command-config one configs --describe --topic orders --command-config two',
+  ])('%s is refused, because it names two', async (line) => {
+    const outcome = await run(words(line), { env: machine('left', 'right') });
+    expect(outcome).toMatchObject({ code: 1, reached: [], stderr: expect.stringMatching(/twice|two/) });
+  });
+
+  test('that earlier releases took twice get a warning', async () => {
+    const files = ['--command-config', file(`brokers=${addressOf('right')}`), '--command-config', file('acks=1')];
+    for (const line of [words('topics -b RIGHT -b LEFT'), ['topics', ...files]])
+      expect(await run(line, { env: machine('left') })).toMatchObject({
+        reached: ['left'],
+        stderr: expect.stringContaining('only the last one counts'),
+      });
+  });
+
+  test('with an empty file of settings get a warning that names the broker', async () => {
+    const { stderr } = await run(['topics', '--command-config', file('')], { env: machine('left') });
+    expect(stderr).toContain(`has no settings, so the command uses ${addressOf('left')}`);
+  });
+
+  test('do not repeat a password in an address', async () => {
+    expect((await run(words('topics -b alice:hunter2@LEFT'))).stderr).toContain('"[hidden]@');
+  });
 
   test('are not taken from the values of a Kafka tool', async () => {
     const { stdout } = await run(words('consumer-groups --describe --group -b --bootstrap-server LEFT'));
@@ -224,6 +258,7 @@ test('a Kafka tool takes the codec of -X, and remarks on a setting that it repla
 test.each([
   ['topics truncate orders -b RIGHT', 'topics empty -b RIGHT orders'],
   ['-X brokers=RIGHT topics truncate orders', 'topics empty -b RIGHT orders'],
+  ['groups offset-delete g --profile local-right', 'groups --profile local-right --delete-offsets'],
   ['produce missing --profile local-right', 'topics create --profile local-right missing'],
   ['topics --alter --topic orders --config a=b --profile local-right', 'configs --profile local-right --alter'],
 ])('the command that "%s" offers reaches the same broker', async (line, offered) => {

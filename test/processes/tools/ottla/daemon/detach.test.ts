@@ -112,7 +112,9 @@ test.each(['../x', 'a/b', 'a\\b', '.', '..', '-x', 'a b', 'x.', 'x\n', 'x'.repea
 
 test('the first commands name the broker when a variable would lead them elsewhere', async () => {
   const env = { ...user.env, OTTLA_BOOTSTRAP_SERVERS: '127.0.0.1:1' };
-  const { stderr } = await runCaptured(serve, ['-d', '--name', 'shop'], { env, terminal: true });
-  const [shop] = await user.rows();
-  expect(stderr).toContain(`topics create --bootstrap-server ${shop?.bootstrapServers} first-topic`);
+  const { stderr } = await runCaptured(serve, ['-d', '--port', '0'], { env, terminal: true });
+  const [broker] = await user.rows();
+  expect(stderr).toContain(`topics create --bootstrap-server ${broker?.bootstrapServers} first-topic`);
+  const named = await runCaptured(serve, ['-d', '--name', 'shop'], { env: user.env, terminal: true });
+  expect(named.stderr).toContain('topics create --profile shop first-topic');
 });
