@@ -1,7 +1,7 @@
 import type { Timer } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
 import { KafkaError } from '../base/kafka-error.ts';
-import { isSecretProperty } from '../base/secret-names.ts';
+import { isSecretProperty } from '../base/text/secret-names.ts';
 import { describeCluster } from '../client/admin/cluster/cluster.ts';
 import { describeMetadataQuorum, type QuorumInfo } from '../client/admin/cluster/quorum.ts';
 import { describeTopics } from '../client/admin/topics/describe-topics.ts';

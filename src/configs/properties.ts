@@ -1,7 +1,7 @@
-import { isSecretProperty } from '../base/secret-names.ts';
 import type { FileSystem } from '../base/system/files/file-system.ts';
 import { type DecodedText, decodeTextWithEncoding, readUserFile, TextError } from '../base/text/decode.ts';
 import { characterName, safeLine, unicodeEscape } from '../base/text/escape.ts';
+import { isSecretProperty } from '../base/text/secret-names.ts';
 
 /** The entries of a Java .properties file. A later entry replaces an earlier one with the same name. */
 export type Properties = Map<string, string>;

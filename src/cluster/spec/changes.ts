@@ -1,6 +1,6 @@
 import type { Random } from '../../base/random.ts';
-import { isSecretProperty } from '../../base/secret-names.ts';
 import { counted } from '../../base/text/counts.ts';
+import { isSecretProperty } from '../../base/text/secret-names.ts';
 import { ClusterError, type ClusterSpec, isBroker, type NodeSpec } from '../layout.ts';
 import { changedSecurity } from '../security/access.ts';
 import { containerPortsOf, withContainerPorts } from './container-ports.ts';

@@ -1,6 +1,6 @@
 /** The routes: one for each call, and one for the operations of other processes. */
 
-import { isSecretProperty } from '../../base/secret-names.ts';
+import { isSecretProperty } from '../../base/text/secret-names.ts';
 import type { BrokerOperations } from '../../broker/operations.ts';
 import type { ControlPermission } from '../../cluster/control-permission.ts';
 import { CONTROL_PATH, HttpError, type Route, type RouteRequest } from '../../http/answer.ts';

@@ -1,4 +1,4 @@
-import { maskSecrets } from '../../base/secret-names.ts';
+import { maskSecrets } from '../../base/text/secret-names.ts';
 
 /** Kafka's parser accepts the beginning of an option. */
 const HMAC_OPTION = /^--?hm(?:ac?)?$/;

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
-import { isSecretProperty } from '../../../src/base/secret-names.ts';
+import { isSecretProperty } from '../../../src/base/text/secret-names.ts';
 import { readPropertiesFile } from '../../../src/configs/properties.ts';
 import { withoutSecrets } from '../../../src/tools/shared/process-title.ts';
 import { withoutSecrets as hiddenInError } from '../../../src/tools/shared/refusals/without-secrets.ts';

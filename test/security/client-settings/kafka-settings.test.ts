@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { seededRandom } from '../../../src/base/random.ts';
-import { isSecretProperty, maskSecrets } from '../../../src/base/secret-names.ts';
+import { isSecretProperty, maskSecrets } from '../../../src/base/text/secret-names.ts';
 import { settingsOf } from '../../../src/control/use/real-kafka.ts';
 import { ADDRESS_NAMES, addressIn, doubtfulAddressIn } from '../../../src/security/client-settings/addresses.ts';
 import { readClientFile } from '../../../src/security/client-settings/client-file.ts';

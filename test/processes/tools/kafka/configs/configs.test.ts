@@ -142,7 +142,7 @@ describe('loggers at a terminal', () => {
   test('a log level that is set as a config of a broker gets a hint', async () => {
     const argv = '--broker 1 --alter --add-config root=DEBUG'.split(' ');
     expect((await bench.run(tool, argv, { terminal: true })).stderr).toContain(
-      'kafka-configs --broker-logger 1 --alter --add-config root=DEBUG',
+      `kafka-configs --bootstrap-server ${bench.broker.bootstrapServers} --broker-logger 1 --alter --add-config root=DEBUG`,
     );
     expect((await bench.run(tool, argv)).stderr).toBe('');
   });
