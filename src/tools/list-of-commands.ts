@@ -142,6 +142,7 @@ export const FIRST_HELP = `Examples:
   ottla cluster start                # run three brokers instead of one
   ottla cluster kill 2               # crash one of them, and see a failover
   ottla doctor                       # say what is wrong, and what mends it
+  ottla ps                           # list your brokers; serve -d starts one
 
 Usage: ottla <command> [options]
 

@@ -1,5 +1,6 @@
 /** Tells the user which Kafka a command works on, and which of the settings have no effect. */
 import { safeLine } from '../../../base/text/escape.ts';
+import { runningNodes } from '../local-nodes/running-nodes.ts';
 import { printOnce } from '../options/command-config.ts';
 import type { ClientUse } from '../settings/remarks.ts';
 import type { ToolIo } from '../tool.ts';
@@ -21,10 +22,13 @@ export interface Purpose {
 /** A script does not show that these have chosen its cluster. */
 const UNSEEN: readonly Origin[] = ['one of several local brokers', 'ottla profile use'];
 
-function isWorthNaming({ origin, bootstrapServers }: Target, changesData: boolean, io: ToolIo): boolean {
+function isWorthNaming({ origin, bootstrapServers, commandConfig }: Target, changesData: boolean, io: ToolIo): boolean {
   // An address that has just been typed tells nothing.
   if (origin === '--bootstrap-server' || origin === 'the only local broker') return false;
   if (!isWatched(io)) return changesData && UNSEEN.includes(origin);
+  // An export is easily forgotten. The file that ottla has written for a local broker leads nowhere else.
+  const isOwnFile = (): boolean => runningNodes(io.env).some((node) => node.commandConfig === commandConfig);
+  if (origin === 'OTTLA_COMMAND_CONFIG' && !isOwnFile()) return true;
   return !isOnlyLocal(bootstrapServers, io.env);
 }
 

@@ -27,6 +27,11 @@ describe('naming the target', () => {
     },
   );
 
+  test('an exported file of the user is named even for the only local broker', async () => {
+    const env = { ...machine('left'), OTTLA_COMMAND_CONFIG: file(`brokers=${addressOf('left')}`) };
+    expect((await run(['topics'], { env, isWatched: true })).stderr).toContain(`using ${addressOf('left')}, from`);
+  });
+
   test('a script is told when a change has chosen among several brokers, or has taken the chosen profile', async () => {
     const chosen = machine('left');
     await run(words('profile add staging -b RIGHT'), { env: chosen });
