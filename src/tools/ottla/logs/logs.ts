@@ -45,7 +45,7 @@ function shownLogs({ name, kind }: LocalInstance, all: readonly NodeLog[], outpu
 
 export function logs(name: string | undefined, options: LogsOptions, io: ToolIo): Promise<number> {
   const { output } = options;
-  return reportingErrors('ottla logs', io, async () => {
+  return reportingErrors('ottla logs', output, io, async () => {
     const all = localInstances(io.env);
     const running = all.filter(({ isRunning }) => isRunning);
     const candidates = running.length === 1 ? running : all;

@@ -59,7 +59,7 @@ async function purgeOne(instance: LocalInstance, { output }: PurgeOptions, io: T
 
 export function purge(names: readonly string[], options: PurgeOptions, io: ToolIo): Promise<number> {
   const { yes, output } = options;
-  return reportingErrors('ottla purge', io, async () => {
+  return reportingErrors('ottla purge', output, io, async () => {
     const all = keepInstances(io.env);
     const question = 'Which one shall be removed?';
     const chosen = await chooseInstances({ names, all, candidates: all, question, output }, io);
@@ -78,7 +78,7 @@ export function purge(names: readonly string[], options: PurgeOptions, io: ToolI
     for (const instance of now.filter(({ name, directory }) =>
       chosen.some((one) => one.name === name && one.directory === directory),
     ))
-      exitCode = (await reportingErrors('ottla purge', io, () => purgeOne(instance, options, io))) || exitCode;
+      exitCode = (await reportingErrors('ottla purge', output, io, () => purgeOne(instance, options, io))) || exitCode;
     return exitCode;
   });
 }

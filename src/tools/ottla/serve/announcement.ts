@@ -1,4 +1,5 @@
 import { basename, dirname } from 'node:path';
+import { safeLine } from '../../../base/text/escape.ts';
 import { commandName } from '../../../cluster/processes/command-name.ts';
 import type { StartedNode } from '../../../node/start-node.ts';
 import {
@@ -115,7 +116,7 @@ export async function announcementOf(started: StartedNode, options: ServeOptions
 /** The lines on stdout about a broker that runs. */
 export function readyText({ ready, clientAccess, details = '' }: Announcement, subject: string): string {
   const protection = clientAccess === undefined ? '' : `ottla: ${protectionText(clientAccess)}\n`;
-  return `ottla: ${subject} on ${ready.bootstrapServers} (data in ${ready.dataDir})\n${protection}${details}`;
+  return `ottla: ${subject} on ${ready.bootstrapServers} (data in ${safeLine(ready.dataDir)})\n${protection}${details}`;
 }
 
 /**

@@ -37,6 +37,8 @@ export function runServe(
       'after',
       '\nKAFKA_* variables of the official image (KAFKA_NUM_PARTITIONS=3) set properties\ntoo. Later ones win: file, variables, --override, then the options above.\n',
     );
+  if (argv[0]?.startsWith('-') === false)
+    program.showHelpAfterError('To name a broker, write --name NAME. For a file of properties, write --config FILE.');
   return runAction(program, argv, io, action);
 }
 

@@ -15,6 +15,7 @@ import { isSeeding } from '../../shared/local-nodes/seeding-note.ts';
 import { readStartValues } from '../../shared/options/start-values.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import type { Announcement } from './announcement.ts';
+import { failure } from './failure.ts';
 import { beginLog, MARKER_LINE } from './own-log.ts';
 import { type ServeOptions, withFileProperties, withUsers } from './properties.ts';
 
@@ -32,6 +33,14 @@ export async function readInputs(options: ServeOptions, io: ToolIo): Promise<Ser
   return { ...withUsers(withFileProperties(options, io), values), seedSource: values.seed };
 }
 
+function openOutput(logPath: string, io: ToolIo): number {
+  try {
+    return beginLog(logPath, io);
+  } catch (error) {
+    throw new RangeError(`a broker in the background needs a log, but ${logPath} cannot be written: ${failure(error)}`);
+  }
+}
+
 /** The process of a broker during its start. */
 export class Launch {
   readonly #child: ChildProcess;
@@ -46,7 +55,7 @@ export class Launch {
     this.#io = io;
     this.#logPath = logPath;
     const { program, args } = ottlaCommand();
-    const output = beginLog(logPath, io);
+    const output = openOutput(logPath, io);
     try {
       this.#logStart = fstatSync(output).size;
       // The name and the file are only there for people who read the process list.

@@ -1,9 +1,13 @@
 /** `ottla serve` with `--name` or `--detach`. It starts its broker unless that runs already. */
+import { tmpdir } from 'node:os';
 import { sleep } from '../../../base/clock.ts';
 import { removeLog } from '../../../base/system/files/log-file.ts';
+import { TEMPORARY_FOLDER_VARIABLE } from '../../../base/system/files/temporary-folder.ts';
+import { safeLine } from '../../../base/text/escape.ts';
 import { commandName } from '../../../cluster/processes/command-name.ts';
 import { takeLauncherLock } from '../../../cluster/processes/launcher-lock.ts';
 import { ioWith } from '../../shared/io-with.ts';
+import { titleOf } from '../../shared/local-nodes/choose-instance.ts';
 import { realFolder, recordOf } from '../../shared/local-nodes/instance-records.ts';
 import { localInstances } from '../../shared/local-nodes/instances.ts';
 import { isOwnLog, logOfName } from '../../shared/local-nodes/kept-instances.ts';
@@ -11,7 +15,7 @@ import type { RunningNode } from '../../shared/local-nodes/running-nodes.ts';
 import { readStartValues } from '../../shared/options/start-values.ts';
 import { EXIT_CODE_OF, type Interrupt, type ToolIo } from '../../shared/tool.ts';
 import { type Announcement, announce, readyText } from './announcement.ts';
-import { report, reportFailure } from './failure.ts';
+import { failure, report, reportFailure } from './failure.ts';
 import { checkRepetition, differences, keptStartIn, remarkOnOptions } from './kept-start.ts';
 import { Launch, readInputs } from './launch.ts';
 import { DEFAULT_PORT, type ServeOptions, withFileProperties, withUsers } from './properties.ts';
@@ -99,6 +103,35 @@ async function detach(plan: StartPlan, options: ServeOptions, replan: () => Star
   return exitCode;
 }
 
+/** A folder has one record, so a broker in the folder of a cluster would take its name. */
+function checkNoCluster({ all, directory }: StartPlan): void {
+  const owner = all.find(({ clusters }) => clusters.some(({ layout }) => layout.directory === directory));
+  if (owner !== undefined)
+    throw new RangeError(
+      safeLine(
+        `${directory} is the folder of ${titleOf(owner)}; take another --data-dir, or start it with: ${owner.startCommand}`,
+      ),
+    );
+}
+
+/** Waits for the other starts of this broker. Returns the function that lets the next one go on. */
+async function takeLocks({ lockNames }: StartPlan, io: ToolIo): Promise<() => void> {
+  const releases: (() => void)[] = [];
+  const releaseAll = (): void => {
+    for (const release of releases) release();
+  };
+  try {
+    for (const name of lockNames) releases.push(await takeLauncherLock(name, io.clock, () => false));
+    return releaseAll;
+  } catch (error) {
+    releaseAll();
+    const why = failure(error);
+    throw new RangeError(
+      `the temporary folder ${tmpdir()} cannot be written (see ${TEMPORARY_FOLDER_VARIABLE}): ${why}`,
+    );
+  }
+}
+
 /** Returns the exit code. Throws when the start fails before the broker has begun it. */
 export async function startOnce(line: ServeOptions, io: ToolIo, runInForeground: RunInForeground): Promise<number> {
   const tie = line.exitWithParent ? '--exit-with-parent' : line.untilStdinEnds ? '--until-stdin-ends' : undefined;
@@ -109,9 +142,10 @@ export async function startOnce(line: ServeOptions, io: ToolIo, runInForeground:
   const first = replan();
   const running = readyNodeOf(first);
   if (running !== undefined) return sayRunning(first, running, io);
+  checkNoCluster(first);
   if (given.name !== undefined && first.last !== undefined) checkRepetition(given, first.last);
   const { users, seedSource } = await readInputs(first.options, io);
-  const release = await takeLauncherLock(first.lockName, io.clock, () => false);
+  const release = await takeLocks(first, io);
   try {
     let plan = replan();
     for (; plan.known?.isRunning && plan.known.node?.isStarting; plan = replan()) await sleep(io.clock, POLL_MS);

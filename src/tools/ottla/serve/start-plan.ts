@@ -39,8 +39,8 @@ export interface StartPlan {
   readonly all: readonly LocalInstance[];
   /** True when the properties decide the port. */
   readonly hasListeners: boolean;
-  /** The same for all command lines that mean this broker. */
-  readonly lockName: string;
+  /** Two command lines that claim the same name or folder share one of these. All starts take them in this order. */
+  readonly lockNames: readonly string[];
 }
 
 function checkName(name: string): void {
@@ -132,7 +132,10 @@ export function planStart(given: ServeOptions, io: ToolIo): StartPlan {
     last: lastOf(known),
     all,
     hasListeners,
-    lockName: directory ?? `broker ${name ?? port ?? madeUp}`,
+    lockNames: [
+      name === undefined ? [] : `name ${name.toLowerCase()}`,
+      directory ?? `broker ${name ?? port ?? madeUp}`,
+    ].flat(),
   };
 }
 

@@ -18,14 +18,19 @@ async function stopOne(instance: LocalInstance, output: Output, io: ToolIo): Pro
     const { Cluster } = await import('../../../cluster/cluster.ts');
     await Cluster.open(layout.directory, clusterEnvironment(io)).stop();
   }
-  const next = node?.isEphemeral ? 'it was ephemeral, so its data is gone' : `to start it again: ${startCommand}`;
+  // An earlier release has kept no options, so a start by name would lack its properties and its further data folders.
+  const isOfEarlierRelease = node !== undefined && node.dataDirs === undefined;
+  const again = isOfEarlierRelease
+    ? 'to start it again, repeat its command line'
+    : `to start it again: ${startCommand}`;
+  const next = node?.isEphemeral ? 'it was ephemeral, so its data is gone' : again;
   const text = isRunning ? `stopped ${title}; ${next}` : `${title} was not running`;
   const event = { event: 'stopped', name, kind, wasRunning: isRunning };
   io.stdout.write(`${output === 'json' ? JSON.stringify(event) : safeLine(text)}\n`);
 }
 
 export function stop(names: readonly string[], output: Output, io: ToolIo): Promise<number> {
-  return reportingErrors('ottla stop', io, async () => {
+  return reportingErrors('ottla stop', output, io, async () => {
     const all = keepInstances(io.env);
     const candidates = all.filter(({ isRunning }) => isRunning);
     const chosen = await chooseInstances({ names, all, candidates, question: 'Which one shall stop?', output }, io);
@@ -35,7 +40,7 @@ export function stop(names: readonly string[], output: Output, io: ToolIo): Prom
     }
     let exitCode = 0;
     for (const instance of chosen)
-      exitCode = (await reportingErrors('ottla stop', io, () => stopOne(instance, output, io))) || exitCode;
+      exitCode = (await reportingErrors('ottla stop', output, io, () => stopOne(instance, output, io))) || exitCode;
     return exitCode;
   });
 }

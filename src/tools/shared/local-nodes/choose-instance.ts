@@ -54,7 +54,12 @@ export async function chooseInstances(
 }
 
 /** Runs the work of a command, and prints an error that the user can correct. Returns the exit code. */
-export async function reportingErrors(command: string, io: ToolIo, work: () => Promise<unknown>): Promise<number> {
+export async function reportingErrors(
+  command: string,
+  output: Choice['output'],
+  io: ToolIo,
+  work: () => Promise<unknown>,
+): Promise<number> {
   try {
     const result = await work();
     return typeof result === 'number' ? result : 0;
@@ -62,6 +67,7 @@ export async function reportingErrors(command: string, io: ToolIo, work: () => P
     const why = error instanceof ClusterError ? error.message : systemFailureOf(error);
     if (why === undefined) throw error;
     sayError(io, command, why);
+    if (output === 'json') io.stdout.write(`${JSON.stringify({ error: `${command}: ${why}` })}\n`);
     return 1;
   }
 }

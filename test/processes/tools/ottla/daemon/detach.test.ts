@@ -1,5 +1,5 @@
 /** Goal: `ottla serve --detach` and `--name` give one ready broker for each name, which comes back as it was. */
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { commandLineOf } from '../../../../../src/base/system/processes/proc-files.ts';
@@ -36,6 +36,40 @@ test('starts at once give one broker for each name, and a name brings back its a
   const described = await user.run('kafka-topics', '--bootstrap-server', again.bootstrapServers, '--describe');
   expect(described.stdout).toMatch(/Topic: orders\t/);
   expect(described.stdout).toMatch(/Topic: later\t.*PartitionCount: 7/);
+});
+
+test('starts at once that claim one name for two folders give one broker', async () => {
+  const starts = ['shop', 'Shop'].map((name, i) => user.spawn(['serve', '-d', '--name', name, '--data-dir', `in${i}`]));
+  expect((await Promise.all(starts)).map(({ code }) => code).sort()).toEqual([0, 1]);
+  expect(await user.rows()).toHaveLength(1);
+});
+
+test('a comma in the path of the data is refused, and a plain start warns of it', async () => {
+  const line = ['--port', '0', '--data-dir', 'data'];
+  const place = { env: user.env, cwd: user.path('a,b') };
+  const stderr = expect.stringContaining('splits it into several folders');
+  expect(await runCaptured(serve, [...line, '-d'], place)).toEqual({ code: 1, stdout: '', stderr });
+  expect(readdirSync(user.folder)).toEqual([]);
+  const plain = await runCaptured(serve, [...line, '--override', 'num.partitions=many'], place);
+  expect(plain.stderr).toMatch(/several folders.*\n.*num\.partitions/);
+});
+
+test('a start says that it cannot write its log or its lock', async () => {
+  const file = user.path('file');
+  writeFileSync(file, '');
+  const line = ['-d', '--ephemeral', '--port', '0'];
+  const env = { ...user.env, XDG_DATA_HOME: file, LOCALAPPDATA: file };
+  expect((await runCaptured(serve, line, { env })).stderr).toContain('needs a log');
+  Object.assign(user.env, { TMPDIR: file, TEMP: file });
+  expect((await user.spawn(['serve', ...line])).stderr).toContain(`the temporary folder ${file} cannot be written`);
+});
+
+test('a broker of an earlier release is not offered a start by name, which would lack its options', async () => {
+  await user.detach('--name', 'shop');
+  const [notes = ''] = readdirSync(user.folder).filter((name) => name.startsWith('ottla-running'));
+  const path = user.path(notes, readdirSync(user.path(notes))[0] ?? '');
+  writeFileSync(path, JSON.stringify({ ...JSON.parse(readFileSync(path, 'utf8')), dataDirs: undefined }));
+  expect((await user.run('stop')).stdout).toContain('repeat its command line');
 });
 
 test('a password is in no process list and no log, and a start by name keeps the protection', async () => {
@@ -99,6 +133,13 @@ test('a broker in the foreground has a log and can be stopped, and its secrets a
   expect(readFileSync(user.path('ottla', 'instances', record), 'utf8')).not.toContain('sesame');
   expect((await user.run('serve', '--name', name)).stderr).toContain('ssl.key.password of the last start was not kept');
   expect((await user.run('serve', '--name', name, '--data-dir', 'other')).stderr).toContain('keeps its data in');
+});
+
+test('a name without its option gets a hint', async () => {
+  expect(await user.run('serve', 'shop', '-d')).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('--name NAME'),
+  });
 });
 
 test.each(['../x', 'a/b', 'a\\b', '.', '..', '-x', 'a b', 'x.', 'x\n', 'x'.repeat(65), 'cluster', 'Default', 'nul'])(

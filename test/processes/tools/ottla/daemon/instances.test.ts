@@ -63,6 +63,8 @@ test('each kind is listed, and is stopped, read and removed by its name', async 
   expect((await user.run('logs', mine)).stdout).toMatch(/^node 1 {2}\| .*node 1 starts/);
   const last = JSON.parse((await user.run('logs', 'shop', '-n', '1', '--output', 'json')).stdout);
   expect(last).toMatchObject({ name: 'shop', service: 'kafka', line: expect.any(String) });
+  const intruder = await user.run('serve', '-d', '--port', '0', '--data-dir', rows[2]?.dataDir ?? '');
+  expect([intruder.code, intruder.stderr]).toEqual([1, expect.stringContaining('is the folder of the')]);
   const [, ...startWords] = rows[2]?.startCommand?.split(' ') ?? [];
   expect((await user.spawn(startWords)).code).toBe(0);
 
@@ -73,6 +75,11 @@ test('each kind is listed, and is stopped, read and removed by its name', async 
   expect((await user.run('purge', 'default', 'shop', '--yes')).code).toBe(0);
   expect(await user.rows()).toEqual([]);
   expect(['compose', 'logs', 'instances'].flatMap((kind) => readdirSync(user.path('ottla', kind)))).toEqual([]);
+});
+
+test.each(['stop', 'logs', 'purge'])('%s answers a wrong name in JSON, too', async (command) => {
+  const { code, stdout, stderr } = await user.run(command, 'nobody', '--output', 'json');
+  expect([code, JSON.parse(stdout)]).toEqual([1, { error: stderr.trim() }]);
 });
 
 test('two projects with one name keep their names', async () => {
