@@ -20,3 +20,8 @@ export function maskSecrets(argument: string, mask: string): string {
   const text = argument.includes('@') ? argument.replaceAll(/(:\/\/[^\s:/@]*:)[^\s/]*@/g, `$1${mask}@`) : argument;
   return text.includes('=') ? text.replace(new RegExp(`((?:${SECRET_NAME})\\s*=).*`, 'is'), `$1${mask}`) : text;
 }
+
+/** Quotes a malformed address for an error message, without a login before it or a secret setting in it. */
+export function quotedAddress(text: string): string {
+  return JSON.stringify(maskSecrets(text.replace(/^.*@/s, '[hidden]@'), '[hidden]'));
+}

@@ -1,5 +1,6 @@
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
+import { maskSecrets } from '../../base/text/secret-names.ts';
 import type { Node } from '../../network/connection.ts';
 import { configError } from '../../network/errors.ts';
 import type { ClientLogger } from '../environment.ts';
@@ -61,7 +62,8 @@ export async function bootstrapNodes(urls: readonly string[], setting: string, l
 
 function validated(url: string, setting: string): { host: string; port: number } {
   const address = parseHostPort(url);
-  if (address === undefined) throw configError(`Invalid url in ${setting}: ${url}`, 'found-by-constructor');
+  if (address === undefined)
+    throw configError(`Invalid url in ${setting}: ${maskSecrets(url, '[hidden]')}`, 'found-by-constructor');
   if (address.port > 65535) throw configError(`Invalid port in ${setting}: ${url}`, 'found-by-constructor');
   return address;
 }

@@ -40,6 +40,8 @@ const OTHER_SUBJECT =
 const ADDRESS_WORD =
   /(?:bootstrap|broker|server|host(?:name)?|addr(?:ess(?:es)?)?|endpoint|url|uri|seed|listener|controller|node|cluster|connect(?:ion)?|(?<!re|sup|ex|im|trans)port|kafka|profile|context)s?(?:list|string|config)?$/;
 const LOOKS_LIKE_ADDRESS = /(?:^|[\s,"'[/=])(?:[a-z][\w.-]*|\d+(?:\.\d+){3}|\[[\da-f:.]+\]):\d{2,5}(?:$|[\s,"'\]/])/i;
+/** Two settings in one value, as in `-X client.id=a,brokers=host:1`. */
+const ADDRESS_IN_VALUE = /[\s,;](?:bootstrap\.servers|metadata\.broker\.list|brokers)\s*=/;
 const MISSPELLABLE = [...ADDRESS_NAMES, 'bootstrap', 'broker.list'];
 
 /** Two slips of the fingers change at most this many letters. */
@@ -62,6 +64,7 @@ function isDoubtful(name: string, value: string): boolean {
   const plain = plainName(name);
   if (/boo?t?str?ap(?:server|broker|url|host|addr)/.test(plain) && !plain.startsWith('ottla')) return true;
   if (ADDRESS_NAMES.some((known) => hasLettersOf(plain, known))) return true;
+  if (ADDRESS_IN_VALUE.test(value)) return true;
   if (OTHER_SUBJECT.test(name)) return false;
   if (ADDRESS_WORD.test(plain) || plain === 'b' || similarName(name, MISSPELLABLE) !== undefined) return true;
   // A line with only an address is read as a name and a port.

@@ -46,10 +46,16 @@ function chosenIn(layer: SettingsLayer, outvoted: Map<Setting, Setting>): Map<st
 }
 
 /** rpk has no `security.protocol`: a user or a password switches SASL on, and each TLS setting switches TLS on. */
-function impliedProtocol(chosen: ReadonlyMap<string, Setting>, lower: Setting | undefined): Setting | undefined {
+function impliedProtocol(
+  chosen: ReadonlyMap<string, Setting>,
+  lower: Setting | undefined,
+  hasPassword: boolean,
+): Setting | undefined {
   if (chosen.has('security.protocol')) return undefined;
   const ofRpk = [...chosen.values()].filter(({ givenName }) => isRpkName(givenName));
-  const login = ofRpk.find(({ name }) => name.startsWith('sasl.'));
+  // An application's file may have a `user` of its own, which Kafka's clients ignore.
+  const isLoneUser = ({ givenName, layer }: Setting): boolean => givenName === 'user' && layer.isShared && !hasPassword;
+  const login = ofRpk.find((setting) => setting.name.startsWith('sasl.') && !isLoneUser(setting));
   const tls = chosen.get('tls.enabled') ?? ofRpk.find(({ givenName }) => givenName.includes('tls.'));
   const cause = tls ?? login;
   if (cause === undefined) return undefined;
@@ -64,6 +70,7 @@ function impliedProtocol(chosen: ReadonlyMap<string, Setting>, lower: Setting | 
 export function mergeLayers(layers: readonly SettingsLayer[]): MergedSettings {
   const settings = new Map<string, Setting>();
   const outvoted = new Map<Setting, Setting>();
+  const hasPassword = layers.flatMap(settingsOf).some(({ name }) => name === 'sasl.password');
   for (const layer of layers) {
     const chosen = chosenIn(layer, outvoted);
     const replace = (newer: readonly string[], older: readonly string[]): void => {
@@ -76,7 +83,7 @@ export function mergeLayers(layers: readonly SettingsLayer[]): MergedSettings {
     }
     replace(['sasl.jaas.config'], LOGIN_PARTS);
     replace(['security.protocol'], ['tls.enabled']);
-    const protocol = impliedProtocol(chosen, settings.get('security.protocol'));
+    const protocol = impliedProtocol(chosen, settings.get('security.protocol'), hasPassword);
     for (const setting of [...chosen.values(), protocol ?? []].flat()) settings.set(setting.name, setting);
   }
   return { settings, outvoted };

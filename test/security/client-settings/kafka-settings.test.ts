@@ -73,6 +73,8 @@ describe('addresses', () => {
     for (const name of words.split(/\s+/)) expect(doubtfulAddressIn(mapOf({ [name]: 'staging' }))).toBe(name);
     expect(doubtfulAddressIn(mapOf({ target: 'staging:9092' }))).toBe('target');
     expect(doubtfulAddressIn(mapOf({ 'staging.example.com': '9092' }))).toBe('staging.example.com');
+    for (const value of ['a,brokers=staging', 'a bootstrap.servers=staging:9092'])
+      expect(doubtfulAddressIn(mapOf({ 'client.id': value }))).toBe('client.id');
     const real = [...EFFECTIVE_NAMES, ...OTHER_NAMES, ...OF_KAFKA, ...OF_LIBRDKAFKA];
     const usualValue = (name: string) => (/\.id$|^sasl/.test(name) ? 'app:1234' : name.endsWith('.ms') ? '9090' : '1');
     const doubted = real.filter((name) => doubtfulAddressIn(mapOf({ [name]: usualValue(name) })) !== undefined);
@@ -239,6 +241,11 @@ describe('certificates', () => {
     expect(() => merged(given)).toThrow(text);
     expect(() => merged(given)).not.toThrow('hush');
   });
+});
+
+test("an application's own user in a file switches SASL on only with a password", () => {
+  expect(merged({ user: 'bob', acks: 'all' })).toEqual({ acks: 'all' });
+  expect(merged({ user: 'bob' }, { pass: 'hush' })['security.protocol']).toBe('SASL_PLAINTEXT');
 });
 
 test("a backslash is an escape in Java's file, and not in kcat's, also for OTTLA_USE", () => {

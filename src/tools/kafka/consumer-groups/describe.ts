@@ -7,6 +7,8 @@ import { type GroupsContext, MISSING, printError } from '../../shared/groups/con
 import { describeGroups, statesAsJson } from '../../shared/groups/describe.ts';
 import { committedOffsets, logOffsets, partitionNames, topicsOf } from '../../shared/groups/offsets.ts';
 import { printJson } from '../../shared/json-output.ts';
+import { notedTarget } from '../../shared/targeting/offered.ts';
+import { loginOptionsOf } from '../../shared/targeting/target.ts';
 import { withProgress } from '../../shared/terminal/progress.ts';
 import { draw } from '../../shared/terminal/terminal.ts';
 import { printParagraph } from '../../shared/tool.ts';
@@ -158,7 +160,10 @@ async function explain({ client, io }: GroupsContext, groupId: string): Promise<
       import('../../../inspect/verdict/observer.ts'),
       import('../../shared/local-nodes/local-accounts.ts'),
     ]);
-  const terminal = { command: 'ottla', bootstrapServers: client.config.bootstrapServers.join(',') };
+  const target = notedTarget(io);
+  if (target?.isNamed === true) (await import('../../../inspect/guest.ts')).makeGuest(client);
+  const options = target === undefined ? [] : loginOptionsOf(target);
+  const terminal = { command: 'ottla', bootstrapServers: client.config.bootstrapServers.join(','), options };
   const observer = new GroupObserver(localAccounts(client, io), terminal);
   const [outside, inside] = await Promise.all([
     ifAnswered(new Doctor(client, { terminal, observer }).examineGroup(groupId)),

@@ -5,7 +5,7 @@ import { messageOf } from '../../../base/errors.ts';
 import { nodeFileSystem } from '../../../base/system/files/file-system.ts';
 import { OWNER_ONLY } from '../../../base/system/files/safe-removal.ts';
 import { safeLine } from '../../../base/text/escape.ts';
-import { isSecretProperty } from '../../../base/text/secret-names.ts';
+import { isSecretProperty, quotedAddress } from '../../../base/text/secret-names.ts';
 import { parseHostPort } from '../../../client/connections/bootstrap.ts';
 import { READ_ONLY_SETTING } from '../../../client/read-only.ts';
 import { type Properties, propertiesText } from '../../../configs/properties.ts';
@@ -16,7 +16,7 @@ import { printJson } from '../../shared/json-output.ts';
 import { localInstances } from '../../shared/local-nodes/instances.ts';
 import { fileLayer, warnOfFile } from '../../shared/options/command-config.ts';
 import { remarksOn } from '../../shared/settings/remarks.ts';
-import { PROFILE_NAME, profilePath, REGISTRY_SETTING } from '../../shared/targeting/profile-file.ts';
+import { checkOwnSettings, PROFILE_NAME, profilePath, REGISTRY_SETTING } from '../../shared/targeting/profile-file.ts';
 import { profileFolder } from '../../shared/targeting/profile-folder.ts';
 import { TargetError, type TargetOptions } from '../../shared/targeting/words.ts';
 import { printLine, type ToolIo } from '../../shared/tool.ts';
@@ -86,7 +86,7 @@ function addressOf({ bootstrapServer }: AddOptions, layers: readonly SettingsLay
     throw new TargetError(`the address of the brokers is missing${hint}; add -b HOST:PORT`);
   }
   if (!address.includes('\u0024{env:') && address.split(',').some((part) => parseHostPort(part) === undefined))
-    throw new TargetError(`a broker's address is HOST:PORT, received ${JSON.stringify(address)}`);
+    throw new TargetError(`a broker's address is HOST:PORT, received ${quotedAddress(address)}`);
   return address;
 }
 
@@ -115,6 +115,7 @@ export function addProfile(name: string, options: AddOptions, io: ToolIo): void 
   const layers = [...(commandConfig === undefined ? [] : [fileLayer(commandConfig, io)]), given].map((layer) =>
     withAbsolutePaths(layer, io.cwd),
   );
+  for (const { origin, properties } of layers) checkOwnSettings(properties, origin);
   const address = addressOf(options, layers);
   const settings = [...flattened(layers, io.cwd)].filter((entry) => addressIn(new Map([entry])) === undefined);
   const properties = new Map([['bootstrap.servers', address], ...settings]);

@@ -1,5 +1,6 @@
 import { silentLogger } from '../../../base/logger.ts';
 import { safeText } from '../../../base/text/escape.ts';
+import { quotedAddress } from '../../../base/text/secret-names.ts';
 import { parseHostPort } from '../../../client/connections/bootstrap.ts';
 import { KafkaClient } from '../../../client/index.ts';
 import { withOwnDefaults } from '../../../client/own-defaults.ts';
@@ -29,7 +30,7 @@ export async function checkReachable(command: string, addresses: string, io: Too
   const endpoints = endpointsOf(addresses);
   const [first] = endpoints;
   if (first === undefined) {
-    const received = JSON.stringify(addresses.replace(/^.*@/s, '[hidden]@'));
+    const received = quotedAddress(addresses);
     throw new ToolExit(1, { stderr: `${command}: a broker's address is HOST:PORT, received ${received}\n` });
   }
   if (await isAnyListening(addresses)) return;

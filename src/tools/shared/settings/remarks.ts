@@ -7,6 +7,7 @@ import { fetcherDefinitions } from '../../../client/consumer/fetcher-config.ts';
 import { groupDefinitions } from '../../../client/consumer/group/group-config.ts';
 import { producerDefinitions } from '../../../client/producer/config.ts';
 import { OTHER_PARTITIONERS } from '../../../client/producer/other-partitioners.ts';
+import { READ_ONLY_SETTING } from '../../../client/read-only.ts';
 import type { SettingsLayer } from '../../../security/client-settings/layers.ts';
 import { mergeLayers, placeOf, protocolOf } from '../../../security/client-settings/merging.ts';
 import { OTHER_NAMES, PARTS, type Setting } from '../../../security/client-settings/spellings.ts';
@@ -111,8 +112,10 @@ function remarkOnUnknown(setting: Setting): string {
 function remarkOn(setting: Setting, settings: Settings, uses: readonly ClientUse[]): string | undefined {
   const name = PARTS.get(setting.name) ?? setting.name;
   const { layer } = setting;
-  if (name.startsWith('ottla.') || saysTheUsual(setting)) return undefined;
   const start = `${placeOf(setting)} has no effect`;
+  if (name !== READ_ONLY_SETTING && /^ottla\..*read.?only/i.test(name))
+    return `${start}; did you mean ${READ_ONLY_SETTING}?`;
+  if (name.startsWith('ottla.') || saysTheUsual(setting)) return undefined;
   if (!EFFECTIVE_NAMES.includes(name)) return remarkOnUnknown(setting);
   if (!layer.isShared && ![...uses, 'admin' as const].some((use) => isUsedBy(use, name)))
     return `${start} on this command: ${otherUse(name)}`;

@@ -6,7 +6,7 @@ import type { ClientUse } from '../settings/remarks.ts';
 import type { ToolIo } from '../tool.ts';
 import { isOnlyLocal } from './local-default.ts';
 import { noteTarget } from './offered.ts';
-import type { Origin, Target } from './target.ts';
+import { type Origin, type Target, TYPED_ADDRESS } from './target.ts';
 
 /** The work that a command has for its target. */
 export interface Purpose {
@@ -41,7 +41,10 @@ export async function announce(target: Target, purpose: Purpose, io: ToolIo): Pr
   const { uses = ['admin'], changesData = false, imitatesKafka = false } = purpose;
   noteTarget(io, target);
   const isQuiet = imitatesKafka && !isWatched(io);
-  const remarks = isWatched(io) || (changesData && !isQuiet) ? [...target.overruled] : [];
+  // A script that only reads is told about its own line, and not about the variables.
+  const remarks = isQuiet
+    ? []
+    : target.overruled.filter((remark) => isWatched(io) || changesData || remark.startsWith(TYPED_ADDRESS));
   // A command that fills a pipe with the settings may have failed.
   const empty = target.layers.find(
     ({ origin, properties }) => origin === target.commandConfig && properties.size === 0,

@@ -1,5 +1,6 @@
 /** Gives one of Kafka's tools its target. The tools know only their own options, so ottla's are taken from the line first. */
 import { TextError } from '../../../base/text/decode.ts';
+import { addressIn } from '../../../security/client-settings/addresses.ts';
 import { ioWith } from '../io-with.ts';
 import { LOCAL_BROKER } from '../local-nodes/local-broker.ts';
 import { fileLayer, warnOfFile } from '../options/command-config.ts';
@@ -103,7 +104,11 @@ async function targeted(tool: Tool, argv: readonly string[], way: Way, io: ToolI
   checkWords(line, !isNamed && (getsTarget || hasOwnDefault), io);
   const question = getsTarget || isNamed ? options : { ...options, bootstrapServer: LOCAL_BROKER };
   try {
-    const target = await findTarget(question, io);
+    // The file on Kafka's line of this tool wins over the address, so the target is that of the file.
+    const takesFile =
+      tool.name === 'kafka-verifiable-producer' && added === undefined && own.commandConfig !== undefined;
+    const inFile = takesFile ? addressIn(fileLayer(own.commandConfig ?? '', io).properties) : undefined;
+    const target = await findTarget(inFile && !getsTarget ? { ...question, bootstrapServer: inFile } : question, io);
     const changesData = isOurs && (CHANGING_TOOL.test(tool.name) || has(CHANGING_WORD));
     await announce(target, { uses: usesOf(tool), changesData, imitatesKafka: !isOurs }, io);
     if (has(/^(?:bootstrap-c.*|C)$/)) noteTarget(io, target, '--bootstrap-controller');

@@ -41,6 +41,13 @@ export function profileNames(env: ToolIo['env']): string[] {
   }
 }
 
+/** A misspelt switch must not leave a profile writable. Throws TargetError. */
+export function checkOwnSettings(properties: ReadonlyMap<string, string>, origin: string): void {
+  const unknown = [...properties.keys()].find((key) => key !== READ_ONLY_SETTING && /^ottla\.|read.?only/i.test(key));
+  if (unknown !== undefined)
+    throw new TargetError(`${origin} has the unknown setting ${unknown}; did you mean ${READ_ONLY_SETTING}?`);
+}
+
 /** Reads one of {@link profileNames}. Throws TargetError and TextError. */
 export function readProfileFile(name: string, env: ToolIo['env']): ProfileFile {
   const path = profilePath(profileFolder(env) ?? '', name);
@@ -49,10 +56,7 @@ export function readProfileFile(name: string, env: ToolIo['env']): ProfileFile {
   if (!isPrivate(statSync(path)))
     throw new TargetError(`other users can change ${path}; make it private with chmod 600`);
   if (!addressIn(properties)) throw new TargetError(`${path} has no address; add bootstrap.servers=HOST:PORT`);
-  // A misspelt switch must not leave a profile writable.
-  const unknown = [...properties.keys()].find((key) => key !== READ_ONLY_SETTING && /^ottla\.|read.?only/i.test(key));
-  if (unknown !== undefined)
-    throw new TargetError(`${path} has the unknown setting ${unknown}; did you mean ${READ_ONLY_SETTING}?`);
+  checkOwnSettings(properties, path);
   const isReadOnly = (properties.get(READ_ONLY_SETTING) ?? 'false').trim().toLowerCase() !== 'false';
   const schemaRegistryUrl = properties.get(REGISTRY_SETTING);
   properties.delete(READ_ONLY_SETTING);

@@ -1,4 +1,5 @@
 /** The one place that decides which Kafka a command works on, and with which settings. */
+import { quotedAddress } from '../../../base/text/secret-names.ts';
 import { READ_ONLY_SETTING } from '../../../client/read-only.ts';
 import type { Properties } from '../../../configs/properties.ts';
 import { addressIn, doubtfulAddressIn } from '../../../security/client-settings/addresses.ts';
@@ -55,6 +56,7 @@ export interface TargetQuestion extends TargetOptions {
   readonly takesUrl?: boolean;
 }
 
+export const TYPED_ADDRESS = 'the address in -X';
 const FOUND: readonly Origin[] = ['one of several local brokers', 'the only local broker', 'the usual address'];
 
 async function profileAddress(name: string, origin: Origin, io: Place): Promise<Address> {
@@ -67,7 +69,7 @@ async function profileAddress(name: string, origin: Origin, io: Place): Promise<
 
 function urlAddress(text: string): Address {
   if (!/^https?:\/\//.test(text) || !URL.canParse(text))
-    throw new TargetError(`OTTLA_URL must be http://HOST:PORT or https://HOST:PORT, received ${JSON.stringify(text)}`);
+    throw new TargetError(`OTTLA_URL must be http://HOST:PORT or https://HOST:PORT, received ${quotedAddress(text)}`);
   const url = new URL(text);
   const bootstrapServers = `${url.hostname}:${url.port || (url.protocol === 'https:' ? 443 : 80)}`;
   return { bootstrapServers, origin: 'OTTLA_URL', source: 'from OTTLA_URL', url };
@@ -147,7 +149,7 @@ function overruledBy({ origin, bootstrapServers }: Address, { given }: Layers, e
   const differs = (other: string | undefined): boolean => Boolean(other) && !isAmong(other ?? '', bootstrapServers);
   const isVariable = ['OTTLA_COMMAND_CONFIG', 'OTTLA_BOOTSTRAP_SERVERS'].includes(origin);
   const losers = [
-    ...(origin === '--bootstrap-server' && differs(given && addressIn(given.properties)) ? ['the address in -X'] : []),
+    ...(origin === '--bootstrap-server' && differs(given && addressIn(given.properties)) ? [TYPED_ADDRESS] : []),
     ...(origin === 'OTTLA_COMMAND_CONFIG' && differs(env['OTTLA_BOOTSTRAP_SERVERS'])
       ? ['OTTLA_BOOTSTRAP_SERVERS']
       : []),
@@ -161,7 +163,7 @@ function overruledBy({ origin, bootstrapServers }: Address, { given }: Layers, e
 
 /** The chosen profile also holds when its address is named in another way. Test brokers set the variable, and ignore profiles. */
 async function chosenProfileAt(address: Address, wantsLogin: boolean, io: Place): Promise<NamedCluster | undefined> {
-  if (io.env['OTTLA_BOOTSTRAP_SERVERS'] || address.url !== undefined) return undefined;
+  if (io.env['OTTLA_BOOTSTRAP_SERVERS']) return undefined;
   const name = io.env['OTTLA_PROFILE'] || rememberedProfile(io.env);
   if (name === undefined) return undefined;
   return (await import('./named-cluster.ts')).namedClusterAt(name, address.bootstrapServers, wantsLogin, io);

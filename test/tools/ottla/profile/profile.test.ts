@@ -141,6 +141,11 @@ test('the chosen profile holds for its address, however a command names that', a
   );
   const { stderr } = await ottla('topics delete right', { OTTLA_COMMAND_CONFIG: own });
   expect(stderr).toContain('is read-only');
+  const url = { OTTLA_URL: `http://${addressOf('right')}` };
+  expect((await ottla('fault remove --all', url)).stderr).toContain('is read-only');
+  const producer = `kafka-verifiable-producer --topic right --max-messages 1 --bootstrap-server ${addressOf('left')}`;
+  const java = file(`bootstrap.servers=${addressOf('right')}`);
+  expect((await ottla(`${producer} --command-config ${java}`)).stderr).toContain('is read-only');
   // A test run names its brokers with this variable.
   expect((await ottla('topics empty right', { OTTLA_BOOTSTRAP_SERVERS: addressOf('right') })).code).toBe(0);
 
@@ -153,6 +158,11 @@ test('a read-only profile stays so when it is replaced, unless that is turned of
   await ottla('profile add live -b RIGHT --read-only');
   expect((await ottla('profile add live -b RIGHT --replace')).stdout).toContain('the read-only profile');
   expect((await ottla('profile add live -b RIGHT --replace --no-read-only')).stdout).toContain('Added the profile');
+});
+
+test('a misspelt switch on a command gets a warning, and a malformed OTTLA_URL shows no password', async () => {
+  expect((await ottla('topics -X ottla.readonly=true')).stderr).toContain('did you mean ottla.read.only?');
+  expect(await ottla('fault list', { OTTLA_URL: 'alice:hush@host:1' })).toMatchObject(failure('"[hidden]@host:1"'));
 });
 
 test('a password that the shell has emptied gets a warning', async () => {
@@ -204,6 +214,8 @@ test.each([
   ['add staging -b nowhere', 'HOST:PORT'],
   ['add staging -b RIGHT --command-config missing.properties', 'is not there'],
   ['add staging -b RIGHT --schema-registry registry:8081', 'begins with http'],
+  ['add staging -b SASL_SSL://alice:hush@RIGHT', 'received "[hidden]@'],
+  ['add staging -b RIGHT -X ottla.readonly=true', 'did you mean ottla.read.only?'],
   ['use', 'the name is missing'],
   ['use nothing', 'no profile is named'],
   ['remove local-left', 'ottla purge'],

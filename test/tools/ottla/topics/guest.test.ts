@@ -1,5 +1,7 @@
 /** Goal: on a cluster that the user has named, lists download no records and mark their estimates; and lists take patterns. */
 
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { alterConsumerGroupOffsets } from '../../../../src/client/admin/groups/group-offsets.ts';
 import { KafkaClient } from '../../../../src/client/index.ts';
@@ -8,6 +10,7 @@ import { recordTimes } from '../../../../src/inspect/record-times.ts';
 import type { TopicsEvent } from '../../../../src/page/api.ts';
 import { runNamed } from '../../../../src/tools/main.ts';
 import { EventReader } from '../../../page/event-reader.ts';
+import { removeFolder, temporaryFolder } from '../../../support/processes.ts';
 import { RawProducer } from '../../../support/raw-transactions.ts';
 import { TestIo, type ToolResult, TypingIo } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';
@@ -74,6 +77,16 @@ describe('a guest', () => {
       expect(await fetchesOf(async () => expect((await ottla(line)).code).toBe(0))).toBe(0);
     },
   );
+
+  test("fetches nothing to explain a group below the table of Kafka's tool, and offers commands with its settings", async () => {
+    const io = new TypingIo();
+    const folder = temporaryFolder();
+    const file = join(folder, 'login.properties');
+    writeFileSync(file, 'client.id=guest');
+    const describing = () => ottla(`consumer-groups --describe --group late --command-config ${file}`, io);
+    expect(await fetchesOf(describing).finally(() => removeFolder(folder))).toBe(0);
+    expect(io.stdout.text).toMatch(/ottla consume .*--command-config/);
+  });
 
   test('marks the counts that may be wrong, and does not take the last marker for a lag', async () => {
     const { stdout, stderr } = await ottla('topics');

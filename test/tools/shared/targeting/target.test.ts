@@ -71,6 +71,14 @@ describe('naming the target', () => {
     expect(stdout).not.toContain('using');
   });
 
+  test('an address in -X that loses against -b gets a remark in every script', async () => {
+    expect((await run(words('topics -b LEFT -X brokers=RIGHT'))).stderr).toContain('the address in -X has no effect');
+  });
+
+  test('a secret among the addresses is not repeated', async () => {
+    expect((await run(words('topics -X brokers=LEFT,pass=hush'))).stderr).toContain('pass=[hidden]');
+  });
+
   test('a variable that loses against another one gets a remark', async () => {
     const env = { ...machine(), OTTLA_COMMAND_CONFIG: file(`bootstrap.servers=${addressOf('left')}`) };
     const more = { OTTLA_BOOTSTRAP_SERVERS: addressOf('right'), OTTLA_PROFILE: 'staging' };
