@@ -3,7 +3,7 @@ import { TextError } from '../../../base/text/decode.ts';
 import { addressIn } from '../../../security/client-settings/addresses.ts';
 import { ioWith } from '../io-with.ts';
 import { LOCAL_BROKER } from '../local-nodes/local-broker.ts';
-import { fileLayer, warnOfFile } from '../options/command-config.ts';
+import { commandConfigPath, fileLayer, warnOfFile } from '../options/command-config.ts';
 import { pastedWordIn, refusalFor, strayWordIn } from '../options/stray-words.ts';
 import type { ClientUse } from '../settings/remarks.ts';
 import { printLine, type Tool, ToolExit, type ToolIo } from '../tool.ts';
@@ -72,6 +72,16 @@ function withSettingsOf(target: Target, file: string | undefined, remarks: boole
   return ioWith(io, { clientSettings, checkSettings: remarks ? checkSettings : undefined });
 }
 
+/** The address that two of Kafka's producers take from their settings by themselves. The target must be the same one. */
+function addressTakenFromSettings({ name }: Tool, own: TargetOptions, io: ToolIo): string | undefined {
+  const inFile = (path: string | undefined) => path && addressIn(fileLayer(path, io).properties);
+  if (name === 'kafka-verifiable-producer') return inFile(own.commandConfig);
+  if (name !== 'kafka-producer-perf-test' || own.bootstrapServer !== undefined) return undefined;
+  return (
+    addressIn(new Map(Object.entries(own.commandProperty ?? {}))) ?? inFile(commandConfigPath(own.commandConfig, io))
+  );
+}
+
 interface Way {
   /** The options of ottla's that the line had, also before the command's name. */
   readonly added: TargetOptions | undefined;
@@ -104,11 +114,8 @@ async function targeted(tool: Tool, argv: readonly string[], way: Way, io: ToolI
   checkWords(line, !isNamed && (getsTarget || hasOwnDefault), io);
   const question = getsTarget || isNamed ? options : { ...options, bootstrapServer: LOCAL_BROKER };
   try {
-    // The file on Kafka's line of this tool wins over the address, so the target is that of the file.
-    const takesFile =
-      tool.name === 'kafka-verifiable-producer' && added === undefined && own.commandConfig !== undefined;
-    const inFile = takesFile ? addressIn(fileLayer(own.commandConfig ?? '', io).properties) : undefined;
-    const target = await findTarget(inFile && !getsTarget ? { ...question, bootstrapServer: inFile } : question, io);
+    const bootstrapServer = getsTarget || added !== undefined ? undefined : addressTakenFromSettings(tool, own, io);
+    const target = await findTarget(bootstrapServer ? { ...question, bootstrapServer } : question, io);
     const changesData = isOurs && (CHANGING_TOOL.test(tool.name) || has(CHANGING_WORD));
     await announce(target, { uses: usesOf(tool), changesData, imitatesKafka: !isOurs }, io);
     if (has(/^(?:bootstrap-c.*|C)$/)) noteTarget(io, target, '--bootstrap-controller');

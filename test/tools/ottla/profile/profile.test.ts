@@ -146,6 +146,9 @@ test('the chosen profile holds for its address, however a command names that', a
   const producer = `kafka-verifiable-producer --topic right --max-messages 1 --bootstrap-server ${addressOf('left')}`;
   const java = file(`bootstrap.servers=${addressOf('right')}`);
   expect((await ottla(`${producer} --command-config ${java}`)).stderr).toContain('is read-only');
+  const measure = 'kafka-producer-perf-test --topic right --num-records 1 --record-size 1 --throughput -1';
+  for (const way of ['--producer-props bootstrap.servers=RIGHT', `--command-config ${own}`])
+    expect((await ottla(`${measure} ${way}`)).stderr, way).toContain('is read-only');
   // A test run names its brokers with this variable.
   expect((await ottla('topics empty right', { OTTLA_BOOTSTRAP_SERVERS: addressOf('right') })).code).toBe(0);
 
