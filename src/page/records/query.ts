@@ -2,7 +2,7 @@ import { compareNumbers } from '../../base/text/decimal.ts';
 import { jsonAt } from '../../base/text/json-members.ts';
 import { parseMoment } from '../../base/text/moments.ts';
 import { parseSize } from '../../base/text/sizes.ts';
-import { wildcard } from '../../base/text/wildcard.ts';
+import { wildcard } from '../../inspect/wildcard.ts';
 import type { Condition, QueriedRecord } from './query-conditions.ts';
 import { allOf, anyOf, anyText, none, not, onPlace, onRecord } from './query-conditions.ts';
 

@@ -1,5 +1,5 @@
 import { type Command, InvalidArgumentError } from 'commander';
-import { isPattern } from '../../../base/text/wildcard.ts';
+import { isPattern } from '../../../inspect/wildcard.ts';
 import { tool as kafkaTopics } from '../../kafka/topics/command.ts';
 import {
   addForeignOptions,

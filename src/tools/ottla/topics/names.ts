@@ -1,8 +1,8 @@
 /** Finds the topics that a verb works on. */
 import { safeLine } from '../../../base/text/escape.ts';
-import { isPattern, wildcard } from '../../../base/text/wildcard.ts';
 import { missingTopics } from '../../../inspect/topic-overview.ts';
 import type { TopicFacts } from '../../../inspect/topics.ts';
+import { isPattern, wildcard } from '../../../inspect/wildcard.ts';
 import { failure } from '../../shared/daily/verbs.ts';
 import { mayMissTopics, noTopicsSentence } from '../../shared/refusals/hidden-topics.ts';
 import { askBeforeDeletion, askName, canAsk } from '../../shared/terminal/terminal.ts';
