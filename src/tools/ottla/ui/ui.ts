@@ -58,7 +58,7 @@ export async function serveUi(options: UiOptions, io: ToolIo): Promise<number> {
   const lent = proofIn(properties);
   const rights = lent ? ` (without a login of its own: every user of this machine can use it with your ${lent})` : '';
   io.stdout.write(
-    `${COMMAND}: ${bootstrapServer} is on http://${host}:${port}${target.profile ? `, as ${target.profile.description}` : ''}${rights}\n`,
+    `${COMMAND}: ${bootstrapServer} is on http://${host}:${port}${target.profile ? ` for ${target.profile.description}` : ''}${rights}\n`,
   );
   const own = runningNodes(io.env).find(({ bootstrapServers }) => bootstrapServers === bootstrapServer);
   if (own !== undefined && !isLimited && io.terminal.stderr) {
