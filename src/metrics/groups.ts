@@ -1,6 +1,6 @@
 import type { Clock } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
-import type { Slices } from '../base/slices.ts';
+import type { Slices } from '../base/waiting/slices.ts';
 import type { BrokerView, CommittedOffsets } from '../broker/broker-view.ts';
 import { byTopic } from '../client/admin/by-topic.ts';
 import { listShareGroupOffsets } from '../client/admin/groups/share-groups.ts';

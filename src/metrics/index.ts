@@ -1,4 +1,4 @@
-import { Slices } from '../base/slices.ts';
+import { Slices } from '../base/waiting/slices.ts';
 import type { BrokerView } from '../broker/broker-view.ts';
 import { type Answer, HttpError, type Route } from '../http/answer.ts';
 import type { AccessRule, Mount } from '../http/mount.ts';

@@ -1,4 +1,4 @@
-import { Slices } from '../../base/slices.ts';
+import { Slices } from '../../base/waiting/slices.ts';
 import type { EventStream } from '../../http/answer.ts';
 import type { ClusterEvent, ClusterHistory, ClusterView } from '../api.ts';
 import type { PageContext } from '../context.ts';

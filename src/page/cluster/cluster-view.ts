@@ -1,6 +1,6 @@
 import { INTERNAL_TOPICS } from '../../base/internal-topics.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
-import type { Slices } from '../../base/slices.ts';
+import type { Slices } from '../../base/waiting/slices.ts';
 import { describeCluster } from '../../client/admin/cluster/cluster.ts';
 import { describeMetadataQuorum } from '../../client/admin/cluster/quorum.ts';
 import { describeTopics } from '../../client/admin/topics/describe-topics.ts';

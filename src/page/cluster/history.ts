@@ -1,5 +1,5 @@
 import type { Clock } from '../../base/clock.ts';
-import { Slices } from '../../base/slices.ts';
+import { Slices } from '../../base/waiting/slices.ts';
 import { nodeFileSystem } from '../../base/system/files/file-system.ts';
 import type { QuorumStatus } from '../../broker/broker-view.ts';
 import { HttpError } from '../../http/answer.ts';

@@ -1,4 +1,4 @@
-import { Slices } from '../../base/slices.ts';
+import { Slices } from '../../base/waiting/slices.ts';
 import { ClusterError } from '../../cluster/layout.ts';
 import { findCluster, nodesFromInside } from '../../control/http/context.ts';
 import { schemeOf } from '../../http/addresses.ts';

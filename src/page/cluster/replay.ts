@@ -1,5 +1,5 @@
 import type { Clock } from '../../base/clock.ts';
-import { Slices } from '../../base/slices.ts';
+import { Slices } from '../../base/waiting/slices.ts';
 import type { MetadataImage } from '../../metadata/metadata-image.ts';
 import { MetadataLoader } from '../../metadata/metadata-loader.ts';
 import { decodeMetadataRecord, type MetadataRecord } from '../../metadata/metadata-record.ts';

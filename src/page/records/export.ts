@@ -1,5 +1,5 @@
 import type { Clock } from '../../base/clock.ts';
-import { Slices } from '../../base/slices.ts';
+import { Slices } from '../../base/waiting/slices.ts';
 import { recordToJson } from '../../client/record-json.ts';
 import type { Download } from '../../http/answer.ts';
 import * as batch from '../../records/record-batch.ts';

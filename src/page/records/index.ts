@@ -1,4 +1,4 @@
-import { Slices } from '../../base/slices.ts';
+import { Slices } from '../../base/waiting/slices.ts';
 import { type Answer, HttpError, type Route, type RouteRequest } from '../../http/answer.ts';
 import { transactionalIds } from '../../inspect/transactions.ts';
 import { connectOptions } from '../../inspect/words.ts';

@@ -1,5 +1,5 @@
 import type { Clock, Timer } from '../../base/clock.ts';
-import { Slices } from '../../base/slices.ts';
+import { Slices } from '../../base/waiting/slices.ts';
 import { isRetriable } from '../../client/index.ts';
 import type { EventStream } from '../../http/answer.ts';
 import type { LiveStatus, RecordSummary, RecordsEvent, RecordsHistory } from '../api.ts';

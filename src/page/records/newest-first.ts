@@ -1,4 +1,4 @@
-import type { Slices } from '../../base/slices.ts';
+import type { Slices } from '../../base/waiting/slices.ts';
 import * as batch from '../../records/record-batch.ts';
 import { RecordCursor } from '../../records/record-cursor.ts';
 import type { RecordSummary } from '../api.ts';

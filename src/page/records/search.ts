@@ -1,6 +1,6 @@
 import type { Clock } from '../../base/clock.ts';
 import { type Random, randomUuid } from '../../base/random.ts';
-import { Slices } from '../../base/slices.ts';
+import { Slices } from '../../base/waiting/slices.ts';
 import { type EventStream, HttpError } from '../../http/answer.ts';
 import type { SearchProgress } from '../api.ts';
 import type { NewestFirst } from './newest-first.ts';

@@ -1,6 +1,6 @@
 /** Finds out whether the transaction of a record is open, committed or aborted. */
 import { groupBy } from '../../base/get-or-insert.ts';
-import type { Slices } from '../../base/slices.ts';
+import type { Slices } from '../../base/waiting/slices.ts';
 import { partitionName } from '../../client/index.ts';
 import { HttpError } from '../../http/answer.ts';
 import { CONTROL_RECORD_TYPES, controlRecordType } from '../../records/control-record.ts';

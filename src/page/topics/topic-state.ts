@@ -1,4 +1,4 @@
-import { Slices } from '../../base/slices.ts';
+import { Slices } from '../../base/waiting/slices.ts';
 import { partitionName, type TopicPartition } from '../../client/index.ts';
 import { succeeded } from '../../client/results.ts';
 import type { Logs } from '../../inspect/lag.ts';

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { KafkaError } from '../../../src/base/kafka-error.ts';
 import { silentLogger } from '../../../src/base/logger.ts';
 import { seededRandom } from '../../../src/base/random.ts';
-import { Slices } from '../../../src/base/slices.ts';
+import { Slices } from '../../../src/base/waiting/slices.ts';
 import { ZERO_UUID } from '../../../src/base/uuid.ts';
 import { ClientTelemetry } from '../../../src/broker/requests/telemetry/client-telemetry.ts';
 import { BrokerConfig } from '../../../src/metadata/configs/broker-config.ts';

@@ -1,4 +1,4 @@
-import type { Clock } from './clock.ts';
+import type { Clock } from '../clock.ts';
 
 /** The longest time without a break. The page shares the event loop with the broker. */
 const SLICE_MS = 4;

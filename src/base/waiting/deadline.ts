@@ -1,0 +1,32 @@
+/** The one way to wait for something that has to be asked for again and again. */
+import { type Clock, sleep } from '../clock.ts';
+
+export interface Polling {
+  readonly clock: Clock;
+  /** The time after which no further look begins. There is always one look. */
+  readonly timeoutMs: number;
+  /** The pause between two looks. It ends at the deadline at the latest. */
+  readonly pauseMs: number;
+  /** Makes the pause, in place of the clock. A client passes its own, which rejects when the client is closed. */
+  readonly sleep?: (delayMs: number) => Promise<void>;
+}
+
+/**
+ * Repeats `look` until it has a result, and returns that. `undefined` and `false` mean "not yet". After a last look at the deadline,
+ * the result is undefined; the caller knows best what was missing then.
+ * @param look gets the time that is left, which is never negative
+ */
+export async function pollUntil<T>(
+  { clock, timeoutMs, pauseMs, sleep: pause = (delayMs) => sleep(clock, delayMs) }: Polling,
+  look: (leftMs: number) => Promise<T | undefined | false> | T | undefined | false,
+): Promise<T | undefined> {
+  const deadlineMs = clock.monotonicMs() + timeoutMs;
+  const timeLeftMs = (): number => Math.max(0, deadlineMs - clock.monotonicMs());
+  for (;;) {
+    const result = await look(timeLeftMs());
+    if (result !== undefined && result !== false) return result;
+    const leftMs = timeLeftMs();
+    if (leftMs === 0) return undefined;
+    await pause(Math.min(pauseMs, leftMs));
+  }
+}
