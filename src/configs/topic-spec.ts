@@ -1,3 +1,6 @@
+import { KafkaError } from '../base/kafka-error.ts';
+import { configProblem, configRemarks, plainValue } from '../base/text/plain-value.ts';
+
 /** A topic to create before the broker is ready. */
 export interface TopicSpec {
   readonly name: string;
@@ -49,4 +52,17 @@ function parseConfigs(text: string, spec: string): Record<string, string> {
   // kafka-configs requires brackets around a list, so they are accepted here too.
   for (const [name, value] of Object.entries(configs)) configs[name] = value.replace(/^\[(.*)\]$/, '$1');
   return configs;
+}
+
+/** Converts typed configs, such as `retention.ms=7d`, to Kafka's plain values. Throws KafkaError INVALID_CONFIG. */
+export function plainConfigs(configs: object, warn: (warning: string) => void): Record<string, string> {
+  const plain = Object.entries(configs).map(([name, value]) => {
+    const text = String(value);
+    const problem = configProblem(name, text);
+    if (problem !== undefined) throw new KafkaError('INVALID_CONFIG', `${problem}; received ${JSON.stringify(text)}`);
+    const { warning } = configRemarks(name, text);
+    if (warning !== undefined) warn(warning);
+    return [name, plainValue(name, text)];
+  });
+  return Object.fromEntries(plain);
 }

@@ -60,3 +60,8 @@ export const timeoutMs = v.optional(wholeNumber('The time after which the wait f
 
 /** The result of a call that only has an effect. */
 export const nothing = v.object({});
+
+/** The field of a result that is there only when the input was doubtful. */
+export const WARNINGS = v.optional(
+  v.pipe(v.array(v.string()), v.readonly(), v.description('Things that the input may have meant otherwise.')),
+);

@@ -1,5 +1,6 @@
 import { KafkaError } from '../base/kafka-error.ts';
 import { counted } from '../base/text/counts.ts';
+import { waitText } from '../base/text/durations.ts';
 import type { KafkaClient } from '../client/index.ts';
 import { succeeded } from '../client/results.ts';
 import {
@@ -88,7 +89,7 @@ export function waitForGroup(
       client,
       timeoutMs,
       about: { group: groupId },
-      missing: () => `${found ?? `no broker answered about the group ${groupId}`} after ${timeoutMs} ms`,
+      missing: () => `${found ?? `no broker answered about the group ${groupId}`} after ${waitText(timeoutMs)}`,
       atTheLimit: () => reached?.status,
       verdict: () => session.withClient((other) => verdictSentence(session, other, groupId)),
       attempt: async () => (await look()) ?? client.sleep(POLL_MS).then(() => undefined),

@@ -7,8 +7,9 @@ import { waitUntilTopicsKnown } from '../client/admin/topics/known-topics.ts';
 import { listTopics } from '../client/admin/topics/list-topics.ts';
 import type { KafkaClient } from '../client/index.ts';
 import { allSucceeded } from '../client/results.ts';
+import { plainConfigs } from '../configs/topic-spec.ts';
 import { defineCall, type InputOf } from './call.ts';
-import { flag, mapOf, name, wholeNumber } from './fields.ts';
+import { flag, mapOf, name, WARNINGS, wholeNumber } from './fields.ts';
 import type { Target } from './target.ts';
 import { withShortForm } from './topic-form.ts';
 import { claimTopics, createOwnTopics, deleteOwnTopics, ownTopics } from './use/ownership.ts';
@@ -31,7 +32,7 @@ export const TOPIC_FIELDS = {
   configs: v.optional(mapOf("Topic configs by Kafka's names.", configValue)),
 };
 
-type Topic = InputOf<typeof TOPIC_FIELDS>;
+type Topic = InputOf<typeof TOPIC_FIELDS> & { readonly configs: Readonly<Record<string, string>> };
 
 /**
  * Creates a topic, and waits until every broker knows it. Returns false when it exists as it is described. Throws KafkaError
@@ -39,7 +40,7 @@ type Topic = InputOf<typeof TOPIC_FIELDS>;
  */
 async function createTopic(client: KafkaClient, target: Target, topic: Topic): Promise<boolean> {
   const { partitions: numPartitions, replicationFactor } = topic;
-  const configs = new Map(Object.entries(topic.configs ?? {}).map(([config, value]) => [config, String(value)]));
+  const configs = new Map(Object.entries(topic.configs));
   await claimTopics(client, target, [topic.name]);
   const wanted = { name: topic.name, numPartitions, replicationFactor, configs };
   const result = (await createOwnTopics(client, target, [wanted])).get(topic.name);
@@ -94,11 +95,14 @@ export const TOPIC_CALLS = {
       ...TOPIC_FIELDS,
       name: name('The name, or name:partitions:replication-factor:key=value,... with any part left out.'),
     },
-    output: v.object({ created: flag('False when the topic existed.') }),
-    run: (session, topic) =>
-      session.withClient(async (client) => ({
-        created: await createTopic(client, session.target, withShortForm(topic)),
-      })),
+    output: v.object({ created: flag('False when the topic existed.'), warnings: WARNINGS }),
+    async run(session, given) {
+      const warnings: string[] = [];
+      const topic = withShortForm(given);
+      const configs = plainConfigs(topic.configs ?? {}, (warning) => warnings.push(warning));
+      const created = await session.withClient((client) => createTopic(client, session.target, { ...topic, configs }));
+      return { created, ...(warnings.length > 0 && { warnings }) };
+    },
   }),
 
   topics: defineCall({

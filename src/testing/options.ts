@@ -61,7 +61,7 @@ const topic = v.pipe(
   v.lazy((value) =>
     typeof value === 'string' ? v.string() : v.object(TOPIC_FIELDS, 'a name or { name, partitions, … }'),
   ),
-  v.transform((given) => topicSpecOf(given as TopicDefinition | string)),
+  v.transform((given) => topicSpecOf(given as TopicDefinition | string, warnProcess)),
 );
 
 /** The schemas of the types that the library has. Each gives the value that `StartOptions` has. */

@@ -93,7 +93,10 @@ export interface SuiteHelpers extends FaultHelpers, ForceCalls {
 /** Runs a call of the table. The table and its schemas are loaded with the first such call. */
 async function call<Name extends CallName>(session: Session, name: Name, input: unknown): Promise<ResultOf<Name>> {
   const { runCall } = await import('../control/calls.ts');
-  return runCall(session, name, input);
+  const result = await runCall(session, name, input);
+  const { warnings = [] } = (result ?? {}) as { readonly warnings?: readonly string[] };
+  for (const warning of warnings) warnProcess(warning);
+  return result;
 }
 
 function recordsToProduce(records: readonly (string | RecordToWrite)[]): ReturnType<typeof recordToProduce>[] {

@@ -1,4 +1,4 @@
-import type { TopicSpec } from '../configs/topic-spec.ts';
+import { plainConfigs, type TopicSpec } from '../configs/topic-spec.ts';
 import type { RecordToWrite } from '../control/records/records.ts';
 import { withShortForm } from '../control/topic-form.ts';
 import type { SuiteHelpers } from './suite-helpers.ts';
@@ -24,10 +24,9 @@ export function definitionOf(topic: TopicDefinition | string): TopicDefinition {
 }
 
 /** Converts a topic to the broker's form. */
-export function topicSpecOf(topic: TopicDefinition | string): TopicSpec {
+export function topicSpecOf(topic: TopicDefinition | string, warn: (warning: string) => void): TopicSpec {
   const { records: _, configs = {}, ...definition } = definitionOf(topic);
-  const texts = Object.entries(configs).map(([name, value]) => [name, String(value)]);
-  return { ...definition, configs: Object.fromEntries(texts) };
+  return { ...definition, configs: plainConfigs(configs, warn) };
 }
 
 /** Writes the first records of the topics. */

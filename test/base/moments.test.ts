@@ -1,12 +1,16 @@
 /** Goal: times are accepted as people type them, and unclear ones are refused instead of guessed. */
 import { expect, test } from 'vitest';
-import { parseMoment } from '../../src/base/text/moments.ts';
+import { parseMoment, readMoment } from '../../src/base/text/moments.ts';
 
 const nowMs = new Date('2026-12-18T12:00:00').getTime();
 
 test.each([
   ['10m', '2026-12-18T11:50:00'],
   ['1h30m', '2026-12-18T10:30:00'],
+  ['10 m', '2026-12-18T11:50:00'],
+  ['@-1H', '2026-12-18T11:00:00'],
+  ['now + PT5M', '2026-12-18T12:05:00'],
+  ['@1797000000', '2026-12-11T14:40:00Z'],
   ['2d', '2026-12-16T12:00:00'],
   ['2026-12-17', '2026-12-17T00:00:00'],
   ['2026-12-17T06:00', '2026-12-17T06:00:00'],
@@ -33,8 +37,9 @@ test.each([
   'yesterday',
   '2026-13-01',
   '17.12.2026',
-  '10 m',
-  '-5m',
+  '6 months',
+  '-1797000000000',
+  '5m ago ago',
   '2026-02-30',
   '2026-02-29T06:00Z',
   '2026-04-31',
@@ -50,4 +55,19 @@ test.each([
   '1797000000',
 ])('%j is refused', (text) => {
   expect(parseMoment(text, nowMs)).toBeUndefined();
+});
+
+test('a time without a zone is local or UTC, and the answer names the zone', () => {
+  expect(readMoment('2025-01-01T00:00:00.000', nowMs, 'utc')).toEqual({
+    timeMs: Date.UTC(2025, 0, 1),
+    understood: '2025-01-01 00:00:00 UTC',
+  });
+  expect(parseMoment('2025-01-01T00:00+09:00', nowMs, 'utc')).toBe(Date.UTC(2024, 11, 31, 15));
+  const local = readMoment('2025-01-01T06:00:00.250', nowMs);
+  expect(local?.understood).toMatch(/^2025-01-01 06:00:00.250 (?:UTC|[+-]\d\d:\d\d)$/);
+  expect(parseMoment(local?.understood ?? '', nowMs, 'utc')).toBe(local?.timeMs);
+});
+
+test('a number that looks like another unit keeps its meaning, with a warning', () => {
+  expect(readMoment('1797000000000000', nowMs)?.warning).toContain('looks like microseconds');
 });

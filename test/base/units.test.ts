@@ -1,10 +1,15 @@
 /** Goal: sizes, durations and counts are printed and read in one way, in each of their styles. */
+
 import { expect, test } from 'vitest';
 import { count, counted, plural } from '../../src/base/text/counts.ts';
 import { durationText, parseDuration, parseIsoDuration } from '../../src/base/text/durations.ts';
 import { parseMoment } from '../../src/base/text/moments.ts';
+import { configProblem, configRemarks } from '../../src/base/text/plain-value.ts';
 import { parseSize, sizeText } from '../../src/base/text/sizes.ts';
-import { duration } from '../../src/tools/shared/options/duration.ts';
+import { duration as durationOption } from '../../src/tools/shared/options/duration.ts';
+import { TestIo } from '../support/tool-io.ts';
+
+const duration = durationOption(new TestIo(), 'seconds');
 
 test('counts have commas, and their nouns fit', () => {
   expect([0, 999, 1000, -1234, 1_234_567.89].map(count)).toEqual(['0', '999', '1,000', '-1,234', '1,234,567.9']);
@@ -51,7 +56,7 @@ test('a duration may have blanks and words, and an option takes a plain number f
   expect(duration('2.5')).toBe(2500);
 });
 
-test.each(['', 'm', '1h30', '-5m', '1.2.3h', '1 month', '1M', '5x'])('%j is no duration', (text) => {
+test.each(['', 'm', '1h30', '-5m', '1.2.3h', '1 month', 'P1M', '-PT1M', '5x'])('%j is no duration', (text) => {
   expect(parseDuration(text)).toBeUndefined();
   expect(() => duration(text)).toThrow('It must be a duration');
 });
@@ -72,5 +77,22 @@ test('ISO durations are read as in Java', () => {
 
 test('a size needs a unit', () => {
   const texts = ['100 MB', '1.5k', '2g', '7 b', '100', '1 MiB', 'kb'];
-  expect(texts.map((text) => parseSize(text) ?? 'no')).toEqual([1e8, 1500, 2e9, 7, 'no', 'no', 'no']);
+  expect(texts.map((text) => parseSize(text) ?? 'no')).toEqual([1e8, 1500, 2e9, 7, 'no', 1_048_576, 'no']);
+});
+
+test.each([
+  ['retention.ms', '6M', '6 minutes', 'retention.ms=6M means 6 minutes: M is minutes, not months'],
+  ['retention.ms', 'PT6M', '6 minutes', undefined],
+  ['retention.ms', '180d', '180 days', undefined],
+  ['retention.ms', '93784005', '1 day 2 hours 3 minutes 4 seconds 5 ms', undefined],
+  ['retention.ms', '-1', 'no limit', undefined],
+  ['segment.bytes', '1GiB', '1 GiB', undefined],
+  ['segment.bytes', '1500 mb', '1.5 GB', undefined],
+  ['segment.bytes', '1g', '1 GB', '1GiB for powers of 1024'],
+  ['segment.bytes', '1Gb', '1 GB', 'bytes, not bits'],
+  ['segment.bytes', '1048588', '1,048,588 bytes', undefined],
+  ['cleanup.policy', '6M', undefined, undefined],
+])('%s=%s is understood as %s', (name, text, understood, warning) => {
+  expect(configRemarks(name, text)).toEqual({ understood, warning: warning && expect.stringContaining(warning) });
+  expect(configProblem(name, text)).toBeUndefined();
 });

@@ -36,27 +36,62 @@ export function durationText(
     : counted(Math.round(durationMs / unit.ms), unit.name, String);
 }
 
-const TYPED_UNITS: readonly (readonly [RegExp, number])[] = [
-  [/^ms$/, 1],
-  [/^s(?:ec(?:ond)?s?)?$/, 1000],
-  [/^m(?:in(?:ute)?s?)?$/, 60_000],
-  [/^h(?:ours?)?$/, 3_600_000],
-  [/^d(?:ays?)?$/, 86_400_000],
-  [/^w(?:eeks?)?$/, 604_800_000],
-];
+/** A duration without any loss, as an answer repeats it: `90 minutes`, `1 day 2 hours 5 seconds`. */
+export function fullDurationText(durationMs: number): string {
+  const inOneUnit = durationText(durationMs, 'exact');
+  if (Number.parseInt(inOneUnit, 10) <= MAX_READABLE_COUNT) return inOneUnit;
+  let restMs = Math.round(durationMs);
+  const terms = UNITS.flatMap(({ ms, name }) => {
+    const count = Math.floor(restMs / ms);
+    restMs %= ms;
+    return count === 0 ? [] : counted(count, name, String);
+  });
+  return [...terms, ...(restMs === 0 ? [] : [`${restMs} ms`])].join(' ');
+}
 
-/** Converts a duration with units, such as `10m`, `1h30m` or `2 days`, to ms; undefined for any other text. */
+/** The length of a wait, for a message. Tests count short ones in ms, and so does the text. */
+export function waitText(durationMs: number): string {
+  return durationMs < 60_000 ? `${durationMs} ms` : fullDurationText(durationMs);
+}
+
+const TYPED_UNITS: readonly (readonly [RegExp, number])[] = [
+  [/^(?:ms|millis(?:econds?)?)$/i, 1],
+  [/^s(?:ec(?:ond)?s?)?$/i, 1000],
+  [/^m(?:in(?:ute)?s?)?$/i, 60_000],
+  [/^h(?:ours?|rs?)?$/i, 3_600_000],
+  [/^d(?:ays?)?$/i, 86_400_000],
+  [/^w(?:eeks?)?$/i, 604_800_000],
+];
+const CALENDAR_UNIT = /\d\s*(?:mos?|mons?|mths?|months?|y|yrs?|years?)(?![a-z])|(?<![a-z])P[\d.YMWD]*\d[YM]/i;
+
+/** Converts a duration that a person typed, such as `10m`, `1h30m`, `2 days` or `PT5M`, to ms; undefined for any other text. */
 export function parseDuration(text: string): number | undefined {
   let rest = text.trim();
+  if (/^P[^-+]+$/i.test(rest)) return finite(parseIsoDuration(rest.replace(/^P(\d+)W$/i, (_, n) => `P${n * 7}D`)));
   let durationMs = 0;
   do {
-    const [term = '', number, word = ''] = /^(\d+(?:\.\d*)?|\.\d+)\s*([a-z]+)\s*/.exec(rest) ?? [];
+    const [term = '', number, word = ''] = /^(\d+(?:\.\d*)?|\.\d+)\s*([a-z]+)\s*/i.exec(rest) ?? [];
     const unitMs = TYPED_UNITS.find(([pattern]) => pattern.test(word))?.[1];
     if (unitMs === undefined) return undefined;
     durationMs += Number(number) * unitMs;
     rest = rest.slice(term.length);
   } while (rest !== '');
-  return durationMs;
+  return finite(durationMs);
+}
+
+const finite = (value: number | undefined): number | undefined => (Number.isFinite(value) ? value : undefined);
+
+/** The warning for a duration that a person may have meant otherwise. In an ISO duration, the place of the `M` leaves no doubt. */
+export function durationWarning(text: string): string | undefined {
+  const durationMs = parseDuration(text);
+  if (durationMs === undefined || /^\s*P/i.test(text) || !/M(?![a-zA-Z])/.test(text)) return undefined;
+  const typed = text.trim().replaceAll(/\s+/g, ' ');
+  return `${typed} means ${fullDurationText(durationMs)}: M is minutes, not months. For months, write days, such as 180d`;
+}
+
+/** The end of an error about a duration or a time; empty unless the text has months or years. */
+export function calendarHint(text: string): string {
+  return CALENDAR_UNIT.test(text) ? '; months and years have no fixed length, so write days, such as 30d or 365d' : '';
 }
 
 const ISO_DURATION =

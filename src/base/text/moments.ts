@@ -1,4 +1,6 @@
-import { parseDuration } from './durations.ts';
+/** Times as people type them, and as answers repeat them. */
+import { calendarHint, durationWarning, fullDurationText, parseDuration } from './durations.ts';
+import { otherUnitOf, unitDoubt } from './time-units.ts';
 
 const DATE = /^(\d{4})([-/])(\d\d)\2(\d\d)(?:[T ](\d\d):(\d\d)(?::(\d\d)(?:[.,](\d+))?)?(.*))?$/i;
 const COMPACT_DATE = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)?(?!\d)/i;
@@ -10,18 +12,96 @@ const ZONE = /^ ?(?:Z|UTC|GMT|(?:UTC|GMT)?([+-])([01]\d|2[0-3])(?::?([0-5]\d))?)
 const EPOCH_MS = /^\d{11,16}$/;
 /** Such as 202612170600: a date without separators. As ms it would be in 1976, or in 2612. */
 const DIGITS_OF_DATE = /^(?:19|20)(?:\d{10}|\d{12})$/;
+/** rpk and `date` write seconds since 1970 so. */
+const EPOCH_SECONDS = /^@(\d{1,10}(?:\.\d+)?)$/;
+const PAST = /^(?:now\s*)?-(.+)$|^(.+)\sago$/is;
+const FUTURE = /^(?:(?:now\s*)?\+|in\s)(.+)$/is;
+/** JavaScript has no later date, and no earlier one than its negative. */
+const MAX_TIME_MS = 8.64e15;
+/** The steps by which clocks are set back in autumn. */
+const CLOCK_STEPS_MS = [1_800_000, 3_600_000, 7_200_000];
 
 /** The forms that {@link parseMoment} accepts, for messages and help. */
-export const MOMENT_FORMS = '10m, 1h30m, 2d, 2026-12-17, 2026-12-17T06:00 or ms since 1970';
+export const MOMENT_FORMS = '10m, 1h30m, 2d, 2026-12-17, 2026-12-17T06:00, @SECONDS or ms since 1970';
+
+/** The zone of a time that names none. */
+export type DefaultZone = 'local' | 'utc';
+
+export interface Moment {
+  readonly timeMs: number;
+  /** The distance from now, if the text gave one. The past is negative. */
+  readonly relativeMs?: number;
+  /** The time for an answer, with its zone: `2026-12-17 06:00:00 +09:00`, and maybe `(6 minutes ago)`. */
+  readonly understood: string;
+  /** A sentence for a text that a person may have meant otherwise. */
+  readonly warning?: string | undefined;
+}
 
 /**
- * Converts a time that a person typed to ms since 1970. It may be a duration before now (in one word), a date, or a date with a time. A time
- * without a zone is local time. Undefined when the text has none of these forms, and when there is no such day or time.
+ * Reads a time that a person typed: a distance from now (`10m`, `-10m`, `10m ago`, `+5m`, `now`), a date with or without a time, ms since
+ * 1970, or `@` and seconds. Undefined when the text has none of these forms, and when there is no such day or time.
  */
-export function parseMoment(text: string, nowMs: number): number | undefined {
-  const durationMs = /\s/.test(text) ? undefined : parseDuration(text);
-  if (durationMs !== undefined) return Math.round(nowMs - durationMs);
-  if (EPOCH_MS.test(text)) return DIGITS_OF_DATE.test(text) ? undefined : Number(text);
+export function readMoment(typed: string, nowMs: number, zone: DefaultZone = 'local'): Moment | undefined {
+  // rpk puts `@` before every time.
+  const text = typed.trim().replace(/^@/, '');
+  const [past, future] = [PAST.exec(text), FUTURE.exec(text)];
+  const distance = /^now$/i.test(text) ? '0s' : (past?.[1] ?? past?.[2] ?? future?.[1] ?? text);
+  const durationMs = parseDuration(distance);
+  if (durationMs !== undefined) {
+    const relativeMs = Math.round(future === null ? 0 - durationMs : durationMs);
+    return { ...momentFromNow(relativeMs, nowMs, zone), warning: durationWarning(distance) };
+  }
+  const seconds = EPOCH_SECONDS.exec(typed.trim())?.[1];
+  // Earlier releases have ignored a dash before a date.
+  const absolute = /^-\d+$/.test(typed.trim()) ? text : text.replace(/^-/, '');
+  const isMs = EPOCH_MS.test(absolute) && !DIGITS_OF_DATE.test(absolute);
+  const timeMs = seconds ? Math.round(Number(seconds) * 1000) : isMs ? Number(absolute) : parseDate(absolute, zone);
+  if (timeMs === undefined) return undefined;
+  const understood = momentText(timeMs, zone);
+  const twice = (stepMs: number): boolean => momentText(timeMs + stepMs).slice(0, 19) === understood.slice(0, 19);
+  const isRepeated = zone === 'local' && namesNoZone(absolute) && CLOCK_STEPS_MS.some(twice);
+  const repeated = `the clocks show this time twice, and it means the first: ${understood}. For the second, add its zone`;
+  return { timeMs, understood, warning: isMs ? unitDoubt(timeMs) : isRepeated ? repeated : undefined };
+}
+
+/** The time at a distance from now. The past is negative. */
+export function momentFromNow(relativeMs: number, nowMs: number, zone: DefaultZone = 'local'): Moment {
+  const timeMs = nowMs + relativeMs;
+  const length = fullDurationText(Math.abs(relativeMs));
+  const words = relativeMs === 0 ? 'now' : relativeMs < 0 ? `${length} ago` : `in ${length}`;
+  return { timeMs, relativeMs, understood: `${momentText(Math.floor(timeMs / 1000) * 1000, zone)} (${words})` };
+}
+
+/** The ms since 1970 of {@link readMoment}. */
+export function parseMoment(text: string, nowMs: number, zone: DefaultZone = 'local'): number | undefined {
+  return readMoment(text, nowMs, zone)?.timeMs;
+}
+
+/** The end of an error about a time; empty when there is no advice for this text. */
+export function momentHint(text: string): string {
+  const digits = text.trim();
+  return otherUnitOf(digits) === 'seconds' ? `; for seconds since 1970, write @${digits}` : calendarHint(text);
+}
+
+/** A time with its zone, in a form that {@link readMoment} reads: `2026-12-17 06:00:00 +09:00`, `2026-12-17 06:00:00.250 UTC`. */
+export function momentText(timeMs: number, zone: DefaultZone = 'local'): string {
+  const minutes = zone === 'utc' ? 0 : -Math.round(new Date(timeMs).getTimezoneOffset());
+  const shownMs = timeMs + minutes * 60_000;
+  if (!(Math.abs(shownMs) <= MAX_TIME_MS)) return `${timeMs} ms since 1970`;
+  const clock = (ms: number): string =>
+    new Date(ms)
+      .toISOString()
+      .replace('T', ' ')
+      .replace(/(?:\.000)?Z$/, '');
+  const offset = `${minutes < 0 ? '-' : '+'}${clock(Math.abs(minutes) * 60_000).slice(11, 16)}`;
+  return `${clock(shownMs)} ${minutes === 0 ? 'UTC' : offset}`;
+}
+
+function namesNoZone(text: string): boolean {
+  return DATE.exec(withSeparators(text))?.[9] === '';
+}
+
+function parseDate(text: string, defaultZone: DefaultZone): number | undefined {
   const match = DATE.exec(withSeparators(text));
   if (match === null) return undefined;
   const [, year, , month, day, hours = '00', minutes = '00', seconds = '00', fraction = '', zone = ''] = match;
@@ -30,6 +110,7 @@ export function parseMoment(text: string, nowMs: number): number | undefined {
   // JavaScript takes the 30th of February for a day in March.
   if (Number.isNaN(utcMs) || !new Date(utcMs).toISOString().startsWith(dateTime)) return undefined;
   const millis = Number(fraction.slice(0, 3).padEnd(3, '0'));
+  if (zone === '' && defaultZone === 'utc') return utcMs + millis;
   if (zone === '') {
     const local = new Date(dateTime);
     // The hour that clocks skip in spring does not exist. A day exists even when its midnight is skipped.

@@ -1,9 +1,49 @@
-import { parseDuration } from './durations.ts';
-import { parseSize } from './sizes.ts';
-
 /** Kafka takes plain numbers as the values of configs. People may write `1 hour` for milliseconds and `100 MB` for bytes. */
+import { calendarHint, durationWarning, fullDurationText, parseDuration } from './durations.ts';
+import { fullSizeText, parseSize, sizeWarning } from './sizes.ts';
+
+const DURATION = {
+  parse: parseDuration,
+  text: fullDurationText,
+  warning: durationWarning,
+  forms: (text: string) => `a whole number of milliseconds, or a duration such as 90s, 12h or 7d${calendarHint(text)}`,
+};
+const SIZE = {
+  parse: parseSize,
+  text: fullSizeText,
+  warning: sizeWarning,
+  forms: () => 'a whole number of bytes, or a size such as 500KB, 100MB or 1GiB',
+};
+const WHOLE_NUMBER = /^\s*[-+]?\d+\s*$/;
+
+function kindOf(name: string): typeof DURATION | undefined {
+  return name.endsWith('.ms') ? DURATION : name.endsWith('.bytes') ? SIZE : undefined;
+}
+
+/** The value for Kafka. A text that is no duration or size stays as it is; {@link configProblem} explains it. */
 export function plainValue(name: string, text: string): string {
-  const parse = name.endsWith('.ms') ? parseDuration : name.endsWith('.bytes') ? parseSize : undefined;
-  const value = parse?.(text.toLowerCase());
+  const value = kindOf(name)?.parse(text);
   return value === undefined ? text : String(Math.round(value));
+}
+
+/** The sentence that refuses a typed duration or size, such as `6 months`. Undefined for a valid one, and for any other config. */
+export function configProblem(name: string, typedText: string): string | undefined {
+  const kind = kindOf(name);
+  if (kind === undefined || WHOLE_NUMBER.test(typedText) || kind.parse(typedText) !== undefined) return undefined;
+  return `${name} must be ${kind.forms(typedText)}`;
+}
+
+/**
+ * The words that an answer adds to a typed config. `understood` is `6 minutes` or `1 GB`, also for a plain number. `warning` is a
+ * sentence that begins with the config's name. {@link configProblem} has the refusal of a text that cannot be read.
+ */
+export function configRemarks(name: string, typedText: string): { understood?: string; warning?: string } {
+  const kind = kindOf(name);
+  const plain = plainValue(name, typedText);
+  if (kind === undefined || !WHOLE_NUMBER.test(plain)) return {};
+  const value = Number(plain);
+  if (value === -1 && name.includes('retention')) return { understood: 'no limit' };
+  if (value < 0 || !Number.isSafeInteger(value)) return {};
+  const warning = kind.warning(typedText);
+  return { understood: kind.text(value), ...(warning !== undefined && { warning: `${name}=${warning}` }) };
 }

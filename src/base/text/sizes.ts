@@ -1,4 +1,5 @@
 /** Sizes for people, in powers of 1000. The browser uses this, too. */
+import { counted } from './counts.ts';
 
 const UNITS = ['B', 'KB', 'MB', 'GB', 'TB', 'PB'];
 
@@ -15,9 +16,33 @@ export function sizeText(sizeBytes: number, rounding: 'nearest' | 'down' = 'near
   return `${hasDecimal ? size.toFixed(1) : Math.round(size)} ${UNITS[power]}`;
 }
 
-/** Converts a size with a unit, such as `100 MB` or `1.5k`, to bytes; undefined for any other text. */
+/** A size without any loss, as an answer repeats it: `1.5 GB`, `1 GiB`, `1,048,588 bytes`. */
+export function fullSizeText(sizeBytes: number): string {
+  for (let power = UNITS.length - 1; power > 0; power--) {
+    const [decimal, binary] = [sizeBytes / 1000 ** power, sizeBytes / 1024 ** power];
+    if (decimal >= 1 && sizeBytes % (1000 ** power / 10) === 0) return `${decimal} ${UNITS[power]}`;
+    if (binary >= 1 && Number.isInteger(binary * 2)) return `${binary} ${UNITS[power]?.[0]}iB`;
+  }
+  return counted(sizeBytes, 'byte');
+}
+
+const TYPED_SIZE = /^(\d+(?:\.\d*)?|\.\d+)\s*(?:([KMGTP])(i?)(B?)|B|bytes?)$/i;
+
+/** Converts a size with a unit, such as `100 MB`, `1GiB` or `1.5k`, to bytes; undefined for any other text. */
 export function parseSize(text: string): number | undefined {
-  const [, number, unit] = /^(\d+(?:\.\d*)?|\.\d+)\s*([KMGTP]B?|B)$/.exec(text.trim().toUpperCase()) ?? [];
-  if (unit === undefined) return undefined;
-  return Math.round(Number(number) * 1000 ** UNITS.findIndex((name) => name.startsWith(unit)));
+  const [, number, letter = 'B', binary] = TYPED_SIZE.exec(text.trim()) ?? [];
+  const power = UNITS.findIndex((name) => name.startsWith(letter.toUpperCase()));
+  const sizeBytes = Math.round(Number(number) * (binary ? 1024 : 1000) ** power);
+  return Number.isFinite(sizeBytes) ? sizeBytes : undefined;
+}
+
+/** The warning for a size that a person may have meant otherwise. Java and Docker read `1g` as 1 GiB, and `1Gb` may be bits. */
+export function sizeWarning(text: string): string | undefined {
+  const [, number, letter, binary, last] = TYPED_SIZE.exec(text.trim()) ?? [];
+  if (letter === undefined) return undefined;
+  const capital = letter.toUpperCase();
+  const meaning = `${number}${letter}${binary}${last} means ${counted(parseSize(text) ?? 0, 'byte')}`;
+  if (last === 'b' && letter === capital) return `${meaning}: b is bytes, not bits`;
+  if (last !== '' || binary !== '') return undefined;
+  return `${meaning}. Write ${number}${capital}B for that, or ${number}${capital}iB for powers of 1024`;
 }

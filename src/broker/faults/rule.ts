@@ -1,5 +1,6 @@
 import { type Random, seededRandom } from '../../base/random.ts';
 import { counted } from '../../base/text/counts.ts';
+import { waitText } from '../../base/text/durations.ts';
 import { actionsOf, type FaultAction } from '../../protocol/fault-actions.ts';
 import type { FaultRule, FaultState, RequestChoice, SavedRule } from './types.ts';
 
@@ -13,7 +14,7 @@ type ActionText = (requests: string, rule: FaultRule) => string;
 /** The words for each action. The two types make the compiler check that FAULT_ACTIONS and FaultRule have the same actions. */
 const ACTION_TEXTS: Record<ActionField, ActionText> = {
   error: (requests, { error }) => `answers ${requests} with ${error}`,
-  delayMs: (requests, { delayMs }) => `delays ${requests} by ${delayMs} ms`,
+  delayMs: (requests, { delayMs = 0 }) => `delays ${requests} by ${waitText(delayMs)}`,
   disconnect: (requests) => `closes the connection of ${requests}`,
   silence: (requests) => `leaves ${requests} without an answer`,
 } satisfies Record<FaultAction, ActionText>;

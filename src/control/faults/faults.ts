@@ -1,6 +1,8 @@
 /** Adds, lists and removes the rules of a broker or a cluster. Any broker of a local cluster knows them all. */
+
 import { KafkaError } from '../../base/kafka-error.ts';
 import { counted } from '../../base/text/counts.ts';
+import { waitText } from '../../base/text/durations.ts';
 import type { FaultRule, FaultState } from '../../broker/faults/types.ts';
 import type { Session } from '../session.ts';
 import type { AsyncOperations, BrokerHandle } from '../target.ts';
@@ -78,7 +80,7 @@ export async function waitForHits(session: Session, id: number, hits: number, ti
     return state.hits >= hits ? state : undefined;
   };
   const missing = (): string =>
-    `fault ${id} has ${counted(state.hits, 'hit')} after ${timeoutMs} ms, expected ${hits}; it ${state.description}`;
+    `fault ${id} has ${counted(state.hits, 'hit')} after ${waitText(timeoutMs)}, expected ${hits}; it ${state.description}`;
   const about = { ...(topic !== undefined && { topic }), ...(group !== undefined && { group }) };
   const waiting = session.using(client, () => waitUntil(session, { client, timeoutMs, about, attempt, missing }));
   return topic === undefined ? waiting : waiting.catch((error) => withSimilarTopic(session, topic, error));

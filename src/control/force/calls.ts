@@ -1,13 +1,15 @@
 /** The calls that make something happen now. */
+
 import * as v from 'valibot';
 import { KafkaError } from '../../base/kafka-error.ts';
-import { parseDuration } from '../../base/text/durations.ts';
+import { calendarHint, durationWarning, parseDuration } from '../../base/text/durations.ts';
 import { defineCall, type InputOf } from '../call.ts';
-import { name, wholeNumber } from '../fields.ts';
+import { name, WARNINGS, wholeNumber } from '../fields.ts';
 import { applyRetention, compact } from './cleanup.ts';
 import { moveGroupCoordinator, moveTransactionCoordinator } from './move-coordinator.ts';
 import { moveLeader } from './move-leader.ts';
 import { atGroupCoordinator, expireLocks, expireTransaction } from './timeouts.ts';
+import type { Cleanup } from './types.ts';
 
 const group = name('The id of the group.');
 const topic = name('The name of the topic.');
@@ -20,7 +22,11 @@ const CLEANUP_FIELDS = {
   topic,
   afterMs: v.optional(count('The time that counts as passed. The default is 0.')),
   after: v.optional(
-    v.pipe(v.string(DURATION), v.check(isDuration, DURATION), v.description(`The same as ${DURATION}.`)),
+    v.pipe(
+      v.string(DURATION),
+      v.check(isDuration, ({ input }) => DURATION + calendarHint(input)),
+      v.description(`The same as ${DURATION}.`),
+    ),
   ),
 };
 
@@ -30,6 +36,11 @@ function passedMs({ afterMs, after }: InputOf<typeof CLEANUP_FIELDS>): number {
   throw new KafkaError('INVALID_REQUEST', 'after and afterMs mean the same; give one of them');
 }
 
+function withWarning(result: Cleanup, { after = '' }: InputOf<typeof CLEANUP_FIELDS>): Cleanup {
+  const warning = durationWarning(after);
+  return warning === undefined ? result : { ...result, warnings: [warning] };
+}
+
 const member = v.object({ memberId: v.string(), clientId: v.string(), groupInstanceId: v.nullable(v.string()) });
 const removedRecords = count('The number of removed records, without the markers of transactions.');
 const cleanup = v.object({
@@ -37,6 +48,7 @@ const cleanup = v.object({
   partitions: v.array(
     v.object({ partition: v.number(), removedRecords, logStartOffset: count('The first offset afterwards.') }),
   ),
+  warnings: WARNINGS,
 });
 const records = count('The number of records whose lock has ended.');
 const coordinator = v.optional(wholeNumber('The new coordinator. The default is the next node that is in sync.'));
@@ -88,7 +100,7 @@ export const FORCE_CALLS = {
     disturbs: true,
     fields: CLEANUP_FIELDS,
     output: cleanup,
-    run: (session, input) => compact(session, input.topic, passedMs(input)),
+    run: async (session, input) => withWarning(await compact(session, input.topic, passedMs(input)), input),
   }),
 
   applyRetention: defineCall({
@@ -98,7 +110,7 @@ export const FORCE_CALLS = {
     disturbs: true,
     fields: CLEANUP_FIELDS,
     output: cleanup,
-    run: (session, input) => applyRetention(session, input.topic, passedMs(input)),
+    run: async (session, input) => withWarning(await applyRetention(session, input.topic, passedMs(input)), input),
   }),
 
   moveLeader: defineCall({

@@ -29,6 +29,8 @@ export interface Rebalance {
 
 /** The result of `compact` and `applyRetention`. */
 export interface Cleanup {
+  /** Sentences about an `after` that may have been meant otherwise. It is missing when there are none. */
+  readonly warnings?: readonly string[] | undefined;
   readonly removedRecords: number;
   readonly partitions: { partition: number; removedRecords: number; logStartOffset: number }[];
 }

@@ -1,5 +1,7 @@
 /** The wait for a number of records. It only counts them. */
+
 import { counted, plural } from '../../base/text/counts.ts';
+import { waitText } from '../../base/text/durations.ts';
 import { shown } from '../options.ts';
 import type { Session } from '../session.ts';
 import { waitUntil, withSimilarTopic } from '../waiting.ts';
@@ -41,7 +43,7 @@ export function waitForCount(
     about: { topic },
     missing() {
       const hint = reader.heldBack.size > 0 ? '; an open transaction holds back further records' : '';
-      return `${reader.hindrance ?? found ?? unfinished()} after ${timeoutMs} ms, expected ${count}${hint}`;
+      return `${reader.hindrance ?? found ?? unfinished()} after ${waitText(timeoutMs)}, expected ${count}${hint}`;
     },
     async attempt() {
       let outline = await counter.catchUp(count).catch(noneWithoutTopic);

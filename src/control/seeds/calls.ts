@@ -1,7 +1,7 @@
 import * as v from 'valibot';
 import { jsonMembers } from '../../base/text/json-members.ts';
 import { defineCall } from '../call.ts';
-import { name, objectOf, wholeNumber } from '../fields.ts';
+import { name, objectOf, WARNINGS, wholeNumber } from '../fields.ts';
 import { seedBodySchema } from './body-schema.ts';
 import { SEED } from './fields.ts';
 import { withUploads } from './keeping/uploads.ts';
@@ -36,9 +36,7 @@ export const SEED_CALLS = {
       schemas: wholeNumber('The number of schemas in the seed.'),
       records: wholeNumber('The number of written records.'),
       groups: wholeNumber('The number of groups in the seed.'),
-      warnings: v.optional(
-        v.pipe(v.array(v.string()), v.readonly(), v.description('Things that the seed may have meant otherwise.')),
-      ),
+      warnings: WARNINGS,
     }),
     bodySchema: seedBodySchema,
     // The reader of seeds checks the body as text, as it does a file.

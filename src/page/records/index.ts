@@ -82,7 +82,12 @@ class RecordRoutes {
   }
 
   #follow(request: RouteRequest): Promise<Answer> {
-    return this.#withQuery(request, (query, text) => ({ events: (stream) => this.#live.open(text, query, stream) }));
+    return this.#withQuery(request, (query, text) => ({
+      events: (stream) => {
+        if (query.remarks.length > 0) stream.send('remarks', query.remarks);
+        return this.#live.open(text, query, stream);
+      },
+    }));
   }
 
   #search(request: RouteRequest): Promise<Answer> {

@@ -1,7 +1,7 @@
 import { compareNumbers } from '../../base/text/decimal.ts';
 import { jsonAt } from '../../base/text/json-members.ts';
-import { parseMoment } from '../../base/text/moments.ts';
-import { parseSize } from '../../base/text/sizes.ts';
+import { momentHint, readMoment } from '../../base/text/moments.ts';
+import { parseSize, sizeWarning } from '../../base/text/sizes.ts';
 import { wildcard } from '../../inspect/wildcard.ts';
 import type { Condition, QueriedRecord } from './query-conditions.ts';
 import { allOf, anyOf, anyText, none, not, onPlace, onRecord } from './query-conditions.ts';
@@ -12,6 +12,8 @@ export interface Query extends Condition {
   readonly isEmpty: boolean;
   /** True when the query names an internal topic. Otherwise internal topics are left out. */
   readonly hasInternalTopics: boolean;
+  /** Repeats its times as they were understood, and warns of doubtful times and sizes. */
+  readonly remarks: readonly string[];
 }
 
 /** An error in a query, with the position of the character where it was found. */
@@ -58,6 +60,7 @@ class Parser {
   readonly #re2js: Re2js | undefined;
   #at = 0;
   #depth = 0;
+  readonly #remarks: (string | undefined)[] = [];
   #hasInternalTopics = false;
 
   constructor(text: string, nowMs: number, re2js: Re2js | undefined) {
@@ -71,7 +74,12 @@ class Parser {
     const isEmpty = this.#at === this.#text.length;
     const condition = isEmpty ? none : this.#either();
     if (this.#at < this.#text.length) throw new QueryError('a ")" has no "(" before it', this.#at);
-    return { ...condition, isEmpty, hasInternalTopics: this.#hasInternalTopics };
+    return {
+      ...condition,
+      isEmpty,
+      hasInternalTopics: this.#hasInternalTopics,
+      remarks: this.#remarks.filter((remark) => remark !== undefined),
+    };
   }
 
   #take(pattern: RegExp): RegExpExecArray | undefined {
@@ -180,6 +188,7 @@ class Parser {
   #comparison([, field = '', pathText = '', operator = '']: RegExpExecArray): Condition {
     const literal = this.#literal(operator);
     const expected = field === 'size' ? String(parseSize(literal) ?? literal) : literal;
+    if (field === 'size') this.#remarks.push(sizeWarning(literal));
     const path = [...pathText.matchAll(/\.([^.[]+)|\[(\d+)\]/g)].map(([, name, index]) => name ?? Number(index));
     const compare = COMPARERS[operator] ?? (() => false);
     return onRecord((record) => {
@@ -219,10 +228,13 @@ class Parser {
   }
 
   #time(field: string, text: string, at: number): number {
-    const timeMs = parseMoment(text, this.#nowMs);
-    if (timeMs !== undefined) return timeMs;
+    const moment = readMoment(text, this.#nowMs);
+    if (moment !== undefined) {
+      this.#remarks.push(`${field} ${moment.understood}`, moment.warning);
+      return moment.timeMs;
+    }
     throw new QueryError(
-      `"${field}:" needs a time such as 10m, 2h, 3d, 2026-12-24 or 2026-12-24T18:30, received "${text}"`,
+      `"${field}:" needs a time such as 10m, 2h, 3d, 2026-12-24 or 2026-12-24T18:30, received "${text}"${momentHint(text)}`,
       at,
     );
   }

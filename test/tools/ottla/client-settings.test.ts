@@ -50,7 +50,10 @@ test("a file's group and reset policy count only with --group", async () => {
 
 test('-X auto.offset.reset says where to start, unless an option does', async () => {
   expect(await read('-X auto.offset.reset=latest')).toEqual(['', '']);
-  expect(await read('-X auto.offset.reset=by_duration:PT1H')).toEqual(['', '']);
+  expect(await read('-X auto.offset.reset=by_duration:PT1H')).toEqual([
+    '',
+    expect.stringMatching(/^ottla consume: shows the records since .* \(1 hour ago\)\n$/),
+  ]);
   expect(await read('-X auto.offset.reset=smallest')).toEqual([ALL, '']);
   expect(await read('-X topic.auto.offset.reset=end -g new')).toEqual(['', '']);
   expect(await read('-X auto.offset.reset=latest -o 1')).toEqual([

@@ -1,4 +1,5 @@
 /** Reads the text of a seed, and checks all that needs no broker. */
+
 import { dirname, isAbsolute, join } from 'node:path';
 import * as v from 'valibot';
 import { messageOf } from '../../../base/errors.ts';
@@ -6,6 +7,7 @@ import { INTERNAL_TOPICS, SCHEMAS_TOPIC } from '../../../base/internal-topics.ts
 import { counted } from '../../../base/text/counts.ts';
 import { readConfig } from '../../../configs/config-definition.ts';
 import { TOPIC_TABLE } from '../../../configs/topic-configs.ts';
+import { plainConfigs } from '../../../configs/topic-spec.ts';
 import { wholeNumber } from '../../fields.ts';
 import { shown } from '../../options.ts';
 import { heapLimit } from '../../records/list-limit.ts';
@@ -103,17 +105,19 @@ function topicName(field: Field): string {
   return name;
 }
 
-function configOf([name, field]: [string, Field]): [string, string] {
+function configOf(name: string, field: Field, warnings: Warnings): [string, string] {
   const definition = TOPIC_TABLE.get(name);
   if (definition === undefined) throw field.error(`is no config of topics${hintFor(name, [...TOPIC_TABLE.keys()])}`);
   const isList = definition.type === 'LIST' && field.kind === 'list';
   const text = isList ? field.items().map((item) => item.text()) : field.text('a text, a number, true or false');
   try {
-    readConfig(definition, String(text));
+    const warn = (warning: string): void => warnings.add(atPlace(field.place, `: ${warning}`));
+    const { [name]: plain = '' } = plainConfigs({ [name]: text }, warn);
+    readConfig(definition, plain);
+    return [name, plain];
   } catch (error) {
     throw field.error(`: ${messageOf(error)}`);
   }
-  return [name, String(text)];
 }
 
 /** In Kafka's protocol -1 asks for the default. */
@@ -135,7 +139,7 @@ async function checkRoom(topics: readonly Field[]): Promise<void> {
   }
 }
 
-function readTopic(topic: Field, files: NamedFiles): ParsedTopic {
+function readTopic(topic: Field, files: NamedFiles, warnings: Warnings): ParsedTopic {
   const name = topicName(topic.kind === 'map' ? topic.needs('name', topic.fields(TOPIC).name) : topic);
   const fields = topic.kind === 'map' ? topic.inTopic(name).fields(TOPIC) : {};
   const needsSchema = fields.schema?.as(TOPIC.entries.schema) ?? false;
@@ -148,7 +152,9 @@ function readTopic(topic: Field, files: NamedFiles): ParsedTopic {
   return {
     ...{ place: topic.place, name, partitions, file, records },
     replicationFactor: countOf(fields.replicationFactor, MAX_REPLICAS),
-    configs: Object.fromEntries(Array.from(fields.configs?.members() ?? [], configOf)),
+    configs: Object.fromEntries(
+      Array.from(fields.configs?.members() ?? [], ([config, value]) => configOf(config, value, warnings)),
+    ),
     message: fields.message?.name(),
   };
 }
@@ -257,7 +263,7 @@ export async function parseSeed({ text, name: file }: SeedSource, files: NamedFi
     const fields = new Field(tree, { file, line: tree.line, field: '' }).fields(SEED, (name) => name.startsWith('x-'));
     const topicFields = fields.topics?.items() ?? [];
     await checkRoom(topicFields);
-    const topics = topicFields.map((topic) => readTopic(topic, files));
+    const topics = topicFields.map((topic) => readTopic(topic, files, warnings));
     const schemas = (fields.schemas?.items() ?? []).map((schema) => readSchema(schema, files, warnings));
     const groups = (fields.groups?.items() ?? []).map(readGroup);
     checkUnique(topics, ({ name }) => name);

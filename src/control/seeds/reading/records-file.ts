@@ -110,6 +110,7 @@ function entryReader({ name: file, needsSchema }: RecordsFile, topic: string, { 
         needsSchema,
         isFromLine: true,
         relativeMs: given?.relativeMs,
+        timeWarning: given?.timeWarning,
         hasOddDigits: given ? given.hasOddDigits : timestampMs !== undefined && hasOddDigits(timestampMs),
       };
     } catch (error) {

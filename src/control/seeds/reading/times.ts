@@ -1,6 +1,5 @@
 /** Reads the times of records. */
-import { parseDuration } from '../../../base/text/durations.ts';
-import { parseMoment } from '../../../base/text/moments.ts';
+import { momentHint, readMoment } from '../../../base/text/moments.ts';
 import { hasOddDigits, unitHint } from '../../../base/text/time-units.ts';
 import type { Field } from './field.ts';
 
@@ -12,6 +11,8 @@ export interface Time {
   readonly relativeMs?: number | undefined;
   /** True when the timestamp was written as a number that is not of this age, so it may have another unit. */
   readonly hasOddDigits?: boolean | undefined;
+  /** A sentence about a text that may have been meant otherwise. */
+  readonly timeWarning?: string | undefined;
 }
 
 export function timeOf(field: Field | undefined): Time {
@@ -22,12 +23,8 @@ export function timeOf(field: Field | undefined): Time {
     if (typeof literal !== 'number' || !Number.isSafeInteger(literal)) throw field.mustBe(TIME_FORMS, unitHint(text));
     return { timestampMs: literal, hasOddDigits: hasOddDigits(literal) };
   }
-  const past = /^(?:now ?)?-(.+)$|^(.+) ago$/.exec(text);
-  const future = /^(?:(?:now ?)?\+|in )(.+)$/.exec(text);
-  const durationMs = text === 'now' ? 0 : parseDuration(past?.[1] ?? past?.[2] ?? future?.[1] ?? text);
-  if (durationMs !== undefined)
-    return { timestampMs: undefined, relativeMs: Math.round(future === null ? -durationMs : durationMs) };
-  const timestampMs = parseMoment(text, 0);
-  if (timestampMs === undefined || timestampMs < 0) throw field.mustBe(TIME_FORMS);
-  return { timestampMs };
+  const { timeMs = -1, relativeMs, warning: timeWarning } = readMoment(text, 0) ?? {};
+  if (relativeMs !== undefined) return { timestampMs: undefined, relativeMs, timeWarning };
+  if (timeMs < 0) throw field.mustBe(TIME_FORMS, momentHint(text));
+  return { timestampMs: timeMs, timeWarning };
 }

@@ -134,6 +134,8 @@ export async function checkRecords(
       const problem = problemOf(record);
       if (problem !== undefined) throw seedError(record.place, `: ${problem}`);
       if (record.hasOddDigits) warnOfUnit(record, warnings);
+      if (record.timeWarning !== undefined && warnings.wants(`time ${topic.name}`))
+        warnings.add(atPlace(record.place, `: ${record.timeWarning}`), `time ${topic.name}`);
       const partition = partitionOf(record);
       counts[partition] = (counts[partition] ?? 0) + 1;
     }

@@ -30,7 +30,7 @@ export function useAction() {
 
 /** Keeps the value of a field in a signal. */
 export function into(signal: Signal<string>) {
-  return ({ currentTarget }: { readonly currentTarget: HTMLInputElement }): void => {
+  return ({ currentTarget }: { readonly currentTarget: { readonly value: string } }): void => {
     signal.value = currentTarget.value;
   };
 }

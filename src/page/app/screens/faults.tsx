@@ -2,6 +2,7 @@ import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { count, counted } from '../../../base/text/counts.ts';
+import { configProblem, plainValue } from '../../../base/text/plain-value.ts';
 import type { FaultAction } from '../../../protocol/fault-actions.ts';
 import type { FaultState } from '../../api.ts';
 import { useKeys } from '../keys.ts';
@@ -31,7 +32,7 @@ const ACTIONS: Record<FaultAction | 'count', string> = {
   count: 'Only count them',
 };
 const TEXT_FIELDS = ['api', 'topic', 'group', 'transactionalId', 'clientId', 'user', 'error', 'when'];
-const NUMBER_FIELDS = ['partition', 'node', 'skip', 'times', 'chance', 'seed', 'delayMs'];
+const NUMBER_FIELDS = ['partition', 'node', 'skip', 'times', 'chance', 'seed'];
 
 /** Shows a person's own change without waiting for the next event. */
 async function load(): Promise<void> {
@@ -114,6 +115,13 @@ export function Faults(): JSX.Element {
   );
 }
 
+/** A plain number means milliseconds. */
+function delayOf(text: string): number {
+  const problem = configProblem('delay.ms', text);
+  if (problem !== undefined) throw new Error(problem.replace('delay.ms', 'The delay'));
+  return Number(plainValue('delay.ms', text));
+}
+
 /** The rule of a form; empty fields are left out. */
 function ruleOf(form: FormData): Record<string, unknown> {
   const rule: Record<string, unknown> = {};
@@ -122,6 +130,7 @@ function ruleOf(form: FormData): Record<string, unknown> {
     if (text !== '') rule[name] = NUMBER_FIELDS.includes(name) ? Number(text) : text;
   }
   const action = String(form.get('action'));
+  if (action === 'delayMs') rule['delayMs'] = delayOf(String(form.get('delayMs')));
   return action === 'disconnect' || action === 'silence' ? { ...rule, [action]: true } : rule;
 }
 
@@ -174,7 +183,7 @@ function NewFaultDialog({ onClose }: { readonly onClose: () => void }): JSX.Elem
           </select>
         </label>
         {action.value === 'error' && <Field label="Error" name="error" suggestions={ERRORS} />}
-        {action.value === 'delayMs' && <Field label="Milliseconds" name="delayMs" />}
+        {action.value === 'delayMs' && <Field label="Delay, such as 500ms or 2s" name="delayMs" />}
         {action.value !== 'count' && (
           <label>
             When

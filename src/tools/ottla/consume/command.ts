@@ -1,3 +1,4 @@
+import { pastMoment } from '../../shared/options/duration.ts';
 import {
   collect,
   type Example,
@@ -10,7 +11,7 @@ import {
 import { withTargetOptions } from '../../shared/targeting/options.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
 import { parseFormat, TOKENS_TEXT } from './format.ts';
-import { type ConsumeOptions, moment, partitionNumbers, startOffset } from './options.ts';
+import { type ConsumeOptions, partitionNumbers, startOffset } from './options.ts';
 
 const EXAMPLES: readonly Example[] = [
   { does: 'show all records of a topic, then wait for new ones', line: 'ottla consume orders' },
@@ -37,8 +38,8 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
       'show the last n records; the ends of the partitions are merged by time',
       wholeNumber(0, 1_000_000),
     )
-    .option('--since <time>', 'show records from this time on: 10m, 2d, 2026-12-17, 2026-12-17T06:00', moment(io))
-    .option('--until <time>', 'show records from before this time, then end', moment(io))
+    .option('--since <time>', 'show records from this time on: 10m, 2d, 2026-12-17, 2026-12-17T06:00', pastMoment(io))
+    .option('--until <time>', 'show records from before this time, then end', pastMoment(io))
     .option(
       '--offset <offset>',
       'where to start in each partition: a number, start or end; -5 means the last five records',

@@ -25,7 +25,7 @@ import { EXIT_CODE_OF, type ToolIo } from '../../shared/tool.ts';
 import { SchemaDecoding } from './decoding.ts';
 import { formatPrinter } from './format.ts';
 import { GroupWait, withGroupDefaults } from './group-wait.ts';
-import { introduction, ownedText } from './introduction.ts';
+import { introduction, ownedText, timesText } from './introduction.ts';
 import { watchLeaders } from './leader-watch.ts';
 import { newestRecords } from './newest.ts';
 import { type ConsumeOptions, contradiction, startOf } from './options.ts';
@@ -202,7 +202,7 @@ class Consumption {
     if (io.terminal.stderr) {
       const hasTransactions = (await transactionalProducers(client, whole)).length > 0;
       io.stderr.write(introduction(this.#topics, whole, options, hasTransactions));
-    }
+    } else if (timesText(options) !== '') io.stderr.write(`ottla consume: shows the records ${timesText(options)}\n`);
     if (options.uncommitted) return;
     if (options.exit === true) {
       // A script is told, too: its backup ends before records that other producers have written.
@@ -214,7 +214,7 @@ class Consumption {
   /** The records within the times of the options, decoded. */
   #decoded(all: Source): Source {
     const { since, until } = this.#options;
-    const source = since === undefined && until === undefined ? all : withinTimes(all, since, until);
+    const source = since === undefined && until === undefined ? all : withinTimes(all, since?.timeMs, until?.timeMs);
     return this.#decoding?.of(source) ?? source;
   }
 

@@ -8,10 +8,15 @@ import type { ConsumeOptions } from './options.ts';
 /** Above this number of records, the introduction suggests a way to see fewer. */
 const MANY_RECORDS = 50;
 
+/** Repeats `--since` and `--until` as they were understood; empty without them. */
+export function timesText({ since, until }: ConsumeOptions): string {
+  return [since && `since ${since.understood}`, until && `before ${until.understood}`].filter(Boolean).join(' and ');
+}
+
 function startText({ tail, since, offset, group }: ConsumeOptions, recordCount: number): string {
   if (group !== undefined) return `unread by ${safeLine(group)}`;
   if (tail !== undefined) return tail === 0 ? 'new ones only' : `the newest ${tail}`;
-  if (since !== undefined) return `since ${new Date(since).toLocaleString('sv')}`;
+  if (since !== undefined) return '';
   if (offset?.kind === 'end') return 'new ones only';
   if (offset?.kind === 'offset') return `from offset ${offset.offset}`;
   return recordCount > MANY_RECORDS ? 'from the beginning (--tail 10: the newest ten)' : 'from the beginning';
@@ -38,7 +43,8 @@ export function introduction(
   const isNewOnly = options.tail === 0 || options.offset?.kind === 'end';
   const end = isNewOnly ? '; Ctrl-C ends' : ', then new ones; Ctrl-C ends';
   const note = hasTransactions ? transactionsNote(options) : '';
-  return `${topics.join(', ')}: ${size}; ${startText(options, recordCount)}${isEnding ? '' : end}\n${note}`;
+  const chosen = [startText(options, recordCount), timesText(options)].filter(Boolean).join(', ');
+  return `${topics.join(', ')}: ${size}; ${chosen}${isEnding ? '' : end}\n${note}`;
 }
 
 /** Tells a person which partitions the group has assigned to this reader. */

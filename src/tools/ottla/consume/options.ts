@@ -1,8 +1,7 @@
 import { InvalidArgumentError } from 'commander';
-import { MOMENT_FORMS, parseMoment } from '../../../base/text/moments.ts';
+import type { Moment } from '../../../base/text/moments.ts';
 import type { Start } from '../../shared/records/offset-ranges.ts';
 import type { TargetOptions } from '../../shared/targeting/words.ts';
-import type { ToolIo } from '../../shared/tool.ts';
 import type { Format } from './format.ts';
 
 /** The options of `ottla consume` as commander returns them. */
@@ -10,8 +9,8 @@ export interface ConsumeOptions extends TargetOptions {
   readonly topic: readonly string[];
   readonly fromBeginning?: boolean;
   readonly tail?: number;
-  readonly since?: number;
-  readonly until?: number;
+  readonly since?: Moment;
+  readonly until?: Moment;
   readonly offset?: Start;
   readonly partition: readonly number[];
   readonly key?: string;
@@ -25,18 +24,6 @@ export interface ConsumeOptions extends TargetOptions {
   readonly group?: string;
   readonly output: 'text' | 'json';
   readonly format?: Format | 'json';
-}
-
-/** Parses an option with a time in the past. */
-export function moment(io: ToolIo): (text: string) => number {
-  return (text) => {
-    const nowMs = io.clock.nowMs();
-    const momentMs = parseMoment(text, nowMs);
-    if (momentMs === undefined)
-      throw new InvalidArgumentError(`It must be like ${MOMENT_FORMS}, and a time that exists.`);
-    if (momentMs > nowMs) throw new InvalidArgumentError('It must be in the past.');
-    return momentMs;
-  };
 }
 
 const NAMED_OFFSETS: Readonly<Record<string, Start>> = {
@@ -86,7 +73,7 @@ export function contradiction(options: ConsumeOptions): string | undefined {
   const { fromBeginning, group, partition, tail, since, until } = options;
   if (options.output === 'json' && Array.isArray(options.format))
     return '--format and --output json are different ways to print; use only one';
-  if (since !== undefined && until !== undefined && since > until)
+  if (since !== undefined && until !== undefined && since.timeMs > until.timeMs)
     return '--since is after --until, so no record can match';
   if (fromBeginning === true && tail !== undefined)
     return '--from-beginning shows all records and --tail the newest; use only one';
@@ -103,6 +90,6 @@ export function contradiction(options: ConsumeOptions): string | undefined {
 
 /** The place to start from; the beginning by default. */
 export function startOf(options: ConsumeOptions): Start {
-  if (options.since !== undefined) return { kind: 'time', timestampMs: Math.max(0, options.since) };
+  if (options.since !== undefined) return { kind: 'time', timestampMs: Math.max(0, options.since.timeMs) };
   return options.offset ?? { kind: 'beginning' };
 }

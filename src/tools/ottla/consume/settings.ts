@@ -1,4 +1,5 @@
 /** The client settings that say the same as an option of `ottla consume`. */
+import { momentFromNow } from '../../../base/text/moments.ts';
 import { parseOffsetReset } from '../../../client/consumer/fetcher-config.ts';
 import { withOwnDefaults } from '../../../client/own-defaults.ts';
 import type { Properties } from '../../../configs/properties.ts';
@@ -67,6 +68,8 @@ export function planOf(options: ConsumeOptions, { target, settings }: OpenTarget
     return { options, properties };
   }
   const from =
-    reset === 'latest' ? { offset: { kind: 'end' } as const } : { since: io.clock.nowMs() - reset.durationMs };
+    reset === 'latest'
+      ? { offset: { kind: 'end' } as const }
+      : { since: momentFromNow(-reset.durationMs, io.clock.nowMs()) };
   return { options: { ...options, ...from }, properties };
 }

@@ -6,7 +6,7 @@ import type { FaultState } from '../../../control/faults/types.ts';
 import { withChoiceOptions } from '../../shared/control/choice-options.ts';
 import { type ControlOptions, fieldsOf, withControlOptions } from '../../shared/control/options.ts';
 import { printJson } from '../../shared/json-output.ts';
-import { durationWithUnit } from '../../shared/options/duration.ts';
+import { duration } from '../../shared/options/duration.ts';
 import { type Example, notEmpty, ottlaProgram, runProgram, wholeNumber } from '../../shared/options/ottla-command.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
 
@@ -57,7 +57,7 @@ function addVerb(program: Command, io: ToolIo): void {
     .option('--chance <p>', 'the probability of a hit, such as 0.25', chance)
     .option('--seed <n>', 'makes --chance repeatable (default: a random one)', wholeNumber(0, 0xffffffff))
     .option('--error <name>', 'answer with this error, by its name or code', notEmpty)
-    .option('--delay <duration>', 'delay the request, or its answer, such as 2s', durationWithUnit)
+    .option('--delay <duration>', 'delay the request, or its answer, such as 2s', duration(io))
     .option('--disconnect', 'close the connection instead of an answer')
     .option('--silence', 'give no answer, and keep the connection open')
     .addOption(

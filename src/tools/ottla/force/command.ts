@@ -1,11 +1,12 @@
 import type { Command } from 'commander';
 import { counted } from '../../../base/text/counts.ts';
+import { fullDurationText } from '../../../base/text/durations.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import type { CallName, ResultOf } from '../../../control/calls.ts';
 import type { Cleanup, CoordinatorMove } from '../../../control/force/types.ts';
 import { type ControlOptions, fieldsOf, withControlOptions } from '../../shared/control/options.ts';
 import { printJson } from '../../shared/json-output.ts';
-import { durationWithUnit } from '../../shared/options/duration.ts';
+import { duration } from '../../shared/options/duration.ts';
 import { verbExamples } from '../../shared/options/examples.ts';
 import { type Example, notEmpty, ottlaProgram, runProgram, wholeNumber } from '../../shared/options/ottla-command.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
@@ -40,13 +41,14 @@ function addVerb<Name extends CallName>(program: Command, io: ToolIo, definition
   const command = withControlOptions(takes(program.command(verb).description(does)));
   command.action(async () => {
     const { after, ...options } = command.optsWithGlobals<ControlOptions & { after?: number }>();
-    const input: Record<string, unknown> = { ...fieldsOf(options), afterMs: after && Math.round(after) };
+    const input: Record<string, unknown> = { ...fieldsOf(options), afterMs: after };
     for (const [i, argument] of command.registeredArguments.entries())
       input[argument.name()] = command.processedArgs[i];
     const { sendCall } = await import('../../shared/control/send-call.ts');
     const result = await sendCall(COMMAND, call, input, options, io);
     if (options.output === 'json') printJson(io, result);
     else io.stdout.write(`${safeLine(says(result))}\n`);
+    if (after !== undefined) io.stderr.write(`${COMMAND}: acted as if ${fullDurationText(after)} had passed\n`);
   });
 }
 
@@ -56,8 +58,8 @@ const withTransactionalId = (command: Command): Command =>
   command.argument('<transactionalId>', 'the transactional.id of the producer', notEmpty);
 const withCoordinator = (command: Command): Command =>
   command.argument('[node]', 'the new coordinator (default: the next node that is in sync)', number);
-const withPassedTime = (command: Command): Command =>
-  withTopic(command).option('--after <duration>', 'act as if this time had passed, such as 8d', durationWithUnit);
+const withPassedTime = (command: Command, io: ToolIo): Command =>
+  withTopic(command).option('--after <duration>', 'act as if this time had passed, such as 8d', duration(io));
 const removed = ({ removedRecords }: Cleanup): string => `removed ${counted(removedRecords, 'record')}`;
 const moved = ({ coordinator, previousCoordinator }: CoordinatorMove): string =>
   coordinator === previousCoordinator
@@ -97,14 +99,14 @@ function addOtherVerbs(program: Command, io: ToolIo): void {
     verb: 'compact',
     call: 'compact',
     does: 'compact a topic',
-    takes: withPassedTime,
+    takes: (command) => withPassedTime(command, io),
     says: removed,
   });
   addVerb(program, io, {
     verb: 'retention',
     call: 'applyRetention',
     does: 'delete the records that the retention of a topic does not keep',
-    takes: (command) => withPassedTime(command.alias('apply-retention')),
+    takes: (command) => withPassedTime(command.alias('apply-retention'), io),
     says: removed,
   });
   addVerb(program, io, {

@@ -25,7 +25,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
     io,
   );
   withTargetOptions(program, 'brokers to ask (default: those that run here)')
-    .option('--wait <duration>', 'keep trying for this long, e.g. 10s; 0 tries once', duration, 0)
+    .option('--wait <duration>', 'keep trying for this long, e.g. 10s; 0 tries once', duration(io, 'seconds'), 0)
     .option('--topic <name>', 'a topic that must exist, with a leader for each partition; repeatable', collect, [])
     .addHelpText('after', '\nExit code 0: ready. 1: not ready, and stderr says why.\n');
   return runAction(program, argv, io, async (options: ReadyOptions) => {

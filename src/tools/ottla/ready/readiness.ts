@@ -2,6 +2,7 @@ import { sleep } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/errors.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { silentLogger } from '../../../base/logger.ts';
+import { fullDurationText } from '../../../base/text/durations.ts';
 import { describeTopics } from '../../../client/admin/topics/describe-topics.ts';
 import { listTopics } from '../../../client/admin/topics/list-topics.ts';
 import { KafkaClient } from '../../../client/index.ts';
@@ -91,6 +92,7 @@ export async function waitUntilReady(options: ReadyOptions, io: ToolIo): Promise
       const [first] = problem === NO_BROKER && io.terminal.stderr ? endpointsOf(addresses) : [];
       const text =
         first === undefined ? `${addresses} is not ready: ${problem}` : noBrokerAt(addresses, first, io.env).text;
+      if (options.wait > 0) io.stderr.write(`ottla: waited ${fullDurationText(options.wait)}\n`);
       sayError(io, 'ottla ready', text, 'ottla');
       return 1;
     }

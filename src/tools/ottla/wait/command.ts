@@ -1,6 +1,6 @@
 import { Option } from 'commander';
 import { type ControlOptions, withControlOptions } from '../../shared/control/options.ts';
-import { durationWithUnit } from '../../shared/options/duration.ts';
+import { duration } from '../../shared/options/duration.ts';
 import { type Example, notEmpty, ottlaProgram, runAction, wholeNumber } from '../../shared/options/ottla-command.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
 
@@ -66,7 +66,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
     )
     .addOption(
       new Option('--timeout <duration>', 'fail after this time')
-        .argParser(durationWithUnit)
+        .argParser(duration(io))
         .default(DEFAULT_TIMEOUT_MS, '30s'),
     );
   withControlOptions(program).addHelpText(

@@ -1,10 +1,12 @@
 /** Reads the values of start options that need files, variables or the terminal. */
+
 import { KafkaError } from '../../../base/kafka-error.ts';
-import { parseTopicSpec } from '../../../configs/topic-spec.ts';
+import { parseTopicSpec, plainConfigs } from '../../../configs/topic-spec.ts';
 import { parseRules } from '../../../control/faults/rule.ts';
 import type { StartOptions } from '../../../node/options/table.ts';
 import type { User } from '../../../security/setup/choice.ts';
 import type { ToolIo } from '../tool.ts';
+import { warnOfDoubt } from './duration.ts';
 import type { StartFlags } from './start-options.ts';
 
 const USERS_VARIABLE = 'OTTLA_USERS';
@@ -12,7 +14,10 @@ const USERS_VARIABLE = 'OTTLA_USERS';
 /** May ask for passwords. Throws RangeError for a wrong topic, and KafkaError for a wrong fault, user or seed. */
 export async function readStartValues(flags: StartFlags, io: ToolIo): Promise<StartOptions> {
   const { topics = [], faults = [], seed, users: _, ...others } = flags;
-  const parsed = { ...others, topics: topics.map((text) => parseTopicSpec(text)), faults: parseRules(faults) };
+  const specs = topics
+    .map((text) => parseTopicSpec(text))
+    .map((spec) => ({ ...spec, configs: plainConfigs(spec.configs, (warning) => warnOfDoubt(io, warning)) }));
+  const parsed = { ...others, topics: specs, faults: parseRules(faults) };
   const users = await usersOf(flags, io);
   const seeds = seed === undefined ? undefined : await import('../../../control/seeds/reading/load.ts');
   return {

@@ -35,7 +35,9 @@ afterAll(() => bench.close());
 
 async function lines(...argv: string[]): Promise<string[]> {
   const { stdout, stderr, code } = await bench.run(tool, argv);
-  expect([code, stderr]).toEqual([0, '']);
+  const hasTime = argv.includes('--since') || argv.includes('--until');
+  const repeated = expect.stringMatching(/^ottla consume: shows the records (?:since|before) .*\n$/);
+  expect([code, stderr]).toEqual([0, hasTime ? repeated : '']);
   return stdout.split('\n').slice(0, -1);
 }
 

@@ -168,4 +168,6 @@ test.each([
   ['@1622505600000', 1_622_505_600_000],
   ['@-1h', 1_699_996_400_000],
   ['1h', 1_699_996_400_000],
-])('%s is a time', (text, timeMs) => expect(parseTarget(text, 1_700_000_000_000)).toEqual({ kind: 'to-time', timeMs }));
+])('%s is a time', (text, timeMs) =>
+  expect(parseTarget(text, 1_700_000_000_000)).toMatchObject({ kind: 'to-time', timeMs }),
+);

@@ -68,6 +68,7 @@ export function Records({ hello }: { readonly hello: Hello }): JSX.Element {
           Export
         </a>
       </div>
+      {list.remarks.value.length > 0 && <p class="faint">{list.remarks.value.join('; ')}</p>}
       <StatusLine list={list} isFiltered={text !== ''} showNewest={showNewest} />
       <div class={isOpen ? 'records with-record' : 'records'}>
         <Rows

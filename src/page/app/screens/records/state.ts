@@ -31,6 +31,7 @@ interface LiveEvents {
   readonly records: RecordsEvent;
   readonly status: LiveStatus;
   readonly problem: QueryProblem;
+  readonly remarks: readonly string[];
 }
 
 export function keyOf({ topic, partition, offset }: RecordPlace): string {
@@ -47,6 +48,8 @@ export class RecordList {
   readonly skipped = signal(0);
   readonly status = signal<LiveStatus | undefined>(undefined);
   readonly problem = signal<string | undefined>(undefined);
+  /** The times of the query as the server has understood them, and its warnings. */
+  readonly remarks = signal<readonly string[]>([]);
   /** The state of the search for older records; undefined before the first one. */
   readonly progress = signal<SearchProgress | undefined>(undefined);
   readonly isSearching = signal(false);
@@ -81,6 +84,9 @@ export class RecordList {
     },
     status: (event: LiveStatus): void => {
       this.status.value = event;
+    },
+    remarks: (remarks: readonly string[]): void => {
+      this.remarks.value = remarks;
     },
     problem: ({ text, at }: QueryProblem): void => {
       this.#reset();
@@ -232,6 +238,7 @@ export function useRecords(
   const connection = useLive<LiveEvents>(livePath(query), list.handlers);
   useAnswer('/_/records/transactions', { load: () => list.refreshTransactions(), everyMs: TRANSACTIONS_MS });
   useEffect(() => () => list.stopSearch(), [query]);
+  useEffect(() => () => list.handlers.remarks([]), [query]);
   useEffect(() => {
     if (!isReading) list.goOn();
   }, [isReading]);

@@ -1,11 +1,12 @@
+import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { plainValue } from '../../../../base/text/plain-value.ts';
 import type { TopicConfig, TopicDetail } from '../../../api.ts';
 import { FormDialog } from '../../parts/form-dialog.tsx';
-import { useAction, useDialog } from '../../parts/hooks.ts';
+import { into, useAction, useDialog } from '../../parts/hooks.ts';
 import { TablePanel } from '../../parts/table.tsx';
 import { to } from '../../route.ts';
 import { canChange, request } from '../../server.ts';
+import { checkedValue, Understood } from './typed-configs.tsx';
 
 /** The configs that people need most; the server sends them first. */
 const FIRST_CONFIGS = 8;
@@ -57,6 +58,7 @@ function ConfigDialog(props: {
   const { config, topic, onClose } = props;
   const { name, value, defaultValue, isSet, documentation } = config;
   const { run, problem } = useAction();
+  const typed = useSignal(value ?? '');
   const change = (next: string | null): Promise<void> =>
     request('PUT', `/_${to('topics', topic)}/configs`, { [name]: next });
   return (
@@ -64,13 +66,14 @@ function ConfigDialog(props: {
       title={name}
       action="Change"
       onClose={onClose}
-      onSubmit={(fields) => change(plainValue(name, String(fields.get('value'))))}
+      onSubmit={async () => change(checkedValue(name, typed.value))}
     >
       <p class="faint">{documentation}</p>
       <label>
         Value
-        <input name="value" defaultValue={value ?? ''} autocomplete="off" spellcheck={false} />
+        <input name="value" value={typed.value} autocomplete="off" spellcheck={false} onInput={into(typed)} />
       </label>
+      <Understood name={name} text={typed.value} />
       {isSet && (
         <p>
           <button type="button" onClick={() => run(() => change(null).then(onClose))}>

@@ -6,12 +6,13 @@ import type { Hello, NewTopic, TopicSummary, TopicsEvent } from '../../../api.ts
 import { useKeys } from '../../keys.ts';
 import { Command, Loading, Lost, NoneVisible } from '../../parts/basics.tsx';
 import { FormDialog } from '../../parts/form-dialog.tsx';
-import { useDialog } from '../../parts/hooks.ts';
+import { into, useDialog } from '../../parts/hooks.ts';
 import { List } from '../../parts/list.tsx';
 import { Filter, filterText, SortBy, Switch } from '../../parts/query-controls.tsx';
 import { go, parts, query, to } from '../../route.ts';
 import { canChange, request, useLive } from '../../server.ts';
 import { partitionProblems, Topic } from './topic.tsx';
+import { checkedValue, Understood } from './typed-configs.tsx';
 
 /** All topics, or one of them. */
 export function Topics({ hello }: { readonly hello: Hello }): JSX.Element {
@@ -136,12 +137,14 @@ function configLines(text: string): Record<string, string> {
     const at = line.indexOf('=');
     if (line.trim() === '') continue;
     if (at < 0) throw new Error(`A config is a name, = and a value; received ${line.trim()}`);
-    configs[line.slice(0, at).trim()] = line.slice(at + 1).trim();
+    const name = line.slice(0, at).trim();
+    configs[name] = checkedValue(name, line.slice(at + 1).trim());
   }
   return configs;
 }
 
 function NewTopicDialog({ onClose }: { readonly onClose: () => void }): JSX.Element {
+  const typed = useSignal('');
   const submit = async (fields: FormData): Promise<void> => {
     const topic: NewTopic = {
       name: String(fields.get('name')).trim(),
@@ -168,8 +171,11 @@ function NewTopicDialog({ onClose }: { readonly onClose: () => void }): JSX.Elem
       </label>
       <label>
         Configs, one in each line
-        <textarea name="configs" rows={3} placeholder="retention.ms=3600000" spellcheck={false} />
+        <textarea name="configs" rows={3} placeholder="retention.ms=7d" spellcheck={false} onInput={into(typed)} />
       </label>
+      {Array.from(typed.value.matchAll(/^(.*?)=(.*)$/gm), ([, name = '', text = ''], i) => (
+        <Understood key={i} name={name.trim()} text={text} />
+      ))}
     </FormDialog>
   );
 }
