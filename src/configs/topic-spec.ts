@@ -1,4 +1,5 @@
 import { KafkaError } from '../base/kafka-error.ts';
+import { safeLine } from '../base/text/escape.ts';
 import { configProblem, configRemarks, plainValue } from '../base/text/plain-value.ts';
 
 /** A topic to create before the broker is ready. */
@@ -59,7 +60,7 @@ export function plainConfigs(configs: object, warn: (warning: string) => void): 
   const plain = Object.entries(configs).map(([name, value]) => {
     const text = String(value);
     const problem = configProblem(name, text);
-    if (problem !== undefined) throw new KafkaError('INVALID_CONFIG', `${problem}; received ${JSON.stringify(text)}`);
+    if (problem !== undefined) throw new KafkaError('INVALID_CONFIG', `Invalid value ${safeLine(text)}: ${problem}`);
     const { warning } = configRemarks(name, text);
     if (warning !== undefined) warn(warning);
     return [name, plainValue(name, text)];
