@@ -1,6 +1,7 @@
 import type { Timer } from '../base/clock.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { silentLogger } from '../base/logger.ts';
+import { within } from '../base/waiting/deadline.ts';
 import type { Connection, Node } from '../network/connection.ts';
 import {
   closedError,
@@ -9,7 +10,6 @@ import {
   notServedByControllers,
   PeerError,
   throwIfError,
-  timeoutError,
 } from '../network/errors.ts';
 import type { VersionBounds } from '../network/node-versions.ts';
 import { ErrorCode, errorNameOf } from '../protocol/error-codes.ts';
@@ -25,6 +25,9 @@ import { type ClientEnvironment, defaultEnvironment } from './environment.ts';
 import { ClusterMetadata, FIRST_VERSION_WITH_NULL_TOPICS, metadataBody, topicErrorsEvent } from './metadata.ts';
 import { readOnlyProfile } from './read-only.ts';
 import { ClientTimers } from './timers.ts';
+import { type Wait, type WaitSubject, Waits } from './waits.ts';
+
+const NO_NODE = 'Timed out waiting for a node assignment. Call: ';
 
 /** The node for a call: any node, the controller (with KRaft any broker forwards the request), or the broker with an id. */
 export type NodeChoice = 'any' | 'controller' | number;
@@ -36,6 +39,8 @@ export interface Call<T> {
   readonly node: NodeChoice;
   /** Time limit for all attempts together, in ms. */
   readonly timeoutMs?: number | undefined;
+  /** The subject of the call, for the cause of a timeout. */
+  readonly subject?: WaitSubject;
   /** True when controllers serve the call, too (`bootstrap.controllers`). */
   readonly servedByControllers?: boolean;
   /** Makes one attempt within `timeoutMs`. A retriable KafkaError leads to another attempt. */
@@ -61,6 +66,7 @@ export class KafkaClient {
   readonly environment: ClientEnvironment;
   readonly network: Network;
   readonly metadata = new ClusterMetadata();
+  readonly waits: Waits;
   readonly #bootstrap: readonly Node[];
   readonly #retryBackoff: ExponentialBackoff;
   readonly #timers: ClientTimers;
@@ -99,6 +105,8 @@ export class KafkaClient {
     this.#timers = new ClientTimers(environment.clock);
     this.#bootstrap = bootstrap;
     this.#retryBackoff = new ExponentialBackoff(config.retryBackoffMs, config.retryBackoffMaxMs, environment.random);
+    this.waits = new Waits(this);
+    environment.onClient?.(this);
   }
 
   get isClosed(): boolean {
@@ -126,9 +134,20 @@ export class KafkaClient {
 
   /** A client that logs nothing and has its own connections, for questions that must not wait behind fetches. It closes with this one. */
   get apart(): KafkaClient {
-    this.#apart ??= new KafkaClient(this.config, this.#bootstrap, { ...this.environment, logger: silentLogger });
+    this.#apart ??= this.another();
     if (this.#isClosed) this.#apart.close();
     return this.#apart;
+  }
+
+  /** A new client with the same settings that tells nobody about its work. The caller closes it. */
+  another(): KafkaClient {
+    const environment = { ...this.environment, logger: silentLogger, onClient: undefined };
+    return new KafkaClient(this.config, this.#bootstrap, environment);
+  }
+
+  /** The brokers that the cluster has named, and the bootstrap addresses. */
+  get knownNodes(): readonly Node[] {
+    return [...this.metadata.brokers.values(), ...this.#bootstrap];
   }
 
   /** Waits `delayMs`. Rejects when the client is closed. */
@@ -148,23 +167,30 @@ export class KafkaClient {
 
   /**
    * Runs a call like Kafka's Admin client. Rejects with the first error that is not retriable, or with
-   * REQUEST_TIMED_OUT (TimeoutException) and Kafka's text.
+   * REQUEST_TIMED_OUT (TimeoutException).
    */
   async call<T>(call: Call<T>): Promise<T> {
     if (this.config.usesControllers && call.servedByControllers !== true) throw notServedByControllers();
+    return this.waits.during({ ...subjectOf(call.node), ...call.subject }, (wait) => this.#attempts(call, wait));
+  }
+
+  async #attempts<T>(call: Call<T>, wait: Wait): Promise<T> {
     const { clock } = this.environment;
     const deadlineMs = clock.nowMs() + (call.timeoutMs ?? this.config.defaultApiTimeoutMs);
     let lastError: unknown;
     for (let tries = 0; ; ) {
-      const connection = await this.assign(call.node, deadlineMs, call.name, lastError);
+      const connection = await this.assign(call.node, deadlineMs, call.name, lastError, wait);
       try {
         return await call.attempt(connection, this.#attemptMs(deadlineMs));
       } catch (error) {
         lastError = error;
+        wait.note(error);
         const backoffMs = this.retryBackoffMs(tries++);
         const nowMs = clock.nowMs();
         const isOver = nowMs >= deadlineMs || (isRetriable(error) && tries > this.config.retries);
-        if (isOver) throw timedOut(call.name, deadlineMs, tries, nowMs, nowMs + backoffMs, error);
+        if (isOver && error instanceof KafkaError && error.errorName === 'REQUEST_TIMED_OUT') throw error;
+        if (isOver)
+          throw this.waits.timeout(wait, callText(call.name, deadlineMs, tries, nowMs, nowMs + backoffMs), error);
         if (!isRetriable(error) && !isNotController(error)) throw error;
         this.#checkPeers(false);
         await this.sleep(Math.min(backoffMs, Math.max(0, deadlineMs - nowMs)));
@@ -192,11 +218,19 @@ export class KafkaClient {
   }
 
   /**
-   * Connects to a node that may serve a call. Tries until `deadlineMs` (wall time). Rejects with REQUEST_TIMED_OUT and
-   * Kafka's text, or with an authentication failure.
+   * Connects to a node that may serve a call. Tries until `deadlineMs` (wall time). Rejects with REQUEST_TIMED_OUT, or
+   * with an authentication failure.
    * @param lastError the failure of the attempt before, which becomes the cause of a timeout
    */
-  async assign(choice: NodeChoice, deadlineMs: number, callName: string, lastError?: unknown): Promise<Connection> {
+  async assign(
+    choice: NodeChoice,
+    deadlineMs: number,
+    callName: string,
+    lastError?: unknown,
+    wait?: Wait,
+  ): Promise<Connection> {
+    if (wait === undefined)
+      return this.waits.during(subjectOf(choice), (own) => this.assign(choice, deadlineMs, callName, lastError, own));
     for (;;) {
       if (this.#isClosed) throw closedError();
       const node = await this.#chooseNode(choice, deadlineMs);
@@ -204,14 +238,14 @@ export class KafkaClient {
       if (node !== undefined) {
         waitMs = this.network.backoffMs(node);
         if (waitMs === 0) {
-          const connection = await this.#tryConnect(node, deadlineMs);
+          const connection = await this.#tryConnect(node, deadlineMs, wait);
           if (connection?.throttleDelayMs === 0) return connection;
           waitMs = connection?.throttleDelayMs ?? (choice === 'any' ? 0 : this.network.backoffMs(node));
         }
       }
       const leftMs = deadlineMs - this.environment.clock.nowMs();
       this.#checkPeers(leftMs <= 0);
-      if (leftMs <= 0) throw timeoutError(`Timed out waiting for a node assignment. Call: ${callName}`, lastError);
+      if (leftMs <= 0) throw this.waits.timeout(wait, NO_NODE + callName, lastError);
       await this.sleep(Math.min(Math.max(waitMs, 1), leftMs));
     }
   }
@@ -224,21 +258,15 @@ export class KafkaClient {
   }
 
   /** Undefined when the attempt has failed, or goes on for longer than the caller should wait. */
-  async #tryConnect(node: Node, deadlineMs: number): Promise<Connection | undefined> {
+  async #tryConnect(node: Node, deadlineMs: number, wait: Wait): Promise<Connection | undefined> {
     const leftMs = Math.min(deadlineMs - this.environment.clock.nowMs(), SLOW_CONNECTION_MS);
-    let stop = (): void => {};
-    const expired = new Promise<undefined>((resolve) => {
-      const timer = this.environment.clock.schedule(leftMs, () => resolve(undefined));
-      stop = () => timer.cancel();
-    });
     try {
-      return await Promise.race([this.network.connect(node), expired]);
+      return await within(this.environment.clock, leftMs, this.network.connect(node));
     } catch (error) {
       if (isAuthenticationFailure(error) || !isRetriable(error)) throw error;
       if (!(error instanceof PeerError && error.kind === 'wrong answer')) this.#warnAboutBootstrap(node);
+      wait.note(error);
       return undefined;
-    } finally {
-      stop();
     }
   }
 
@@ -293,20 +321,21 @@ export class KafkaClient {
   async #refresh(deadlineMs: number): Promise<void> {
     if (this.config.usesControllers) {
       const { describeControllers } = await import('./connections/controllers.ts');
-      return describeControllers(this, await this.#anyConnection(deadlineMs), this.#attemptMs(deadlineMs));
+      const connection = await this.waits.during({}, (wait) => this.#anyConnection(deadlineMs, wait));
+      return describeControllers(this, connection, this.#attemptMs(deadlineMs));
     }
     await this.fetchMetadata([], deadlineMs);
   }
 
-  async #anyConnection(deadlineMs: number): Promise<Connection> {
+  async #anyConnection(deadlineMs: number, wait: Wait): Promise<Connection> {
     const nodes = this.#nodes();
     for (;;) {
       const node = this.network.leastLoaded(nodes);
-      const connection = node === undefined ? undefined : await this.#tryConnect(node, deadlineMs);
+      const connection = node === undefined ? undefined : await this.#tryConnect(node, deadlineMs, wait);
       if (connection !== undefined) return connection;
       const leftMs = deadlineMs - this.environment.clock.nowMs();
       this.#checkPeers(leftMs <= 0);
-      if (leftMs <= 0) throw timeoutError('Timed out waiting for a node assignment. Call: fetchMetadata');
+      if (leftMs <= 0) throw this.waits.timeout(wait, `${NO_NODE}fetchMetadata`);
       const backoffMs = Math.min(...nodes.map((candidate) => this.network.backoffMs(candidate)));
       await this.sleep(Math.min(Math.max(backoffMs, 1), leftMs));
     }
@@ -321,15 +350,17 @@ export class KafkaClient {
     deadlineMs: number,
     allowAutoTopicCreation = false,
   ): Promise<Decoded<typeof metadataResponse>> {
-    const connection = await this.#anyConnection(deadlineMs);
-    const correlationId = connection.nextCorrelationId;
     const mayCreate = allowAutoTopicCreation && readOnlyProfile(this.config) === undefined;
-    const response = await connection.send(
-      metadataRequest,
-      metadataResponse,
-      (version) => metadataBody(topicsField(topics, version), version, mayCreate),
-      { timeoutMs: this.#attemptMs(deadlineMs) },
-    );
+    const body = (version: number) => metadataBody(topicsField(topics, version), version, mayCreate);
+    const { correlationId, response } = await this.waits.during({}, async (wait) => {
+      const connection = await this.#anyConnection(deadlineMs, wait);
+      const options = { timeoutMs: this.#attemptMs(deadlineMs) };
+      const { nextCorrelationId } = connection;
+      return {
+        correlationId: nextCorrelationId,
+        response: await connection.send(metadataRequest, metadataResponse, body, options),
+      };
+    });
     throwIfError(response.errorCode);
     if (response.brokers.length > 0) this.takeMetadata(response);
     this.#warnAboutTopics(response, correlationId);
@@ -382,15 +413,12 @@ function isNotController(error: unknown): boolean {
   return error instanceof KafkaError && error.errorName === 'NOT_CONTROLLER';
 }
 
-function timedOut(
-  name: string,
-  deadlineMs: number,
-  tries: number,
-  nowMs: number,
-  nextMs: number,
-  cause: unknown,
-): unknown {
-  if (cause instanceof KafkaError && cause.errorName === 'REQUEST_TIMED_OUT') return cause;
+function subjectOf(choice: NodeChoice): WaitSubject {
+  return typeof choice === 'number' ? { node: choice } : {};
+}
+
+/** The text of Kafka's Admin client for a call whose time is over. */
+export function callText(name: string, deadlineMs: number, tries: number, nowMs: number, nextMs: number): string {
   const call = `Call(callName=${name}, deadlineMs=${deadlineMs}, tries=${tries}, nextAllowedTryMs=${nextMs})`;
-  return timeoutError(`${call} timed out at ${nowMs} after ${tries} attempt(s)`, cause);
+  return `${call} timed out at ${nowMs} after ${tries} attempt(s)`;
 }

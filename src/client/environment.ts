@@ -53,12 +53,24 @@ export interface ClientLogger extends Logger {
   readonly closed?: () => void;
 }
 
+/** The number of a cluster's controllers, and of those that can take part. */
+export interface ControllerCount {
+  readonly all: number;
+  readonly present: number;
+}
+
 /** The dependencies of a client: time, random numbers and the logger. */
 export interface ClientEnvironment {
   readonly clock: Clock;
   readonly random: Random;
   /** Receives the log lines of Kafka's clients, without time and level. */
   readonly logger: ClientLogger;
+  /** True for the client of one of Kafka's tools. Its timeouts have the texts of Kafka's clients, which name no cause. */
+  readonly hasKafkaTexts?: boolean;
+  /** Sees each new client, to watch its waits. */
+  readonly onClient?: ((client: KafkaClient) => void) | undefined;
+  /** Counts the processes of a cluster's controllers; undefined when they do not run on this machine. */
+  readonly localControllers?: (clusterId: string | null) => ControllerCount | undefined;
   /** Sees each change that a read-only client refuses, before the caller gets the error. */
   readonly onRefusal?: (error: KafkaError) => void;
   /** Sees the settings of each new client. */

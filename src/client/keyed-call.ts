@@ -1,9 +1,10 @@
 import { getOrInsert } from '../base/get-or-insert.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import type { Connection } from '../network/connection.ts';
-import { isRetriable, isStaleMetadata, notServedByControllers, timeoutError } from '../network/errors.ts';
-import type { KafkaClient } from './client.ts';
+import { isRetriable, isStaleMetadata, notServedByControllers } from '../network/errors.ts';
+import { callText, type KafkaClient } from './client.ts';
 import type { Result, Results } from './types.ts';
+import { Wait, type WaitSubject } from './waits.ts';
 
 /** The id of the broker that serves each key, or the error of the search. Keys that are missing are looked up again. */
 export type Places = Map<string, number | KafkaError>;
@@ -17,8 +18,14 @@ export interface KeyedCall<K, V> {
   readonly lookupApi: string;
   readonly keys: ReadonlyMap<string, K>;
   readonly timeoutMs?: number | undefined;
-  /** Finds the brokers of keys. */
-  readonly lookup: (keys: ReadonlyMap<string, K>, connection: Connection, timeoutMs: number) => Promise<Places>;
+  readonly subjectOf: (key: K) => WaitSubject;
+  /** Finds the brokers of keys. It tells `onRefusal` about an error after which it leaves a key out. */
+  readonly lookup: (
+    keys: ReadonlyMap<string, K>,
+    connection: Connection,
+    timeoutMs: number,
+    onRefusal: (id: string, error: KafkaError) => void,
+  ) => Promise<Places>;
   /** Sends a request for the keys of one broker. Keys with a retriable error are tried again; other errors are final. */
   readonly attempt: (
     connection: Connection,
@@ -34,7 +41,7 @@ export async function keyedCall<K, V>(client: KafkaClient, call: KeyedCall<K, V>
     return new Map([...call.keys.keys()].map((id) => [id, error]));
   }
   const run = new KeyedRun(client, call);
-  await run.finish();
+  await run.finish().finally(client.waits.add(() => run.firstWait));
   return new Map([...call.keys.keys()].map((id) => [id, run.resultOf(id)]));
 }
 
@@ -50,6 +57,11 @@ class KeyedRun<K, V> {
   readonly #places = new Map<string, number>();
   /** The last retriable error of a key. */
   readonly #lastErrors = new Map<string, unknown>();
+  /** The last answer to a key, and the last failure of its connection. */
+  readonly #setbacks = new Map<string, Wait>();
+  /** The broker that each key was given to last. */
+  readonly #lastPlaces = new Map<string, number>();
+  readonly #startMs: number;
   #tries = 0;
   /** True when a broker could not be reached in this round. The round then does not count as a try. */
   #wasUnreachable = false;
@@ -57,7 +69,8 @@ class KeyedRun<K, V> {
   constructor(client: KafkaClient, call: KeyedCall<K, V>) {
     this.#client = client;
     this.#call = call;
-    this.#deadlineMs = client.environment.clock.nowMs() + (call.timeoutMs ?? client.config.defaultApiTimeoutMs);
+    this.#startMs = client.environment.clock.nowMs();
+    this.#deadlineMs = this.#startMs + (call.timeoutMs ?? client.config.defaultApiTimeoutMs);
   }
 
   resultOf(id: string): Result<V> {
@@ -65,6 +78,22 @@ class KeyedRun<K, V> {
     if (settled === undefined) throw new RangeError(`the call ${this.#call.name} ended without a result for ${id}`);
     return settled.result;
   }
+
+  /** The wait of the first key without a result. */
+  get firstWait(): Wait | undefined {
+    const [first] = this.#pending();
+    return first && this.#waitOf(...first);
+  }
+
+  #waitOf(id: string, key: K): Wait {
+    const { refusal, loss } = this.#setbacks.get(id) ?? {};
+    const subject = { ...this.#call.subjectOf(key), node: this.#lastPlaces.get(id) };
+    return new Wait(subject, this.#startMs).note(refusal).note(loss);
+  }
+
+  readonly #note = (id: string, error: KafkaError): void => {
+    getOrInsert(this.#setbacks, id, () => new Wait({}, this.#startMs)).note(error);
+  };
 
   async finish(): Promise<void> {
     for (;;) {
@@ -99,7 +128,8 @@ class KeyedRun<K, V> {
     const connection = await this.#assignOrFail('any', `${name}(api=${lookupApi})`, unplacedKeys, this.#deadlineMs);
     if (connection === undefined) return;
     try {
-      const places = await lookup(unplacedKeys, connection, this.#timeLeftMs());
+      const places = await lookup(unplacedKeys, connection, this.#timeLeftMs(), this.#note);
+      for (const id of unplacedKeys.keys()) this.#lastPlaces.delete(id);
       for (const [id, place] of places) {
         if (typeof place === 'number') this.#places.set(id, place);
         else this.#settle(id, place);
@@ -120,6 +150,7 @@ class KeyedRun<K, V> {
 
   async #askBroker(brokerId: number, keys: ReadonlyMap<string, K>): Promise<void> {
     const { name, api, attempt } = this.#call;
+    for (const id of keys.keys()) this.#lastPlaces.set(id, brokerId);
     const untilMs = Math.min(this.#deadlineMs, this.#client.environment.clock.nowMs() + UNREACHABLE_MS);
     const connection = await this.#assignOrFail(brokerId, `${name}(api=${api})`, keys, untilMs);
     if (connection === undefined) return;
@@ -139,13 +170,17 @@ class KeyedRun<K, V> {
     keys: ReadonlyMap<string, K>,
     untilMs: number,
   ): Promise<Connection | undefined> {
+    const [first] = keys;
     try {
-      return await this.#client.assign(choice, untilMs, callName);
+      return await this.#client.assign(choice, untilMs, callName, undefined, first && this.#waitOf(...first));
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;
       if (untilMs < this.#deadlineMs && isRetriable(error)) {
         this.#wasUnreachable = true;
-        for (const id of keys.keys()) this.#places.delete(id);
+        for (const id of keys.keys()) {
+          this.#places.delete(id);
+          this.#note(id, error);
+        }
         return undefined;
       }
       for (const id of keys.keys()) this.#results.set(id, { result: error });
@@ -164,6 +199,7 @@ class KeyedRun<K, V> {
       return;
     }
     this.#lastErrors.set(id, result);
+    this.#note(id, result);
     if (
       isStaleMetadata(result) ||
       COORDINATOR_MOVED.has(result.errorName) ||
@@ -175,11 +211,11 @@ class KeyedRun<K, V> {
 
   #giveUp(nowMs: number): void {
     const { name, api, lookupApi } = this.#call;
-    for (const id of this.#pending().keys()) {
+    for (const [id, key] of this.#pending()) {
       const callName = `${name}(api=${this.#places.has(id) ? api : lookupApi})`;
-      const call = `Call(callName=${callName}, deadlineMs=${this.#deadlineMs}, tries=${this.#tries}, nextAllowedTryMs=${nowMs})`;
-      const text = `${call} timed out at ${nowMs} after ${this.#tries} attempt(s)`;
-      this.#results.set(id, { result: timeoutError(text, this.#lastErrors.get(id)) });
+      const text = callText(callName, this.#deadlineMs, this.#tries, nowMs, nowMs);
+      const error = this.#client.waits.timeout(this.#waitOf(id, key), text, this.#lastErrors.get(id));
+      this.#results.set(id, { result: error });
     }
   }
 }

@@ -1,6 +1,6 @@
 import { KafkaError } from '../base/kafka-error.ts';
 import type { Connection } from '../network/connection.ts';
-import { errorOf, isRetriable, withReason } from '../network/errors.ts';
+import { errorOf, isRetriable, namedError, withReason } from '../network/errors.ts';
 import { metadataRequest, metadataResponse } from '../protocol/messages/03-metadata.ts';
 import { findCoordinatorRequest, findCoordinatorResponse } from '../protocol/messages/10-find-coordinator.ts';
 import type { KafkaClient } from './client.ts';
@@ -10,6 +10,7 @@ import { metadataBody } from './metadata.ts';
 import { readOnlyProfile } from './read-only.ts';
 import type { TopicPartition } from './types.ts';
 import { partitionName, type Results } from './types.ts';
+import type { WaitSubject } from './waits.ts';
 
 export const FIRST_VERSION_WITH_KEY_TYPE = 1;
 export const FIRST_VERSION_WITH_SEVERAL_KEYS = 4;
@@ -29,6 +30,7 @@ export function callLeaders<P extends TopicPartition, V>(
   return keyedCall<P, V>(client, {
     ...call,
     lookupApi: 'METADATA',
+    subjectOf: ({ topic, partition }) => ({ topic, partition }),
     keys: new Map(partitions.map((item) => [partitionName(item.topic, item.partition), item])),
     lookup:
       brokerId === undefined
@@ -53,19 +55,21 @@ export async function callCoordinators<V>(
   return keyedCall<string, V>(client, {
     ...call,
     lookupApi: 'FIND_COORDINATOR',
+    subjectOf: (id) => coordinatedSubject(CoordinatorType[type], id),
     keys: new Map(ids.map((id) => [id, id])),
     lookup: lookUpCoordinators(CoordinatorType[type]),
     attempt: (connection, keys, timeoutMs) => attempt(connection, [...keys.keys()], timeoutMs),
   });
 }
 
+/** The subject of a wait for the coordinator of a key. */
+export function coordinatedSubject(keyType: number, id: string): WaitSubject {
+  return { coordinated: { kind: keyType === CoordinatorType.TRANSACTION ? 'transactional id' : 'group', id } };
+}
+
 /** Finds the leaders of partitions with Metadata. An unknown topic is requested again until the timeout, as in Kafka. */
-function lookUpLeaders(client: KafkaClient) {
-  return async (
-    keys: ReadonlyMap<string, TopicPartition>,
-    connection: Connection,
-    timeoutMs: number,
-  ): Promise<Places> => {
+function lookUpLeaders(client: KafkaClient): KeyedCall<TopicPartition, never>['lookup'] {
+  return async (keys, connection, timeoutMs, onRefusal) => {
     const named = [...new Set([...keys.values()].map((key) => key.topic))].map((name) => ({ name }));
     const body = (version: number) => metadataBody(named, version);
     const response = await connection.send(metadataRequest, metadataResponse, body, { timeoutMs });
@@ -83,6 +87,7 @@ function lookUpLeaders(client: KafkaClient) {
       if (error !== undefined && !IGNORED_UNTIL_TIMEOUT.has(error.errorName)) places.set(id, error);
       const leaderId = topic?.leaders.get(key.partition) ?? -1;
       if (leaderId >= 0) places.set(id, leaderId);
+      else onRefusal(id, error ?? namedError('LEADER_NOT_AVAILABLE'));
     }
     return places;
   };
@@ -100,13 +105,14 @@ function lookupError(error: KafkaError, key: string): KafkaError {
 }
 
 /** Finds the coordinators of groups or transactional ids, with one request if the broker supports that (KIP-699). */
-function lookUpCoordinators(keyType: number) {
-  return async (keys: ReadonlyMap<string, unknown>, connection: Connection, timeoutMs: number): Promise<Places> => {
+function lookUpCoordinators(keyType: number): KeyedCall<string, never>['lookup'] {
+  return async (keys, connection, timeoutMs, onRefusal) => {
     const version = connection.versions.choose(findCoordinatorRequest);
     const places: Places = new Map();
     const addPlace = (key: string, nodeId: number, error: KafkaError | undefined): void => {
       if (error === undefined) places.set(key, nodeId);
-      else if (!isRetriable(error)) places.set(key, lookupError(error, key));
+      else if (isRetriable(error)) onRefusal(key, error);
+      else places.set(key, lookupError(error, key));
     };
     if (version >= FIRST_VERSION_WITH_SEVERAL_KEYS) {
       const body = { keyType, coordinatorKeys: [...keys.keys()] };

@@ -1,5 +1,4 @@
 import { KafkaError } from '../base/kafka-error.ts';
-import { describeCluster } from '../client/admin/cluster/cluster.ts';
 import { describeLogDirs } from '../client/admin/cluster/log-dirs.ts';
 import { describeMetadataQuorum, type QuorumInfo } from '../client/admin/cluster/quorum.ts';
 import { ConfigResourceType, describeConfigs } from '../client/admin/configs.ts';
@@ -7,9 +6,10 @@ import type { KafkaClient } from '../client/index.ts';
 import { ALL_ALLOWED, type Allowed, allowedTo } from '../client/refusals/allowed.ts';
 import { ifAnswered } from '../client/results.ts';
 import { readAllTopics, type TopicFacts } from '../inspect/topics.ts';
+import { type LogDirFacts, logDirFacts, readNodes } from '../inspect/trouble/facts.ts';
 import { PeerError } from '../network/errors.ts';
 import { metadataRequest, metadataResponse } from '../protocol/messages/03-metadata.ts';
-import type { ClusterFacts, InsideFacts, LogDirFacts, NodeFacts, QuorumFacts } from './facts.ts';
+import type { ClusterFacts, InsideFacts, QuorumFacts } from './facts.ts';
 
 /** The time limit of each question. A broker that does not answer must not hold up the diagnosis. */
 export const QUESTION_MS = 5000;
@@ -21,17 +21,6 @@ const SECOND_LOOK_MS = 2000;
 const MAX_ASKED_FOR_LEADER = 10;
 /** The topics whose min.insync.replicas is asked for. */
 const MAX_TOPICS_WITH_CONFIGS = 200;
-
-async function collectNodes(client: KafkaClient): Promise<Map<number, NodeFacts>> {
-  const options = { timeoutMs: QUESTION_MS };
-  const { nodes } = await describeCluster(client, { ...options, includeFencedBrokers: true }).catch((error) => {
-    // Kafka before 4.0 does not list them.
-    if (error instanceof KafkaError && error.errorName === 'UNSUPPORTED_VERSION')
-      return describeCluster(client, options);
-    throw error;
-  });
-  return new Map(nodes.map(({ id, host, port, isFenced }) => [id, { id, address: `${host}:${port}`, isFenced }]));
-}
 
 /** Asks all brokers for their disks. This also shows which of them answer. */
 async function collectLogDirs(
@@ -46,9 +35,7 @@ async function collectLogDirs(
       if (result.errorName === 'REQUEST_TIMED_OUT') silent.add(node);
       continue;
     }
-    for (const { logDir, error, totalBytes, usableBytes } of result) {
-      dirs.push({ node, path: logDir, isOffline: error?.errorName === 'KAFKA_STORAGE_ERROR', totalBytes, usableBytes });
-    }
+    dirs.push(...result.map((dir) => logDirFacts(node, dir)));
   }
   return { logDirs: dirs.length === 0 ? undefined : dirs, silent };
 }
@@ -137,7 +124,7 @@ async function collectMinInsync(
  * @param inside has the nodes and topics, so that they need not be asked for
  */
 export async function collectCluster(client: KafkaClient, inside?: InsideFacts): Promise<ClusterFacts> {
-  const nodes = inside?.nodes() ?? (await collectNodes(client));
+  const nodes = inside?.nodes() ?? (await readNodes(client, { timeoutMs: QUESTION_MS }));
   const topics = inside?.topics() ?? (await readAllTopics(client, { timeoutMs: QUESTION_MS }));
   const alive = [...nodes.values()].filter(({ isFenced }) => !isFenced).map(({ id }) => id);
   const allowed = inside === undefined ? await allowedTo(client, { timeoutMs: QUESTION_MS }) : ALL_ALLOWED;

@@ -2,6 +2,7 @@ import type { ClientProblem, ReplicaLoss } from '../broker/broker-view.ts';
 import type { FaultState } from '../broker/faults/types.ts';
 import type { GroupFacts } from '../inspect/groups.ts';
 import type { TopicFacts } from '../inspect/topics.ts';
+import type { LogDirFacts, NodeFacts } from '../inspect/trouble/facts.ts';
 import type { GroupEvidence, Verdict } from '../inspect/verdict/types.ts';
 import type { Terminal } from '../inspect/words.ts';
 import type { PartitionDeliveries } from './types.ts';
@@ -10,22 +11,6 @@ import type { PartitionDeliveries } from './types.ts';
 export const DEAD_LETTERS_ENABLE = 'errors.deadletterqueue.group.enable';
 /** The config that lets brokers create dead-letter topics. */
 export const DEAD_LETTERS_AUTO_CREATE = 'errors.deadletterqueue.auto.create.topics.enable';
-
-export interface NodeFacts {
-  readonly id: number;
-  readonly address: string;
-  /** Registered, but considered dead. */
-  readonly isFenced: boolean;
-}
-
-export interface LogDirFacts {
-  readonly node: number;
-  readonly path: string;
-  readonly isOffline: boolean;
-  /** -1 when the broker does not tell. */
-  readonly totalBytes: number;
-  readonly usableBytes: number;
-}
 
 interface VoterFacts {
   readonly id: number;

@@ -1,9 +1,66 @@
-/** Explains a failure by its cause, and not by its timeout. */
+/** The one answer to "why has this failed?" and "why does this wait?". It works with any Kafka. */
+import { KafkaError } from '../base/kafka-error.ts';
 import type { KafkaClient } from '../client/client.ts';
+import { endedWaitOf, Wait } from '../client/waits.ts';
+import { hasReason, isRetriable, PeerError } from '../network/errors.ts';
+import type { Reason } from './trouble/reasons.ts';
+
+/** The errors whose message is a cause already. */
+const explained = new WeakSet<Error>();
+
+function isExplained(error: unknown): boolean {
+  return error instanceof Error && (explained.has(error) || isExplained(error.cause));
+}
+
+/**
+ * Finds the state of the cluster that explains a wait; undefined when there is none. It never rejects, and takes two seconds at most.
+ * The client may be closed.
+ */
+export async function troubleOf(client: KafkaClient, wait: Wait): Promise<Reason | undefined> {
+  const [{ mayBeExplained, reasonFor, topicsFor }, { surveyCluster }] = await Promise.all([
+    import('./trouble/reasons.ts'),
+    import('./trouble/survey.ts'),
+  ]);
+  if (!mayBeExplained(wait) || client.config.usesControllers) return undefined;
+  const survey = await surveyCluster(client, topicsFor(wait));
+  return reasonFor(wait, survey, client.environment.localControllers?.(survey.clusterId ?? client.metadata.clusterId));
+}
+
+/** False for a failure that has told its cause: a port with another protocol, or a TLS handshake that fails. */
+function isVague(error: KafkaError): boolean {
+  const peer = [error, error.cause].find((it) => it instanceof PeerError);
+  return !isExplained(error) && peer?.kind !== 'wrong answer' && !hasReason(error, 'lost-before-tls', 'lost-in-tls');
+}
 
 /**
  * Says why a call of this client has failed, as a clause without a full stop. It never rejects, and takes two seconds at most.
  */
-export async function causeOf(_client: KafkaClient, error: Error): Promise<string> {
-  return error.message;
+export async function causeOf(client: KafkaClient, error: Error): Promise<string> {
+  const { message } = await withCause(error);
+  // An error in the result of one item has ended no wait of the client.
+  const isOfItem =
+    error instanceof KafkaError && endedWaitOf(error) === undefined && isRetriable(error) && isVague(error);
+  if (!isOfItem || error.errorName === 'UNKNOWN_TOPIC_OR_PARTITION') return message.replace(/\.$/, '');
+  const wait = new Wait({}, 0).note(error);
+  return (
+    (await troubleOf(client, wait))?.text ?? (error instanceof PeerError ? wait.lastNews : message.replace(/\.$/, ''))
+  );
+}
+
+/**
+ * Puts the cause into the message of an error with which a client has given up. Any other error stays as it is. The name of the error
+ * stays too, except that a full disk is KAFKA_STORAGE_ERROR.
+ */
+export async function withCause<E>(error: E): Promise<E | KafkaError> {
+  const ended = endedWaitOf(error);
+  if (ended === undefined || !(error instanceof KafkaError) || !isVague(error)) return error;
+  const { client, wait } = ended;
+  const reason = await troubleOf(client, wait);
+  const isWrapper = ended.error !== error && !(ended.error instanceof PeerError);
+  if (isWrapper && reason === undefined) return error;
+  const text = (isWrapper ? `${error.message}: ` : '') + (reason?.text ?? wait.lastNews);
+  const isFull = reason?.kind === 'full disk' && wait.refusal?.errorName === 'KAFKA_STORAGE_ERROR';
+  const named = new KafkaError(isFull ? 'KAFKA_STORAGE_ERROR' : error.errorName, text, { cause: error });
+  explained.add(named);
+  return named;
 }

@@ -25,13 +25,15 @@ afterEach(async () => {
 });
 
 async function clientOf(bootstrap: string, more: Record<string, string> = {}, logger = new LogLines()) {
-  return keep(await KafkaClient.create('admin', quickSettings(bootstrap, more), { logger }));
+  return keep(await KafkaClient.create('admin', quickSettings(bootstrap, more), { logger, hasKafkaTexts: true }));
 }
 
 /** A client whose time limits do not depend on the speed of the machine. */
 async function clientWithClock(bootstrap: string, more: Record<string, string> = {}) {
   const [clock, logger] = [new ManualClock(), new LogLines()];
-  const client = keep(await KafkaClient.create('admin', quickSettings(bootstrap, more), { logger, clock }));
+  const client = keep(
+    await KafkaClient.create('admin', quickSettings(bootstrap, more), { logger, clock, hasKafkaTexts: true }),
+  );
   return { client, clock, logger };
 }
 

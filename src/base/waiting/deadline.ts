@@ -30,3 +30,11 @@ export async function pollUntil<T>(
     await pause(Math.min(pauseMs, leftMs));
   }
 }
+
+/** Gives the result of `work`, or undefined when it takes longer than `timeoutMs`. The work goes on then, and its failure is dropped. */
+export function within<T>(clock: Pick<Clock, 'schedule'>, timeoutMs: number, work: Promise<T>): Promise<T | undefined> {
+  return new Promise((resolve, reject) => {
+    const timer = clock.schedule(timeoutMs, () => resolve(undefined));
+    work.finally(() => timer.cancel()).then(resolve, reject);
+  });
+}

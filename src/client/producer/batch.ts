@@ -1,6 +1,7 @@
 import type { BatchBuilder } from '../../records/batch-builder.ts';
 import { setProducer, writeCrc } from '../../records/record-batch.ts';
 import { RecordCursor } from '../../records/record-cursor.ts';
+import { Wait } from '../waits.ts';
 import type { ProducerConfig } from './config.ts';
 
 /** The identity of an idempotent producer (KIP-98). */
@@ -86,6 +87,10 @@ export class PartitionQueue {
   readonly inFlight: ProducerBatch[] = [];
   /** The identity for the next batches; undefined without idempotence. */
   identity: ProducerIdentity | undefined;
+  /** The setbacks since the last batch that was delivered; undefined when there were none. */
+  setbacks: Wait | undefined;
+  /** The wall time of that delivery. */
+  deliveredAtMs = 0;
   #nextSequence = 0;
   #nextOrder = 0;
 
@@ -139,6 +144,19 @@ export class PartitionQueue {
   putBack(batch: ProducerBatch): void {
     const at = this.closed.findIndex((other) => other.order > batch.order);
     this.closed.splice(at < 0 ? this.closed.length : at, 0, batch);
+  }
+
+  /** The wait of one of the batches. */
+  waitOf(batch: ProducerBatch): Wait {
+    const { topic, partition, setbacks } = this;
+    const sinceMs = Math.max(batch.createdAtMs, this.deliveredAtMs);
+    return new Wait({ topic, partition, isWrite: true }, sinceMs).note(setbacks?.refusal).note(setbacks?.loss);
+  }
+
+  /** The wait of the oldest batch that is ready to be sent; undefined when there is none. */
+  get wait(): Wait | undefined {
+    const batch = this.inFlight[0] ?? this.closed[0];
+    return batch && this.waitOf(batch);
   }
 
   get isEmpty(): boolean {

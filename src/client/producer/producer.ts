@@ -1,7 +1,7 @@
 import { EMPTY_BUFFER } from '../../base/bytes.ts';
 import type { Timer } from '../../base/clock.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
-import { errorOf, isRetriable, namedError, timeoutError } from '../../network/errors.ts';
+import { namedError } from '../../network/errors.ts';
 import { BatchBuilder, type HeaderToWrite } from '../../records/batch-builder.ts';
 import { BATCH_HEADER_SIZE } from '../../records/record-batch.ts';
 import type { RecordCursor } from '../../records/record-cursor.ts';
@@ -9,11 +9,12 @@ import { sizeOfVarint } from '../../records/varint.ts';
 import { KafkaClient } from '../client.ts';
 import type { ClientEnvironment } from '../environment.ts';
 import { refuseIfReadOnly } from '../read-only.ts';
-import { withDeniedTopic } from '../refusals/denials.ts';
+import { longestOf, Wait } from '../waits.ts';
 import { PartitionQueue, ProducerBatch } from './batch.ts';
 import { type ProducerConfig, producerConfig, producerDefinitions } from './config.ts';
 import { KeylessPartitioner, partitionOfKey } from './partitioner.ts';
 import { closedForcefully, type Delivery, ProducerSender } from './sender.ts';
+import { lookUpTopic } from './topic-lookup.ts';
 import { ProducerTransactions } from './transactions.ts';
 
 /** The result of one batch; all its records share it. */
@@ -135,6 +136,7 @@ export class Producer {
       this.transactions = new ProducerTransactions(client, config, config.transactionalId, batches);
     }
     this.#sender = new ProducerSender(client, config, this.transactions, this.#delivered.bind(this), topicIds);
+    client.waits.add(() => longestOf(this.#allQueues().map((queue) => queue.wait)));
   }
 
   #nowMs(): number {
@@ -156,34 +158,13 @@ export class Producer {
 
   /**
    * Loads the partitions of a topic and resolves to their number. Must have resolved before records for the topic are
-   * added. Creates the topic if the broker allows it. Rejects with REQUEST_TIMED_OUT and Kafka's text (`Topic x not
-   * present in metadata after 60000 ms.`), INVALID_TOPIC_EXCEPTION, TOPIC_AUTHORIZATION_FAILED.
+   * added. Creates the topic if the broker allows it. Rejects with REQUEST_TIMED_OUT, INVALID_TOPIC_EXCEPTION or
+   * TOPIC_AUTHORIZATION_FAILED.
    */
   async connectTopic(topic: string): Promise<number> {
-    const { maxBlockMs } = this.config;
-    const deadlineMs = this.#nowMs() + maxBlockMs;
-    for (let tries = 0; ; tries++) {
-      const count = await this.#partitionCount(topic, deadlineMs);
-      if (count > 0) return count;
-      const leftMs = deadlineMs - this.#nowMs();
-      if (leftMs <= 0) throw timeoutError(`Topic ${topic} not present in metadata after ${maxBlockMs} ms.`);
-      await this.client.sleep(Math.min(this.client.retryBackoffMs(tries), leftMs));
-    }
-  }
-
-  async #partitionCount(topic: string, deadlineMs: number): Promise<number> {
-    try {
-      await this.#sender.fetchMetadata([topic], deadlineMs);
-    } catch (error) {
-      if (!isRetriable(error)) throw error;
-      return 0;
-    }
-    const known = this.client.metadata.topics.get(topic);
-    const error = errorOf(known?.errorCode ?? 0, known === undefined ? undefined : `Topic not present: ${topic}`);
-    if (error !== undefined && !isRetriable(error)) throw topicError(error, topic);
-    if (error !== undefined || known === undefined) return 0;
-    this.#topicOf(topic, known.partitions.length);
-    return known.partitions.length;
+    const count = await lookUpTopic(this.client, this.#sender, topic, this.config.maxBlockMs);
+    this.#topicOf(topic, count);
+    return count;
   }
 
   #topicOf(name: string, partitionCount: number): TopicQueues {
@@ -277,7 +258,8 @@ export class Producer {
   ): ProducerBatch {
     const queue = topic.queues[partition];
     if (queue === undefined) {
-      throw timeoutError(
+      throw this.client.waits.timeout(
+        new Wait({ topic: topic.name, partition }, this.#nowMs()).note(namedError('UNKNOWN_TOPIC_OR_PARTITION')),
         `Partition ${partition} of topic ${topic.name} with partition count ${topic.queues.length} is not present in metadata after ${this.config.maxBlockMs} ms.`,
       );
     }
@@ -440,10 +422,4 @@ export class Producer {
 
 function wake(waiters: (() => void)[]): void {
   for (const resolve of waiters.splice(0)) resolve();
-}
-
-function topicError(error: KafkaError, topic: string): KafkaError {
-  if (error.errorName === 'INVALID_TOPIC_EXCEPTION')
-    return namedError('INVALID_TOPIC_EXCEPTION', `Invalid topics: [${topic}]`);
-  return withDeniedTopic(error, topic);
 }

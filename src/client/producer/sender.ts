@@ -246,9 +246,13 @@ export class ProducerSender {
   }
 
   #handleFailure(batch: ProducerBatch, error: KafkaError): void {
-    removeFrom(batch.queue.inFlight, batch);
+    const { queue } = batch;
+    removeFrom(queue.inFlight, batch);
+    // Later batches are only out of sequence because of the first one.
+    if (!SEQUENCE_ERRORS.has(error.errorName) || queue.isFirst(batch)) queue.setbacks = queue.waitOf(batch).note(error);
     if (isStaleMetadata(error) || error.errorName === 'NETWORK_EXCEPTION') this.#refreshMetadata();
     if (!this.#mayRetry(batch, error)) {
+      if (isRetriable(error)) this.#client.waits.ended(queue.waitOf(batch), error);
       this.#giveUp(batch, this.#client.isClosed ? closedForcefully() : error);
       return;
     }
@@ -285,6 +289,8 @@ export class ProducerSender {
 
   #complete(batch: ProducerBatch, baseOffset: number, logAppendTimeMs: number): void {
     removeFrom(batch.queue.inFlight, batch);
+    batch.queue.setbacks = undefined;
+    batch.queue.deliveredAtMs = this.#nowMs();
     this.#onDelivered(batch, { error: undefined, baseOffset, logAppendTimeMs });
   }
 
@@ -299,8 +305,9 @@ export class ProducerSender {
         const count = head.recordCount === 0 ? head.builder.recordCount : head.recordCount;
         const ageMs = nowMs - head.createdAtMs;
         const text = `Expiring ${count} record(s) for ${queue.topic}-${queue.partition}:${ageMs} ms has passed since batch creation`;
-        if (head.attempts > 0) this.#giveUp(head, timeoutError(text));
-        else this.#onDelivered(head, { error: timeoutError(text), baseOffset: -1, logAppendTimeMs: -1 });
+        const error = this.#client.waits.timeout(queue.waitOf(head), text);
+        if (head.attempts > 0) this.#giveUp(head, error);
+        else this.#onDelivered(head, { error, baseOffset: -1, logAppendTimeMs: -1 });
       }
     }
   }
@@ -373,8 +380,12 @@ export class ProducerSender {
       },
       (error) => {
         this.#isGettingIdentity = false;
-        if (isRetriable(error)) this.#pumpLater(this.#client.retryBackoffMs(this.#identityFailures++));
-        else this.failAll(error instanceof KafkaError ? error : new KafkaError('UNKNOWN_SERVER_ERROR', String(error)));
+        if (!isRetriable(error)) {
+          this.failAll(error instanceof KafkaError ? error : new KafkaError('UNKNOWN_SERVER_ERROR', String(error)));
+          return;
+        }
+        for (const queue of this.#active) queue.setbacks = queue.wait?.note(error);
+        this.#pumpLater(this.#client.retryBackoffMs(this.#identityFailures++));
       },
     );
   }

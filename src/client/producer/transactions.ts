@@ -1,5 +1,5 @@
 import { KafkaError } from '../../base/kafka-error.ts';
-import { ClientError, isRetriable, namedError, serverError, timeoutError } from '../../network/errors.ts';
+import { ClientError, isRetriable, namedError, serverError } from '../../network/errors.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import { initProducerIdRequest, initProducerIdResponse } from '../../protocol/messages/22-init-producer-id.ts';
 import {
@@ -11,6 +11,7 @@ import { partitionsByTopic } from '../admin/by-topic.ts';
 import type { KafkaClient } from '../client.ts';
 import { Coordinator } from '../consumer/group/coordinator.ts';
 import { CoordinatorType } from '../lookups.ts';
+import { endedWaitOf, Wait } from '../waits.ts';
 import type { PartitionQueue, ProducerIdentity } from './batch.ts';
 import type { ProducerConfig } from './config.ts';
 
@@ -224,9 +225,9 @@ export class ProducerTransactions {
         await attempt();
       });
     } catch (error) {
-      throw isRetriable(error)
-        ? timeoutError(`Timeout expired after ${maxBlockMs}ms while awaiting ${name}`, error)
-        : error;
+      if (!isRetriable(error)) throw error;
+      const wait = endedWaitOf(error)?.wait ?? new Wait({}, deadlineMs - maxBlockMs).note(error);
+      throw this.#client.waits.timeout(wait, `Timeout expired after ${maxBlockMs}ms while awaiting ${name}`, error);
     }
   }
 }

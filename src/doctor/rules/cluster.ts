@@ -2,21 +2,14 @@ import { getOrInsert } from '../../base/get-or-insert.ts';
 import { internalLast } from '../../base/internal-topics.ts';
 import { counted, plural } from '../../base/text/counts.ts';
 import { durationText } from '../../base/text/durations.ts';
-import { sizeText } from '../../base/text/sizes.ts';
 import type { PartitionFacts, TopicFacts } from '../../inspect/topics.ts';
+import { brokersText, diskState, freeSpaceText, majorityOf, quorumText } from '../../inspect/trouble/facts.ts';
 import { commandLine, listed, nameText, verbLine } from '../../inspect/words.ts';
 import type { ClusterFacts, Facts } from '../facts.ts';
 import type { Finding } from '../types.ts';
 
 /** A controller that has not had all records for this long does not take part. */
 const MAX_BEHIND_MS = 5000;
-/** With less space, a broker may refuse records soon. */
-const LOW_SPACE_BYTES = 1_000_000_000;
-const LOW_SPACE_SHARE = 0.05;
-/** With less space, brokers cannot even write the next segment's index. */
-const NO_SPACE_BYTES = 20_000_000;
-/** ottla refuses records before the last bytes are used, see `log/directories/disk-reserve.ts`. */
-const RESERVED_BYTES = 5_300_000;
 
 interface PlacedPartition extends PartitionFacts {
   readonly topic: TopicFacts;
@@ -48,10 +41,6 @@ function about(partitions: readonly PlacedPartition[]): Finding['about'] {
   return others.length === 0 ? { topic: first.topic.name, partition: first.partition } : { topic: first.topic.name };
 }
 
-function brokers(ids: readonly number[]): string {
-  return `${plural(ids.length, 'broker')} ${listed(ids)}`;
-}
-
 /** Brokers that do not answer clients or the controller, or that are named in partitions and unknown. */
 function isMissingFrom({ nodes, silent }: ClusterFacts): (id: number) => boolean {
   return (id) => nodes.get(id)?.isFenced !== false || silent.has(id);
@@ -67,14 +56,10 @@ export function* missingLeader({ cluster, inside }: Facts): Generator<Finding> {
   if (!hasNoLeader(cluster)) return;
   const ids = inside?.controllers() ?? [];
   const processes = inside?.processes();
-  const needed = Math.floor(ids.length / 2) + 1;
   // Without the launcher, nobody knows which controllers run.
   const present = ids.filter((id) => processes?.unavailable.has(id) === false);
-  const isCounted = processes !== undefined && present.length < needed;
-  const most = ids.length === 0 ? 'more than half of its controllers' : `${needed} of its ${ids.length} controllers`;
-  const reason = isCounted
-    ? `only ${present.length} of ${ids.length} controllers ${plural(present.length, 'answers', 'answer')}, and ${needed} are needed`
-    : `${most} must run and reach each other`;
+  const isCounted = processes !== undefined && present.length < majorityOf(ids.length);
+  const reason = quorumText(ids.length, isCounted ? present.length : undefined);
   yield {
     rule: 'no-active-controller',
     severity: 'problem',
@@ -124,7 +109,7 @@ export function* offlinePartitions({ cluster, terminal }: Facts): Generator<Find
   if (offline.length === 0) return;
   const missing = [...new Set(offline.flatMap(({ replicas }) => replicas))].filter(isMissingFrom(cluster)).sort();
   const [them, their] = offline.length === 1 ? ['it', 'Its'] : ['them', 'Their'];
-  const reason = missing.length === 0 ? '' : ` ${their} records are on ${brokers(missing)}, which must come back.`;
+  const reason = missing.length === 0 ? '' : ` ${their} records are on ${brokersText(missing)}, which must come back.`;
   yield {
     rule: 'partition-without-leader',
     severity: 'problem',
@@ -181,7 +166,7 @@ export function* tooFewInSync({ cluster, terminal }: Facts): Generator<Finding> 
     const isImpossible = first.replicas.length < required;
     const reason = isImpossible
       ? `its replication factor is only ${first.replicas.length}`
-      : `${brokers(missing)} ${plural(missing.length, 'is', 'are')} missing`;
+      : `${brokersText(missing)} ${plural(missing.length, 'is', 'are')} missing`;
     yield {
       rule: 'too-few-in-sync',
       severity: 'problem',
@@ -198,25 +183,23 @@ export function* tooFewInSync({ cluster, terminal }: Facts): Generator<Finding> 
 }
 
 export function* disks({ cluster }: Facts): Generator<Finding> {
-  for (const { node, path, isOffline, totalBytes, usableBytes } of cluster.logDirs ?? []) {
+  for (const dir of cluster.logDirs ?? []) {
+    const { node, path } = dir;
+    const state = diskState(dir);
+    if (state === undefined) continue;
     const finding = { about: { node }, command: null };
-    if (isOffline) {
+    if (state === 'failed') {
       const sentence = `Broker ${node} cannot use its folder ${path}, because the disk failed. It tries again when it is restarted.`;
       yield { ...finding, rule: 'disk-failed', severity: 'problem', sentence, evidence: [] };
       continue;
     }
-    const lowBytes = Math.max(
-      Math.min(LOW_SPACE_BYTES, totalBytes * LOW_SPACE_SHARE),
-      Math.min(RESERVED_BYTES, totalBytes / 6),
-    );
-    if (totalBytes <= 0 || usableBytes > lowBytes) continue;
-    const isFull = usableBytes < NO_SPACE_BYTES;
+    const isFull = state === 'full';
     yield {
       ...finding,
       rule: 'disk-full',
       severity: isFull ? 'problem' : 'warning',
       sentence: `The disk of broker ${node} is ${isFull ? 'full, so it refuses new records' : 'almost full'}. Delete topics or other files, or shorten retention.ms.`,
-      evidence: [`${sizeText(usableBytes)} of ${sizeText(totalBytes)} are free`, path],
+      evidence: [freeSpaceText(dir), path],
     };
   }
 }

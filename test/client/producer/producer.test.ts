@@ -74,7 +74,7 @@ async function producerOf(cluster: FakeCluster, settings: Record<string, string>
   const results: BatchResult[] = [];
   const producer = await Producer.create(quickSettings(cluster.bootstrap, { 'linger.ms': '0', ...settings }), {
     onBatch: (result) => results.push(result),
-    environment: { logger },
+    environment: { logger, hasKafkaTexts: true },
   });
   opened.push({ close: () => producer.client.close() });
   return { producer, results };

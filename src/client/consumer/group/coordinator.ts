@@ -6,8 +6,14 @@ import { ErrorCode } from '../../../protocol/error-codes.ts';
 import { findCoordinatorRequest, findCoordinatorResponse } from '../../../protocol/messages/10-find-coordinator.ts';
 import type { DecodedFields, Fields, InputFields, MessageSchema } from '../../../protocol/schema.ts';
 import type { KafkaClient } from '../../client.ts';
-import { CoordinatorType, FIRST_VERSION_WITH_KEY_TYPE, FIRST_VERSION_WITH_SEVERAL_KEYS } from '../../lookups.ts';
+import {
+  CoordinatorType,
+  coordinatedSubject,
+  FIRST_VERSION_WITH_KEY_TYPE,
+  FIRST_VERSION_WITH_SEVERAL_KEYS,
+} from '../../lookups.ts';
 import { withDeniedGroup } from '../../refusals/denials.ts';
+import type { Wait } from '../../waits.ts';
 
 /** Base of the ids of the separate connections to coordinators, as in Java's client: far from the ids of brokers. */
 const COORDINATOR_ID_BASE = 0x7fffffff;
@@ -36,7 +42,7 @@ export class Coordinator {
   /** Finds the coordinator. Rejects with a permanent error, at `deadlineMs` (wall time), or when the client is closed. */
   async find(deadlineMs = Number.POSITIVE_INFINITY): Promise<Node> {
     if (this.#node !== undefined) return this.#node;
-    this.#finding ??= this.#find(deadlineMs).finally(() => {
+    this.#finding ??= this.#waiting((wait) => this.#find(deadlineMs, wait)).finally(() => {
       this.#finding = undefined;
     });
     return this.#finding;
@@ -79,7 +85,15 @@ export class Coordinator {
   }
 
   /** Makes attempts for `timeoutMs`. Rejects with the first permanent error, or with the last temporary one. */
-  async retry(timeoutMs: number, attempt: () => Promise<void>): Promise<void> {
+  retry(timeoutMs: number, attempt: () => Promise<void>): Promise<void> {
+    return this.#waiting((wait) => this.#retry(timeoutMs, attempt, wait));
+  }
+
+  #waiting<T>(work: (wait: Wait) => Promise<T>): Promise<T> {
+    return this.#client.waits.during(coordinatedSubject(this.#keyType, this.key), work);
+  }
+
+  async #retry(timeoutMs: number, attempt: () => Promise<void>, wait: Wait): Promise<void> {
     const { clock } = this.#client.environment;
     const deadlineMs = clock.nowMs() + timeoutMs;
     for (let tries = 0; ; tries++) {
@@ -92,6 +106,7 @@ export class Coordinator {
         const isBusy = error instanceof KafkaError && error.errorName === 'CONCURRENT_TRANSACTIONS';
         const backoffMs = isBusy ? BUSY_BACKOFF_MS : this.#client.retryBackoffMs(tries);
         if (!isMoved && !isRetriable(error)) throw error;
+        wait.note(error);
         if (this.#client.isClosed || clock.nowMs() + backoffMs >= deadlineMs) throw error;
         await this.#client.sleep(backoffMs);
       }
@@ -117,14 +132,16 @@ export class Coordinator {
     }
   }
 
-  async #find(deadlineMs: number): Promise<Node> {
+  async #find(deadlineMs: number, wait: Wait): Promise<Node> {
     const leftMs = () => deadlineMs - this.#client.environment.clock.nowMs();
     for (let tries = 0; ; tries++) {
       try {
         this.#node = await this.#requestCoordinator(Math.min(leftMs(), this.#client.config.defaultApiTimeoutMs));
         return this.#node;
       } catch (error) {
-        if (!isRetriable(error) || leftMs() <= 0) throw error;
+        if (!isRetriable(error)) throw error;
+        wait.note(error);
+        if (leftMs() <= 0) throw error;
       }
       await this.#client.sleep(this.#client.retryBackoffMs(tries));
     }

@@ -55,6 +55,7 @@ export function clientEnvironment(io: ToolIo): ClientEnvironment {
     clock: io.clock,
     random: io.random,
     logger: clientLogger(io),
+    hasKafkaTexts: true,
     onRefusal: (error) => noteRefusedChange(io, error),
     onSettings: (properties, kind) => kind !== 'admin' && io.checkSettings?.(properties),
   };

@@ -1,0 +1,86 @@
+/** The states of a cluster that stop its clients, and the words for them. The doctor and `cause.ts` both use these. */
+import { KafkaError } from '../../base/kafka-error.ts';
+import { plural } from '../../base/text/counts.ts';
+import { sizeText } from '../../base/text/sizes.ts';
+import { describeCluster } from '../../client/admin/cluster/cluster.ts';
+import type { LogDirDescription } from '../../client/admin/cluster/log-dirs.ts';
+import type { CallOptions, KafkaClient } from '../../client/index.ts';
+import { listed } from '../words.ts';
+
+/** With less space, a broker may refuse records soon. */
+const LOW_SPACE_BYTES = 1_000_000_000;
+const LOW_SPACE_SHARE = 0.05;
+/** With less space, brokers cannot even write the next segment's index. */
+const NO_SPACE_BYTES = 20_000_000;
+/** ottla refuses records before the last bytes are used, see `log/directories/disk-reserve.ts`. */
+const RESERVED_BYTES = 5_300_000;
+
+export interface NodeFacts {
+  readonly id: number;
+  readonly address: string;
+  /** Registered, but considered dead. */
+  readonly isFenced: boolean;
+}
+
+export interface LogDirFacts {
+  readonly node: number;
+  readonly path: string;
+  readonly isOffline: boolean;
+  /** -1 when the broker does not tell. */
+  readonly totalBytes: number;
+  readonly usableBytes: number;
+}
+
+/** The brokers, also the fenced ones. */
+export async function readNodes(client: KafkaClient, options: CallOptions): Promise<Map<number, NodeFacts>> {
+  const { nodes } = await describeCluster(client, { ...options, includeFencedBrokers: true }).catch((error) => {
+    // Kafka before 4.0 does not list them.
+    if (error instanceof KafkaError && error.errorName === 'UNSUPPORTED_VERSION')
+      return describeCluster(client, options);
+    throw error;
+  });
+  return new Map(nodes.map(({ id, host, port, isFenced }) => [id, { id, address: `${host}:${port}`, isFenced }]));
+}
+
+export function logDirFacts(node: number, { logDir, error, totalBytes, usableBytes }: LogDirDescription): LogDirFacts {
+  return { node, path: logDir, isOffline: error?.errorName === 'KAFKA_STORAGE_ERROR', totalBytes, usableBytes };
+}
+
+/** Undefined for a disk that works and has room. */
+export function diskState({ isOffline, totalBytes, usableBytes }: LogDirFacts) {
+  if (isOffline) return 'failed';
+  const lowBytes = Math.max(
+    Math.min(LOW_SPACE_BYTES, totalBytes * LOW_SPACE_SHARE),
+    Math.min(RESERVED_BYTES, totalBytes / 6),
+  );
+  if (totalBytes <= 0 || usableBytes > lowBytes) return undefined;
+  return usableBytes < NO_SPACE_BYTES ? 'full' : 'almost full';
+}
+
+export function freeSpaceText({ totalBytes, usableBytes }: LogDirFacts): string {
+  return `${sizeText(usableBytes)} of ${sizeText(totalBytes)} are free`;
+}
+
+/** `broker 1`, or `brokers 1 and 2`. */
+export function brokersText(ids: readonly number[]): string {
+  return `${plural(ids.length, 'broker')} ${listed(ids)}`;
+}
+
+export function majorityOf(controllers: number): number {
+  return Math.floor(controllers / 2) + 1;
+}
+
+/**
+ * Says why no controller leads.
+ * @param all the number of controllers; 0 when it is not known
+ * @param present the number of those that take part, when it is known
+ */
+export function quorumText(all: number, present: number | undefined): string {
+  const needed = majorityOf(all);
+  if (all === 1) return present === 0 ? 'its only controller does not answer' : 'its only controller must run';
+  if (present === 0) return `none of its ${all} controllers answers, and ${needed} are needed`;
+  if (present !== undefined && present < needed)
+    return `only ${present} of ${all} controllers ${plural(present, 'answers', 'answer')}, and ${needed} are needed`;
+  const most = all === 0 ? 'more than half of its controllers' : `${needed} of its ${all} controllers`;
+  return `${most} must run and reach each other`;
+}

@@ -1,0 +1,219 @@
+/** Finds the state of a cluster that explains a wait. Each reason is a clause, and has no number that changes while the state lasts. */
+
+import { internalLast, OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../base/internal-topics.ts';
+import { coordinatorPartition } from '../../base/java/hash.ts';
+import { counted, plural } from '../../base/text/counts.ts';
+import { safeLine } from '../../base/text/escape.ts';
+import type { ControllerCount } from '../../client/environment.ts';
+import { partitionName } from '../../client/types.ts';
+import type { Wait, WaitSubject } from '../../client/waits.ts';
+import { PeerError } from '../../network/errors.ts';
+import type { PartitionFacts } from '../topics.ts';
+import { listed } from '../words.ts';
+import { brokersText, diskState, majorityOf, quorumText } from './facts.ts';
+import type { Survey } from './survey.ts';
+
+export interface Reason {
+  readonly text: string;
+  readonly kind?: 'full disk' | 'no broker';
+}
+
+const COORDINATORS = {
+  group: { topic: OFFSETS_TOPIC, factorConfig: 'offsets.topic.replication.factor' },
+  'transactional id': { topic: TRANSACTIONS_TOPIC, factorConfig: 'transaction.state.log.replication.factor' },
+} as const;
+/** A voter that has had all records this short a time ago runs, even when its broker is fenced. */
+const FOLLOWING_MS = 5000;
+/** The refusals that a state of the cluster may explain. Any other one speaks for itself. */
+const VAGUE_REFUSALS: ReadonlySet<string> = new Set([
+  'REQUEST_TIMED_OUT',
+  'KAFKA_STORAGE_ERROR',
+  'NOT_ENOUGH_REPLICAS',
+  'NOT_ENOUGH_REPLICAS_AFTER_APPEND',
+  'LEADER_NOT_AVAILABLE',
+  'NOT_LEADER_OR_FOLLOWER',
+  'BROKER_NOT_AVAILABLE',
+  'REPLICA_NOT_AVAILABLE',
+  'OFFSET_NOT_AVAILABLE',
+  'UNKNOWN_TOPIC_OR_PARTITION',
+  'NOT_CONTROLLER',
+  'NOT_COORDINATOR',
+  'COORDINATOR_NOT_AVAILABLE',
+  'COORDINATOR_LOAD_IN_PROGRESS',
+]);
+
+export function mayBeExplained({ refusal, loss }: Wait): boolean {
+  return refusal === undefined || loss !== undefined || VAGUE_REFUSALS.has(refusal.errorName);
+}
+
+function isAboutReplicas({ refusal }: Wait): boolean {
+  return refusal?.errorName.startsWith('NOT_ENOUGH_REPLICAS') === true;
+}
+
+/** The topics that {@link reasonFor} needs in its survey. */
+export function topicsFor(wait: Wait): readonly string[] | 'all' {
+  const { topic, coordinated, isWrite = false } = wait.subject;
+  if (coordinated !== undefined) return [COORDINATORS[coordinated.kind].topic];
+  if (topic !== undefined) return [topic];
+  return isWrite || isAboutReplicas(wait) ? 'all' : [];
+}
+
+/** @param local the controllers as their processes show them, when they run on this machine */
+export function reasonFor(wait: Wait, survey: Survey, local: ControllerCount | undefined): Reason | undefined {
+  if (survey.answering.size === 0) {
+    if (survey.silent.size === 0 || survey.nodes !== undefined) return undefined;
+    return {
+      text: nobodyText(survey),
+      ...([...survey.silent.values()].includes(undefined) ? {} : { kind: 'no broker' }),
+    };
+  }
+  const { subject, refusal } = wait;
+  const isStorage = refusal?.errorName === 'KAFKA_STORAGE_ERROR';
+  const disk = diskReason(survey, subject, isStorage);
+  if (isStorage) return disk;
+  const near = subjectText(wait, survey);
+  const quorum = lostQuorumText(survey, local);
+  // Without a controller, nobody replaces a dead leader or a replica that is missing.
+  const text = near === undefined || quorum === undefined ? (near ?? quorum) : `${near}, and ${quorum}`;
+  if (text !== undefined) return { text };
+  if (disk !== undefined && (subject.isWrite === true || subject.coordinated !== undefined)) return disk;
+  // A broker that the work does not need is no reason for an answer of another one.
+  const silent = refusal === undefined || refusal.errorName === 'REQUEST_TIMED_OUT' ? silentIds(survey) : [];
+  const isElsewhere = subject.node !== undefined || subject.partition !== undefined;
+  return silent.length === 0 || isElsewhere ? undefined : { text: silenceText(silent) };
+}
+
+function nobodyText({ silent }: Survey): string {
+  const addresses = [...new Set([...silent.keys()].map(({ host, port }) => safeLine(`${host}:${port}`)))];
+  if (addresses.length > 1) return `no broker answers at ${listed(addresses)}`;
+  const [error] = silent.values();
+  if (error === undefined) return `the broker at ${addresses[0]} does not answer`;
+  if (!(error instanceof PeerError)) return safeLine(error.message);
+  const isRefused = error.cause instanceof Error && 'code' in error.cause && error.cause.code === 'ECONNREFUSED';
+  return isRefused ? `no broker runs at ${addresses[0]}` : `the broker at ${safeLine(error.message)}`;
+}
+
+function silentIds({ silent }: Survey): number[] {
+  return [...new Set([...silent.keys()].map(({ id }) => id))].filter((id) => id >= 0).sort((a, b) => a - b);
+}
+
+function silenceText(ids: readonly number[]): string {
+  return `${brokersText(ids)} ${plural(ids.length, 'does', 'do')} not answer`;
+}
+
+function isMissing(survey: Survey, id: number): boolean {
+  const { answering, nodes } = survey;
+  if (answering.has(id)) return false;
+  return silentIds(survey).includes(id) || (nodes !== undefined && nodes.get(id)?.isFenced !== false);
+}
+
+function diskReason(
+  survey: Survey,
+  { topic = '', partition = -1, node }: WaitSubject,
+  isRefused: boolean,
+): Reason | undefined {
+  const brokerId = survey.topics?.get(topic)?.partitions[partition]?.leader ?? node ?? -1;
+  for (const dir of survey.logDirs.filter(({ node: id }) => brokerId < 0 || id === brokerId)) {
+    const state = diskState(dir);
+    const path = safeLine(dir.path);
+    if (state === 'failed')
+      return { text: `broker ${dir.node} cannot use its folder ${path}, because the disk failed` };
+    if (state === 'full' || (state === 'almost full' && isRefused))
+      return { text: `the disk of broker ${dir.node} is full (${path})`, kind: 'full disk' };
+  }
+  return undefined;
+}
+
+/** The trouble of the broker, the partitions or the coordinator that the work needs. */
+function subjectText(wait: Wait, survey: Survey): string | undefined {
+  const { node, topic, partition, coordinated } = wait.subject;
+  if (coordinated !== undefined) return coordinatorText(wait, COORDINATORS[coordinated.kind], survey);
+  const isWrite = wait.subject.isWrite === true || isAboutReplicas(wait);
+  const partitions = topic === undefined ? undefined : survey.topics?.get(topic)?.partitions;
+  const isAbsent = topic !== undefined && survey.topics !== undefined && partitions === undefined;
+  if (isAbsent) return `no topic is named ${safeLine(JSON.stringify(topic))}`;
+  if (partitions !== undefined && partition !== undefined && partition >= partitions.length)
+    return `${topic} has no partition ${partition}`;
+  const own = partitionsText(survey, isWrite, partition);
+  return own ?? (node !== undefined && isMissing(survey, node) ? silenceText([node]) : undefined);
+}
+
+/** The trouble of the first partition in the survey that has some. */
+function partitionsText(survey: Survey, isWrite: boolean, only?: number): string | undefined {
+  for (const { name, partitions } of internalLast([...(survey.topics?.values() ?? [])], (topic) => topic.name)) {
+    const needed = isWrite ? (survey.minInsyncReplicas.get(name) ?? 1) : undefined;
+    for (const [partition, facts] of partitions.entries()) {
+      const text =
+        (only ?? partition) === partition && partitionText(partitionName(name, partition), facts, needed, survey);
+      if (text) return text;
+    }
+  }
+  return undefined;
+}
+
+/** @param minInsync the value of `min.insync.replicas` for a write; undefined for anything else */
+function partitionText(name: string, facts: PartitionFacts, minInsync: number | undefined, survey: Survey) {
+  const { leader, replicas, isr } = facts;
+  const missing = replicas.filter((id) => isMissing(survey, id)).sort((a, b) => a - b);
+  if (leader < 0) return `${name} has no leader${missing.length === 0 ? '' : `, because ${silenceText(missing)}`}`;
+  if (missing.includes(leader)) return `broker ${leader}, which leads ${name}, does not answer`;
+  if (minInsync === undefined) return undefined;
+  // Apache Kafka 4 and ottla ask for no more replicas than a partition has.
+  if (isr.length < Math.min(minInsync, replicas.length)) {
+    const why = missing.length === 0 ? '' : ` (${silenceText(missing)})`;
+    return `${name} has ${isr.length} of ${replicas.length} replicas in sync${why}, but min.insync.replicas is ${minInsync}`;
+  }
+  const awaited = missing.filter((id) => isr.includes(id));
+  if (awaited.length === 0) return undefined;
+  return `a write to ${name} needs its ${isr.length} replicas in sync, but ${silenceText(awaited)}`;
+}
+
+function coordinatorText(wait: Wait, { topic, factorConfig }: { topic: string; factorConfig: string }, survey: Survey) {
+  const { node } = wait.subject;
+  if (node !== undefined && isMissing(survey, node))
+    return `broker ${node}, which coordinates ${wait.subjectText}, does not answer`;
+  const partitions = survey.topics?.get(topic)?.partitions;
+  const own = partitions && coordinatorPartition(wait.subject.coordinated?.id ?? '', partitions.length);
+  const factor = Number(configOf(survey, factorConfig));
+  const brokers = [...(survey.nodes?.values() ?? [])].filter(({ isFenced }) => !isFenced).length;
+  const isTooSmall = survey.topics !== undefined && partitions === undefined && brokers > 0 && factor > brokers;
+  const why = isTooSmall
+    ? `${topic} cannot be created, because ${factorConfig} is ${factor} and the cluster has ${counted(brokers, 'broker')}`
+    : partitionsText(survey, true, own);
+  return why && `${wait.subjectText} has no coordinator that can work: ${why}`;
+}
+
+function configOf({ answering }: Survey, name: string): string | undefined {
+  return [...answering.values()].map((configs) => configs.get(name)).find((value) => value) ?? undefined;
+}
+
+function lostQuorumText(survey: Survey, local: ControllerCount | undefined): string | undefined {
+  const { all, present } = local ?? countControllers(survey);
+  const isTooFew = present !== undefined && present < majorityOf(all);
+  // A controller that has just lost the others still believes for some seconds that it leads.
+  if (!isTooFew && (survey.quorum !== undefined || survey.keepsQuorumQuestion !== true)) return undefined;
+  return `no controller leads the cluster: ${quorumText(all, present)}`;
+}
+
+/** Clients cannot reach controllers. But in a cluster whose nodes have both roles, the brokers stand for them. */
+function countControllers(survey: Survey): { all: number; present?: number } {
+  const { quorum, answering, nodes, keepsQuorumQuestion } = survey;
+  const silent = silentIds(survey);
+  if (quorum !== undefined) {
+    const newestMs = Math.max(...quorum.voters.map((voter) => voter.lastCaughtUpTimestamp));
+    const absent = quorum.voters.filter(
+      ({ replicaId: id, lastCaughtUpTimestamp }) =>
+        id !== quorum.leaderId &&
+        (silent.includes(id) || (nodes?.get(id)?.isFenced === true && newestMs - lastCaughtUpTimestamp > FOLLOWING_MS)),
+    );
+    return { all: quorum.voters.length, present: quorum.voters.length - absent.length };
+  }
+  const named = configOf(survey, 'controller.quorum.voters') ?? configOf(survey, 'controller.quorum.bootstrap.servers');
+  const all = named?.split(',').length ?? 0;
+  const present = [...answering.values()].filter((configs) =>
+    configs.get('process.roles')?.includes('controller'),
+  ).length;
+  const missing = [...(nodes?.keys() ?? [])].filter((id) => isMissing(survey, id)).length;
+  const isCounted = keepsQuorumQuestion === true && present > 0 && present <= all && present + missing >= all;
+  return isCounted ? { all, present } : { all };
+}

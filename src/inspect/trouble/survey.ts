@@ -1,0 +1,181 @@
+/** Takes a short look at a cluster that keeps a client waiting. Any question may stay without an answer. */
+import { KafkaError } from '../../base/kafka-error.ts';
+import { within } from '../../base/waiting/deadline.ts';
+import { describeLogDirs } from '../../client/admin/cluster/log-dirs.ts';
+import { describeMetadataQuorum, type QuorumInfo } from '../../client/admin/cluster/quorum.ts';
+import { ConfigResourceType, describeConfigs } from '../../client/admin/configs.ts';
+import type { KafkaClient } from '../../client/index.ts';
+import { type Allowed, allowedTo } from '../../client/refusals/allowed.ts';
+import { resultOf, succeeded } from '../../client/results.ts';
+import type { Node } from '../../network/connection.ts';
+import { metadataRequest, metadataResponse } from '../../protocol/messages/03-metadata.ts';
+import { readAllTopics, readTopics, type TopicFacts } from '../topics.ts';
+import { type LogDirFacts, logDirFacts, type NodeFacts, readNodes } from './facts.ts';
+
+const SURVEY_MS = 1800;
+/** The questions outlast the survey, so only its end cuts them off. */
+const QUESTION = { timeoutMs: 2 * SURVEY_MS };
+/** A question counts as unanswered after this time, and after some round trips to a distant cluster. */
+const LEAST_PATIENCE_MS = 800;
+const PATIENCE_FACTOR = 3;
+const MAX_TOPICS_WITH_CONFIGS = 200;
+const BROKER_CONFIGS = [
+  'process.roles',
+  'controller.quorum.voters',
+  'controller.quorum.bootstrap.servers',
+  'offsets.topic.replication.factor',
+  'transaction.state.log.replication.factor',
+];
+
+/** The answers that came in time. */
+export interface Survey {
+  /** The nodes that were asked and did not answer, each with the failure of its connection if it had one. */
+  readonly silent: Map<Node, KafkaError | undefined>;
+  /** The brokers that answered, each with those of {@link BROKER_CONFIGS} that it told. */
+  readonly answering: Map<number, ReadonlyMap<string, string | null>>;
+  readonly logDirs: LogDirFacts[];
+  readonly minInsyncReplicas: Map<string, number>;
+  clusterId?: string | null;
+  nodes?: ReadonlyMap<number, NodeFacts>;
+  topics?: ReadonlyMap<string, TopicFacts>;
+  quorum?: QuorumInfo;
+  /** True when a broker that answers has kept the question for the quorum, as it does while it knows no leader. */
+  keepsQuorumQuestion?: boolean;
+}
+
+/**
+ * Never rejects. It has connections of its own, so it also works with a client that is stuck or closed.
+ * @param topics the topics to describe, or all of them
+ */
+export async function surveyCluster(client: KafkaClient, topics: readonly string[] | 'all'): Promise<Survey> {
+  const surveyor = new Surveyor(client.another());
+  await within(client.environment.clock, SURVEY_MS, surveyor.run(topics).catch(ignore));
+  return surveyor.end();
+}
+
+function ignore(): void {}
+
+class Surveyor {
+  readonly #client: KafkaClient;
+  readonly #survey: Survey = { silent: new Map(), answering: new Map(), logDirs: [], minInsyncReplicas: new Map() };
+  readonly #startMs: number;
+  #patienceMs = LEAST_PATIENCE_MS;
+  /** The times at which the nodes were asked. */
+  readonly #askedMs = new Map<Node, number>();
+  /** The times of the questions for the quorum that have no answer, by broker. */
+  readonly #quorumAskedMs = new Map<number, number>();
+  readonly #greetings = new Map<string, Promise<boolean>>();
+
+  constructor(client: KafkaClient) {
+    this.#client = client;
+    this.#startMs = this.#nowMs();
+  }
+
+  #nowMs(): number {
+    return this.#client.environment.clock.monotonicMs();
+  }
+
+  async run(topics: readonly string[] | 'all'): Promise<void> {
+    const client = this.#client;
+    await Promise.any(client.knownNodes.map(async (node) => (await this.#greet(node)) || Promise.reject()));
+    this.#patienceMs = Math.max(LEAST_PATIENCE_MS, PATIENCE_FACTOR * (this.#nowMs() - this.#startMs));
+    const brokers = [...client.metadata.brokers.values()];
+    // From here on only the brokers count that the cluster names now.
+    for (const node of this.#survey.silent.keys()) if (node.id < 0) this.#survey.silent.delete(node);
+    const allowed = allowedTo(client, QUESTION);
+    await Promise.allSettled([
+      ...brokers.map((broker) => this.#askBroker(broker, allowed)),
+      allowed.then((rights) => this.#askForTopics(topics, rights)),
+      readNodes(client, QUESTION).then((nodes) => Object.assign(this.#survey, { nodes })),
+    ]);
+  }
+
+  end(): Survey {
+    const isLate = (askedMs = 0): boolean => this.#nowMs() - askedMs >= this.#patienceMs;
+    const { silent } = this.#survey;
+    const survey = {
+      ...this.#survey,
+      silent: new Map([...silent].filter(([node, error]) => error !== undefined || isLate(this.#askedMs.get(node)))),
+      clusterId: this.#client.metadata.clusterId,
+      keepsQuorumQuestion: [...this.#quorumAskedMs.values()].some(isLate),
+    };
+    this.#client.close();
+    return survey;
+  }
+
+  /** Makes one attempt to get an answer from a node. */
+  #greet(node: Node): Promise<boolean> {
+    const key = `${node.id} ${node.host}:${node.port}`;
+    const greeting = this.#greetings.get(key) ?? this.#askForBrokers(node);
+    this.#greetings.set(key, greeting);
+    return greeting;
+  }
+
+  async #askForBrokers(node: Node): Promise<boolean> {
+    const { silent, answering } = this.#survey;
+    silent.set(node, undefined);
+    this.#askedMs.set(node, this.#nowMs());
+    const send = async () =>
+      (await this.#client.network.connect(node)).send(metadataRequest, metadataResponse, { topics: [] }, QUESTION);
+    const response = await resultOf(send());
+    if (response instanceof KafkaError) {
+      if (silent.has(node)) silent.set(node, response);
+      return false;
+    }
+    silent.delete(node);
+    if (node.id >= 0) answering.set(node.id, new Map());
+    this.#client.takeMetadata(response);
+    return true;
+  }
+
+  async #askBroker(broker: Node, allowed: Promise<Allowed>): Promise<void> {
+    if (!(await this.#greet(broker))) return;
+    const { id } = broker;
+    const rights = await allowed;
+    const mayDescribe = rights.onCluster('DESCRIBE');
+    await Promise.allSettled([
+      mayDescribe && this.#askForQuorum(id),
+      mayDescribe && this.#askForDisks(id),
+      rights.onCluster('DESCRIBE_CONFIGS') && this.#askForConfigs(id),
+    ]);
+  }
+
+  async #askForQuorum(node: number): Promise<void> {
+    const [client, survey] = [this.#client.forController, this.#survey];
+    client.metadata.updateNodes(null, -1, [...this.#client.metadata.brokers.values()]);
+    this.#quorumAskedMs.set(node, this.#nowMs());
+    const quorum = await resultOf(describeMetadataQuorum(client, { ...QUESTION, node }));
+    this.#quorumAskedMs.delete(node);
+    if (!(quorum instanceof KafkaError) && quorum.leaderEpoch > (survey.quorum?.leaderEpoch ?? -1))
+      survey.quorum = quorum;
+  }
+
+  async #askForDisks(node: number): Promise<void> {
+    const described = await describeLogDirs(this.#client, [node], { ...QUESTION, includeReplicas: false });
+    for (const dir of succeeded(described).get(node) ?? []) this.#survey.logDirs.push(logDirFacts(node, dir));
+  }
+
+  async #askForConfigs(node: number): Promise<void> {
+    const resource = { type: ConfigResourceType.BROKER, name: String(node) };
+    const [described] = await describeConfigs(this.#client, [resource], { ...QUESTION, names: BROKER_CONFIGS });
+    this.#survey.answering.set(node, new Map(described?.entries.map(({ name, value }) => [name, value])));
+  }
+
+  async #askForTopics(wanted: readonly string[] | 'all', allowed: Allowed): Promise<void> {
+    const client = this.#client;
+    const names = wanted === 'all' ? [] : wanted.filter((name) => allowed.onTopic('DESCRIBE', name));
+    if (wanted !== 'all' && names.length === 0) return;
+    const topics = await (wanted === 'all' ? readAllTopics(client, QUESTION) : readTopics(client, names, QUESTION));
+    this.#survey.topics = topics;
+    const resources = [...topics.values()]
+      .filter(
+        ({ partitions }) => wanted !== 'all' || partitions.some(({ isr, replicas }) => isr.length < replicas.length),
+      )
+      .filter(({ name }) => allowed.onTopic('DESCRIBE_CONFIGS', name))
+      .slice(0, MAX_TOPICS_WITH_CONFIGS)
+      .map(({ name }) => ({ type: ConfigResourceType.TOPIC, name }));
+    const described = await describeConfigs(client, resources, { ...QUESTION, names: ['min.insync.replicas'] });
+    for (const { resource, entries } of described)
+      for (const { value } of entries) this.#survey.minInsyncReplicas.set(resource.name, Number(value));
+  }
+}
