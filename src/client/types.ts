@@ -17,6 +17,12 @@ export interface CallOptions {
   readonly timeoutMs?: number | undefined;
 }
 
+/** The options of a call that changes something. */
+export interface ChangeOptions extends CallOptions {
+  /** Called before each request, also a repeated one, with the keys of its results. A failure does not tell whether one was sent. */
+  readonly onSend?: ((keys: readonly string[]) => void) | undefined;
+}
+
 /** The key of a partition in results: `topic-partition`, as Kafka prints it. */
 export function partitionName(topic: string, partition: number): string {
   return `${topic}-${partition}`;

@@ -112,3 +112,14 @@ export function logConfigFrom(texts: ReadonlyMap<string, string>, defaults: LogC
 export const DEFAULT_LOG_CONFIG = Object.fromEntries(
   TOPIC_CONFIGS.map((definition) => [camelCase(definition.name), readConfig(definition, undefined)]),
 ) as LogConfig;
+
+/** Compares a value that was set with a broker's way to write it. */
+export function isSameTopicConfig(name: string, wanted: string, found: string | null | undefined): boolean {
+  const type = TOPIC_TABLE.get(name)?.type;
+  if (wanted === found || type === undefined || found === null || found === undefined) return wanted === found;
+  try {
+    return String(parseConfig(name, wanted, type)) === String(parseConfig(name, found, type));
+  } catch {
+    return false;
+  }
+}

@@ -1,22 +1,19 @@
 import { SCHEMAS_TOPIC } from '../base/internal-topics.ts';
 import { KafkaError } from '../base/kafka-error.ts';
-import { deleteGroups } from '../client/admin/groups/group-changes.ts';
 import { listGroups } from '../client/admin/groups/list-groups.ts';
 import { fenceProducers } from '../client/admin/transactions.ts';
 import type { KafkaClient } from '../client/index.ts';
 import { transactionalIds } from '../inspect/transactions.ts';
+import { deleteEmptyGroups, deleteEverywhere } from './changes.ts';
 import { checkOptions, shown } from './options.ts';
 import { removeOwnRecords, removeRecords } from './records/removal.ts';
 import type { Session } from './session.ts';
-import { deleteEverywhere } from './topic-changes.ts';
 import { inTurn } from './turns.ts';
 import { abortOwnTransactions, clearOwnGroups } from './use/own-groups.ts';
 import { notWithRealKafka } from './use/refusal.ts';
 
 /** A cluster needs up to 9 s to notice a killed broker, and then its partitions and groups move. */
 const PATIENTLY = { timeoutMs: 30_000 };
-/** Errors that mean that there is nothing left to remove. */
-const GONE = new Set(['GROUP_ID_NOT_FOUND', 'NON_EMPTY_GROUP']);
 
 /** Options of `clear`. */
 export interface ClearOptions {
@@ -87,11 +84,6 @@ async function clearGroups(client: KafkaClient): Promise<void> {
   );
 }
 
-/** A group that has got members in the meantime stays. */
-export async function deleteEmptyGroups(client: KafkaClient, ids: readonly string[]): Promise<void> {
-  if (ids.length > 0) throwFirst([...(await deleteGroups(client, ids)).values()]);
-}
-
 function throwFirst(results: readonly unknown[]): void {
-  for (const result of results) if (result instanceof KafkaError && !GONE.has(result.errorName)) throw result;
+  for (const result of results) if (result instanceof KafkaError) throw result;
 }

@@ -8,6 +8,8 @@ import { listTopics } from '../client/admin/topics/list-topics.ts';
 import type { KafkaClient } from '../client/index.ts';
 import { allSucceeded } from '../client/results.ts';
 import { plainConfigs } from '../configs/topic-spec.ts';
+import { isExisting } from '../operations/create-topics.ts';
+import { throwUnlessDone } from '../operations/outcome.ts';
 import { defineCall, type InputOf } from './call.ts';
 import { flag, mapOf, name, WARNINGS, wholeNumber } from './fields.ts';
 import type { Target } from './target.ts';
@@ -43,11 +45,10 @@ async function createTopic(client: KafkaClient, target: Target, topic: Topic): P
   const configs = new Map(Object.entries(topic.configs));
   await claimTopics(client, target, [topic.name]);
   const wanted = { name: topic.name, numPartitions, replicationFactor, configs };
-  const result = (await createOwnTopics(client, target, [wanted])).get(topic.name);
-  const isRefused = result instanceof KafkaError;
-  if (isRefused && result.errorName !== 'TOPIC_ALREADY_EXISTS') throw result;
+  const reports = await createOwnTopics(client, target, [wanted]);
+  throwUnlessDone(reports, isExisting);
+  if (reports[0]?.outcome === 'done') return true;
   await waitUntilTopicsKnown(client, [topic.name]);
-  if (!isRefused) return true;
   // Somebody else may have been faster.
   await claimTopics(client, target, [topic.name]);
   const [difference] = await differences(client, topic, configs);
@@ -85,6 +86,8 @@ async function deleteTopic(client: KafkaClient, target: Target, topic: string): 
   throw new KafkaError('INVALID_REQUEST', `no test has created the topic ${topic}, so it is left alone`);
 }
 
+const DONE = v.pipe(v.literal('done'), v.description('An error has refused or unknown here.'));
+
 export const TOPIC_CALLS = {
   createTopic: defineCall({
     summary: 'Creates a topic, and answers when every broker knows it. A topic that exists in this shape is no error.',
@@ -95,13 +98,13 @@ export const TOPIC_CALLS = {
       ...TOPIC_FIELDS,
       name: name('The name, or name:partitions:replication-factor:key=value,... with any part left out.'),
     },
-    output: v.object({ created: flag('False when the topic existed.'), warnings: WARNINGS }),
+    output: v.object({ created: flag('False when the topic existed.'), outcome: DONE, warnings: WARNINGS }),
     async run(session, given) {
       const warnings: string[] = [];
       const topic = withShortForm(given);
       const configs = plainConfigs(topic.configs ?? {}, (warning) => warnings.push(warning));
       const created = await session.withClient((client) => createTopic(client, session.target, { ...topic, configs }));
-      return { created, ...(warnings.length > 0 && { warnings }) };
+      return { created, outcome: 'done' as const, ...(warnings.length > 0 && { warnings }) };
     },
   }),
 
@@ -121,8 +124,11 @@ export const TOPIC_CALLS = {
     path: '/topics/:topic',
     disturbs: true,
     fields: { topic: TOPIC_FIELDS.name },
-    output: v.object({ deleted: flag('False when the topic did not exist.') }),
+    output: v.object({ deleted: flag('False when the topic did not exist.'), outcome: DONE }),
     run: (session, { topic }) =>
-      session.withClient(async (client) => ({ deleted: await deleteTopic(client, session.target, topic) })),
+      session.withClient(async (client) => ({
+        deleted: await deleteTopic(client, session.target, topic),
+        outcome: 'done' as const,
+      })),
   }),
 };

@@ -1,6 +1,7 @@
 /** Reads groups of all types in one form: their members, and their position in each partition. `lag.ts` adds the lag. */
 import { KafkaError } from '../base/kafka-error.ts';
 import {
+  type DescribeGroupsOptions,
   describeConsumerGroups,
   type GroupDescription,
   type GroupMember,
@@ -23,7 +24,10 @@ import type { LogOffsets } from './topics.ts';
 
 /** A group of any type, without its offsets. */
 export interface DescribedGroup
-  extends Pick<GroupDescription, 'groupId' | 'state' | 'protocolType' | 'partitionAssignor' | 'members'> {
+  extends Pick<
+    GroupDescription,
+    'groupId' | 'state' | 'protocolType' | 'partitionAssignor' | 'members' | 'authorizedOperations'
+  > {
   /** `classic`, `consumer`, `share` or `streams`. */
   readonly groupType: string;
   /** Undefined when the group is listed but could not be described. Its members are then not known. */
@@ -64,7 +68,7 @@ export function isOtherType(result: unknown): boolean {
 export async function describeGroups(
   client: KafkaClient,
   groupIds: readonly string[],
-  options: CallOptions = {},
+  options: DescribeGroupsOptions = {},
 ): Promise<Results<string, DescribedGroup>> {
   const results: Results<string, DescribedGroup> = await describeConsumerGroups(client, groupIds, options);
   const otherIds = groupIds.filter((groupId) => isOtherType(results.get(groupId)));

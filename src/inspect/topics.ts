@@ -15,6 +15,7 @@ import { FIRST_VERSION_WITH_NULL_TOPICS } from '../client/metadata.ts';
 import { succeeded } from '../client/results.ts';
 import { errorOf } from '../network/errors.ts';
 import { metadataRequest, metadataResponse } from '../protocol/messages/03-metadata.ts';
+import type { Decoded } from '../protocol/schema.ts';
 
 export interface PartitionFacts {
   /** -1 = none. */
@@ -55,6 +56,11 @@ export async function readAllTopics(
   const error = errorOf(response.errorCode);
   if (error !== undefined) throw error;
   client.takeMetadata(response);
+  return topicFactsOf(response);
+}
+
+/** The topics of a response that exist, by name. */
+export function topicFactsOf(response: Decoded<typeof metadataResponse>): Map<string, TopicFacts> {
   const topics = new Map<string, TopicFacts>();
   for (const { name, topicId: id, isInternal, ...topic } of response.topics) {
     if (name === null || topic.partitions.length === 0) continue;

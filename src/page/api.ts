@@ -17,6 +17,8 @@ export type * from './records/api.ts';
 /** The answer to a request that failed. */
 export interface Failure {
   readonly error: string;
+  /** Only for a change of a topic or a group. After `unknown`, the change may have been made. */
+  readonly outcome?: 'refused' | 'unknown';
 }
 
 /** GET /_/hello */
@@ -159,6 +161,8 @@ export interface OffsetReset {
     | { readonly kind: 'offset'; readonly offset: number }
     | { readonly kind: 'time'; readonly timestampMs: number }
     | { readonly kind: 'shift'; readonly by: number };
+  /** The offsets of the preview. They are set in place of new ones, so that a second click does not shift the group again. */
+  readonly previewed?: readonly Pick<OffsetChange, 'topic' | 'partition' | 'to'>[] | undefined;
 }
 
 export interface OffsetChange {
@@ -172,6 +176,8 @@ export interface OffsetChange {
   readonly recordCount?: number;
   /** Set when `recordCount` may include offsets without a record, because they were not read. */
   readonly isEstimate?: true | undefined;
+  /** Not in the preview. */
+  readonly outcome?: 'done';
 }
 
 // DELETE /_/groups/GROUP deletes a group without members.

@@ -16,7 +16,7 @@ test('a deleted topic can be created in another shape, and internal topics are l
       await expect(broker.deleteTopic(name)).rejects.toThrow(`no test has created the topic ${name}`);
 
     const remove = async () => (await fetch(`${broker.url}/ottla/v1/topics/orders`, { method: 'DELETE' })).json();
-    expect([await remove(), await remove()]).toEqual([{ deleted: true }, { deleted: false }]);
+    expect([await remove(), await remove()]).toEqual([true, false].map((deleted) => ({ deleted, outcome: 'done' })));
     expect(await broker.topics()).toEqual(['audit']);
     await broker.createTopic({ name: 'orders', partitions: 2 });
     expect(await broker.topics()).toEqual(['audit', 'orders']);

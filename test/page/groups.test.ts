@@ -117,7 +117,8 @@ test('a new offset is shown with its next record before it is set, and refused w
   const refused = await post(broker, '/invoices/offsets/preview', reset);
   expect(refused.status).toBe(409);
   expect(await refused.json()).toEqual({
-    error: 'Group invoices has 1 active member (billing). Stop it first, then its offsets can be changed.',
+    error: 'group invoices has 1 member (billing), so nothing was changed. Stop it first.',
+    outcome: 'refused',
   });
   expect((await fetch(`${broker.url}/_/groups/invoices`, { method: 'DELETE' })).status).toBe(409);
 
@@ -136,13 +137,30 @@ test.each([
   [{ kind: 'earliest' }, 0],
   [{ kind: 'latest' }, 3],
   [{ kind: 'offset', offset: 2 }, 2],
-  [{ kind: 'offset', offset: 99 }, 3],
   [{ kind: 'time', timestampMs: 0 }, 0],
-  [{ kind: 'time', timestampMs: 9e12 }, 3],
 ])('%j sets the offset %i', async (to, expected) => {
   const broker = await start({ page: true, topics: [ORDERS] });
   const answer = await post(broker, '/new-group/offsets', { topic: 'orders', partition: 0, to });
   expect(await answer.json()).toMatchObject([{ from: null, to: expected }]);
+});
+
+test.each([
+  [{ kind: 'offset', offset: 99 }, 'offset 99 is past the end of orders-0'],
+  [{ kind: 'time', timestampMs: 9e12 }, 'a time must be in the past, and after 1970'],
+  [{ kind: 'shift', by: -2 }, 'group new-group has no offset in orders-0; choose another place'],
+])('%j is refused, as on the command line', async (to, error) => {
+  const broker = await start({ page: true, topics: [ORDERS] });
+  const answer = await post(broker, '/new-group/offsets', { topic: 'orders', partition: 0, to });
+  expect(await answer.json()).toEqual({ error, outcome: 'refused' });
+});
+
+test('a shift that is sent twice moves the group to the offsets of its preview', async () => {
+  const broker = await start({ page: true, topics: [ORDERS] });
+  await broker.seed({ groups: [{ id: 'invoices', offsets: { orders: 0 } }] });
+  const reset = { topic: null, partition: null, to: { kind: 'shift', by: 1 } };
+  const previewed = await (await post(broker, '/invoices/offsets/preview', reset)).json();
+  const send = async () => (await post(broker, '/invoices/offsets', { ...reset, previewed })).json();
+  expect([await send(), await send()]).toMatchObject([[{ from: 0, to: 1 }], [{ from: 1, to: 1, outcome: 'done' }]]);
 });
 
 test('a partition in which nothing was committed counts as unread, also when no member has it', () => {
@@ -164,7 +182,8 @@ test('the offsets of a group without commits can be set in a topic that is named
   const reset = { topic: null, partition: null, to: { kind: 'offset', offset: 1 } };
   const refused = await post(broker, '/shipping/offsets/preview', reset);
   expect(await refused.json()).toEqual({
-    error: 'group shipping has committed nothing yet; name the topic that it reads',
+    error: 'group shipping has committed no offsets; name the topic that it reads',
+    outcome: 'refused',
   });
   expect((await post(broker, '/shipping/offsets', { ...reset, topic: 'orders' })).status).toBe(200);
   const page = await open(broker, '/shipping/live');
@@ -182,10 +201,10 @@ test('wrong input gets a text that names it', async () => {
     'to.offset must be a whole number, received "7"',
   );
   expect(await errorOf({ topic: 'ordres', partition: 4, to: { kind: 'latest' } })).toBe(
-    'there is no partition 4 of a topic ordres',
+    'there is no topic ordres; did you mean orders?',
   );
   expect(await errorOf({ to: { kind: 'latest' } })).toBe(
-    'group g has committed nothing yet; name the topic that it reads',
+    'group g has committed no offsets; name the topic that it reads',
   );
 });
 

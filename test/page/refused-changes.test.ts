@@ -1,6 +1,6 @@
 /**
- * Goal: without a controller, the page refuses a change within ten seconds. The page has a clock of its own, on which no more
- * time than that ever passes.
+ * Goal: without a controller, the page refuses a change within ten seconds, or soon afterwards calls it unknown. The page has a clock of
+ * its own, which only the test moves.
  */
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { silentLogger } from '../../src/base/logger.ts';
@@ -12,7 +12,10 @@ import { ManualClock } from '../support/clock.ts';
 import { until } from '../support/wait.ts';
 
 const SOON_MS = 10_000;
-const REFUSAL = [503, { error: 'No controller leads the cluster, so nothing can be changed. See Doctor.' }];
+const REFUSAL = [
+  503,
+  { error: 'No controller leads the cluster, so nothing can be changed. See Doctor.', outcome: 'refused' },
+];
 
 const { startAll } = clusters();
 
@@ -41,7 +44,14 @@ async function brokerWithPage() {
     clock.advance(SOON_MS);
     return whileTimeStands('the page has answered', () => answer);
   };
-  return { creations, loseController, whileTimeStands, askForTopic, answerSoon };
+  const answerAfterLooking = () => {
+    clock.advance(SOON_MS);
+    return until('the page has looked for the change', () => {
+      clock.advance(100);
+      return answer;
+    });
+  };
+  return { answerAfterLooking, creations, loseController, whileTimeStands, askForTopic, answerSoon };
 }
 
 test('a broker that knows no controller waits for an election, and never sends the change', async () => {
@@ -53,10 +63,13 @@ test('a broker that knows no controller waits for an election, and never sends t
   expect(creations).not.toHaveBeenCalled();
 });
 
-test('a change whose controller is lost on the way is refused, too', async () => {
-  const { creations, loseController, whileTimeStands, askForTopic, answerSoon } = await brokerWithPage();
+test('a change whose controller is lost on the way may still be made, so it is unknown', async () => {
+  const { creations, loseController, whileTimeStands, askForTopic, answerAfterLooking } = await brokerWithPage();
   void askForTopic();
   await whileTimeStands('the controller has the change', () => creations.mock.calls.length > 0);
   loseController();
-  expect(await answerSoon()).toEqual(REFUSAL);
+  const error = expect.stringMatching(
+    /^it is unknown whether topic late was created\. .*: ottla topics describe late /,
+  );
+  expect(await answerAfterLooking()).toEqual([503, { error, outcome: 'unknown' }]);
 });

@@ -101,5 +101,6 @@ test('a refusal says what is wrong', async () => {
   expect(await send(broker, 'POST', '', { name: 'a', configs: { 'retention.ms': 'soon' } })).toContain('soon');
   expect(await send(broker, 'DELETE', '/missing')).toBe('there is no topic missing');
   await send(broker, 'POST', '', { name: 'compacted', configs: { 'cleanup.policy': 'compact' } });
+  await broker.produce('compacted', [{ key: 'a', value: 'b' }]);
   expect(await send(broker, 'POST', '/compacted/empty')).toContain('Delete the topic and create it again');
 });

@@ -11,7 +11,7 @@ import {
 } from '../../protocol/messages/74-list-config-resources.ts';
 import type { KafkaClient, NodeChoice } from '../client.ts';
 import { resultOf } from '../results.ts';
-import type { CallOptions } from '../types.ts';
+import type { CallOptions, ChangeOptions } from '../types.ts';
 import { groupBy } from './by-topic.ts';
 
 const FIRST_VERSION_WITH_RESOURCE_TYPES = 1;
@@ -159,11 +159,17 @@ interface ConfigAlteration {
   readonly ops: readonly AlterConfigOp[];
 }
 
+/** The keys for `onSend` are the names of the resources. */
+interface AlterConfigsOptions extends ChangeOptions {
+  /** True to learn the answer, and to change nothing. */
+  readonly validateOnly?: boolean;
+}
+
 /** Changes single configs of resources (KIP-339). Returns undefined or the error for each resource, in order. */
 export async function incrementalAlterConfigs(
   client: KafkaClient,
   alterations: readonly ConfigAlteration[],
-  options: CallOptions = {},
+  options: AlterConfigsOptions = {},
 ): Promise<(KafkaError | undefined)[]> {
   const results = new Map<string, KafkaError | undefined>();
   // Controllers do not forward requests. Only the active one can change configs, also those of another node.
@@ -188,7 +194,7 @@ function alterAt(
   client: KafkaClient,
   node: NodeChoice,
   alterations: readonly ConfigAlteration[],
-  options: CallOptions,
+  options: AlterConfigsOptions,
 ) {
   return client.request({
     name: 'incrementalAlterConfigs',
@@ -197,14 +203,15 @@ function alterAt(
     servedByControllers: true,
     request: incrementalAlterConfigsRequest,
     response: incrementalAlterConfigsResponse,
-    body: () => ({
-      resources: alterations.map(({ resource, ops }) => ({
+    body: () => {
+      options.onSend?.(alterations.map(({ resource }) => resource.name));
+      const resources = alterations.map(({ resource, ops }) => ({
         resourceType: resource.type,
         resourceName: resource.name,
         configs: ops.map(({ name, op, value }) => ({ name, configOperation: op, value })),
-      })),
-      validateOnly: false,
-    }),
+      }));
+      return { resources, validateOnly: options.validateOnly ?? false };
+    },
   });
 }
 

@@ -23,7 +23,7 @@ export const ALL_ALLOWED: Allowed = { isLimited: false, onCluster: () => true, o
 const FIRST_VERSION_WITH_OPERATIONS = 8;
 
 /** A negative number means that the broker does not tell. */
-function includes(operations: number, operation: Operation): boolean {
+export function includesOperation(operations: number, operation: Operation): boolean {
   return operations < 0 || (operations & (1 << AclOperation[operation])) !== 0;
 }
 
@@ -35,7 +35,7 @@ export async function allowedTo(client: KafkaClient, options: CallOptions = {}):
       includeAuthorizedOperations: true,
     });
     // Super users, and all users of a cluster without ACLs, have ClusterAction.
-    if (includes(authorizedOperations, 'CLUSTER_ACTION')) return ALL_ALLOWED;
+    if (includesOperation(authorizedOperations, 'CLUSTER_ACTION')) return ALL_ALLOWED;
     const { topics } = await client.request({
       ...options,
       name: 'listTopics',
@@ -48,8 +48,8 @@ export async function allowedTo(client: KafkaClient, options: CallOptions = {}):
     const byTopic = new Map(topics.map(({ name, topicAuthorizedOperations }) => [name, topicAuthorizedOperations]));
     return {
       isLimited: true,
-      onCluster: (operation) => includes(authorizedOperations, operation),
-      onTopic: (operation, topic) => includes(byTopic.get(topic) ?? 0, operation),
+      onCluster: (operation) => includesOperation(authorizedOperations, operation),
+      onTopic: (operation, topic) => includesOperation(byTopic.get(topic) ?? 0, operation),
     };
   } catch (error) {
     if (error instanceof KafkaError && error.errorName === 'UNSUPPORTED_VERSION') return ALL_ALLOWED;

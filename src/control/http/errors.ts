@@ -34,7 +34,15 @@ function failureOf(error: unknown): { status: number; json: object } | undefined
   if (known === undefined) return undefined;
   const errorName = error instanceof KafkaError ? error.errorName : (NAME_OF[known] ?? 'INVALID_REQUEST');
   const status = error instanceof KafkaError ? (STATUS_OF[errorName] ?? known) : known;
-  return { status, json: { error_code: status, errorName, message: error.message } };
+  return {
+    status,
+    json: {
+      error_code: status,
+      errorName,
+      message: error.message,
+      ...('outcome' in error && { outcome: error.outcome }),
+    },
+  };
 }
 
 /** The list before this line stays open, so no parser takes the answer for a whole one. */

@@ -1,6 +1,8 @@
 /** Removes all records of the tests' topics. The topics, their configs and their end offsets stay. */
+
 import { SCHEMAS_TOPIC } from '../../base/internal-topics.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
+import { pollUntil } from '../../base/waiting/deadline.ts';
 import type { LogStart } from '../../broker/operations.ts';
 import {
   type AlterConfigOp,
@@ -8,16 +10,18 @@ import {
   ConfigResourceType,
   ConfigSource,
   describeConfigs,
-  incrementalAlterConfigs,
 } from '../../client/admin/configs.ts';
 import { listTopics } from '../../client/admin/topics/list-topics.ts';
-import { deleteRecords, listOffsetsAt, OffsetSpec } from '../../client/admin/topics/offsets.ts';
+import { listOffsetsAt, OffsetSpec } from '../../client/admin/topics/offsets.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import { partitionName, type TopicPartition } from '../../client/types.ts';
 import { isRetriable } from '../../network/errors.ts';
+import { emptyLogs } from '../../operations/empty-topics.ts';
+import { nameOfPartition } from '../../operations/facts.ts';
+import { reportOf, throwUnlessDone } from '../../operations/outcome.ts';
+import { alterEverywhere, type TopicIds, topicIdsOf } from '../changes.ts';
 import { answerOf } from '../force/brokers.ts';
 import type { Session } from '../session.ts';
-import { alterEverywhere, type TopicIds, topicIdsOf } from '../topic-changes.ts';
 import { ownTopics } from '../use/ownership.ts';
 
 const POLICY = 'cleanup.policy';
@@ -34,19 +38,19 @@ type Filled = TopicPartition & LogStart;
 /** Moves the starts of logs on all brokers of ottla, so that it lasts through a kill. Returns the ids of the brokers that have obeyed. */
 export async function startLogsAt(session: Session, starts: readonly LogStart[]): Promise<Set<number>> {
   const { clock, target } = session;
-  const deadlineMs = clock.monotonicMs() + CATCH_UP_MS;
   const obeyed = new Set<number>();
   await Promise.all(
     target.brokers().map(async ({ id, operations }) => {
-      for (;;) {
-        const error = await answerOf(session, () => operations.startLogsAt(starts), OPERATION_TIMEOUT_MS).catch(
+      let error: Partial<KafkaError> | undefined;
+      const hasAnswered = await pollUntil({ clock, timeoutMs: CATCH_UP_MS, pauseMs: POLL_MS }, async () => {
+        error = await answerOf(session, () => operations.startLogsAt(starts), OPERATION_TIMEOUT_MS).then(
+          () => undefined,
           (failure: Partial<KafkaError>) => failure,
         );
-        if (error === undefined) obeyed.add(id);
-        if (error?.errorName !== 'OFFSET_NOT_AVAILABLE') return;
-        if (clock.monotonicMs() > deadlineMs) throw error;
-        await new Promise<void>((resolve) => clock.schedule(POLL_MS, resolve));
-      }
+        return error?.errorName !== 'OFFSET_NOT_AVAILABLE';
+      });
+      if (!hasAnswered) throw error;
+      if (error === undefined) obeyed.add(id);
     }),
   );
   session.checkOpen();
@@ -95,20 +99,38 @@ type TopicsOf = (client: KafkaClient) => Promise<TopicIds>;
  * request is repeated without a new check.
  */
 function removeByProtocol(session: Session, topicsOf: TopicsOf): Promise<void> {
-  const work = async (client: KafkaClient): Promise<void> => {
-    const deadlineMs = session.clock.monotonicMs() + client.config.defaultApiTimeoutMs;
-    for (;;) {
-      try {
-        return await tryRemoval(client, topicsOf);
-      } catch (error) {
-        const isPassing =
-          isRetriable(error) || hasName(error, 'POLICY_VIOLATION') || hasName(error, 'OFFSET_OUT_OF_RANGE');
-        if (!isPassing || session.clock.monotonicMs() > deadlineMs) throw error;
-        await client.sleep(RETRY_MS);
-      }
-    }
+  const isPassing = (error: unknown): boolean =>
+    hasName(error, 'POLICY_VIOLATION') || hasName(error, 'OFFSET_OUT_OF_RANGE');
+  return session.withClient(
+    (client) => retried(client, () => tryRemoval(client, topicsOf), isPassing),
+    [['retries', '0']],
+  );
+}
+
+/** Repeats work after errors that may pass, until the client's time is over. */
+async function retried(
+  client: KafkaClient,
+  work: () => Promise<void>,
+  isPassing = (_error: unknown): boolean => false,
+): Promise<void> {
+  const { clock } = client.environment;
+  const polling = {
+    clock,
+    timeoutMs: client.config.defaultApiTimeoutMs,
+    pauseMs: RETRY_MS,
+    sleep: (delayMs: number) => client.sleep(delayMs),
   };
-  return session.withClient(work, [['retries', '0']]);
+  let lastError: unknown;
+  const isDone = await pollUntil(polling, () =>
+    work().then(
+      () => true,
+      (error: unknown) => {
+        if (!isRetriable(error) && !isPassing(error)) throw error;
+        lastError = error;
+      },
+    ),
+  );
+  if (!isDone) throw lastError;
 }
 
 function hasName(error: unknown, errorName: string): boolean {
@@ -124,16 +146,15 @@ async function tryRemoval(client: KafkaClient, topicsOf: TopicsOf): Promise<void
   /** Keeps the partitions that have refused because they are compacted. */
   const remove = async (): Promise<KafkaError | undefined> => {
     await check();
-    const results = await deleteRecords(
-      client,
-      filled.map((found) => ({ ...found, beforeOffset: found.offset })),
-    );
-    const errors = [...results.values()].filter((result) => result instanceof KafkaError);
-    for (const error of errors) if (!hasName(error, 'POLICY_VIOLATION')) throw error;
-    filled = filled.filter(
-      ({ topic, partition }) => results.get(partitionName(topic, partition)) instanceof KafkaError,
-    );
-    return errors[0];
+    const logs = filled.map((found) => ({ ...found, endOffset: found.offset }));
+    const endings = await emptyLogs({ client }, logs);
+    const reports = logs.map((log) => {
+      const ending = endings.get(nameOfPartition(log)) ?? { outcome: 'done' };
+      return reportOf({ client }, 'topic', log.topic, 'emptied', ending);
+    });
+    throwUnlessDone(reports, (failure) => hasName(failure, 'POLICY_VIOLATION'));
+    filled = filled.filter((_, i) => reports[i]?.outcome !== 'done');
+    return reports.find(({ failure }) => failure !== undefined)?.failure;
   };
   if ((await remove()) === undefined) return;
   // Kafka does not delete records of topics that are only compacted, so `delete` is added to their policy for a moment.
@@ -142,14 +163,19 @@ async function tryRemoval(client: KafkaClient, topicsOf: TopicsOf): Promise<void
   const changed = new Map(filled.flatMap(({ topic, topicId }) => (policies.has(topic) ? [[topic, topicId]] : [])));
   const ops = [{ name: POLICY, op: AlterConfigOpType.SET, value: 'compact,delete' }];
   try {
-    const resources = Array.from(changed.keys(), (name) => ({ type: ConfigResourceType.TOPIC, name }));
-    const alterations = resources.map((resource) => ({ resource, ops }));
-    for (const error of await incrementalAlterConfigs(client, alterations)) if (error) throw error;
-    const deadlineMs = client.environment.clock.monotonicMs() + client.config.defaultApiTimeoutMs / 10;
-    for (let refusal = await remove(); refusal !== undefined; refusal = await remove()) {
-      if (client.environment.clock.monotonicMs() > deadlineMs) throw refusal;
-      await client.sleep(POLL_MS);
-    }
+    await alterEverywhere(client, new Map(Array.from(changed.keys(), (topic) => [topic, ops])));
+    // A broker tells a new config a moment before its logs have it.
+    let refusal: KafkaError | undefined;
+    const polling = {
+      clock: client.environment.clock,
+      timeoutMs: client.config.defaultApiTimeoutMs / 10,
+      pauseMs: POLL_MS,
+    };
+    await pollUntil(polling, async () => {
+      refusal = await remove();
+      return refusal === undefined;
+    });
+    if (refusal !== undefined) throw refusal;
   } finally {
     await restorePolicies(client, topicsOf, changed, policies);
   }
@@ -176,21 +202,12 @@ async function restorePolicies(
   changed: TopicIds,
   policies: ReadonlyMap<string, AlterConfigOp>,
 ): Promise<void> {
-  const { clock } = client.environment;
-  const deadlineMs = clock.monotonicMs() + client.config.defaultApiTimeoutMs;
-  while (changed.size > 0) {
-    try {
-      const present = await topicsOf(client);
-      const remaining = [...policies].filter(
-        ([topic]) => changed.has(topic) && present.get(topic) === changed.get(topic),
-      );
-      return await alterEverywhere(
-        client,
-        remaining.map(([topic, op]) => ({ topic, ops: [op] })),
-      );
-    } catch (error) {
-      if (!isRetriable(error) || clock.monotonicMs() > deadlineMs) throw error;
-      await client.sleep(RETRY_MS);
-    }
-  }
+  if (changed.size === 0) return;
+  await retried(client, async () => {
+    const present = await topicsOf(client);
+    const remaining = [...policies].filter(
+      ([topic]) => changed.has(topic) && present.get(topic) === changed.get(topic),
+    );
+    await alterEverywhere(client, new Map(remaining.map(([topic, op]) => [topic, [op]])));
+  });
 }

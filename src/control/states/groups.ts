@@ -1,17 +1,16 @@
 /** Returns the groups without members to a state: which ones exist, and their offsets. */
+
 import { OFFSETS_TOPIC } from '../../base/internal-topics.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { safeLine } from '../../base/text/escape.ts';
 import type { GroupOffset, GroupView } from '../../broker/operations.ts';
-import { alterConsumerGroupOffsets, deleteConsumerGroupOffsets } from '../../client/admin/groups/group-offsets.ts';
-import {
-  alterShareGroupOffsets,
-  deleteShareGroupOffsets,
-  listShareGroupOffsets,
-} from '../../client/admin/groups/share-groups.ts';
+import { deleteConsumerGroupOffsets } from '../../client/admin/groups/group-offsets.ts';
+import { deleteShareGroupOffsets, listShareGroupOffsets } from '../../client/admin/groups/share-groups.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import { allSucceeded } from '../../client/results.ts';
-import { deleteEmptyGroups } from '../clear.ts';
+import { throwUnlessDone } from '../../operations/outcome.ts';
+import { setOffsets } from '../../operations/reset-group.ts';
+import { deleteEmptyGroups } from '../changes.ts';
 import { answerOf } from '../force/brokers.ts';
 import { changes, keyed, type RememberedGroup, type State } from './state.ts';
 import type { Visit } from './visit.ts';
@@ -77,11 +76,9 @@ type Offsets = readonly Pick<GroupOffset, 'topic' | 'partition' | 'offset'>[];
 
 async function writeOffsets(client: KafkaClient, groupId: string, set: Offsets, removed: Offsets): Promise<void> {
   const passing = set.length + removed.length === 0 ? [PASSING] : [];
-  for (const [write, offsets] of [
-    [alterConsumerGroupOffsets, [...set, ...passing]],
-    [deleteConsumerGroupOffsets, [...removed, ...passing]],
-  ] as const)
-    if (offsets.length > 0) allSucceeded(await write(client, groupId, offsets));
+  throwUnlessDone([await setOffsets({ client }, groupId, 'classic', [...set, ...passing])]);
+  const deleted = [...removed, ...passing];
+  if (deleted.length > 0) allSucceeded(await deleteConsumerGroupOffsets(client, groupId, deleted));
 }
 
 /** A share group forgets only whole topics. */
@@ -92,8 +89,8 @@ async function writeShareOffsets(
   removed: Offsets,
 ): Promise<void> {
   const isMissing = wanted.length + removed.length === 0;
-  if (isMissing) allSucceeded(await alterShareGroupOffsets(client, groupId, [PASSING]));
+  if (isMissing) throwUnlessDone([await setOffsets({ client }, groupId, 'share', [PASSING])]);
   const topics = [...new Set((isMissing ? [PASSING] : removed).map(({ topic }) => topic))];
   if (topics.length > 0) allSucceeded(await deleteShareGroupOffsets(client, groupId, topics));
-  if (wanted.length > 0) allSucceeded(await alterShareGroupOffsets(client, groupId, wanted));
+  throwUnlessDone([await setOffsets({ client }, groupId, 'share', wanted)]);
 }

@@ -1,4 +1,5 @@
 /** Returns the topics to a state: which ones exist, their partitions, their replicas, their leaders and their data dirs. */
+
 import { INTERNAL_TOPICS, isNamedLikeStreamsTopic, SCHEMAS_TOPIC } from '../../base/internal-topics.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { safeLine } from '../../base/text/escape.ts';
@@ -6,9 +7,11 @@ import type { GroupView, TopicLayout } from '../../broker/operations.ts';
 import { alterReplicaLogDirs } from '../../client/admin/cluster/log-dirs.ts';
 import { ConfigResourceType } from '../../client/admin/configs.ts';
 import { alterPartitionReassignments, ElectionType, electLeaders } from '../../client/admin/topics/partitions.ts';
-import { createPartitions, createTopics, deleteTopics } from '../../client/admin/topics/topic-changes.ts';
 import { allSucceeded } from '../../client/results.ts';
 import type { TopicPartition } from '../../client/types.ts';
+import { isExisting, planCreation } from '../../operations/create-topics.ts';
+import { throwUnlessDone } from '../../operations/outcome.ts';
+import { deleteByIds, growEverywhere } from '../changes.ts';
 import { outOfSync } from './nodes.ts';
 import { settingsOf } from './settings.ts';
 import { changes, isSame, type Placement, type State } from './state.ts';
@@ -68,9 +71,7 @@ async function restorePartitionCounts(visit: Visit, state: State, added: readonl
       );
   }
   const client = await visit.client();
-  const topicIds = new Map(deleted.map(({ name, id }) => [name, id]));
-  const errors: unknown[] = [];
-  if (deleted.length > 0) errors.push(...(await deleteTopics(client, [...topicIds.keys()], { topicIds })).values());
+  await deleteByIds(client, new Map(deleted.map(({ name, id }) => [name, id])));
   const configs = [...state.configs.values()].filter(({ type }) => type === ConfigResourceType.TOPIC);
   const topics = created.map(([name, partitions]) => ({
     name,
@@ -81,12 +82,8 @@ async function restorePartitionCounts(visit: Visit, state: State, added: readonl
   for (const { replicaAssignments } of topics)
     for (const [partition, replicas] of replicaAssignments)
       replicaAssignments.set(partition, sized(replicas, replicaAssignments.get(0) ?? []));
-  if (topics.length > 0) errors.push(...(await createTopics(client, topics)).values());
-  const counts = new Map(grown.map(([name, { length }]) => [name, { totalCount: length }]));
-  if (counts.size > 0) errors.push(...(await createPartitions(client, counts)).values());
-  for (const error of errors)
-    if (error instanceof KafkaError && !['UNKNOWN_TOPIC_ID', 'TOPIC_ALREADY_EXISTS'].includes(error.errorName))
-      throw error;
+  throwUnlessDone(await (await planCreation({ client }, topics, { isEachAlone: true })).apply(), isExisting);
+  await growEverywhere(client, new Map(grown.map(([name, { length }]) => [name, length])));
   await visit.look();
   return true;
 }

@@ -2,9 +2,9 @@
  * The groups and transactions of a run in the Kafka of OTTLA_USE. They have no id that proves who has made them, and ACLs hide
  * the topics that a user may not describe. So a group or transaction that seems to use only the run's topics may use others, too.
  */
+
 import { KafkaError } from '../../base/kafka-error.ts';
 import { safeLine } from '../../base/text/escape.ts';
-import { deleteGroups } from '../../client/admin/groups/group-changes.ts';
 import { deleteConsumerGroupOffsets, listConsumerGroupOffsets } from '../../client/admin/groups/group-offsets.ts';
 import { listGroups } from '../../client/admin/groups/list-groups.ts';
 import { describeAcls } from '../../client/admin/security/acls.ts';
@@ -14,6 +14,7 @@ import type { KafkaClient } from '../../client/index.ts';
 import { ifAnswered, succeeded } from '../../client/results.ts';
 import type { TopicPartition } from '../../client/types.ts';
 import { transactionalIds } from '../../inspect/transactions.ts';
+import { deleteEmptyGroups } from '../changes.ts';
 import type { RealKafka, Target } from '../target.ts';
 import { ownTopics } from './ownership.ts';
 import { note, RunNotes } from './run-notes.ts';
@@ -83,7 +84,7 @@ export async function clearOwnGroups(client: KafkaClient, target: Target, use: R
   const empty = [...(await commitsOf(client, [...new Set(made)]))].flatMap(([id, { length }]) =>
     length > 0 ? [] : id,
   );
-  if (empty.length > 0) await deleteGroups(client, empty);
+  await ifAnswered(deleteEmptyGroups(client, empty));
 }
 
 /** Aborts the open transactions that have written only to the run's topics, if that is certain. It warns of the others there. */

@@ -2,17 +2,19 @@
  * The topics that a run owns in the Kafka of OTTLA_USE. A name proves nothing, because anybody can delete a topic and create another
  * one. So a topic is the run's own only while it has an id that Kafka gave to the run. With a broker of ottla, the tests own all topics.
  */
+
 import { KafkaError } from '../../base/kafka-error.ts';
 import { ZERO_UUID } from '../../base/uuid.ts';
 import { ConfigResourceType, describeConfigs } from '../../client/admin/configs.ts';
 import { waitUntilTopicsKnown } from '../../client/admin/topics/known-topics.ts';
 import { listTopics } from '../../client/admin/topics/list-topics.ts';
-import { type CreatedTopic, createTopics, type NewTopic } from '../../client/admin/topics/topic-changes.ts';
+import type { NewTopic } from '../../client/admin/topics/topic-changes.ts';
 import type { KafkaClient } from '../../client/index.ts';
-import { ifAnswered, succeeded } from '../../client/results.ts';
-import type { Results } from '../../client/types.ts';
+import { ifAnswered } from '../../client/results.ts';
+import { type CreationReport, isExisting, planCreation } from '../../operations/create-topics.ts';
+import { throwUnlessDone } from '../../operations/outcome.ts';
+import { deleteByIds, deleteEverywhere, type TopicIds, topicIdsOf } from '../changes.ts';
 import type { RealKafka, Target } from '../target.ts';
-import { deleteByIds, deleteEverywhere, type TopicIds, topicIdsOf } from '../topic-changes.ts';
 import { MARK, note, otherRuns, RunNotes, removeRunFolder } from './run-notes.ts';
 
 /** Both configs are "never" by default, and a mark means the same: it is more than 200,000 years. */
@@ -53,19 +55,22 @@ export async function checkOwnTopics(
   throw new KafkaError('TOPIC_ALREADY_EXISTS', `${problem}, so it is left alone`);
 }
 
-/** Creates topics for the tests; each has its own result. */
+/** Creates topics for the tests, and waits until every broker knows the new ones. Each has its own report. */
 export async function createOwnTopics(
   client: KafkaClient,
   target: Target,
   topics: readonly NewTopic[],
-): Promise<Results<string, CreatedTopic>> {
+): Promise<CreationReport[]> {
   const { use } = target;
-  if (use === undefined) return createTopics(client, topics);
-  const names = topics.map(({ name }) => name);
   const marked = topics.map((topic) => ({ ...topic, configs: withRunMark(target, topic.configs ?? new Map()) }));
+  const plan = await planCreation({ client }, marked, { isEachAlone: true });
+  if (use === undefined) return plan.apply();
+  const names = topics.map(({ name }) => name);
   note(use.folder, 'creating', names);
-  const results = await createTopics(client, marked);
-  const ids = Array.from(succeeded(results).values(), ({ topicId }) => topicId);
+  const reports = await plan.apply();
+  const namesOf = (isChosen: (report: CreationReport) => boolean): string[] =>
+    reports.filter(isChosen).map(({ name }) => name);
+  const ids = reports.flatMap(({ created }) => created?.topicId ?? []);
   if (ids.includes(ZERO_UUID)) {
     const problem = `the Kafka of OTTLA_USE (${use.address}) gives topics no ids, so a run cannot tell which are its own`;
     throw new KafkaError(
@@ -74,23 +79,22 @@ export async function createOwnTopics(
     );
   }
   note(use.folder, 'topic-id', ids);
-  note(use.folder, 'created', [...succeeded(results).keys()]);
-  const namesWith = (errorName: string): string[] =>
-    [...results].flatMap(([name, result]) =>
-      result instanceof KafkaError && result.errorName === errorName ? name : [],
-    );
-  // A request that was sent twice is refused because of its own topic. The mark tells, as soon as the brokers know that topic.
-  for (const name of namesWith('TOPIC_ALREADY_EXISTS')) {
+  note(
+    use.folder,
+    'created',
+    namesOf(({ created }) => created !== undefined),
+  );
+  // The topic may be the run's own, from another call. The mark tells, as soon as the brokers know that topic.
+  for (const name of namesOf(({ failure }) => isExisting(failure))) {
     await ifAnswered(waitUntilTopicsKnown(client, [name], { timeoutMs: KNOWN_TIMEOUT_MS }));
     await ifAnswered(claimTopics(client, target, [name]));
   }
-  const unanswered = namesWith('REQUEST_TIMED_OUT');
   note(
     use.folder,
     'answered',
-    names.filter((name) => !unanswered.includes(name)),
+    namesOf(({ outcome, failure }) => outcome !== 'unknown' || isExisting(failure)),
   );
-  return results;
+  return reports;
 }
 
 /** Deletes those of some topics that belong to the tests, and waits until no broker knows them. */
@@ -166,9 +170,7 @@ function refusal({ address }: RealKafka, name: string, isInUse: boolean, isMarke
 export async function ensureOwnTopic(client: KafkaClient, target: Target, name: string): Promise<void> {
   if ((await ownTopics(client, target))?.has(name) !== false) return;
   await claimTopics(client, target, [name]);
-  const result = (await createOwnTopics(client, target, [{ name }])).get(name);
-  if (result instanceof KafkaError && result.errorName !== 'TOPIC_ALREADY_EXISTS') throw result;
-  await waitUntilTopicsKnown(client, [name]);
+  throwUnlessDone(await createOwnTopics(client, target, [{ name }]), isExisting);
   // Somebody else may have been faster.
   await claimTopics(client, target, [name]);
 }

@@ -1,6 +1,6 @@
 import type { Clock } from '../../base/clock.ts';
-import { Slices } from '../../base/waiting/slices.ts';
 import { nodeFileSystem } from '../../base/system/files/file-system.ts';
+import { Slices } from '../../base/waiting/slices.ts';
 import type { QuorumStatus } from '../../broker/broker-view.ts';
 import { HttpError } from '../../http/answer.ts';
 import type { MetadataImage } from '../../metadata/metadata-image.ts';

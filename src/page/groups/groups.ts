@@ -1,6 +1,9 @@
 import { partitionName } from '../../client/index.ts';
 import type { EventStream, RouteRequest } from '../../http/answer.ts';
+import { planGroupDeletion } from '../../operations/delete-groups.ts';
+import { applyReset } from '../../operations/reset-group.ts';
 import type { GroupsEvent, OffsetChange, TimelineEvent } from '../api.ts';
+import { answerOfChange, onlyReport } from '../changes.ts';
 import type { PageContext, PagePart } from '../context.ts';
 import { type LiveLoop, liveEvent } from '../live-loop.ts';
 import { Rates } from '../rates.ts';
@@ -11,7 +14,7 @@ import { logsOf, readTopicStates } from '../topics/topic-state.ts';
 import { verdictsOf } from '../verdicts.ts';
 import { groupDoctor, readGroup } from './group-detail.ts';
 import { readGroups, summaryOf, topicsOf } from './group-summary.ts';
-import { applyReset, deleteGroup, parseReset, planReset, withRecords } from './offset-reset.ts';
+import { changesOf, planOfBody, withRecords } from './offset-reset.ts';
 
 /** Consumers commit every few seconds, so the speed of a group is an average of this time. */
 const AVERAGE_MS = 10_000;
@@ -37,29 +40,30 @@ export const groups: PagePart = (context) => {
     {
       method: 'POST',
       path: '/_/groups/:group/offsets/preview',
-      handle: async (request) => {
-        const reset = parseReset(await request.json());
-        const changes = await planReset(await context.admin(), logs, idOf(request), reset);
-        return { json: await withCounts(context, await withRecords(logs, decoding, changes)) };
-      },
+      handle: (request) =>
+        answerOfChange(context, context.admin(), async (site) => {
+          const changes = changesOf(await planOfBody(site, idOf(request), await request.json()));
+          await logs.refresh();
+          return withCounts(context, await withRecords(logs, decoding, changes));
+        }),
     },
     {
       method: 'POST',
       path: '/_/groups/:group/offsets',
-      handle: async (request) => {
-        const client = await context.admin();
-        const changes = await planReset(client, logs, idOf(request), parseReset(await request.json()));
-        await applyReset(client, idOf(request), changes);
-        return { json: changes };
-      },
+      handle: (request) =>
+        answerOfChange(context, context.admin(), async (site) => {
+          const plan = await planOfBody(site, idOf(request), await request.json());
+          const { outcome } = onlyReport([await applyReset(site, plan)]);
+          return changesOf(plan).map((change) => ({ ...change, outcome }));
+        }),
     },
     {
       method: 'DELETE',
       path: '/_/groups/:group',
-      handle: async (request) => {
-        await deleteGroup(await context.admin(), idOf(request));
-        return { json: {} };
-      },
+      handle: (request) =>
+        answerOfChange(context, context.admin(), async (site) =>
+          onlyReport(await (await planGroupDeletion(site, [idOf(request)])).apply()),
+        ),
     },
   ];
 };

@@ -1,23 +1,18 @@
 import type { JsonObject } from '../../base/json-object.ts';
-import { KafkaError } from '../../base/kafka-error.ts';
-import { plural } from '../../base/text/counts.ts';
-import { describeConsumerGroups, type GroupDescription } from '../../client/admin/groups/describe-groups.ts';
-import { deleteGroups } from '../../client/admin/groups/group-changes.ts';
-import { alterConsumerGroupOffsets, listConsumerGroupOffsets } from '../../client/admin/groups/group-offsets.ts';
-import { type KafkaClient, partitionName } from '../../client/index.ts';
-import { allSucceeded } from '../../client/results.ts';
-import { comparePartitions } from '../../client/types.ts';
 import { HttpError } from '../../http/answer.ts';
+import { nameOfPartition } from '../../operations/facts.ts';
+import type { Site } from '../../operations/outcome.ts';
+import { planReset, type ResetPlace, type ResetPlan, readGroup } from '../../operations/reset-plan.ts';
 import type { OffsetChange, OffsetReset } from '../api.ts';
 import { firstRecordFrom } from '../records/detail.ts';
-import type { ClusterLogs, ReadableLog } from '../records/logs.ts';
+import type { ClusterLogs } from '../records/logs.ts';
 import type { Decoding } from '../records/schema-decoding.ts';
 
 /** The preview reads one record in each partition. */
 const MAX_PREVIEWS = 100;
 
 /** Reads the body of a request. Throws {@link HttpError} with a text that names what is wrong. */
-export function parseReset({ topic = null, partition = null, to }: JsonObject): OffsetReset {
+function parseReset({ topic = null, partition = null, to }: JsonObject): OffsetReset {
   if (topic !== null && typeof topic !== 'string') throw wrong('topic', 'a name or null', topic);
   if (partition !== null && !isNumber(partition)) throw wrong('partition', 'a number or null', partition);
   const { kind, ...rest } = (typeof to === 'object' && to !== null ? to : {}) as JsonObject;
@@ -49,52 +44,49 @@ function wrong(name: string, expected: string, received: unknown): HttpError {
   return new HttpError(400, `${name} must be ${expected}, received ${JSON.stringify(received)?.slice(0, 100)}`);
 }
 
-/**
- * Finds the new offset of each partition. Offsets outside a partition move to its nearest end. Throws {@link HttpError} when
- * members are active: they would overwrite the offsets.
- */
-export async function planReset(
-  client: KafkaClient,
-  logs: ClusterLogs,
-  groupId: string,
-  { topic, partition, to }: OffsetReset,
-): Promise<OffsetChange[]> {
-  await refuseWhileActive(client, groupId, 'its offsets can be changed');
-  const committed = allSucceeded(await listConsumerGroupOffsets(client, new Map([[groupId, undefined]]))).get(groupId);
-  const topics = new Set(topic === null ? [...(committed ?? new Map()).values()].map((entry) => entry.topic) : [topic]);
-  const chosen = (await logs.refresh()).filter(
-    (log) => topics.has(log.topic) && (partition === null || log.partition === partition),
-  );
-  if (chosen.length === 0) {
-    const what =
-      topic === null
-        ? `group ${groupId} has committed nothing yet; name the topic that it reads`
-        : `there is no ${partition === null ? 'topic' : `partition ${partition} of a topic`} ${topic}`;
-    throw new HttpError(404, what);
-  }
-  const changes: OffsetChange[] = [];
-  for (const log of chosen) {
-    const from = committed?.get(partitionName(log.topic, log.partition))?.committed?.offset ?? null;
-    const wanted = await targetOf(log, from, to);
-    const offset = Math.min(Math.max(wanted, log.startOffset), log.endOffset);
-    changes.push({ topic: log.topic, partition: log.partition, from, to: offset, nextRecord: null });
-  }
-  return changes.sort(comparePartitions);
+function placeOf(to: OffsetReset['to']): ResetPlace {
+  if (to.kind === 'offset') return { kind: 'to-offset', offset: to.offset };
+  if (to.kind === 'time') return { kind: 'to-time', timeMs: to.timestampMs };
+  return to.kind === 'shift' ? { kind: 'shift-by', count: to.by } : { kind: `to-${to.kind}` };
 }
 
-async function targetOf(log: ReadableLog, from: number | null, to: OffsetReset['to']): Promise<number> {
-  switch (to.kind) {
-    case 'earliest':
-      return log.startOffset;
-    case 'latest':
-      return log.endOffset;
-    case 'offset':
-      return to.offset;
-    case 'time':
-      return (await log.offsetAt(to.timestampMs)) ?? log.endOffset;
-    case 'shift':
-      return (from ?? log.endOffset) + to.by;
-  }
+/** Plans the reset that a body asks for. Throws when it cannot be applied now. */
+export async function planOfBody(site: Site, groupId: string, body: JsonObject): Promise<ResetPlan> {
+  const { topic, partition, to } = parseReset(body);
+  const previewed = parsePreviewed(body);
+  const plan = await planReset(site, await readGroup(site, groupId, true), {
+    place: placeOf(to),
+    topics: topic === null ? undefined : [{ name: topic }],
+    partitions: partition === null ? undefined : [partition],
+  });
+  if (plan.refusal !== undefined) throw plan.refusal;
+  if (previewed === undefined) return plan;
+  const moves = plan.moves.flatMap((move) => {
+    const newOffset = previewed.get(nameOfPartition(move));
+    return newOffset === undefined ? [] : { ...move, newOffset };
+  });
+  return { ...plan, moves };
+}
+
+function parsePreviewed({ previewed }: JsonObject): Map<string, number> | undefined {
+  if (previewed === undefined) return undefined;
+  const entryOf = (entry: unknown): [string, number] => {
+    const { topic, partition, to } = (typeof entry === 'object' && entry !== null ? entry : {}) as JsonObject;
+    if (typeof topic === 'string' && isNumber(partition) && isNumber(to) && to >= 0)
+      return [nameOfPartition({ topic, partition }), to];
+    throw wrong('previewed', 'a list of topic, partition and to', previewed);
+  };
+  return new Map((Array.isArray(previewed) ? previewed : [previewed]).map(entryOf));
+}
+
+export function changesOf({ moves }: ResetPlan): OffsetChange[] {
+  return moves.map(({ topic, partition, oldOffset: from, newOffset: to }) => ({
+    topic,
+    partition,
+    from,
+    to,
+    nextRecord: null,
+  }));
 }
 
 /** Adds the record that the group will read next in each partition. */
@@ -111,37 +103,4 @@ export async function withRecords(
     shown.push({ ...change, nextRecord: record?.summary() ?? null });
   }
   return shown;
-}
-
-/** Commits the new offsets. Throws KafkaError when the coordinator refuses one of them. */
-export async function applyReset(
-  client: KafkaClient,
-  groupId: string,
-  changes: readonly OffsetChange[],
-): Promise<void> {
-  const offsets = changes.map(({ topic, partition, to }) => ({ topic, partition, offset: to }));
-  const results = await alterConsumerGroupOffsets(client, groupId, offsets).catch(async (error: unknown) => {
-    // A member has joined in the meantime.
-    await refuseWhileActive(client, groupId, 'its offsets can be changed');
-    throw error;
-  });
-  allSucceeded(results);
-}
-
-export async function deleteGroup(client: KafkaClient, groupId: string): Promise<void> {
-  await refuseWhileActive(client, groupId, 'it can be deleted');
-  allSucceeded(await deleteGroups(client, [groupId]));
-}
-
-async function refuseWhileActive(client: KafkaClient, groupId: string, then: string): Promise<void> {
-  const description = (await describeConsumerGroups(client, [groupId])).get(groupId);
-  if (description === undefined || description instanceof KafkaError || description.members.length === 0) return;
-  const who = plural(description.members.length, 'it', 'them');
-  throw new HttpError(409, `Group ${groupId} has ${membersText(description)}. Stop ${who} first, then ${then}.`);
-}
-
-function membersText({ members }: GroupDescription): string {
-  const names = [...new Set(members.map(({ clientId }) => clientId))];
-  const more = names.length > 3 ? ' and others' : '';
-  return `${members.length} active ${plural(members.length, 'member')} (${names.slice(0, 3).join(', ')}${more})`;
 }

@@ -1,72 +1,28 @@
-import { KafkaError } from '../../base/kafka-error.ts';
-import { AlterConfigOpType, ConfigResourceType, incrementalAlterConfigs } from '../../client/admin/configs.ts';
-import { describeTopics } from '../../client/admin/topics/describe-topics.ts';
-import { deleteRecords } from '../../client/admin/topics/offsets.ts';
-import { createPartitions, createTopics, deleteTopics } from '../../client/admin/topics/topic-changes.ts';
-import type { KafkaClient } from '../../client/index.ts';
+/** Turns the bodies that a browser sends into changes of a topic. */
 import { HttpError } from '../../http/answer.ts';
+import { planAlteration } from '../../operations/alter-topics.ts';
+import { planCreation } from '../../operations/create-topics.ts';
+import type { Plan, PlanItem, Site } from '../../operations/outcome.ts';
 
 type Body = Readonly<Record<string, unknown>>;
 
-/** Creates a topic from a {@link NewTopic} that a browser sent. */
-export async function createTopic(client: KafkaClient, body: Body): Promise<void> {
+/** Plans a topic from a {@link NewTopic}. */
+export function planNewTopic(site: Site, body: Body): Promise<Plan<PlanItem>> {
   const { name } = body;
   if (typeof name !== 'string' || name === '') throw new HttpError(400, 'a topic needs a name');
-  const configs = new Map<string, string>();
-  for (const [config, value] of changedConfigs(body['configs'] ?? {})) if (value !== null) configs.set(config, value);
-  const topic = {
-    name,
-    numPartitions: countOf(body, 'partitionCount'),
-    replicationFactor: countOf(body, 'replicationFactor'),
-    configs,
-  };
-  throwFirst(name, (await createTopics(client, [topic])).values());
+  const { configs } = configChange(body['configs'] ?? {});
+  const [numPartitions, replicationFactor] = [countOf(body, 'partitionCount'), countOf(body, 'replicationFactor')];
+  return planCreation(site, [{ name, numPartitions, replicationFactor, configs }]);
 }
 
-/** Changes configs of a topic; null resets one to its default. */
-export async function changeConfigs(client: KafkaClient, name: string, body: Body): Promise<void> {
-  const ops = changedConfigs(body).map(([config, value]) => ({
-    name: config,
-    op: value === null ? AlterConfigOpType.DELETE : AlterConfigOpType.SET,
-    value,
-  }));
-  throwFirst(
-    name,
-    await incrementalAlterConfigs(client, [{ resource: { type: ConfigResourceType.TOPIC, name }, ops }]),
-  );
+export function planConfigs(site: Site, name: string, body: Body): Promise<Plan<PlanItem>> {
+  return planAlteration(site, [name], configChange(body));
 }
 
-export async function addPartitions(client: KafkaClient, name: string, body: Body): Promise<void> {
-  const totalCount = countOf(body, 'count');
-  if (totalCount === undefined) throw new HttpError(400, 'count must be the new number of partitions');
-  throwFirst(name, (await createPartitions(client, new Map([[name, { totalCount }]]))).values());
-}
-
-/** Deletes all records of a topic. */
-export async function emptyTopic(client: KafkaClient, name: string): Promise<void> {
-  const topic = (await describeTopics(client, [name])).get(name);
-  if (topic === undefined || topic instanceof KafkaError)
-    throw topic ?? new HttpError(404, `there is no topic ${name}`);
-  const ends = topic.partitions.map(({ partition }) => ({ topic: name, partition, beforeOffset: -1 }));
-  for (const result of (await deleteRecords(client, ends)).values()) {
-    if (result instanceof KafkaError && result.errorName === 'POLICY_VIOLATION') {
-      const ways = 'Delete the topic and create it again, or write a record without a value for each key.';
-      throw new HttpError(422, `${name} is compacted, and Kafka does not empty compacted topics. ${ways}`);
-    }
-    if (result instanceof KafkaError) throw result;
-  }
-}
-
-export async function deleteTopic(client: KafkaClient, name: string): Promise<void> {
-  throwFirst(name, (await deleteTopics(client, [name])).values());
-}
-
-function throwFirst(name: string, results: Iterable<unknown>): void {
-  for (const result of results) {
-    if (!(result instanceof KafkaError)) continue;
-    if (result.errorName === 'UNKNOWN_TOPIC_OR_PARTITION') throw new HttpError(404, `there is no topic ${name}`);
-    throw result;
-  }
+export function planPartitions(site: Site, name: string, body: Body): Promise<Plan<PlanItem>> {
+  const partitions = countOf(body, 'count');
+  if (partitions === undefined) throw new HttpError(400, 'count must be the new number of partitions');
+  return planAlteration(site, [name], { partitions });
 }
 
 /** A count in a body; undefined when it is null or missing. */
@@ -77,11 +33,15 @@ function countOf(body: Body, field: string): number | undefined {
   throw new HttpError(400, `${field} must be a whole number from 1 on, received ${JSON.stringify(value)}`);
 }
 
-function changedConfigs(value: unknown): [name: string, value: string | null][] {
+/** Null resets a config to its default. */
+function configChange(value: unknown): { configs: Map<string, string>; resetConfigs: string[] } {
   if (typeof value !== 'object' || value === null)
     throw new HttpError(400, 'configs must be an object of names and values');
-  return Object.entries(value).map(([name, text]: [string, unknown]) => {
-    if (text === null || typeof text === 'string') return [name, text];
-    throw new HttpError(400, `the value of ${name} must be a text or null, received ${JSON.stringify(text)}`);
-  });
+  const [configs, resetConfigs] = [new Map<string, string>(), [] as string[]];
+  for (const [name, text] of Object.entries(value as Body)) {
+    if (text === null) resetConfigs.push(name);
+    else if (typeof text === 'string') configs.set(name, text);
+    else throw new HttpError(400, `the value of ${name} must be a text or null, received ${JSON.stringify(text)}`);
+  }
+  return { configs, resetConfigs };
 }

@@ -1,7 +1,11 @@
 import { listTopics } from '../../client/admin/topics/list-topics.ts';
-import type { Answer, Route, RouteRequest } from '../../http/answer.ts';
+import type { Route, RouteRequest } from '../../http/answer.ts';
+import { planTopicDeletion } from '../../operations/delete-topics.ts';
+import { planEmptying } from '../../operations/empty-topics.ts';
+import type { Plan, PlanItem, Site } from '../../operations/outcome.ts';
+import { answerOfChange, onlyReport } from '../changes.ts';
 import type { PagePart } from '../context.ts';
-import { addPartitions, changeConfigs, createTopic, deleteTopic, emptyTopic } from './changes.ts';
+import { planConfigs, planNewTopic, planPartitions } from './changes.ts';
 import { readPositions } from './positions.ts';
 import { TopicReaders } from './readers.ts';
 import { followTopic } from './topic-detail.ts';
@@ -16,14 +20,14 @@ export const topics: PagePart = (context) => {
   const change = (
     method: Route['method'],
     path: string,
-    run: (client: Awaited<ReturnType<typeof context.admin>>, request: RouteRequest) => Promise<void>,
+    plan: (site: Site, request: RouteRequest) => Promise<Plan<PlanItem>>,
   ): Route => ({
     method,
     path,
-    handle: async (request): Promise<Answer> => {
-      await run(await context.controller(), request);
-      return { json: {} };
-    },
+    handle: (request) =>
+      answerOfChange(context, context.controller(), async (site) =>
+        onlyReport(await (await plan(site, request)).apply()),
+      ),
   });
   return [
     {
@@ -48,14 +52,14 @@ export const topics: PagePart = (context) => {
         return { json: await readPositions(context, nameOf(request), groupIds) };
       },
     },
-    change('POST', '/_/topics', async (client, request) => createTopic(client, await request.json())),
-    change('PUT', '/_/topics/:topic/configs', async (client, request) =>
-      changeConfigs(client, nameOf(request), await request.json()),
+    change('POST', '/_/topics', async (site, request) => planNewTopic(site, await request.json())),
+    change('PUT', '/_/topics/:topic/configs', async (site, request) =>
+      planConfigs(site, nameOf(request), await request.json()),
     ),
-    change('POST', '/_/topics/:topic/partitions', async (client, request) =>
-      addPartitions(client, nameOf(request), await request.json()),
+    change('POST', '/_/topics/:topic/partitions', async (site, request) =>
+      planPartitions(site, nameOf(request), await request.json()),
     ),
-    change('POST', '/_/topics/:topic/empty', (client, request) => emptyTopic(client, nameOf(request))),
-    change('DELETE', '/_/topics/:topic', (client, request) => deleteTopic(client, nameOf(request))),
+    change('POST', '/_/topics/:topic/empty', (site, request) => planEmptying(site, [nameOf(request)])),
+    change('DELETE', '/_/topics/:topic', (site, request) => planTopicDeletion(site, [nameOf(request)])),
   ];
 };

@@ -55,6 +55,7 @@ export async function runForJson(io: ToolIo, run: (io: ToolIo) => Promise<number
   const stdoutTexts: string[] = [];
   const stderrTexts: string[] = [];
   let hasLongDocument = false;
+  let failureFields = {};
   const exitCode = await run({
     get stdin() {
       return io.stdin;
@@ -74,6 +75,9 @@ export async function runForJson(io: ToolIo, run: (io: ToolIo) => Promise<number
     onInterrupt: (hook, waitsFor) => io.onInterrupt(hook, waitsFor),
     endWatch: io.endWatch,
     document: (value) => documents.push(value),
+    setFailureFields(fields) {
+      failureFields = fields;
+    },
     longDocument() {
       hasLongDocument = true;
       return io.stdout;
@@ -83,7 +87,7 @@ export async function runForJson(io: ToolIo, run: (io: ToolIo) => Promise<number
   if (documents.length === 0) {
     const reason =
       reasonIn(stdoutTexts) ?? (exitCode === 0 ? undefined : (reasonIn(stderrTexts) ?? `exit code ${exitCode}`));
-    documents.push(reason === undefined ? {} : { error: reason });
+    documents.push(reason === undefined ? {} : { error: reason, ...failureFields });
   }
   for (const document of documents) io.stdout.write(`${JSON.stringify(document, null, 2)}\n`);
   return exitCode;

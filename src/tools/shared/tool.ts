@@ -70,6 +70,8 @@ export interface ToolIo {
   readonly keepCompiledCode?: () => void;
   /** Receives the answer to `--output json` of a tool with {@link Tool.answersInJson}. */
   readonly document?: (value: unknown) => void;
+  /** Sets the fields that stand beside `error` when the tool fails without such an answer. */
+  readonly setFailureFields?: (fields: object) => void;
   /** Returns the output for such an answer that the tool writes itself, because it is too large to hold. */
   readonly longDocument?: () => ToolOutput;
   /**

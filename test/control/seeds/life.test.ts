@@ -6,8 +6,8 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { AlterConfigOpType } from '../../../src/client/admin/configs.ts';
 import { deleteRecords } from '../../../src/client/admin/topics/offsets.ts';
 import { createPartitions } from '../../../src/client/admin/topics/topic-changes.ts';
+import { alterEverywhere, deleteEverywhere } from '../../../src/control/changes.ts';
 import { findTopics } from '../../../src/control/seeds/writing/topics.ts';
-import { alterEverywhere, deleteEverywhere } from '../../../src/control/topic-changes.ts';
 import { type Broker, KafkaError, type StartBrokerOptions, startBroker } from '../../../src/index.ts';
 import { joinAlone } from '../../support/joined-group.ts';
 import { connectTo } from '../../support/raw-client.ts';
@@ -105,10 +105,13 @@ test('a reseed brings back records, configs, partitions, topics and offsets', as
   await withAdmin(broker, async (client) => {
     await deleteEverywhere(client, ['later', 'empty']);
     await createPartitions(client, new Map([['first', { totalCount: 3 }]]));
-    await alterEverywhere(client, [
-      { topic: 'orders', ops: [{ name: 'max.message.bytes', op: AlterConfigOpType.SET, value: '1' }] },
-      { topic: 'users', ops: [{ name: 'cleanup.policy', op: AlterConfigOpType.DELETE, value: null }] },
-    ]);
+    await alterEverywhere(
+      client,
+      new Map([
+        ['orders', [{ name: 'max.message.bytes', op: AlterConfigOpType.SET, value: '1' }]],
+        ['users', [{ name: 'cleanup.policy', op: AlterConfigOpType.DELETE, value: null }]],
+      ]),
+    );
   });
   const reseededMs = Date.now();
   await broker.clear({ reseed: true });

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { AlterConfigOpType } from '../../../src/client/admin/configs.ts';
 import { Producer } from '../../../src/client/producer/producer.ts';
-import { alterEverywhere } from '../../../src/control/topic-changes.ts';
+import { alterEverywhere } from '../../../src/control/changes.ts';
 import { type Broker, type Seed, startBroker } from '../../../src/index.ts';
 import { tool as produceTool } from '../../../src/tools/ottla/produce/command.ts';
 import { tool as seedTool } from '../../../src/tools/ottla/seed/command.ts';
@@ -217,9 +217,10 @@ describe('a seed that fails', () => {
 
   const lowerLimit = () =>
     withAdmin(broker, (client) =>
-      alterEverywhere(client, [
-        { topic: 'new', ops: [{ name: 'max.message.bytes', op: AlterConfigOpType.SET, value: '1' }] },
-      ]),
+      alterEverywhere(
+        client,
+        new Map([['new', [{ name: 'max.message.bytes', op: AlterConfigOpType.SET, value: '1' }]]]),
+      ),
     );
   const joinGroup = async () => {
     const connection = await connectTo(broker.bootstrapServers);

@@ -47,7 +47,11 @@ export interface GroupDescription {
   readonly members: readonly GroupMember[];
   readonly groupEpoch: number | undefined;
   readonly targetAssignmentEpoch: number | undefined;
+  /** The bits of the operations that the user may do (KIP-430). Only `includeAuthorizedOperations` sets it. */
+  readonly authorizedOperations?: number;
 }
+
+export type DescribeGroupsOptions = CallOptions & { readonly includeAuthorizedOperations?: boolean };
 
 type Descriptions = Results<string, GroupDescription>;
 
@@ -55,8 +59,9 @@ type Descriptions = Results<string, GroupDescription>;
 export function describeConsumerGroups(
   client: KafkaClient,
   groupIds: readonly string[],
-  options: CallOptions = {},
+  options: DescribeGroupsOptions = {},
 ): Promise<Descriptions> {
+  const isAsked = options.includeAuthorizedOperations ?? false;
   const classic = new Set<string>();
   return callCoordinators<GroupDescription>(client, 'GROUP', groupIds, {
     name: 'describeConsumerGroups',
@@ -65,7 +70,8 @@ export function describeConsumerGroups(
     attempt: async (connection, ids, timeoutMs) => {
       const canAsk = connection.versions.supports(consumerGroupDescribeRequest.apiKey);
       const modern = canAsk ? ids.filter((groupId) => !classic.has(groupId)) : [];
-      const results: Descriptions = modern.length > 0 ? await describeModern(connection, modern, timeoutMs) : new Map();
+      const results: Descriptions =
+        modern.length > 0 ? await describeModern(connection, modern, timeoutMs, isAsked) : new Map();
       const isClassic = (groupId: string): boolean => {
         const result = results.get(groupId);
         return !results.has(groupId) || (result instanceof KafkaError && CLASSIC_INSTEAD.has(result.errorName));
@@ -73,7 +79,7 @@ export function describeConsumerGroups(
       const rest = ids.filter(isClassic);
       for (const groupId of rest) classic.add(groupId);
       if (rest.length === 0) return results;
-      for (const [groupId, result] of await describeClassic(connection, rest, timeoutMs)) {
+      for (const [groupId, result] of await describeClassic(connection, rest, timeoutMs, isAsked)) {
         // The first refusal is the clearer one: "not a consumer group" instead of "not a classic group".
         if (!isNotFound(result) || !isNotFound(results.get(groupId))) results.set(groupId, result);
       }
@@ -92,14 +98,29 @@ async function describeClassic(
   connection: Connection,
   groups: readonly string[],
   timeoutMs: number,
+  isAsked: boolean,
 ): Promise<Descriptions> {
-  const response = await connection.send(describeGroupsRequest, describeGroupsResponse, { groups }, { timeoutMs });
+  const body = (version: number) => ({
+    groups,
+    includeAuthorizedOperations: isAsked && version >= FIRST_VERSION_WITH_OPERATIONS,
+  });
+  const response = await connection.send(describeGroupsRequest, describeGroupsResponse, body, { timeoutMs });
   const results: Descriptions = new Map();
   for (const group of response.groups) {
     const error = errorOf(group.errorCode, group.errorMessage);
-    results.set(group.groupId, error ?? classicResult(group, connection.node));
+    results.set(group.groupId, error ?? withOperations(classicResult(group, connection.node), group));
   }
   return results;
+}
+
+const FIRST_VERSION_WITH_OPERATIONS = 3;
+
+/** A negative number means that the broker does not tell. */
+function withOperations(
+  result: Result<GroupDescription>,
+  { authorizedOperations }: { readonly authorizedOperations: number },
+): Result<GroupDescription> {
+  return result instanceof KafkaError || authorizedOperations < 0 ? result : { ...result, authorizedOperations };
 }
 
 // Members can send any bytes as assignments. Those of one group must not hide the others.
@@ -171,17 +192,18 @@ async function describeModern(
   connection: Connection,
   groupIds: readonly string[],
   timeoutMs: number,
+  includeAuthorizedOperations: boolean,
 ): Promise<Descriptions> {
   const response = await connection.send(
     consumerGroupDescribeRequest,
     consumerGroupDescribeResponse,
-    { groupIds, includeAuthorizedOperations: false },
+    { groupIds, includeAuthorizedOperations },
     { timeoutMs },
   );
   const results: Descriptions = new Map();
   for (const group of response.groups) {
     const error = errorOf(group.errorCode, group.errorMessage);
-    results.set(group.groupId, error ?? modernDescription('consumer', group, connection.node));
+    results.set(group.groupId, error ?? withOperations(modernDescription('consumer', group, connection.node), group));
   }
   return results;
 }

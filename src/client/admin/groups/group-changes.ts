@@ -3,7 +3,7 @@ import { leaveGroupRequest, leaveGroupResponse } from '../../../protocol/message
 import { deleteGroupsRequest, deleteGroupsResponse } from '../../../protocol/messages/42-delete-groups.ts';
 import type { KafkaClient } from '../../client.ts';
 import { callCoordinators } from '../../lookups.ts';
-import type { CallOptions, Results } from '../../types.ts';
+import type { ChangeOptions, Results } from '../../types.ts';
 import type { GroupMember } from './describe-groups.ts';
 import { groupCall } from './group-call.ts';
 
@@ -11,7 +11,7 @@ import { groupCall } from './group-call.ts';
 export function deleteGroups(
   client: KafkaClient,
   groupIds: readonly string[],
-  options: CallOptions & { readonly callName?: string } = {},
+  options: ChangeOptions & { readonly callName?: string } = {},
 ): Promise<Results<string, undefined>> {
   return callCoordinators(client, 'GROUP', groupIds, {
     name: options.callName ?? 'deleteConsumerGroups',
@@ -19,6 +19,7 @@ export function deleteGroups(
     timeoutMs: options.timeoutMs,
     attempt: async (connection, groupsNames, timeoutMs) => {
       const body = { groupsNames };
+      options.onSend?.(groupsNames);
       const response = await connection.send(deleteGroupsRequest, deleteGroupsResponse, body, { timeoutMs });
       return new Map(
         response.results.map((result) => [result.groupId, errorOf(result.errorCode, result.errorMessage)]),

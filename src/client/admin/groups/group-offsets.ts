@@ -9,7 +9,14 @@ import { offsetDeleteRequest, offsetDeleteResponse } from '../../../protocol/mes
 import type { Decoded } from '../../../protocol/schema.ts';
 import type { KafkaClient } from '../../client.ts';
 import { callCoordinators } from '../../lookups.ts';
-import { type CallOptions, partitionName, type Result, type Results, type TopicPartition } from '../../types.ts';
+import {
+  type CallOptions,
+  type ChangeOptions,
+  partitionName,
+  type Result,
+  type Results,
+  type TopicPartition,
+} from '../../types.ts';
 import { byTopic, partitionsByTopic } from '../by-topic.ts';
 import { groupCall } from './group-call.ts';
 
@@ -106,7 +113,7 @@ export function alterConsumerGroupOffsets(
   client: KafkaClient,
   groupId: string,
   offsets: readonly (TopicPartition & Partial<OffsetAndMetadata> & { readonly offset: number })[],
-  options: CallOptions = {},
+  options: ChangeOptions = {},
 ): Promise<Results<string, undefined>> {
   const topics = [...byTopic(offsets)].map(([name, topicOffsets]) => ({
     name,
@@ -125,6 +132,7 @@ export function alterConsumerGroupOffsets(
     options,
     async (connection, timeoutMs) => {
       const bounds = { timeoutMs, maxVersion: LAST_VERSION_WITH_NAMES };
+      options.onSend?.(offsets.map(({ topic, partition }) => partitionName(topic, partition)));
       const response = await connection.send(offsetCommitRequest, offsetCommitResponse, { groupId, topics }, bounds);
       return partitionResults(response.topics);
     },

@@ -1,6 +1,7 @@
 import type { KafkaError } from '../../../base/kafka-error.ts';
+import { ZERO_UUID } from '../../../base/uuid.ts';
 import type { Connection } from '../../../network/connection.ts';
-import { errorOf, isRetriable, timeoutError } from '../../../network/errors.ts';
+import { errorOf, isRetriable, namedError, timeoutError } from '../../../network/errors.ts';
 import { listOffsetsRequest, listOffsetsResponse } from '../../../protocol/messages/02-list-offsets.ts';
 import { metadataRequest, metadataResponse } from '../../../protocol/messages/03-metadata.ts';
 import type { KafkaClient } from '../../client.ts';
@@ -56,19 +57,44 @@ export async function waitUntilTopicsKnown(
   await (brokerIds === undefined ? askEveryBroker(client, waitForBroker) : Promise.all(brokerIds.map(waitForBroker)));
 }
 
+/** A topic as a change has left it. */
+export interface ExpectedTopic {
+  readonly topicId?: string | undefined;
+  /** The least number of partitions. */
+  readonly partitionCount?: number | undefined;
+}
+
+/** Asks one broker once. Gives the reason why it does not serve the topics yet, if waiting can end that. */
+export async function findUnservedTopic(
+  client: KafkaClient,
+  topics: ReadonlyMap<string, ExpectedTopic>,
+  { node, timeoutMs }: { readonly node: number; readonly timeoutMs: number },
+): Promise<KafkaError | undefined> {
+  const obstacle = await client.call({
+    name: 'waitUntilTopicsKnown',
+    node,
+    timeoutMs,
+    attempt: (connection, attemptMs) => findObstacle(connection, node, [...topics.keys()], attemptMs, topics),
+  });
+  return obstacle !== undefined && isRetriable(obstacle.error) ? obstacle.error : undefined;
+}
+
 async function findObstacle(
   connection: Connection,
   brokerId: number,
   names: readonly string[],
   timeoutMs: number,
+  expected?: ReadonlyMap<string, ExpectedTopic>,
 ): Promise<Obstacle | undefined> {
   const named = names.map((name) => ({ name }));
   const metadata = await connection.send(metadataRequest, metadataResponse, (version) => metadataBody(named, version), {
     timeoutMs,
   });
   const topics = [];
-  for (const { name, errorCode, partitions } of metadata.topics) {
-    const error = errorOf(errorCode);
+  for (const { name, errorCode, topicId, partitions } of metadata.topics) {
+    const { topicId: wantedId = ZERO_UUID, partitionCount = 0 } = expected?.get(name ?? '') ?? {};
+    const isBehind = partitions.length < partitionCount || (wantedId !== ZERO_UUID && wantedId !== topicId);
+    const error = errorOf(errorCode) ?? (isBehind ? namedError('UNKNOWN_TOPIC_OR_PARTITION') : undefined);
     if (error !== undefined) return { topic: name ?? '', error };
     const queries = partitions
       .filter(({ leaderId }) => leaderId === brokerId)

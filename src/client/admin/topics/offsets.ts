@@ -3,7 +3,7 @@ import { listOffsetsRequest, listOffsetsResponse } from '../../../protocol/messa
 import { deleteRecordsRequest, deleteRecordsResponse } from '../../../protocol/messages/21-delete-records.ts';
 import type { KafkaClient } from '../../client.ts';
 import { callLeaders } from '../../lookups.ts';
-import { type CallOptions, partitionName, type Results, type TopicPartition } from '../../types.ts';
+import { type CallOptions, type ChangeOptions, partitionName, type Results, type TopicPartition } from '../../types.ts';
 import { byTopic } from '../by-topic.ts';
 
 /** Special timestamps of ListOffsets; any other number is a time in ms. */
@@ -96,7 +96,7 @@ export function listOffsetsAt(
 export function deleteRecords(
   client: KafkaClient,
   partitions: readonly (TopicPartition & { readonly beforeOffset: number })[],
-  options: CallOptions = {},
+  options: ChangeOptions = {},
 ): Promise<Results<string, number>> {
   return callLeaders(client, partitions, {
     name: 'deleteRecords',
@@ -108,6 +108,7 @@ export function deleteRecords(
         partitions: group.map(({ partition, beforeOffset }) => ({ partitionIndex: partition, offset: beforeOffset })),
       }));
       const body = { topics, timeoutMs };
+      options.onSend?.(brokerPartitions.map(({ topic, partition }) => partitionName(topic, partition)));
       const response = await connection.send(deleteRecordsRequest, deleteRecordsResponse, body, { timeoutMs });
       const results: Results<string, number> = new Map();
       for (const topic of response.topics) {

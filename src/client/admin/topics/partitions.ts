@@ -9,7 +9,7 @@ import {
   listPartitionReassignmentsResponse,
 } from '../../../protocol/messages/46-list-partition-reassignments.ts';
 import type { KafkaClient } from '../../client.ts';
-import { type CallOptions, partitionName, type Results, type TopicPartition } from '../../types.ts';
+import { type CallOptions, type ChangeOptions, partitionName, type Results, type TopicPartition } from '../../types.ts';
 import { byTopic, partitionsByTopic } from '../by-topic.ts';
 import { requestOfController } from '../controller-call.ts';
 
@@ -55,7 +55,7 @@ export async function electLeaders(
 export async function alterPartitionReassignments(
   client: KafkaClient,
   reassignments: readonly (TopicPartition & { readonly replicas: readonly number[] | null })[],
-  options: CallOptions & { readonly allowReplicationFactorChange?: boolean } = {},
+  options: ChangeOptions & { readonly allowReplicationFactorChange?: boolean } = {},
 ): Promise<Results<string, undefined>> {
   const topics = [...byTopic(reassignments)].map(([name, group]) => ({
     name,
@@ -67,11 +67,11 @@ export async function alterPartitionReassignments(
     servedByControllers: true,
     request: alterPartitionReassignmentsRequest,
     response: alterPartitionReassignmentsResponse,
-    body: (timeoutMs) => ({
-      timeoutMs,
-      topics,
-      ...(options.allowReplicationFactorChange === false ? { allowReplicationFactorChange: false } : {}),
-    }),
+    body: (timeoutMs) => {
+      options.onSend?.(reassignments.map(({ topic, partition }) => partitionName(topic, partition)));
+      const isFixed = options.allowReplicationFactorChange === false;
+      return { timeoutMs, topics, ...(isFixed ? { allowReplicationFactorChange: false } : {}) };
+    },
     errorCodes: (answer) => [answer.errorCode],
   });
   const requestError = errorOf(response.errorCode, response.errorMessage);
@@ -96,6 +96,7 @@ export interface PartitionReassignment extends TopicPartition {
 export async function listPartitionReassignments(
   client: KafkaClient,
   partitions?: readonly TopicPartition[] | undefined,
+  options: CallOptions = {},
 ): Promise<PartitionReassignment[]> {
   const topics =
     partitions === undefined
@@ -103,6 +104,7 @@ export async function listPartitionReassignments(
       : partitionsByTopic(partitions).map(([name, partitionIndexes]) => ({ name, partitionIndexes }));
   const response = await requestOfController(client, {
     name: 'listPartitionReassignments',
+    timeoutMs: options.timeoutMs,
     servedByControllers: true,
     request: listPartitionReassignmentsRequest,
     response: listPartitionReassignmentsResponse,

@@ -5,7 +5,7 @@ import { createTopicsRequest, createTopicsResponse } from '../../../protocol/mes
 import { deleteTopicsRequest, deleteTopicsResponse } from '../../../protocol/messages/20-delete-topics.ts';
 import { createPartitionsRequest, createPartitionsResponse } from '../../../protocol/messages/37-create-partitions.ts';
 import type { KafkaClient } from '../../client.ts';
-import type { CallOptions, Results, Uuid } from '../../types.ts';
+import type { ChangeOptions, Results, Uuid } from '../../types.ts';
 import { requestOfController } from '../controller-call.ts';
 
 const FIRST_VERSION_WITH_TOPIC_IDS = 6;
@@ -33,9 +33,14 @@ export interface NewPartitions {
   readonly newAssignments?: readonly (readonly number[])[] | undefined;
 }
 
-export interface TopicChangeOptions extends CallOptions {
+export interface TopicChangeOptions extends ChangeOptions {
   /** False when THROTTLING_QUOTA_EXCEEDED is a result. By default the change is tried again until the call's time is over. */
   readonly retryOnQuotaViolation?: boolean;
+}
+
+interface TrialOptions {
+  /** True to learn the controller's answer, and to change nothing. */
+  readonly validateOnly?: boolean;
 }
 
 /** Repeats a change for the topics that the controller refuses because of `controller_mutation_rate` (KIP-599). */
@@ -71,7 +76,7 @@ function isError(result: unknown, errorName: string): boolean {
 export function createTopics(
   client: KafkaClient,
   topics: readonly NewTopic[],
-  options: TopicChangeOptions = {},
+  options: TopicChangeOptions & TrialOptions = {},
 ): Promise<Results<string, CreatedTopic>> {
   return withQuotaRetries(client, options, async (isDue, callMs) => {
     const due = topics.filter(({ name }) => isDue(name));
@@ -80,7 +85,10 @@ export function createTopics(
       timeoutMs: callMs,
       request: createTopicsRequest,
       response: createTopicsResponse,
-      body: (timeoutMs) => ({ topics: due.map(creatableTopic), timeoutMs, validateOnly: false }),
+      body: (timeoutMs) => {
+        options.onSend?.(due.map(({ name }) => name));
+        return { topics: due.map(creatableTopic), timeoutMs, validateOnly: options.validateOnly ?? false };
+      },
       errorCodes: (answer) => answer.topics.map((topic) => topic.errorCode),
     });
     const results = missingTopics<CreatedTopic>(due.map((topic) => topic.name));
@@ -108,27 +116,30 @@ function missingTopics<T>(names: readonly string[]): Results<string, T> {
   return new Map(names.map((name) => [name, namedError('UNKNOWN_SERVER_ERROR', text)]));
 }
 
-/** Deletes topics by name, or by the ids that `topicIds` has for the names; success is undefined. */
+/** Deletes topics by the ids that `topicIds` has for their names, and the others by name; success is undefined. */
 export function deleteTopics(
   client: KafkaClient,
   topics: readonly string[],
   options: TopicChangeOptions & { readonly topicIds?: ReadonlyMap<string, Uuid> } = {},
 ): Promise<Results<string, undefined>> {
   const { topicIds } = options;
-  const named = (name: string) => (topicIds ? { name: null, topicId: topicIds.get(name) ?? ZERO_UUID } : { name });
+  const named = (name: string) =>
+    topicIds?.has(name) ? { name: null, topicId: topicIds.get(name) ?? ZERO_UUID } : { name };
   const nameOfId = new Map(Array.from(topicIds ?? [], ([name, topicId]) => [topicId, name]));
   return withQuotaRetries(client, options, async (isDue, callMs) => {
     const due = topics.filter(isDue);
     const response = await requestOfController(client, {
       name: 'deleteTopics',
       timeoutMs: callMs,
-      ...(topicIds && { minVersion: FIRST_VERSION_WITH_TOPIC_IDS }),
+      ...(nameOfId.size > 0 && { minVersion: FIRST_VERSION_WITH_TOPIC_IDS }),
       request: deleteTopicsRequest,
       response: deleteTopicsResponse,
-      body: (timeoutMs, version) =>
-        version >= FIRST_VERSION_WITH_TOPIC_IDS
+      body: (timeoutMs, version) => {
+        options.onSend?.(due);
+        return version >= FIRST_VERSION_WITH_TOPIC_IDS
           ? { topics: due.map(named), timeoutMs }
-          : { topicNames: due, timeoutMs },
+          : { topicNames: due, timeoutMs };
+      },
       errorCodes: (answer) => answer.responses.map((topic) => topic.errorCode),
     });
     const results = missingTopics<undefined>(due);
@@ -143,7 +154,7 @@ export function deleteTopics(
 export function createPartitions(
   client: KafkaClient,
   topics: ReadonlyMap<string, NewPartitions>,
-  options: TopicChangeOptions = {},
+  options: TopicChangeOptions & TrialOptions = {},
 ): Promise<Results<string, undefined>> {
   return withQuotaRetries(client, options, async (isDue, callMs) => {
     const due = [...topics].filter(([name]) => isDue(name));
@@ -152,15 +163,15 @@ export function createPartitions(
       timeoutMs: callMs,
       request: createPartitionsRequest,
       response: createPartitionsResponse,
-      body: (timeoutMs) => ({
-        topics: due.map(([name, { totalCount, newAssignments }]) => ({
+      body: (timeoutMs) => {
+        options.onSend?.(due.map(([name]) => name));
+        const grown = due.map(([name, { totalCount, newAssignments }]) => ({
           name,
           count: totalCount,
           assignments: newAssignments?.map((brokerIds) => ({ brokerIds })) ?? null,
-        })),
-        timeoutMs,
-        validateOnly: false,
-      }),
+        }));
+        return { topics: grown, timeoutMs, validateOnly: options.validateOnly ?? false };
+      },
       errorCodes: (answer) => answer.results.map((topic) => topic.errorCode),
     });
     const results = missingTopics<undefined>(due.map(([name]) => name));

@@ -1,11 +1,10 @@
 /** Checks and commits the group offsets of a seed. */
-import { KafkaError } from '../../../base/kafka-error.ts';
+
 import { counted } from '../../../base/text/counts.ts';
-import { alterConsumerGroupOffsets } from '../../../client/admin/groups/group-offsets.ts';
 import { listGroups } from '../../../client/admin/groups/list-groups.ts';
 import type { KafkaClient } from '../../../client/index.ts';
-import { allSucceeded } from '../../../client/results.ts';
 import { partitionName, type TopicPartition } from '../../../client/types.ts';
+import { setOffsets } from '../../../operations/reset-group.ts';
 import { hintFor } from '../reading/field.ts';
 import { checkPartition, type ParsedGroup } from '../reading/parse.ts';
 import { seedError } from '../reading/place.ts';
@@ -61,10 +60,11 @@ export function resolveOffsets(
 }
 
 export async function commitOffsets(client: KafkaClient, { group, offsets }: GroupCommit): Promise<void> {
-  try {
-    allSucceeded(await alterConsumerGroupOffsets(client, group.id, offsets));
-  } catch (error) {
-    if (!(error instanceof KafkaError)) throw error;
-    throw seedError(group.place, `: the offsets of ${group.id} cannot be set: ${error.message}`, error.errorName);
-  }
+  const { failure } = await setOffsets({ client }, group.id, 'classic', offsets);
+  if (failure === undefined) return;
+  const problem =
+    failure.outcome === 'refused'
+      ? `the offsets of ${group.id} cannot be set: ${failure.cause.message}`
+      : failure.message;
+  throw seedError(group.place, `: ${problem}`, failure.errorName);
 }

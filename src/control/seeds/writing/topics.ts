@@ -1,19 +1,19 @@
 /** Finds, checks, creates and restores the topics of a seed. */
+
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { AlterConfigOpType, ConfigResourceType, ConfigSource, describeConfigs } from '../../../client/admin/configs.ts';
 import { requestOfController } from '../../../client/admin/controller-call.ts';
 import { describeTopics } from '../../../client/admin/topics/describe-topics.ts';
 import { waitUntilTopicsKnown } from '../../../client/admin/topics/known-topics.ts';
 import { listTopics } from '../../../client/admin/topics/list-topics.ts';
-import { createPartitions } from '../../../client/admin/topics/topic-changes.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { allSucceeded } from '../../../client/results.ts';
-import { parseConfig } from '../../../configs/config-definition.ts';
-import { TOPIC_TABLE } from '../../../configs/topic-configs.ts';
+import { isSameTopicConfig } from '../../../configs/topic-configs.ts';
 import { errorOf } from '../../../network/errors.ts';
+import { throwUnlessDone } from '../../../operations/outcome.ts';
 import { createTopicsRequest, createTopicsResponse } from '../../../protocol/messages/19-create-topics.ts';
+import { alterEverywhere, growEverywhere } from '../../changes.ts';
 import type { Target } from '../../target.ts';
-import { alterEverywhere, untilPartitionsKnown } from '../../topic-changes.ts';
 import { checkOwnTopics, claimTopics, createOwnTopics, deleteOwnTopics, withRunMark } from '../../use/ownership.ts';
 import type { TopicShape } from '../keeping/memory.ts';
 import type { ParsedTopic } from '../reading/parse.ts';
@@ -53,12 +53,6 @@ export async function findTopics(client: KafkaClient, names: readonly string[]):
 }
 
 /** Compares meanings: a broker writes `0.50` as `0.5`. */
-function isSameConfig(name: string, wanted: string, found: string | null | undefined): boolean {
-  const type = TOPIC_TABLE.get(name)?.type;
-  if (wanted === found || type === undefined || found === null || found === undefined) return wanted === found;
-  return String(parseConfig(name, wanted, type)) === String(parseConfig(name, found, type));
-}
-
 /** Throws KafkaError TOPIC_ALREADY_EXISTS for a topic that exists in another shape. */
 export function checkShape(topic: ParsedTopic, found: KnownTopic): void {
   const counts = (['partitions', 'replicationFactor'] as const).flatMap((name) =>
@@ -66,7 +60,7 @@ export function checkShape(topic: ParsedTopic, found: KnownTopic): void {
   );
   const configs = Object.entries(topic.configs).flatMap(([name, value]) => {
     const present = found.effective.get(name);
-    return isSameConfig(name, value, present) ? [] : `${name} ${present}, and the seed has ${value}`;
+    return isSameTopicConfig(name, value, present) ? [] : `${name} ${present}, and the seed has ${value}`;
   });
   const [difference] = [...counts, ...configs];
   if (difference !== undefined)
@@ -130,7 +124,7 @@ export async function tryShapes(
       topic !== undefined && topic.partitions <= partitions && [-1, topic.replicationFactor].includes(replicas);
     const names = Object.keys({ ...configs, ...topic?.configs });
     const hasConfigs = names.every(
-      (config) => config in configs && isSameConfig(config, configs[config] ?? '', topic?.configs[config]),
+      (config) => config in configs && isSameTopicConfig(config, configs[config] ?? '', topic?.configs[config]),
     );
     if (place === undefined || (stays && topic.partitions === partitions && hasConfigs)) return [];
     // A topic that stays needs no broker for each of its replicas.
@@ -159,7 +153,7 @@ export async function createShapes(
   parsed: readonly ParsedTopic[] = [],
 ): Promise<void> {
   if (shapes.length === 0) return;
-  const results = await createOwnTopics(
+  const reports = await createOwnTopics(
     client,
     target,
     shapes.map(({ name, partitions: numPartitions, replicationFactor, configs }) => ({
@@ -167,23 +161,19 @@ export async function createShapes(
       configs: new Map(Object.entries(configs)),
     })),
   );
-  const names = [...results].flatMap(([name, result]) => (result instanceof KafkaError ? [] : name));
-  created.push(...names);
+  created.push(...reports.flatMap(({ name, outcome }) => (outcome === 'done' ? name : [])));
   for (const topic of parsed) {
-    const result = results.get(topic.name);
-    if (result instanceof KafkaError) throw creationError(topic, result);
+    const { failure } = reports.find(({ name }) => name === topic.name) ?? {};
+    if (failure?.outcome === 'refused') throw creationError(topic, failure.cause);
   }
-  allSucceeded(results);
-  await waitUntilTopicsKnown(client, names);
+  throwUnlessDone(reports);
 }
 
 /** Adds partitions, and waits until their leaders serve them. */
 async function grow(client: KafkaClient, target: Target, shapes: readonly TopicShape[]): Promise<void> {
-  if (shapes.length === 0) return;
-  const counts = new Map(shapes.map(({ name, partitions }) => [name, { totalCount: partitions }]));
+  const counts = new Map(shapes.map(({ name, partitions }) => [name, partitions]));
   await checkOwnTopics(client, target, [...counts.keys()]);
-  allSucceeded(await createPartitions(client, counts));
-  await untilPartitionsKnown(client, shapes);
+  await growEverywhere(client, counts);
 }
 
 /**
@@ -236,7 +226,7 @@ export async function restoreShapes(client: KafkaClient, target: Target, shapes:
       const present = found.get(topic)?.configs ?? {};
       const wanted = withRunMark(target, new Map(Object.entries(configs)));
       const removed = Object.keys(present).filter((name) => !wanted.has(name));
-      const changed = [...wanted].filter(([name, value]) => !isSameConfig(name, value, present[name]));
+      const changed = [...wanted].filter(([name, value]) => !isSameTopicConfig(name, value, present[name]));
       const ops = [
         ...removed.map((name) => ({ name, op: AlterConfigOpType.DELETE, value: null })),
         ...changed.map(([name, value]) => ({ name, op: AlterConfigOpType.SET, value })),
@@ -249,5 +239,5 @@ export async function restoreShapes(client: KafkaClient, target: Target, shapes:
     target,
     changes.map(({ topic }) => topic),
   );
-  await alterEverywhere(client, changes, isSameConfig);
+  await alterEverywhere(client, new Map(changes.map(({ topic, ops }) => [topic, ops])));
 }

@@ -1,22 +1,23 @@
 /** The changes of a seed so far, and the way back. Only the seed's own changes are undone: other clients may work beside it. */
+
 import { parseObject } from '../../../base/json-object.ts';
 import { counted } from '../../../base/text/counts.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import {
-  alterConsumerGroupOffsets,
   deleteConsumerGroupOffsets,
   listConsumerGroupOffsets,
   type OffsetAndMetadata,
 } from '../../../client/admin/groups/group-offsets.ts';
-import { deleteRecords } from '../../../client/admin/topics/offsets.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { allSucceeded } from '../../../client/results.ts';
 import { partitionName } from '../../../client/types.ts';
+import { emptyLogs } from '../../../operations/empty-topics.ts';
+import { throwUnlessDone } from '../../../operations/outcome.ts';
+import { setOffsets } from '../../../operations/reset-group.ts';
 import type { SchemaRegistry } from '../../../registry/index.ts';
-import { deleteEmptyGroups } from '../../clear.ts';
+import { deleteEmptyGroups, topicIdsOf } from '../../changes.ts';
 import { startLogsAt } from '../../records/removal.ts';
 import type { Session } from '../../session.ts';
-import { topicIdsOf } from '../../topic-changes.ts';
 import { checkOwnTopics, deleteOwnTopics } from '../../use/ownership.ts';
 import type { ParsedSchema } from '../reading/parse.ts';
 import type { GroupCommit, OffsetRange } from './groups.ts';
@@ -116,7 +117,7 @@ export class Traces {
       const moved = changed.flatMap(({ earlier, ...partition }) => (earlier ? { ...partition, ...earlier } : []));
       const added = changed.filter(({ earlier }) => !earlier);
       try {
-        if (moved.length > 0) allSucceeded(await alterConsumerGroupOffsets(client, id, moved));
+        throwUnlessDone([await setOffsets({ client }, id, 'classic', moved)]);
         if (added.length > 0) allSucceeded(await deleteConsumerGroupOffsets(client, id, added));
         if (!knownGroups.has(id) && (now?.size ?? 0) === added.length) await deleteEmptyGroups(client, [id]);
       } catch {
@@ -162,9 +163,9 @@ export class Traces {
     const rest = (await removable()).map(({ topic, partition, offset }) => ({
       topic,
       partition,
-      beforeOffset: offset,
+      endOffset: offset,
     }));
-    if (rest.length > 0) await deleteRecords(client, rest);
+    await emptyLogs({ client }, rest);
     return (await grown()).map(({ topic, partition, count, isOnlyOwn, offset }) => {
       const records = `${counted(count, 'record')} in partition ${partition} of ${topic} from offset ${offset - count}`;
       return isOnlyOwn ? records : `${records} (some may be from other clients)`;

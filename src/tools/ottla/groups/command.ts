@@ -1,4 +1,5 @@
 import { type Command, InvalidArgumentError } from 'commander';
+import type { DefaultZone } from '../../../base/text/moments.ts';
 import { tool as kafkaConsumerGroups } from '../../kafka/consumer-groups/command.ts';
 import { tool as kafkaGroups } from '../../kafka/groups/command.ts';
 import {
@@ -48,7 +49,10 @@ const describe: Work = async (run) => (await import('./show.ts')).describeNamedG
 /** The action of a verb, or of the command without one. All of its work is done with one client. */
 function action(io: ToolIo, work: Work, isChange = false) {
   return async (words: string[], _: unknown, verb: Command): Promise<void> => {
-    if (isChange) refuseWatch(COMMAND, io);
+    if (isChange) {
+      io.setFailureFields?.({ outcome: 'refused' });
+      refuseWatch(COMMAND, io);
+    }
     const [{ reachTarget, withOttlaAdmin }, { firstLook }, { visibleGroups }] = await Promise.all([
       import('../../shared/connection/ottla-session.ts'),
       import('../../../inspect/silent-brokers.ts'),
@@ -98,8 +102,8 @@ function shift(text: string): number {
 }
 
 function addReset(program: Command, io: ToolIo): Command {
-  const target = (text: string, previous: Target | undefined): Target => {
-    const parsed = previous === undefined ? parseTarget(text, io.clock.nowMs()) : 'A reset has only one place.';
+  const target = (text: string, previous: Target | undefined, zone?: DefaultZone): Target => {
+    const parsed = previous === undefined ? parseTarget(text, io.clock.nowMs(), zone) : 'A reset has only one place.';
     if (typeof parsed === 'string') throw new InvalidArgumentError(parsed);
     return parsed;
   };
@@ -112,7 +116,12 @@ function addReset(program: Command, io: ToolIo): Command {
     .option('--create', 'create the group if it is not there')
     .option('--dry-run', 'only show the preview')
     .option('-y, --yes', 'set the offsets without a question; a script needs this or --dry-run');
-  addSpellings(reset, '--to', '-o, --offset', '--to-offset', '--to-datetime');
+  addSpellings(reset, '--to', '-o, --offset', '--to-offset');
+  // This is Kafka's option, so a time without a zone is UTC.
+  const takeUtc = (text: string): void => {
+    reset.setOptionValueWithSource('to', target(text, reset.getOptionValue('to'), 'utc'), 'cli');
+  };
+  reset.addOption(hiddenOption('--to-datetime <time>').argParser(takeUtc));
   addSpellings(reset, '--topic', '--topics');
   const fromFile = `${COMMAND} --reset-offsets --group GROUP --from-file FILE`;
   addForeignOptions(reset, { '--to-file': `To set the offsets from lines of TOPIC,PARTITION,OFFSET: ${fromFile}` });

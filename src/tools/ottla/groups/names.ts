@@ -1,9 +1,7 @@
 /** Finds the groups that a verb works on. */
 import { similarName } from '../../../base/text/closest.ts';
-import { counted, plural } from '../../../base/text/counts.ts';
 import type { GroupListing } from '../../../client/admin/groups/list-groups.ts';
-import type { DescribedGroup } from '../../../inspect/groups.ts';
-import { listed, nameText } from '../../../inspect/words.ts';
+import { nameText } from '../../../inspect/words.ts';
 import { failure } from '../../shared/daily/verbs.ts';
 import { orHidden } from '../../shared/refusals/hidden-topics.ts';
 import { askName, canAsk } from '../../shared/terminal/terminal.ts';
@@ -32,12 +30,4 @@ export async function chosenNames({ io, listings, names }: GroupsRun, verb: stri
   if (listings.length === 0) throw failure(COMMAND, `there is no group to ${verb}.`);
   const existing = listings.map(({ groupId }) => groupId);
   return [await askName(`Group to ${verb}:`, existing)];
-}
-
-/** Refuses to change a group that has members: they would overwrite its offsets. */
-export function refuseWhileActive({ groupId, members }: Pick<DescribedGroup, 'groupId' | 'members'>): void {
-  if (members.length === 0) return;
-  const clients = listed([...new Set(members.map(({ clientId }) => clientId))], nameText);
-  const problem = `group ${nameText(groupId)} has ${counted(members.length, 'member')} (${clients})`;
-  throw failure(COMMAND, `${problem}, so nothing was changed. Stop ${plural(members.length, 'it', 'them')} first.`);
 }

@@ -87,7 +87,9 @@ function action(io: ToolIo, work: Work) {
     const given = Object.keys(verb.opts()).filter((name) => verb.getOptionValueSource(name) === 'cli');
     const mayBeTopics = verb !== program && verb.name() !== 'empty' && given.every((it) => OVERVIEW_OPTIONS.has(it));
     const allWords = [program.args[0] ?? '', ...words];
-    const open = await reachTarget(COMMAND, options, io, { changesData: CHANGING_VERBS.has(verb.name()) });
+    const changesData = CHANGING_VERBS.has(verb.name());
+    if (changesData) io.setFailureFields?.({ outcome: 'refused' });
+    const open = await reachTarget(COMMAND, options, io, { changesData });
     await withOttlaAdmin(COMMAND, open, io, async (admin) => {
       const run = { admin, target: open.target, io, options, program, look: await firstLook(admin) };
       if (!mayBeTopics || !allWords.every((name) => run.look.topics.has(name)))
@@ -109,11 +111,17 @@ function refusePatterns(words: readonly string[], io: ToolIo): void {
 }
 
 function changing(work: Work, mayRepeat = false): Work {
-  return (run) => {
+  return async (run) => {
     if (!mayRepeat) refuseWatch(COMMAND, run.io);
     refuseReadOnly(run.admin, 'change topics');
     refusePatterns(run.names, run.io);
-    return work(run);
+    await work(run).catch(async (error: unknown) => {
+      throw (await import('../../shared/daily/outcomes.ts')).withRemedy(COMMAND, error, {
+        'fewer-partitions': '-p takes the new total.',
+        'too-many-replicas': `Use -r ${run.admin.metadata.brokers.size}, or start more brokers.`,
+        'no-leader': 'ottla doctor tells more.',
+      });
+    });
   };
 }
 

@@ -1,34 +1,67 @@
-/** Reports what a verb has done with each topic or group. */
+/** Connects a verb with an operation, and reports what it has done with each topic or group. */
+import { safeText } from '../../../base/text/escape.ts';
+import type { KafkaClient } from '../../../client/index.ts';
+import type { FirstLook } from '../../../inspect/silent-brokers.ts';
+import { LeftAlone, type Mistake, PlanError, type Report, type Site } from '../../../operations/outcome.ts';
 import { printJson } from '../json-output.ts';
 import { withFullStop } from '../own-error.ts';
+import { offeredOnTarget } from '../targeting/offered.ts';
 import { ToolExit, type ToolIo } from '../tool.ts';
-import type { DailyOptions } from './verbs.ts';
+import { type DailyOptions, failure } from './verbs.ts';
 
-export interface Outcome {
-  /** Its entry in the answer to `--output json`. */
+interface VerbRun {
+  readonly admin: KafkaClient;
+  readonly io: ToolIo;
+  readonly look: FirstLook;
+}
+
+export function siteOf({ admin, io, look }: VerbRun): Site {
+  const showCommand: Site['showCommand'] = (noun, name) =>
+    offeredOnTarget(io, `ottla ${noun}s describe`, /^\w[\w.-]*$/.test(name) ? [name] : [`--${noun}`, name]);
+  return { client: admin, look, showCommand };
+}
+
+/** Makes a planned change. Ctrl-C ends the wait for its answer, and the reports then say what is unknown. */
+export async function applying<T>({ admin, io }: Pick<VerbRun, 'admin' | 'io'>, apply: () => Promise<T>): Promise<T> {
+  io.setFailureFields?.({ outcome: 'unknown' });
+  const stopListening = io.onInterrupt(() => admin.close());
+  return apply().finally(stopListening);
+}
+
+/** The value of a field such as `deleted`. It is null when the outcome is unknown, because false would be a claim. */
+export function unlessUnknown<T>({ outcome }: Report, value: T): T | null {
+  return outcome === 'unknown' ? null : value;
+}
+
+/** Gives a mistake in the request its remedy in the words of the command line. Returns any other error as it is. */
+export function withRemedy(command: string, error: unknown, remedies: Partial<Record<Mistake, string>>): unknown {
+  const remedy = error instanceof PlanError ? remedies[error.mistake] : undefined;
+  return error instanceof PlanError && remedy !== undefined ? failure(command, `${error.message}. ${remedy}`) : error;
+}
+
+/** The words of a verb for the report on one item. */
+export interface Told {
+  readonly report: Report;
+  /** The verb's own fields of the entry in the answer to `--output json`. */
   readonly json: object;
   /** The sentences on what was done. */
-  readonly text?: string;
-  /** The failure, and its remedy. */
-  readonly error?: string;
+  readonly text?: string | undefined;
+  /** Replaces the text of the report's failure. */
+  readonly error?: string | undefined;
 }
 
-/** The message of a broker, with a full stop. */
-export function sentenceOf({ message }: Error): string {
-  return withFullStop(message);
-}
-
-/** Prints the outcomes, and ends the command with exit code 1 when one of them is a failure. */
-export function printOutcomes(
-  command: string,
-  io: ToolIo,
-  { output }: DailyOptions,
-  outcomes: readonly Outcome[],
-): void {
+/** Prints the outcomes, and ends the command with exit code 1 unless all are done. */
+export function printOutcomes(command: string, io: ToolIo, { output }: DailyOptions, outcomes: readonly Told[]): void {
+  const errorOf = ({ report, error }: Told): string | undefined => report.failure && (error ?? report.failure.message);
   if (output === 'json') {
-    const entries = outcomes.map(({ json, error }) => ({ ...json, error }));
+    const entries = outcomes.map((told) => ({ ...told.json, outcome: told.report.outcome, error: errorOf(told) }));
     printJson(io, entries);
   } else for (const { text } of outcomes) if (text) io.stdout.write(`${text}\n`);
-  const errors = outcomes.flatMap(({ error }) => (error === undefined ? [] : `${command}: ${error}\n`));
-  if (errors.length > 0) throw new ToolExit(1, { stderr: errors.join('') });
+  for (const delay of new Set(outcomes.flatMap(({ report }) => report.delay?.message ?? [])))
+    io.stderr.write(`${command}: ${withFullStop(safeText(delay))}\n`);
+  // The cause comes before the items that it has stopped.
+  const isLeftAlone = ({ report }: Told): number => Number(report.failure?.cause instanceof LeftAlone);
+  const errors = outcomes.toSorted((a, b) => isLeftAlone(a) - isLeftAlone(b)).flatMap((told) => errorOf(told) ?? []);
+  if (errors.length > 0)
+    throw new ToolExit(1, { stderr: errors.map((error) => `${command}: ${safeText(error)}\n`).join('') });
 }

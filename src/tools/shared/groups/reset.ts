@@ -6,6 +6,12 @@ import { describeTopics } from '../../../client/admin/topics/describe-topics.ts'
 import { OffsetSpec } from '../../../client/admin/topics/offsets.ts';
 import { comparePartitions, partitionName, type TopicPartition } from '../../../client/types.ts';
 import { namedError } from '../../../network/errors.ts';
+import {
+  findOffsets,
+  type LogPlace,
+  type NewOffset,
+  type OffsetsByPartition,
+} from '../../../operations/new-offsets.ts';
 import { illegalArgument, JavaException } from '../java/errors.ts';
 import { logLine } from '../java/log-line.ts';
 import { readToolFile } from '../json-file.ts';
@@ -62,9 +68,6 @@ export function parseTopicPartitions(text: string): TopicPartition[] {
     throw illegalArgument(`Invalid partition '${number}' specified in topic arg '${text}''`);
   });
 }
-
-/** Offsets by `topic-partition`. */
-type OffsetsByPartition = ReadonlyMap<string, number>;
 
 export interface GroupPlan {
   readonly group: string;
@@ -186,12 +189,7 @@ type Offset = TopicPartition & { readonly offset: number };
 
 /** The facts from which the new offsets of a group of any kind are planned. */
 export interface PlanInput extends Pick<ResetRequest, 'groupOptions'> {
-  readonly scenario:
-    | ResetScenario
-    | { readonly kind: 'to-time'; readonly timeMs: number }
-    | { readonly kind: 'to-offsets'; readonly offsets: OffsetsByPartition };
-  /** Is told of each offset that lies outside its log, and so moves to the nearest end. Kafka's warnings are then left out. */
-  readonly onOutside?: (wanted: Offset, offset: number) => void;
+  readonly scenario: ResetScenario;
   readonly group: string;
   readonly partitions: readonly TopicPartition[];
   readonly currentOffsets: () => Promise<OffsetsByPartition>;
@@ -200,25 +198,21 @@ export interface PlanInput extends Pick<ResetRequest, 'groupOptions'> {
 /** The new offsets of a group, sorted by partition. Nothing is changed. */
 export async function planOffsets(context: GroupsContext, input: PlanInput): Promise<PlannedOffset[]> {
   const offsets = await newOffsets(context, input);
-  return offsets.map((offset) => ({ group: input.group, ...offset })).sort(comparePartitions);
+  return offsets
+    .map(({ topic, partition, offset }) => ({ group: input.group, topic, partition, offset }))
+    .sort(comparePartitions);
 }
 
 async function newOffsets(context: GroupsContext, input: PlanInput): Promise<Offset[]> {
-  const { scenario, partitions, onOutside } = input;
-  const inLog = (wanted: readonly Offset[]) => clamped(context, wanted, onOutside);
+  const { scenario, partitions } = input;
   switch (scenario.kind) {
     case 'to-offset':
-      return inLog(withOffset(partitions, () => scenario.offset));
-    case 'to-offsets':
-      return inLog(withOffset(partitions, (name) => scenario.offsets.get(name) ?? 0));
+      return inLog(context, partitions, () => scenario.offset);
     case 'to-earliest':
-      return at(context, partitions, OffsetSpec.EARLIEST);
     case 'to-latest':
-      return at(context, partitions, OffsetSpec.LATEST);
+      return offsetsAt(context, partitions, { kind: scenario.kind });
     case 'shift-by':
-      return inLog(shifted(await input.currentOffsets(), partitions, scenario.count));
-    case 'to-time':
-      return atTime(context, partitions, scenario.timeMs, true);
+      return shifted(context, await input.currentOffsets(), partitions, scenario.count);
     case 'to-datetime':
       return atTime(context, partitions, timeOf(scenario.kind, scenario.text));
     case 'by-duration': {
@@ -232,17 +226,12 @@ async function newOffsets(context: GroupsContext, input: PlanInput): Promise<Off
   }
 }
 
-function withOffset(partitions: readonly TopicPartition[], offsetOf: (name: string) => number): Offset[] {
-  return partitions.map(({ topic, partition }) => ({
-    topic,
-    partition,
-    offset: offsetOf(partitionName(topic, partition)),
-  }));
-}
-
-async function at(context: GroupsContext, partitions: readonly TopicPartition[], timestamp: number): Promise<Offset[]> {
-  const offsets = await logOffsets(context, partitions, timestamp);
-  return withOffset(partitions, (name) => offsets.get(name) ?? 0);
+function offsetsAt(
+  context: GroupsContext,
+  partitions: readonly TopicPartition[],
+  place: LogPlace,
+): Promise<NewOffset[]> {
+  return findOffsets((some, timestamp) => logOffsets(context, some, timestamp), partitions, place);
 }
 
 // Kafka's tool wraps a ParseException, but not the exception of Duration.parse.
@@ -258,29 +247,35 @@ export function timeOf(option: 'to-datetime' | 'by-duration', text: string): num
   }
 }
 
-async function atTime(context: GroupsContext, partitions: readonly TopicPartition[], timeMs: number, isQuiet = false) {
-  const found = await logOffsets(context, partitions, timeMs);
-  const missing = partitions.filter(({ topic, partition }) => (found.get(partitionName(topic, partition)) ?? -1) < 0);
-  for (const { topic, partition } of isQuiet ? [] : missing) {
+async function atTime(context: GroupsContext, partitions: readonly TopicPartition[], timeMs: number) {
+  const found = await offsetsAt(context, partitions, { kind: 'to-time', timeMs });
+  for (const { topic, partition } of found.filter(({ wantedOffset }) => wantedOffset < 0)) {
     const what = `Partition ${partition} from topic ${topic} is empty.`;
     context.io.stdout.write(`\nWarn: ${what} Falling back to latest known offset.\n`);
   }
-  const ends = await logOffsets(context, missing, OffsetSpec.LATEST);
-  return withOffset(partitions, (name) => ends.get(name) ?? found.get(name) ?? 0);
+  return found;
 }
 
-function shifted(committed: OffsetsByPartition, partitions: readonly TopicPartition[], count: number): Offset[] {
-  return withOffset(partitions, (name) => {
-    const found = committed.get(name);
-    if (found !== undefined) return found + count;
-    throw illegalArgument(`Cannot shift offset for partition ${name} since there is no current committed offset`);
-  });
+function shifted(
+  context: GroupsContext,
+  committed: OffsetsByPartition,
+  partitions: readonly TopicPartition[],
+  count: number,
+) {
+  const name = partitions
+    .map(({ topic, partition }) => partitionName(topic, partition))
+    .find((key) => !committed.has(key));
+  if (name === undefined) return inLog(context, partitions, (key) => (committed.get(key) ?? 0) + count);
+  throw illegalArgument(`Cannot shift offset for partition ${name} since there is no current committed offset`);
 }
 
 async function current(context: GroupsContext, committed: OffsetsByPartition, partitions: readonly TopicPartition[]) {
   const missing = partitions.filter(({ topic, partition }) => !committed.has(partitionName(topic, partition)));
   const ends = await logOffsets(context, missing, OffsetSpec.LATEST);
-  return withOffset(partitions, (name) => committed.get(name) ?? ends.get(name) ?? 0);
+  return partitions.map(({ topic, partition }) => {
+    const name = partitionName(topic, partition);
+    return { topic, partition, offset: committed.get(name) ?? ends.get(name) ?? 0 };
+  });
 }
 
 async function fromFile(context: GroupsContext, { group, groupOptions }: PlanInput, path: string) {
@@ -291,7 +286,7 @@ async function fromFile(context: GroupsContext, { group, groupOptions }: PlanInp
   }
   if (plan.some(({ offset }) => offset < 0)) throw illegalArgument('Invalid negative offset');
   const latest = new Map(plan.map((planned) => [partitionName(planned.topic, planned.partition), planned]));
-  return clamped(context, [...latest.values()]);
+  return inLog(context, [...latest.values()], (name) => latest.get(name)?.offset ?? 0);
 }
 
 /** The plan of each run, by group. A plan for many groups is read once. */
@@ -312,25 +307,17 @@ function readPlan(context: GroupsContext, path: string, groups: readonly string[
 }
 
 /** Replaces offsets outside the log by the nearest end of the log, and prints a warning. */
-async function clamped(
+async function inLog(
   context: GroupsContext,
-  requested: readonly Offset[],
-  onOutside?: PlanInput['onOutside'],
+  partitions: readonly TopicPartition[],
+  offsetOf: (name: string) => number,
 ): Promise<Offset[]> {
-  const starts = await logOffsets(context, requested, OffsetSpec.EARLIEST);
-  const ends = await logOffsets(context, requested, OffsetSpec.LATEST);
-  return requested.map(({ topic, partition, offset }) => {
+  const found = await offsetsAt(context, partitions, { kind: 'to-offsets', offsetOf });
+  for (const { topic, partition, offset, wantedOffset } of found.filter((one) => one.offset !== one.wantedOffset)) {
+    const side = wantedOffset > offset ? 'higher than latest' : 'lower than earliest';
     const name = partitionName(topic, partition);
-    const start = starts.get(name) ?? 0;
-    const end = ends.get(name) ?? offset;
-    const move = (side: string, value: number) => {
-      const text = `New offset (${offset}) is ${side} offset for topic partition ${name}. Value will be set to ${value}.`;
-      if (onOutside === undefined) logLine(context.io, 'WARN', text, RESETTER_LOGGER);
-      else onOutside({ topic, partition, offset }, value);
-      return { topic, partition, offset: value };
-    };
-    if (offset > end) return move('higher than latest', end);
-    if (offset < start) return move('lower than earliest', start);
-    return { topic, partition, offset };
-  });
+    const text = `New offset (${wantedOffset}) is ${side} offset for topic partition ${name}. Value will be set to ${offset}.`;
+    logLine(context.io, 'WARN', text, RESETTER_LOGGER);
+  }
+  return found;
 }

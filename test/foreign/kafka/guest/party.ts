@@ -8,7 +8,7 @@ import { createTopics } from '../../../../src/client/admin/topics/topic-changes.
 import type { KafkaClient } from '../../../../src/client/index.ts';
 import { Producer } from '../../../../src/client/producer/producer.ts';
 import { allSucceeded } from '../../../../src/client/results.ts';
-import { deleteByIds, topicIdsOf } from '../../../../src/control/topic-changes.ts';
+import { deleteByIds, topicIdsOf } from '../../../../src/control/changes.ts';
 import { committed } from '../../../control/seeds/harness.ts';
 
 interface Facts {

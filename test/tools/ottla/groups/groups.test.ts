@@ -1,5 +1,5 @@
 /** Goal: `ottla groups` shows each group with its lag and verdict; a reset or a deletion does what was asked, or fails and does nothing. */
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { GroupOverview } from '../../../../src/inspect/group-overview.ts';
 import { runNamed } from '../../../../src/tools/main.ts';
 import { parseTarget } from '../../../../src/tools/ottla/groups/target.ts';
@@ -73,7 +73,7 @@ test('a group with a member is described, and neither reset nor deleted', async 
   expect(await ottla('groups rm live billing')).toMatchObject({
     stdout: 'Deleted group live.\nDeleted group billing.\n',
   });
-  expect(await overviews('delete live --if-exists')).toEqual([{ group: 'live', deleted: false }]);
+  expect(await overviews('delete live --if-exists')).toEqual([{ group: 'live', deleted: false, outcome: 'done' }]);
   expect((await overviews()).map(({ group }) => group)).toEqual(['both']);
 });
 
@@ -89,7 +89,20 @@ describe('reset', () => {
     ['reset billing --shift-by -1', [0, 0]],
   ])('%s', async (line, expected) => {
     const { code, stderr } = await ottla(`groups ${line} -y`);
-    expect([code, stderr, await offsets('billing')]).toEqual([0, expect.stringMatching(/^Set \d/), expected]);
+    expect([code, stderr, await offsets('billing')]).toEqual([0, expect.stringMatching(/^Set \d/m), expected]);
+  });
+
+  test.each([
+    ['--to-datetime 1970-01-01T00:00:02.500', '1970-01-01 00:00:02.500 UTC', [2, 2]],
+    ['--to-datetime 1970-01-01T09:00:02.500+09:00', '1970-01-01 00:00:02.500 UTC', [2, 2]],
+    ['--to 1970-01-01T09:00:02.500', '1970-01-01 09:00:02.500 +09:00', [2, 2]],
+    ['--to 6M', '(6 minutes ago)', [5, 2]],
+  ])('in Tokyo, %s is repeated as %s', async (place, understood, expected) => {
+    vi.stubEnv('TZ', 'Asia/Tokyo');
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const { stderr } = await ottla(`groups reset billing ${place} -y`);
+    expect([stderr, await offsets('billing')]).toEqual([expect.stringContaining(understood), expected]);
+    expect(stderr.includes('month')).toBe(place.endsWith('M'));
   });
 
   test('says where an offset is outside a partition', async () => {

@@ -64,7 +64,9 @@ test('empty deletes the existing records; offsets continue', async () => {
   await bench.produce('orders', 0, 1);
   const { stdout } = await bench.run(topics, ['orders', '--output', 'json']);
   expect(JSON.parse(stdout)).toMatchObject([{ records: 1 }]);
-  expect((await bench.run(topics, ['empty', 'state'])).stderr).toMatch(/^ottla topics: a compacted topic keeps /);
+  expect((await bench.run(topics, ['empty', 'state'])).stderr).toMatch(
+    /^ottla topics: topic state was not emptied. It is compacted/,
+  );
   const missing = await bench.run(topics, ['empty', 'nope']);
   expect(missing).toEqual({ stdout: '', stderr: 'ottla topics: there is no topic nope\n', code: 1 });
 });

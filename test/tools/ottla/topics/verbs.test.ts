@@ -1,7 +1,7 @@
 /** Goal: the verbs of `ottla topics` do what they say, change nothing after a mistake, and leave older command lines their meaning. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { replicasFor } from '../../../../src/operations/replicas.ts';
 import { runNamed } from '../../../../src/tools/main.ts';
-import { replicasFor } from '../../../../src/tools/ottla/topics/replicas.ts';
 import { ToolBench } from '../../../support/tool-bench.ts';
 import { TestIo, type ToolResult, TypingIo } from '../../../support/tool-io.ts';
 
@@ -29,10 +29,52 @@ test('a topic is created, described, altered and deleted, with JSON for each ste
   const configs = { 'retention.ms': '3600000', 'retention.bytes': '1000000' };
   expect(await json('topics describe a')).toMatchObject([{ topic: 'a', configs, partitions: [{ leader: 1 }, {}] }]);
   expect(await json('topics alter a b -p 3 --delete-config retention.ms')).toEqual(
-    ['a', 'b'].map((topic) => ({ topic, partitions: 3, configs: { 'retention.ms': null } })),
+    ['a', 'b'].map((topic) => ({ topic, partitions: 3, configs: { 'retention.ms': null }, outcome: 'done' })),
   );
-  expect(await json('topics delete a b')).toEqual(['a', 'b'].map((topic) => ({ topic, deleted: true })));
+  expect(await json('topics delete a b')).toEqual(
+    ['a', 'b'].map((topic) => ({ topic, deleted: true, outcome: 'done' })),
+  );
   expect(await json('topics list')).toMatchObject([{ topic: 'orders', records: 3 }]);
+});
+
+test('a duration or a size is repeated as it was understood, and a doubtful one gets a warning', async () => {
+  expect(await ottla('topics create kept -c retention.ms=6M -c segment.bytes=1GiB -c retention.bytes=5')).toMatchObject(
+    {
+      stdout:
+        'Created topic kept with 1 partition. It has retention.ms=360000 (6 minutes), segment.bytes=1073741824 (1 GiB).\n',
+      stderr: expect.stringMatching(/^ottla topics: retention.ms=6M .*month/),
+    },
+  );
+  expect(await ottla('topics alter kept -c retention.ms=6m')).toEqual({
+    code: 0,
+    stdout: 'Topic kept now has retention.ms=360000 (6 minutes).\n',
+    stderr: '',
+  });
+  await ottla('topics delete kept');
+});
+
+test.each(['alter __consumer_offsets -p 60', 'add-partitions __consumer_offsets orders --num 1'])(
+  '%s is refused',
+  async (line) => {
+    await ottla('groups reset any --create -t orders --to start -y');
+    const before = await everything();
+    expect(await json(`topics ${line}`)).toEqual({
+      error: expect.stringMatching(/the internal topic __consumer_offsets gets no more partitions\. Kafka finds/),
+      outcome: 'refused',
+    });
+    expect(await everything()).toBe(before);
+  },
+);
+
+test('a compacted topic among the names keeps all topics from being emptied', async () => {
+  await ottla('topics create prices -c cleanup.policy=compact');
+  await bench.broker.produce('prices', [{ key: 'tea', value: '3' }]);
+  expect(await json('topics empty orders prices')).toEqual([
+    { topic: 'orders', deleted: 0, outcome: 'refused', error: expect.stringContaining('because of prices') },
+    { topic: 'prices', deleted: 0, outcome: 'refused', error: expect.stringContaining('It is compacted') },
+  ]);
+  expect(await bench.broker.records('orders')).toHaveLength(3);
+  await ottla('topics delete prices');
 });
 
 test('describe shows the offsets of each partition', async () => {

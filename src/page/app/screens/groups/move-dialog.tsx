@@ -57,7 +57,8 @@ export function MoveDialog({
   });
   const submit = async (): Promise<void> => {
     if (reset === undefined) throw new Error('Choose a place first.');
-    await request('POST', path, reset);
+    const previewed = changes?.map((change) => ({ topic: change.topic, partition: change.partition, to: change.to }));
+    await request('POST', path, { ...reset, previewed: reset.to.kind === 'shift' ? previewed : undefined });
   };
   return (
     <FormDialog

@@ -1,4 +1,4 @@
-import type { PartitionFacts } from '../../../inspect/topics.ts';
+import type { PartitionFacts } from '../inspect/topics.ts';
 
 /**
  * The replicas of each partition of a topic for a new replication factor. Leaders stay, and as few copies move as possible. A new

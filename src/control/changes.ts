@@ -1,0 +1,56 @@
+/** The operations as the test calls use them: a change returns when it is done and every broker knows it, and throws otherwise. */
+import type { KafkaClient } from '../client/index.ts';
+import { addPartitions, type ConfigChanges, type PartitionCounts, setConfigs } from '../operations/alter-steps.ts';
+import { planDeletionOfGroups } from '../operations/delete-groups.ts';
+import { planDeletionOf } from '../operations/delete-topics.ts';
+import { topicsAt } from '../operations/facts.ts';
+import { type ChangeFailure, type Ending, reportOf, throwUnlessDone } from '../operations/outcome.ts';
+
+/** The ids of topics, by name. */
+export type TopicIds = ReadonlyMap<string, string>;
+
+/** The topics among the names that exist now. The client also learns their partitions. */
+export async function topicIdsOf(client: KafkaClient, names: readonly string[]): Promise<TopicIds> {
+  return new Map(Array.from(await topicsAt(client, names), ([name, { id }]) => [name, id]));
+}
+
+/** Deletes those of some topics that exist. */
+export async function deleteEverywhere(client: KafkaClient, names: readonly string[]): Promise<void> {
+  await deleteByIds(client, await topicIdsOf(client, names));
+}
+
+/** Deletes exactly these topics. Another one may take the name at any time, for example because a connected client asks for it. */
+export async function deleteByIds(client: KafkaClient, topics: TopicIds): Promise<void> {
+  const items = Array.from(topics, ([name, id]) => ({ name, id }));
+  throwUnlessDone(await planDeletionOf({ client }, items, true).apply());
+}
+
+function throwUnlessChanged(
+  client: KafkaClient,
+  endings: ReadonlyMap<string, Ending>,
+  isAccepted?: (failure: ChangeFailure) => boolean,
+): void {
+  throwUnlessDone(
+    Array.from(endings, ([name, ending]) => reportOf({ client }, 'topic', name, 'changed', ending)),
+    isAccepted,
+  );
+}
+
+/** A topic that is gone is no error. */
+export async function alterEverywhere(client: KafkaClient, changes: ConfigChanges): Promise<void> {
+  const isGone = ({ errorName }: ChangeFailure): boolean => errorName === 'UNKNOWN_TOPIC_OR_PARTITION';
+  throwUnlessChanged(client, await setConfigs({ client }, changes), isGone);
+}
+
+export async function growEverywhere(client: KafkaClient, counts: PartitionCounts): Promise<void> {
+  throwUnlessChanged(client, await addPartitions({ client }, counts));
+}
+
+/** A group that has got members in the meantime stays. */
+export async function deleteEmptyGroups(client: KafkaClient, ids: readonly string[]): Promise<void> {
+  const items = ids.map((name) => ({ name }));
+  throwUnlessDone(
+    await planDeletionOfGroups({ client }, items, true).apply(),
+    ({ errorName }) => errorName === 'NON_EMPTY_GROUP',
+  );
+}

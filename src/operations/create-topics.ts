@@ -1,0 +1,119 @@
+/** Creates topics. */
+import { KafkaError } from '../base/kafka-error.ts';
+import { AlterConfigOpType } from '../client/admin/configs.ts';
+import { findUnservedTopic } from '../client/admin/topics/known-topics.ts';
+import { type CreatedTopic, createTopics, type NewTopic } from '../client/admin/topics/topic-changes.ts';
+import { succeeded } from '../client/results.ts';
+import type { TopicFacts } from '../inspect/topics.ts';
+import { topicsAt, topicsBefore, withConfigsApplied } from './facts.ts';
+import { type Ending, type Plan, type PlanItem, type Report, refusedByCheck, reportOf, type Site } from './outcome.ts';
+import { carryOut, refusalsOf, type Step } from './step.ts';
+
+export interface CreationReport extends Report {
+  /** Set when this change has created the topic. A number is -1 when the broker does not tell it. */
+  readonly created?: CreatedTopic | undefined;
+}
+
+export interface CreationOptions {
+  /** True when a topic that exists counts as done. */
+  readonly ifNotExists?: boolean | undefined;
+  /** True when the caller has validated the topics, or wants each one that can be created. */
+  readonly isEachAlone?: boolean;
+}
+
+const EXISTS = 'TOPIC_ALREADY_EXISTS';
+
+/** Another client may have created a topic of this name, so its shape and its configs must be the wanted ones. */
+function hasShape(
+  { partitions }: TopicFacts,
+  { numPartitions = -1, replicationFactor = -1, replicaAssignments }: NewTopic,
+): boolean {
+  const isWanted = (wanted: number, found: number | undefined): boolean => wanted === -1 || wanted === found;
+  return (
+    isWanted(replicaAssignments?.size ?? numPartitions, partitions.length) &&
+    isWanted(replicationFactor, partitions[0]?.replicas.length)
+  );
+}
+
+/** @param created gets the topics that the step creates */
+function creation(
+  { client }: Site,
+  topics: readonly NewTopic[],
+  before: ReadonlyMap<string, TopicFacts>,
+  created: Map<string, CreatedTopic>,
+): Step {
+  const byName = new Map(topics.map((topic) => [topic.name, topic]));
+  const opsOf = ({ configs = new Map() }: NewTopic) =>
+    Array.from(configs, ([name, value]) => ({ name, value, op: AlterConfigOpType.SET }));
+  return {
+    keys: [...byName.keys()],
+    async send(options) {
+      const results = await createTopics(client, topics, options);
+      for (const [name, topic] of succeeded(results)) created.set(name, topic);
+      return results;
+    },
+    async findChanged(names, question) {
+      const fitting = [...(await topicsAt(client, names, question)).values()].filter((topic) => {
+        const wanted = byName.get(topic.name);
+        return wanted !== undefined && topic.id !== before.get(topic.name)?.id && hasShape(topic, wanted);
+      });
+      const changes = new Map(topics.map((topic) => [topic.name, opsOf(topic)]));
+      const configured = fitting.flatMap(({ name }) => (changes.get(name)?.length ? name : []));
+      const applied = new Set(await withConfigsApplied(client, changes, configured, question));
+      const found = fitting.filter(({ name }) => applied.has(name) || !changes.get(name)?.length);
+      for (const { name, id: topicId, partitions } of found)
+        created.set(name, {
+          topicId,
+          numPartitions: partitions.length,
+          replicationFactor: partitions[0]?.replicas.length ?? -1,
+        });
+      return found.map(({ name }) => name);
+    },
+    findDelay: (names, question) =>
+      findUnservedTopic(
+        client,
+        new Map(names.map((name) => [name, { topicId: created.get(name)?.topicId }])),
+        question,
+      ),
+  };
+}
+
+/**
+ * Plans new topics. A topic that exists is refused, but does not stop the others, so that a script can be run again. Any other refusal
+ * stops all.
+ */
+export async function planCreation(
+  site: Site,
+  topics: readonly NewTopic[],
+  { ifNotExists = false, isEachAlone = false }: CreationOptions = {},
+): Promise<Plan<NewTopic & PlanItem, CreationReport>> {
+  const names = topics.map(({ name }) => name);
+  const before = await topicsBefore(site, names);
+  // A single request is its own check.
+  const isValidated = !isEachAlone && names.filter((name) => !before.has(name)).length > 1;
+  const refusals = isValidated
+    ? await refusalsOf(site, names, createTopics(site.client, topics, { validateOnly: true }))
+    : new Map<string, KafkaError>();
+  const items = topics.map((topic) => {
+    const refusal = refusals.get(topic.name);
+    return { ...topic, refusal: refusal?.errorName === EXISTS ? undefined : refusal };
+  });
+  const apply = async (): Promise<CreationReport[]> => {
+    const created = new Map<string, CreatedTopic>();
+    const endings = refusedByCheck(items) ?? (await carryOut(site, creation(site, topics, before, created)));
+    return Array.from(endings, ([name, found]) => {
+      const hasExisted =
+        found.outcome !== 'done' &&
+        found.cause.errorName === EXISTS &&
+        (found.outcome === 'refused' || before.has(name));
+      const ending: Ending = !hasExisted ? found : ifNotExists ? { outcome: 'done' } : { ...found, outcome: 'refused' };
+      return { ...reportOf(site, 'topic', name, 'created', ending), created: created.get(name) };
+    });
+  };
+  return { items, apply };
+}
+
+/** True for the failure of a topic that exists. */
+export function isExisting(failure: KafkaError | undefined): boolean {
+  return failure instanceof KafkaError && failure.errorName === EXISTS;
+}

@@ -1,0 +1,83 @@
+/** Deletes groups of any type, with their offsets. */
+import { KafkaError } from '../base/kafka-error.ts';
+import { counted, plural } from '../base/text/counts.ts';
+import { deleteGroups } from '../client/admin/groups/group-changes.ts';
+import { includesOperation } from '../client/refusals/allowed.ts';
+import { type DescribedGroup, describeGroups, isOtherType } from '../inspect/groups.ts';
+import { listed, nameText } from '../inspect/words.ts';
+import type { DeletionReport } from './delete-topics.ts';
+import { denial } from './facts.ts';
+import { type Plan, type PlanItem, refusedByCheck, reportOf, type Site } from './outcome.ts';
+import { carryOut } from './step.ts';
+
+/** The error for a change of a group that has members: they would overwrite its offsets. Undefined for a group without members. */
+export function activeGroupError({ groupId, members }: DescribedGroup): KafkaError | undefined {
+  if (members.length === 0) return undefined;
+  const clients = listed([...new Set(members.map(({ clientId }) => clientId))], nameText);
+  const problem = `group ${nameText(groupId)} has ${counted(members.length, 'member')} (${clients})`;
+  const remedy = `Stop ${plural(members.length, 'it', 'them')} first.`;
+  return new KafkaError('NON_EMPTY_GROUP', `${problem}, so nothing was changed. ${remedy}`);
+}
+
+/** True for the description of a group that does not exist. Brokers before Kafka 4.0 call such a group dead. */
+export function isMissingGroup(described: DescribedGroup | KafkaError | undefined): boolean {
+  return described instanceof KafkaError ? isOtherType(described) : described?.state === 'Dead';
+}
+
+/** Plans the deletion of groups that the caller has checked. */
+export function planDeletionOfGroups(
+  site: Site,
+  items: readonly PlanItem[],
+  ifExists: boolean,
+): Plan<PlanItem, DeletionReport> {
+  const { client } = site;
+  const keys = items.map(({ name }) => name);
+  const apply = async (): Promise<DeletionReport[]> => {
+    const endings =
+      refusedByCheck(items) ??
+      (await carryOut(site, {
+        keys,
+        send: (options) => deleteGroups(client, keys, options),
+        async findChanged(ids, question) {
+          const described = await describeGroups(client, ids, question);
+          return ids.filter((id) => isMissingGroup(described.get(id)));
+        },
+      }));
+    return Array.from(endings, ([name, ending]) => {
+      const wasMissing = ifExists && ending.outcome !== 'done' && ending.cause.errorName === 'GROUP_ID_NOT_FOUND';
+      return { ...reportOf(site, 'group', name, 'deleted', wasMissing ? { outcome: 'done' } : ending), wasMissing };
+    });
+  };
+  return { items, apply };
+}
+
+/**
+ * Plans the deletion of groups. Throws KafkaError when one is missing or has members.
+ * @param ifExists true when a missing group counts as done
+ */
+export async function planGroupDeletion(
+  site: Site,
+  ids: readonly string[],
+  ifExists = false,
+): Promise<Plan<PlanItem, DeletionReport>> {
+  const described = await describeGroups(site.client, ids, { includeAuthorizedOperations: ids.length > 1 });
+  const items = Array.from(described, ([name, group]): PlanItem => {
+    if (isMissingGroup(group)) {
+      if (ifExists) return { name };
+      throw new KafkaError('GROUP_ID_NOT_FOUND', `there is no group ${nameText(name)}`);
+    }
+    if (group instanceof KafkaError) {
+      // The broker refuses the deletion of a hidden group by itself.
+      if (group.errorName === 'GROUP_AUTHORIZATION_FAILED') return { name };
+      throw group;
+    }
+    const error = activeGroupError(group);
+    if (error !== undefined) throw error;
+    const isAllowed = includesOperation(group.authorizedOperations ?? -1, 'DELETE');
+    return {
+      name,
+      refusal: isAllowed ? undefined : denial('GROUP_AUTHORIZATION_FAILED', 'Delete', `group ${nameText(name)}`),
+    };
+  });
+  return planDeletionOfGroups(site, items, ifExists);
+}

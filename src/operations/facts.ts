@@ -1,0 +1,102 @@
+/** The facts that operations check before a change, and look at after it. */
+import { KafkaError } from '../base/kafka-error.ts';
+import {
+  type AlterConfigOp,
+  AlterConfigOpType,
+  ConfigResourceType,
+  ConfigSource,
+  describeConfigs,
+} from '../client/admin/configs.ts';
+import { type KafkaClient, partitionName, type TopicPartition } from '../client/index.ts';
+import { FIRST_VERSION_WITH_AUTO_TOPIC_CREATION } from '../client/metadata.ts';
+import { ALL_ALLOWED, type Allowed, allowedTo } from '../client/refusals/allowed.ts';
+import { isSameTopicConfig } from '../configs/topic-configs.ts';
+import { unledPartitions } from '../inspect/silent-brokers.ts';
+import { missingTopics } from '../inspect/topic-overview.ts';
+import { type TopicFacts, topicFactsOf } from '../inspect/topics.ts';
+import { listed } from '../inspect/words.ts';
+import { metadataRequest, metadataResponse } from '../protocol/messages/03-metadata.ts';
+import { PlanError, type Site } from './outcome.ts';
+import type { Question } from './step.ts';
+
+export const nameOfPartition = ({ topic, partition }: TopicPartition): string => partitionName(topic, partition);
+
+/** The topics among the names that a broker knows now. The client also learns their partitions. */
+export async function topicsAt(
+  client: KafkaClient,
+  names: readonly string[],
+  { node, timeoutMs }: Partial<Question> = {},
+): Promise<Map<string, TopicFacts>> {
+  if (names.length === 0) return new Map();
+  const response = await client.request({
+    name: 'describeTopics',
+    node: node ?? 'any',
+    timeoutMs,
+    request: metadataRequest,
+    response: metadataResponse,
+    minVersion: FIRST_VERSION_WITH_AUTO_TOPIC_CREATION,
+    body: () => ({ topics: [...new Set(names)].map((name) => ({ name })), allowAutoTopicCreation: false }),
+  });
+  client.takeMetadata(response);
+  return topicFactsOf(response);
+}
+
+/** The topics before a change. The map has at least the named ones that exist. */
+export async function topicsBefore(
+  { client, look }: Site,
+  names: readonly string[],
+): Promise<ReadonlyMap<string, TopicFacts>> {
+  return look?.topics ?? topicsAt(client, names);
+}
+
+/** The named topics. Throws KafkaError UNKNOWN_TOPIC_OR_PARTITION when one is missing. */
+export async function existingTopics(site: Site, names: readonly string[]): Promise<TopicFacts[]> {
+  const topics = await topicsBefore(site, names);
+  const missing = names.filter((name) => !topics.has(name));
+  if (missing.length > 0) throw missingTopics(missing, [...topics.keys()]);
+  return names.flatMap((name) => topics.get(name) ?? []);
+}
+
+/** Throws for partitions whose leader does not answer, so that a change is not made in part. */
+export async function requireLeaders(
+  { look }: Site,
+  topics: readonly TopicFacts[],
+  participle: string,
+  chosen?: readonly TopicPartition[],
+): Promise<void> {
+  const names = chosen && new Set(chosen.map(nameOfPartition));
+  const unled = unledPartitions(topics, (await look?.silent) ?? new Set()).filter((name) => names?.has(name) !== false);
+  if (unled.length === 0) return;
+  const problem = `no leader answers for ${listed(unled)}, so nothing was ${participle}`;
+  throw new PlanError('LEADER_NOT_AVAILABLE', 'no-leader', problem);
+}
+
+/** The user's permissions. A single request is its own check, so they are not read for it. */
+export async function permissionsFor({ client }: Site, itemCount: number): Promise<Allowed> {
+  return itemCount > 1 ? allowedTo(client) : ALL_ALLOWED;
+}
+
+/** @param operation the name of the missing permission, such as `Delete` */
+export function denial(errorName: `${string}_AUTHORIZATION_FAILED`, operation: string, resource: string): KafkaError {
+  return new KafkaError(errorName, `you lack the permission ${operation} on ${resource}`);
+}
+
+/** The topics among some whose own configs are as the changes leave them. Throws KafkaError when the broker does not tell. */
+export async function withConfigsApplied(
+  client: KafkaClient,
+  changes: ReadonlyMap<string, readonly AlterConfigOp[]>,
+  names: readonly string[],
+  question: Question,
+): Promise<string[]> {
+  const resources = names.map((name) => ({ type: ConfigResourceType.TOPIC, name }));
+  return (await describeConfigs(client, resources, question)).flatMap(({ resource, error, entries }) => {
+    if (error?.errorName === 'UNKNOWN_TOPIC_OR_PARTITION') return [];
+    if (error !== undefined) throw error;
+    const isApplied = ({ name, op, value }: AlterConfigOp): boolean => {
+      const own = entries.find((entry) => entry.name === name && entry.source === ConfigSource.DYNAMIC_TOPIC_CONFIG);
+      if (op === AlterConfigOpType.DELETE) return own === undefined;
+      return own !== undefined && (own.isSensitive || isSameTopicConfig(name, value ?? '', own.value));
+    };
+    return changes.get(resource.name)?.every(isApplied) === false ? [] : resource.name;
+  });
+}

@@ -1,0 +1,51 @@
+/** Finds the offsets to which a reset moves a group. Kafka's tools use this, too. */
+import { OffsetSpec } from '../client/admin/topics/offsets.ts';
+import { partitionName, type TopicPartition } from '../client/types.ts';
+
+/** Offsets by `topic-partition`. */
+export type OffsetsByPartition = ReadonlyMap<string, number>;
+
+/** A place in each partition. */
+export type LogPlace =
+  | { readonly kind: 'to-earliest' | 'to-latest' }
+  | { readonly kind: 'to-time'; readonly timeMs: number }
+  | { readonly kind: 'to-offsets'; readonly offsetOf: (name: string) => number };
+
+export interface NewOffset extends TopicPartition {
+  readonly offset: number;
+  /** Differs from `offset` when the place is outside the log, whose nearest end is then taken. -1 for a time after the last record. */
+  readonly wantedOffset: number;
+}
+
+/** Reads the offsets at a time in ms or at an OffsetSpec; -1 when there is none. */
+export type OffsetReader = (partitions: readonly TopicPartition[], timestamp: number) => Promise<OffsetsByPartition>;
+
+/** The offset of a place in each of the partitions, in their order. */
+export async function findOffsets(
+  read: OffsetReader,
+  partitions: readonly TopicPartition[],
+  place: LogPlace,
+): Promise<NewOffset[]> {
+  const each = (offsetsOf: (name: string) => readonly [wanted: number, taken?: number | undefined]): NewOffset[] =>
+    partitions.map(({ topic, partition }) => {
+      const [wantedOffset, offset = wantedOffset] = offsetsOf(partitionName(topic, partition));
+      return { topic, partition, offset, wantedOffset };
+    });
+  if (place.kind === 'to-offsets') {
+    const [starts, ends] = [await read(partitions, OffsetSpec.EARLIEST), await read(partitions, OffsetSpec.LATEST)];
+    return each((name) => {
+      const wanted = place.offsetOf(name);
+      return [wanted, Math.min(Math.max(wanted, starts.get(name) ?? 0), ends.get(name) ?? wanted)];
+    });
+  }
+  if (place.kind !== 'to-time') {
+    const found = await read(partitions, place.kind === 'to-earliest' ? OffsetSpec.EARLIEST : OffsetSpec.LATEST);
+    return each((name) => [found.get(name) ?? 0]);
+  }
+  const found = await read(partitions, place.timeMs);
+  const withoutRecord = partitions.filter(
+    ({ topic, partition }) => (found.get(partitionName(topic, partition)) ?? -1) < 0,
+  );
+  const ends = await read(withoutRecord, OffsetSpec.LATEST);
+  return each((name) => [found.get(name) ?? -1, ends.get(name)]);
+}

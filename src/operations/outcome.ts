@@ -1,0 +1,139 @@
+/** The words of all operations: their plans, their outcomes and their failures. */
+import { KafkaError } from '../base/kafka-error.ts';
+import type { KafkaClient } from '../client/index.ts';
+import type { FirstLook } from '../inspect/silent-brokers.ts';
+import { listed, nameText, verbLine } from '../inspect/words.ts';
+
+/** `done`: the change is made. `refused`: nothing is changed. `unknown`: it may be made, wholly or in part, now or later. */
+export type Outcome = 'done' | 'refused' | 'unknown';
+
+export type Noun = 'topic' | 'group';
+
+/** The Kafka that an operation works on. */
+export interface Site {
+  readonly client: KafkaClient;
+  /** With it, the topics are not read again, and nothing waits for a broker that does not answer. */
+  readonly look?: FirstLook | undefined;
+  /** The command line that shows a topic or a group to this user. */
+  readonly showCommand?: (noun: Noun, name: string) => string;
+}
+
+/** The end of one item of a change. */
+export type Ending =
+  | {
+      readonly outcome: 'done';
+      /** Names the brokers that answer, but have not learned of the change in time. */
+      readonly delay?: KafkaError | undefined;
+    }
+  | { readonly outcome: 'refused' | 'unknown'; readonly cause: KafkaError };
+
+export interface Report {
+  readonly name: string;
+  readonly outcome: Outcome;
+  /** Set unless the outcome is `done`. */
+  readonly failure?: ChangeFailure | undefined;
+  readonly delay?: KafkaError | undefined;
+}
+
+export interface PlanItem {
+  readonly name: string;
+  /** Set when the check has found that Kafka would refuse this item. No item is changed then. */
+  readonly refusal?: KafkaError | undefined;
+}
+
+/** A checked change that has not begun. Its numbers are absolute, so a repeated request cannot apply anything twice. */
+export interface Plan<Item extends PlanItem, Done extends Report = Report> {
+  readonly items: readonly Item[];
+  /** Makes the change, and gives a report for each item, in their order. */
+  apply(): Promise<Done[]>;
+}
+
+/** An item that is not done. The message says what became of it and why; `errorName` is that of the cause. */
+export class ChangeFailure extends KafkaError {
+  static override readonly name: string = 'KafkaError';
+  readonly outcome: 'refused' | 'unknown';
+  override readonly cause: KafkaError;
+
+  constructor(outcome: 'refused' | 'unknown', message: string, cause: KafkaError) {
+    super(cause.errorName, message);
+    this.outcome = outcome;
+    this.cause = cause;
+  }
+}
+
+/** The mistakes for which a front has a remedy in its own words. */
+export type Mistake =
+  | 'fewer-partitions'
+  | 'too-many-replicas'
+  | 'unknown-config'
+  | 'no-leader'
+  | 'no-topic-named'
+  | 'several-topics'
+  | 'no-offset'
+  | 'past-the-end';
+
+/** A request that cannot be planned. The message is a clause, and nothing is changed. */
+export class PlanError extends KafkaError {
+  readonly mistake: Mistake;
+
+  constructor(errorName: string, mistake: Mistake, message: string) {
+    super(errorName, message);
+    this.mistake = mistake;
+  }
+}
+
+/** The cause for an item that was left alone because of other items. */
+export class LeftAlone extends KafkaError {}
+
+function asSentence(text: string): string {
+  const begun = text.replace(/^[a-z]+(?= )/, (word) => word.charAt(0).toUpperCase() + word.slice(1));
+  return /[.?]$/.test(begun) ? begun : `${begun}.`;
+}
+
+/** @param what a clause, such as `topic orders was not deleted` */
+export function failureOf(
+  site: Site,
+  noun: Noun,
+  name: string,
+  what: string,
+  { outcome, cause }: Exclude<Ending, { outcome: 'done' }>,
+): ChangeFailure {
+  const text = `${what}. ${asSentence(cause.message)}`;
+  if (outcome === 'refused') return new ChangeFailure(outcome, text, cause);
+  const terminal = { command: 'ottla', bootstrapServers: site.client.config.bootstrapServers.join(',') };
+  const command = site.showCommand?.(noun, name) ?? verbLine(terminal, noun, 'describe', name);
+  return new ChangeFailure(outcome, `${text} Look before you try again: ${command}`, cause);
+}
+
+/** @param participle the change as it continues "the topic was", such as `deleted` */
+export function reportOf(site: Site, noun: Noun, name: string, participle: string, ending: Ending): Report {
+  if (ending.outcome === 'done') return { name, outcome: 'done', delay: ending.delay };
+  const item = `${noun} ${nameText(name)}`;
+  const what =
+    ending.outcome === 'refused' ? `${item} was not ${participle}` : `it is unknown whether ${item} was ${participle}`;
+  return { name, outcome: ending.outcome, failure: failureOf(site, noun, name, what, ending) };
+}
+
+/** The endings of all items when the check has refused one of them; else undefined. */
+export function refusedByCheck(items: readonly PlanItem[]): Map<string, Ending> | undefined {
+  const refused = items.filter(({ refusal }) => refusal !== undefined);
+  const [first] = refused;
+  if (first?.refusal === undefined) return undefined;
+  const names = listed(refused, ({ name }) => nameText(name));
+  const leftAlone = new LeftAlone(first.refusal.errorName, `nothing was changed because of ${names}`);
+  return new Map(items.map(({ name, refusal = leftAlone }) => [name, { outcome: 'refused', cause: refusal }]));
+}
+
+/** Throws the failure that matters most, or the delay of a broker. A program must not go on as if all brokers knew the change. */
+export function throwUnlessDone(
+  reports: readonly Report[],
+  isAccepted = (_failure: ChangeFailure): boolean => false,
+): void {
+  const failures = reports.flatMap(({ failure }) => (failure === undefined || isAccepted(failure) ? [] : failure));
+  const error =
+    failures.find(({ outcome }) => outcome === 'unknown') ??
+    failures.find(({ cause }) => !(cause instanceof LeftAlone)) ??
+    failures[0] ??
+    reports.find(({ delay }) => delay !== undefined)?.delay;
+  if (error !== undefined) throw error;
+}

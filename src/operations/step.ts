@@ -1,0 +1,170 @@
+/** Sends a change, and decides for each of its items whether it is done, refused or unknown. No other code decides that. */
+import { getOrInsert } from '../base/get-or-insert.ts';
+import { KafkaError } from '../base/kafka-error.ts';
+import { pollUntil } from '../base/waiting/deadline.ts';
+import { askEveryBroker } from '../client/admin/every-broker.ts';
+import { ifAnswered, resultOf, resultsFor } from '../client/results.ts';
+import type { ChangeOptions, Results } from '../client/types.ts';
+import { causeOf, withCause } from '../inspect/cause.ts';
+import { namedError, timeoutError } from '../network/errors.ts';
+import type { Ending, Site } from './outcome.ts';
+
+/** After these errors a change may have happened, or may still happen: a broker also gives them when it has waited in vain for others. */
+const INCONCLUSIVE: ReadonlySet<string> = new Set([
+  'REQUEST_TIMED_OUT',
+  'NETWORK_EXCEPTION',
+  'UNKNOWN_SERVER_ERROR',
+  'BROKER_NOT_AVAILABLE',
+  'KAFKA_STORAGE_ERROR',
+  'NOT_CONTROLLER',
+  'NOT_COORDINATOR',
+  'COORDINATOR_NOT_AVAILABLE',
+  'NOT_LEADER_OR_FOLLOWER',
+  'NOT_ENOUGH_REPLICAS_AFTER_APPEND',
+]);
+/** The time in which a change without an answer may show. */
+const LOOK_MS = 1000;
+const QUESTION_MS = 2000;
+const PAUSE_MS = 4;
+/** Each search for a cause asks the whole cluster. Further errors keep the last words of their broker. */
+const MAX_SEARCHES = 5;
+
+/** The broker to ask, or any, and the time limit of each request. */
+export interface Question {
+  readonly node?: number;
+  readonly timeoutMs: number;
+}
+
+/** One kind of request, for several items. The client repeats a request without an answer, so its values must be absolute. */
+export interface Step {
+  readonly keys: readonly string[];
+  send(options: ChangeOptions): Promise<Results<string, unknown>>;
+  /** The keys among some whose change shows. Throws KafkaError when it gets no answer. */
+  findChanged(keys: readonly string[], question: Question): Promise<readonly string[]>;
+  /**
+   * Only for a change that every broker must learn. Gives the reason why a broker does not work with it yet, or undefined. Throws
+   * KafkaError when the broker does not answer.
+   */
+  findDelay?(keys: readonly string[], question: Required<Question>): Promise<KafkaError | undefined>;
+}
+
+/** The {@link Step.findDelay} of a change that a broker works with as soon as it shows it. */
+export function unlessShown(findChanged: Step['findChanged']): NonNullable<Step['findDelay']> {
+  return async (keys, question) =>
+    (await findChanged(keys, question)).length === keys.length ? undefined : timeoutError('its metadata are behind');
+}
+
+function polling({ client }: Site, timeoutMs: number) {
+  const sleep = (delayMs: number): Promise<void> => client.sleep(delayMs);
+  return { clock: client.environment.clock, timeoutMs, pauseMs: PAUSE_MS, sleep };
+}
+
+/** Replaces the text of a timeout by its cause. Items with the same error share one search. */
+function explainer({ client }: Site): (error: KafkaError) => Promise<KafkaError> {
+  const causes = new Map<string, Promise<KafkaError>>();
+  return async (error) => {
+    if (!INCONCLUSIVE.has(error.errorName)) return error;
+    if (causes.size >= MAX_SEARCHES && !causes.has(error.message)) return error;
+    return getOrInsert(causes, error.message, async () => {
+      const cause = await withCause(error);
+      return new KafkaError(cause.errorName, await causeOf(client, cause), { cause });
+    });
+  };
+}
+
+/** The keys among some whose change shows within a moment. */
+async function lookFor(site: Site, step: Step, keys: readonly string[]): Promise<Set<string>> {
+  const changed = new Set<string>();
+  const look = async (): Promise<boolean> => {
+    const open = keys.filter((key) => !changed.has(key));
+    for (const key of (await ifAnswered(step.findChanged(open, { timeoutMs: QUESTION_MS }))) ?? []) changed.add(key);
+    return changed.size === keys.length;
+  };
+  if (keys.length > 0) await ifAnswered(pollUntil({ ...polling(site, LOOK_MS), pauseMs: 10 * PAUSE_MS }, look));
+  return changed;
+}
+
+/** Waits until every broker that answers knows a change. Gives an error that names the first broker that is too late. */
+async function untilKnown(site: Site, step: Step, keys: readonly string[]): Promise<KafkaError | undefined> {
+  const { client, look } = site;
+  const { findDelay } = step;
+  if (findDelay === undefined || keys.length === 0) return undefined;
+  const { defaultApiTimeoutMs } = client.config;
+  const timeoutMs = look?.timeoutMs ?? defaultApiTimeoutMs;
+  const waitFor = async (node: number): Promise<KafkaError | undefined> => {
+    if ((await look?.silent)?.has(node)) return undefined;
+    let delay: KafkaError | undefined;
+    await pollUntil(polling(site, defaultApiTimeoutMs), async () => {
+      delay = await ifAnswered(findDelay(keys, { node, timeoutMs }));
+      return delay === undefined;
+    });
+    if (delay === undefined) return undefined;
+    const why = await causeOf(client, delay);
+    return new KafkaError(
+      'REQUEST_TIMED_OUT',
+      `the change is made, but broker ${node} does not work with it yet: ${why}`,
+    );
+  };
+  const delays = await ifAnswered(askEveryBroker(client, waitFor));
+  return [...(delays?.values() ?? [])].find((delay) => delay !== undefined);
+}
+
+/** Carries a step out. Gives the ending of each key, in their order. */
+export async function carryOut(site: Site, step: Step): Promise<Map<string, Ending>> {
+  const { keys } = step;
+  if (keys.length === 0) return new Map();
+  const sendCounts = new Map<string, number>();
+  const onSend = (sent: readonly string[]): void => {
+    for (const key of sent) sendCounts.set(key, (sendCounts.get(key) ?? 0) + 1);
+  };
+  const results = await resultsFor(keys, step.send({ onSend }));
+  const errors = new Map<string, KafkaError>();
+  for (const key of keys) {
+    const result = results.has(key)
+      ? results.get(key)
+      : namedError('UNKNOWN_SERVER_ERROR', 'the answer has left it out');
+    if (result instanceof KafkaError) errors.set(key, result);
+  }
+  // The refusal of a repeated request proves nothing: the first one may have caused it.
+  const isInDoubt = (key: string, { errorName }: KafkaError): boolean =>
+    (sendCounts.get(key) ?? 0) > (INCONCLUSIVE.has(errorName) ? 0 : 1);
+  const doubtful = [...errors].flatMap(([key, error]) => (isInDoubt(key, error) ? key : []));
+  for (const key of await lookFor(site, step, doubtful)) errors.delete(key);
+  const delay = await untilKnown(
+    site,
+    step,
+    keys.filter((key) => !errors.has(key)),
+  );
+  const explain = explainer(site);
+  const endingOf = async (key: string): Promise<[string, Ending]> => {
+    const error = errors.get(key);
+    if (error === undefined) return [key, { outcome: 'done', delay }];
+    return [key, { outcome: isInDoubt(key, error) ? 'unknown' : 'refused', cause: await explain(error) }];
+  };
+  return new Map(await Promise.all(keys.map(endingOf)));
+}
+
+/** The one ending of an item that has several parts. It is refused only when every part is. */
+export function joinEndings(endings: readonly Ending[]): Ending {
+  const failed = endings.flatMap((ending) => (ending.outcome === 'done' ? [] : ending));
+  const worst = failed.find(({ outcome }) => outcome === 'unknown') ?? failed[0];
+  if (worst === undefined)
+    return endings.find((ending) => ending.outcome === 'done' && ending.delay) ?? { outcome: 'done' };
+  return failed.length === endings.length ? worst : { outcome: 'unknown', cause: worst.cause };
+}
+
+/** The refusals of a request that only validates. Without an answer, every item is refused. */
+export async function refusalsOf(
+  site: Site,
+  keys: readonly string[],
+  trial: Promise<Results<string, unknown>>,
+): Promise<Map<string, KafkaError>> {
+  const explain = explainer(site);
+  const results = await resultOf(trial);
+  const refusals = new Map<string, KafkaError>();
+  for (const key of keys) {
+    const result = results instanceof KafkaError ? results : results.get(key);
+    if (result instanceof KafkaError) refusals.set(key, await explain(result));
+  }
+  return refusals;
+}
