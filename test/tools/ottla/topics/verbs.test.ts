@@ -57,6 +57,7 @@ test.each(['alter __consumer_offsets -p 60', 'add-partitions __consumer_offsets 
   '%s is refused',
   async (line) => {
     await ottla('groups reset any --create -t orders --to start -y');
+  await ottla('groups delete any');
     const before = await everything();
     expect(await json(`topics ${line}`)).toEqual({
       error: expect.stringMatching(/the internal topic __consumer_offsets gets no more partitions\. Kafka finds/),
