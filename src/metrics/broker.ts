@@ -36,7 +36,7 @@ export function unhealthyReason({ node, metadata, quorum, onlineDataDirs }: Brok
   const us = metadata.brokers.get(node.nodeId);
   const offline = node.logDirs.filter((directory) => !onlineDataDirs().includes(directory));
   if (offline.length > 0) return `the data folder ${offline.join(', ')} has failed`;
-  if (quorum().leader.leaderId === undefined) return 'the cluster has no active controller';
+  if (!quorum().hasLeader) return 'the cluster has no active controller';
   if (us === undefined) return 'the broker is not registered';
   if (us.inControlledShutdown) return 'the broker is stopping';
   if (us.fenced) return 'the controller has fenced the broker, because its heartbeats did not arrive';
@@ -87,7 +87,7 @@ export function writeCluster(
   }
   const fenced = [...image.brokers.values()].filter((broker) => broker.fenced).length;
   const active = image.brokers.size - fenced;
-  const hasController = quorum().leader.leaderId !== undefined;
+  const hasController = quorum().hasLeader;
   const gauge = (name: string, help: string, value: number): void =>
     exposition.gauge(`kafka_controller_kafkacontroller_${name}`, help).add(value);
   exposition.gauge('kafka_brokers', 'Brokers that serve clients').add(active);

@@ -286,15 +286,15 @@ describe('a cluster', () => {
     expect(seriesOf(await scrape(url)).get('kafka_log_logmanager_offlinelogdirectorycount')).toBe(1);
   });
 
-  test('a broker without a controller says so to the health check', async () => {
-    const nodes = await startAll(THREE_COMBINED);
-    // Any other node may keep the id of a leader that is gone, which depends on the order in which the two stop.
-    const last = await until('a node leads', () =>
-      [...nodes.values()].find(({ view }) => view.quorum().state === 'Leader'),
-    );
+  test.each(['Leader', 'Follower'])('a %s that is left without a quorum says so to the health check', async (state) => {
+    const nodes = [...(await startAll(THREE_COMBINED)).values()];
+    const last = await until('a node has the state', () => nodes.find(({ view }) => view.quorum().state === state));
     const url = openPage(last);
-    expect((await fetch(`${url}/healthz`)).status).toBe(200);
-    await Promise.all([...nodes.values()].filter((node) => node !== last).map((node) => node.close()));
+    await until('the health check passes', async () => (await fetch(`${url}/healthz`)).status === 200);
+    // The leader stops last, so a follower keeps its id.
+    const others = nodes.filter((node) => node !== last);
+    others.sort((a, b) => Number(a.internals.raft.isLeader) - Number(b.internals.raft.isLeader));
+    for (const node of others) await node.close();
     await until('the health check fails', async () => (await fetch(`${url}/healthz`)).status === 503);
     const reason = await (await fetch(`${url}/healthz`)).text();
     expect(reason).toMatch(/^(?:the cluster has no active controller|the controller has fenced the broker.*)\n$/);
