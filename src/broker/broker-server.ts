@@ -280,6 +280,7 @@ export class BrokerServer {
     this.#faults.close();
     this.#parts.listeners.stopAccepting('broker');
     if (this.config.boolean('controlled.shutdown.enable') && !this.#life.hasFailed) {
+    this.#parts.raft.prepareClose();
       const { raft, lifecycle } = this.#parts;
       const { nodeId, clock, image } = this.#context;
       await controlledShutdown({ nodeId, clock, image, raft, lifecycle, hasFailed: () => this.#life.hasFailed });

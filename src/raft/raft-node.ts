@@ -36,6 +36,7 @@ import type {
 import { handleFetch, handleFetchSnapshot } from './replication/replication.ts';
 import { buildSnapshot } from './storage/snapshot-format.ts';
 import { handleDescribeQuorum, VoterChanges } from './voters/voter-changes.ts';
+import { VoterWatch } from './voters/voter-watch.ts';
 
 export type { RaftNodeOptions } from './raft-options.ts';
 
@@ -70,6 +71,7 @@ export interface QuorumStatus {
 export class RaftNode {
   readonly #core: RaftCore;
   readonly #voterChanges: VoterChanges;
+  #watch: VoterWatch | undefined;
 
   /**
    * Opens or creates the log in `options.directory` and recovers it after an unclean stop. Throws KAFKA_STORAGE_ERROR or
@@ -96,6 +98,16 @@ export class RaftNode {
     });
   }
 
+  /** Starts to watch the other voters, so that a stop does not wait for a quorum that is gone. */
+  prepareClose(): void {
+    this.#watch ??= new VoterWatch(this.#core);
+  }
+
+  /** True when too few voters run for a quorum. This is known only after {@link prepareClose}. */
+  get isQuorumGone(): boolean {
+    return this.#watch?.isMajorityGone === true;
+  }
+
   /**
    * Stops the node. A leader resigns first (EndQuorumEpoch) and waits up to `timeoutMs` for a new leader. Calls `done` when
    * the files are closed, possibly before this returns.
@@ -120,7 +132,8 @@ export class RaftNode {
     const canStop = (): boolean => {
       const { leaderId } = core.state;
       const hasRemoteLeader = leaderId !== undefined && leaderId !== core.localKey.id;
-      return core.isStopped || !core.isVoter || core.isOnlyVoter || hasRemoteLeader || core.nowMs >= deadlineMs;
+      const isHopeless = this.isQuorumGone || core.nowMs >= deadlineMs;
+      return core.isStopped || !core.isVoter || core.isOnlyVoter || hasRemoteLeader || isHopeless;
     };
     const check = (): void => {
       if (canStop()) finish();

@@ -13,6 +13,8 @@ export interface BrokerLifecycleOptions extends FromNode<'clock' | 'logger' | 'c
   cordonedDirectories(): Uuid[];
   /** The offset of the last metadata record that was applied. */
   metadataOffset(): number;
+  /** True while another broker is in its controlled shutdown. */
+  isAnotherLeaving(): boolean;
   /** Called once when the broker knows all metadata up to its registration, and may load its logs. The broker is ready afterwards. */
   readonly onCaughtUp: () => void;
   /** Called once when the controller unfences the broker, so that it may serve clients. */
@@ -111,10 +113,13 @@ export class BrokerLifecycle {
     this.#timer = clock.schedule(RETRY_MS, () => this.#register());
   }
 
-  /** Called when new metadata was applied. A broker that is not ready reports its progress at once. */
+  /**
+   * Called when new metadata was applied. A broker that starts or stops reports its progress at once. So does every broker while
+   * another one stops, because that one may leave only when all have read its new leaders.
+   */
   metadataAdvanced(): void {
-    if (this.#brokerEpoch < 0 || (this.#isCaughtUp && this.#isUnfenced && !this.#wantsShutDown)) return;
-    this.#heartbeatSoon(0);
+    const isSettled = this.#isCaughtUp && this.#isUnfenced && !this.#wantsShutDown;
+    if (!isSettled || this.#options.isAnotherLeaving()) this.#heartbeatSoon(0);
   }
 
   /** Asks the controller to fence or unfence a ready broker. A fenced broker loses all its leaderships. */
@@ -210,7 +215,8 @@ export class BrokerLifecycle {
           this.#directoryTimer = undefined;
         }
         this.#handleResponse(answer);
-        this.#scheduleNext();
+        // Kafka also asks this often for the permission to stop (BrokerLifecycleManager).
+        this.#scheduleNext(this.#onMayShutDown === undefined ? undefined : RETRY_MS);
       },
     );
   }

@@ -2,6 +2,7 @@ import { randomUuid } from '../../base/random.ts';
 import type { NodeContext } from '../config/node-context.ts';
 import { ControllerChannel } from '../peers/controller-channel.ts';
 import { BrokerLifecycle } from './broker-lifecycle.ts';
+import { isAnotherLeaving } from './controlled-shutdown.ts';
 import { ControllerHost } from './controller-host.ts';
 import { ControllerRegistrar } from './controller-registrar.ts';
 import { MetadataListener } from './metadata-listener.ts';
@@ -54,6 +55,7 @@ export function buildKraft(context: NodeContext, options: KraftOptions) {
     cordonedDirectories: () =>
       [...logManager.directoryIds].flatMap(([path, id]) => (logManager.isCordoned(path) ? [id] : [])),
     metadataOffset: () => loader.lastAppliedOffset,
+    isAnotherLeaving: () => isAnotherLeaving(loader.image, nodeId),
     onCaughtUp: options.onCaughtUp,
     onUnfenced: options.onUnfenced,
     onFatal,

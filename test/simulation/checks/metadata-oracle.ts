@@ -1,3 +1,4 @@
+import { LOST_DIRECTORY } from '../../../src/base/uuid.ts';
 import { MetadataImage } from '../../../src/metadata/metadata-image.ts';
 import { decodeMetadataRecord } from '../../../src/metadata/metadata-record.ts';
 import type { PartitionRegistration } from '../../../src/metadata/partition-registration.ts';
@@ -163,7 +164,10 @@ function problemOf(before: PartitionRegistration, after: PartitionRegistration):
     return `its reassignment to ${replicas} has ended with ISR ${isr}, without ${arrived}: ${change}`;
   }
   // One change may add a replica to the ISR and complete a reassignment that removes the leader.
-  const joined = before.removingReplicas.includes(before.leader) && after.removingReplicas.length === 0 ? isr : [];
+  const isRemoved = before.removingReplicas.includes(before.leader) && after.removingReplicas.length === 0;
+  // A leader that has lost its records adds the best replica to the ISR, which the same change then elects.
+  const isLost = before.directories[before.replicas.indexOf(before.leader)] === LOST_DIRECTORY;
+  const joined = isRemoved || (isLost && isr.includes(before.leader)) ? isr : [];
   const mayLead = [...before.isr, ...before.elr, ...before.lastKnownElr, ...arrived, ...joined];
   if (leader >= 0 && leader !== before.leader && !mayLead.includes(leader)) {
     return `its leader is ${leader}, which was not in sync: ${JSON.stringify([before, after])}`;
