@@ -248,6 +248,7 @@ export class BrokerServer {
       listeners,
       authorizer: this.#parts.authorizer,
       shareDelivery: this.#parts.shareDelivery.get(),
+      shareState: this.#parts.shareState.get().coordinator,
       groups: groups.coordinator,
       transactions: this.#parts.transactions.get().coordinator,
     };
@@ -279,8 +280,8 @@ export class BrokerServer {
     this.#life.closed();
     this.#faults.close();
     this.#parts.listeners.stopAccepting('broker');
-    if (this.config.boolean('controlled.shutdown.enable') && !this.#life.hasFailed) {
     this.#parts.raft.prepareClose();
+    if (this.config.boolean('controlled.shutdown.enable') && !this.#life.hasFailed) {
       const { raft, lifecycle } = this.#parts;
       const { nodeId, clock, image } = this.#context;
       await controlledShutdown({ nodeId, clock, image, raft, lifecycle, hasFailed: () => this.#life.hasFailed });

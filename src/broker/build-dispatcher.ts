@@ -35,6 +35,7 @@ export function buildDispatcher(
       controller: parts.controllerHost.controller,
       forwarder: new Forwarder(parts.channel, config.number('request.timeout.ms')),
       metadataOffset: () => loader.lastAppliedOffset,
+      coordinatorPartitions: parts.coordinatorPartitions,
     },
     security: {
       authorizer: parts.authorizer,

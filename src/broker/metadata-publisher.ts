@@ -4,6 +4,7 @@ import type { LogManager } from '../log/log-manager.ts';
 import type { MetadataChanges } from '../metadata/metadata-changes.ts';
 import { type MetadataImage, RESOURCE_BROKER, RESOURCE_TOPIC } from '../metadata/metadata-image.ts';
 import type { Groups } from './groups/groups.ts';
+import type { CoordinatorPartitions } from './partitions/coordinator-partitions.ts';
 import type { ReplicaManager } from './partitions/replica-manager.ts';
 import type { ShareState } from './share/share-state.ts';
 
@@ -12,6 +13,7 @@ export interface MetadataPublisherOptions {
   readonly logger: Logger;
   readonly logManager: LogManager;
   readonly replicaManager: ReplicaManager;
+  readonly coordinatorPartitions: CoordinatorPartitions;
   readonly groups: Groups;
   readonly shareState: Lazy<ShareState>;
 }
@@ -32,6 +34,7 @@ export class MetadataPublisher {
     this.#publishConfigs(changes);
     if (this.#isStarted) {
       this.#logTopics(image, changes);
+      this.#options.coordinatorPartitions.update();
       this.#options.replicaManager.applyChanges(changes);
       this.#options.groups.metadataChanged(changes);
       this.#options.shareState.ifBuilt?.metadataChanged(changes);
@@ -74,6 +77,7 @@ export class MetadataPublisher {
     }
     for (const topic of logManager.topics()) logManager.updateConfig(topic);
     this.#isStarted = true;
+    this.#options.coordinatorPartitions.update();
     replicaManager.takeUpAll();
   }
 }

@@ -16,6 +16,7 @@ import type { Listeners } from './listeners/listeners.ts';
 import { MetadataPublisher } from './metadata-publisher.ts';
 import { AutoTopics } from './partitions/auto-topics.ts';
 import { CoordinatorHost } from './partitions/coordinator-host.ts';
+import { CoordinatorPartitions } from './partitions/coordinator-partitions.ts';
 import { InternalReplicas } from './partitions/internal-replicas.ts';
 import { MinInsyncReplicas } from './partitions/min-insync-replicas.ts';
 import { ReplicaManager } from './partitions/replica-manager.ts';
@@ -80,12 +81,13 @@ export function buildParts(context: NodeContext, options: NodePartsOptions) {
   });
   const replicaManager = buildReplicaManager(context, logManager, network, kraft);
   const features = buildFeatures(context, listeners, network, kraft, replicaManager);
-  const { groups, shareState, shareDelivery, internalReplicas } = features;
+  const { groups, shareState, shareDelivery, internalReplicas, coordinatorPartitions } = features;
   const publisher = new MetadataPublisher({
     nodeId,
     logger: loggers.of('topics'),
     logManager,
     replicaManager,
+    coordinatorPartitions,
     groups,
     shareState,
   });
@@ -157,7 +159,8 @@ function buildFeatures(
     requestTimeoutMs: config.number('request.timeout.ms'),
     handleFrame: (...request) => listeners.handleFrame(...request),
   });
-  const coordinators = new CoordinatorHost({ clock, logger, replicaManager });
+  const coordinatorPartitions = new CoordinatorPartitions({ image, logger });
+  const coordinators = new CoordinatorHost({ clock, logger, replicaManager, coordinatorPartitions });
   const producerIds = producerIdsFrom(
     channel,
     nodeId,
@@ -200,7 +203,7 @@ function buildFeatures(
     brokers.close();
   };
   const kindnessNotes = new KindnessNotes({ image, replicaManager, problems: listeners.problems });
-  const topics = { autoTopics, internalReplicas };
+  const topics = { autoTopics, internalReplicas, coordinatorPartitions };
   return { transactions, producerIds, ...topics, kindnessNotes, shareState, groups, shareDelivery, stopCoordinators };
 }
 

@@ -44,7 +44,7 @@ export function brokerOperations(context: NodeContext, parts: NodeParts, faults:
   const yielding = new YieldingMembers(parts.groups.coordinator, ofCoordinators.expireMember);
   return {
     ...ofCoordinators,
-    ...logOperations(context, parts.replicaManager, parts.logManager),
+    ...logOperations(context, parts.replicaManager, parts.logManager, parts.coordinatorPartitions),
     ...faultOperations(context, faults),
     viewState: () => viewState(context, parts, faults, yielding),
     account: (question) => viewAccount(context, parts, faults, question),

@@ -54,8 +54,6 @@ export interface GroupCoordinatorConfig {
   readonly offsetsRetentionCheckIntervalMs: number;
   /** offsets.commit.timeout.ms: the longest time that a write waits for its replicas. */
   readonly offsetsCommitTimeoutMs: number;
-  /** offsets.topic.num.partitions: used until `__consumer_offsets` exists. */
-  readonly offsetsTopicNumPartitions: number;
   /** message.max.bytes: the largest batch that `__consumer_offsets` accepts. */
   readonly messageMaxBytes: number;
   /** True to store a commit in several batches when it does not fit into one (the kindness `large-commit`). */

@@ -99,7 +99,6 @@ export class GroupCoordinator {
       topic: OFFSETS_TOPIC,
       commitTimeoutMs: config.offsetsCommitTimeoutMs,
       messageMaxBytes: () => config.messageMaxBytes,
-      partitionCount: () => metadata.partitionCount(OFFSETS_TOPIC) || config.offsetsTopicNumPartitions,
       createState: (services) =>
         new GroupShard(services, { ...options, topicHashes, events: this.events, recentCommits }),
     });

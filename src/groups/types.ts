@@ -57,6 +57,8 @@ export interface GroupCoordinatorOptions {
   readonly config: GroupCoordinatorConfig;
   readonly metadata: GroupMetadataView;
   readonly append: AppendRecords;
+  /** The number of partitions of `__consumer_offsets` over which the groups are spread. */
+  readonly partitionCount: () => number;
   readonly persister: Persister;
   readonly endOffsets: EndOffsets;
 }

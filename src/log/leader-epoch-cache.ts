@@ -14,6 +14,7 @@ export class LeaderEpochCache {
   #path: string;
   #entries: EpochEntry[];
   #isWritten = true;
+  #hasFailed = false;
   #isSynced = false;
   #correct: ((entries: readonly EpochEntry[]) => readonly EpochEntry[] | undefined) | undefined;
 
@@ -146,11 +147,18 @@ export class LeaderEpochCache {
   /** Replaces all entries, in memory and in the file. */
   replace(entries: readonly EpochEntry[]): void {
     this.#entries = [...entries];
+    this.#hasFailed = true;
     const lines = entries.map((entry) => `${entry.epoch} ${entry.startOffset}\n`).join('');
     const text = `0\n${entries.length}\n${lines}`;
     if (this.#fileSystem.isEphemeral) overwriteFile(this.#fileSystem, this.#path, text);
     else if (this.#isSynced) this.#fileSystem.writeFileAtomically(this.#path, text);
     else replaceFile(this.#fileSystem, this.#path, text);
     this.#isWritten = true;
+    this.#hasFailed = false;
+  }
+
+  /** Writes the file if the last attempt has failed. */
+  writeIfFailed(): void {
+    if (this.#hasFailed) this.replace(this.#entries);
   }
 }

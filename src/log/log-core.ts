@@ -53,6 +53,7 @@ export class LogCore {
   /** Called before stored bytes change in the segment that has `offset`. */
   onRewrite: ((offset: number) => void) | undefined;
   readonly onRecoveryPointLowered: (() => void) | undefined;
+  readonly onRecordsDeleted: (() => void) | undefined;
   readonly syncRecoveryPoint: (() => void) | undefined;
   readonly onRecordsReplaced: ((offset: number) => void) | undefined;
   /** Increases when segments are removed or repaired; a running compaction then stops. */
@@ -73,6 +74,7 @@ export class LogCore {
     this.metadata = metadata;
     this.#folder = folder;
     this.onRecoveryPointLowered = options.onRecoveryPointLowered;
+    this.onRecordsDeleted = options.onRecordsDeleted;
     this.syncRecoveryPoint = options.syncRecoveryPoint;
     this.onRecordsReplaced = options.onRecordsReplaced;
     const active = loaded.segments.at(-1);
@@ -148,6 +150,13 @@ export class LogCore {
     return first !== undefined && first < this.highWatermark
       ? Math.max(first, this.logStartOffset)
       : this.highWatermark;
+  }
+
+  outOfRange(offset: number): KafkaError {
+    return new KafkaError(
+      'OFFSET_OUT_OF_RANGE',
+      `Received request for offset ${offset} for partition ${this.topicPartition}, but we only have log segments from offset ${this.logStartOffset} to ${this.logEndOffset}.`,
+    );
   }
 
   get hasFolder(): boolean {

@@ -29,6 +29,8 @@ export interface LogManagerOptions {
   readonly verifyTransactions?: () => boolean;
   /** `log.retention.check.interval.ms`, default 5 min. */
   readonly retentionCheckIntervalMs?: number;
+  /** Gets a function that is to be called again and again while a disk is full. Retention then does not wait for its interval. */
+  readonly whileDiskIsFull?: (makeRoom: () => void) => void;
   /** `log.initial.task.delay.ms`, default 30 s. */
   readonly initialTaskDelayMs?: number;
   /** `log.flush.scheduler.interval.ms`, default never. Without it `flush.ms` has no effect, as in Kafka. */

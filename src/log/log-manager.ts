@@ -16,7 +16,7 @@ import { guarded } from './log-core.ts';
 import type { LogManagerOptions } from './log-manager-options.ts';
 import { FutureLogs } from './moves/future-logs.ts';
 import { PartitionLog } from './partition-log.ts';
-import type { LogEnvironment, OpenLogOptions } from './partition-log-types.ts';
+import type { LogEnvironment } from './partition-log-types.ts';
 import { isDeleteDirectory, topicPartitionOfDirectory } from './segments/log-files.ts';
 import { syncForStop } from './upkeep/last-syncs.ts';
 import { LogUpkeep } from './upkeep/log-upkeep.ts';
@@ -163,7 +163,8 @@ export class LogManager {
   ): PartitionLog {
     const name = `${topic}-${partition}`;
     const { maxEagerLogs = Number.POSITIVE_INFINITY } = this.#options;
-    const options: OpenLogOptions = {
+    const checkpointSoon = (): void => this.#checkpointSoon(this.#logs.get(name)?.home ?? directory);
+    return PartitionLog.open({
       directory: `${directory.path}/${name}`,
       topic,
       partition,
@@ -175,7 +176,8 @@ export class LogManager {
       logStartOffset: directory.found.logStartOffsets.get(name) ?? 0,
       highWatermark: directory.found.highWatermarks.get(name) ?? 0,
       cleanedOffset: directory.found.cleanerOffsets.get(name) ?? 0,
-      onRecoveryPointLowered: () => this.#checkpointSoon(this.#logs.get(name)?.home ?? directory),
+      onRecoveryPointLowered: checkpointSoon,
+      onRecordsDeleted: checkpointSoon,
       syncRecoveryPoint: () => this.#logs.get(name)?.home.checkpointRecoveryPoints(),
       onRecordsReplaced: (offset) => {
         const known = this.#logs.get(name);
@@ -186,8 +188,7 @@ export class LogManager {
       environment: this.#environment,
       producerIdExpirationMs: this.#options.producerIdExpirationMs,
       verifyTransactions: this.#options.verifyTransactions,
-    };
-    return PartitionLog.open(options);
+    });
   }
 
   #adopt(home: DataDirectory, log: PartitionLog): void {
@@ -391,12 +392,12 @@ export class LogManager {
     }
   }
 
-  /** Writes all checkpoints now. */
+  /** Writes all checkpoints now. An error is logged, and the periodic work tries again. */
   checkpoint(): void {
-    for (const directory of this.#directories.online) {
+    this.#forEachDirectory((directory) => {
       directory.checkpointOffsets();
       directory.checkpointHighWatermarks();
-    }
+    });
   }
 
   // ---- closing ----

@@ -1,4 +1,5 @@
 import { KafkaError } from '../base/kafka-error.ts';
+import { isDiskFull } from '../base/system/files/disk-error.ts';
 import { countExpiredSegments } from './cleaning/retention.ts';
 import type { LogCore } from './log-core.ts';
 import { rebuildProducers } from './producers/producer-replay.ts';
@@ -23,8 +24,63 @@ export class LogTrimmer {
     return this.#core.highWatermark;
   }
 
-  /** Moves the log start, for DeleteRecords or to follow a leader. Throws OFFSET_OUT_OF_RANGE above the high watermark. */
+  /** Moves the log start, and leaves the files to retention. Throws OFFSET_OUT_OF_RANGE above the high watermark. */
   advanceLogStartOffset(offset: number): boolean {
+    if (!this.#moveStart(offset)) return false;
+    // The write comes last, because the start has moved even when it fails.
+    this.#core.guarded('writing the leader epochs', () => this.#core.epochs.truncateFromStart(offset));
+    return true;
+  }
+
+  /**
+   * Moves the log start, and removes the segments before it at once. This also works on a full disk. Returns true when the start
+   * has moved. Throws OFFSET_OUT_OF_RANGE above the high watermark.
+   */
+  deleteRecordsBefore(offset: number): boolean {
+    const core = this.#core;
+    const hasMoved = this.#moveStart(offset);
+    if (hasMoved) core.onRecordsDeleted?.();
+    core.guarded('deleting records', () => {
+      // The sealed segments go first, because the steps after that may need their space.
+      this.#discardSealed();
+      try {
+        this.#discardActive();
+        core.epochs.truncateFromStart(core.logStartOffset);
+        core.epochs.writeIfFailed();
+      } catch (error) {
+        if (!isDiskFull(error)) throw error;
+        // The records are deleted in any case. The next check of retention repeats these steps.
+        core.reportChange();
+      }
+    });
+    return hasMoved;
+  }
+
+  // Kafka keeps such files for `file.delete.delay.ms`, because its reads may still use them. Here no read outlasts its turn.
+  #discardSealed(): void {
+    const { segments, producers, flusher, logStartOffset } = this.#core;
+    const count = segments.floorIndex(logStartOffset);
+    if (count > 0) {
+      this.#core.generation++;
+      this.#core.isChanged = true;
+      this.#core.reader.reset();
+      this.#core.reportChange();
+      flusher.filesChanged();
+    }
+    segments.discardFirst(count);
+    if (count > 0) producers.removeSnapshotsBefore(segments.first.baseOffset);
+  }
+
+  // The name of the new segment keeps the end offset through a kill, so it is created before the old one goes. It needs no producer
+  // snapshot, because a start ignores one at the log start.
+  #discardActive(): void {
+    const { segments, logStartOffset, logEndOffset, config } = this.#core;
+    if (logStartOffset < logEndOffset || segments.active.baseOffset >= logEndOffset) return;
+    segments.startAfterDeleted(logEndOffset, config);
+    this.#discardSealed();
+  }
+
+  #moveStart(offset: number): boolean {
     if (offset > this.#core.highWatermark) {
       throw new KafkaError(
         'OFFSET_OUT_OF_RANGE',
@@ -39,8 +95,6 @@ export class LogTrimmer {
     this.#core.isChanged = true;
     this.#core.firstUnstableOffset = this.#core.producers.firstUnstableOffset;
     this.#core.onStartMoved?.();
-    // The write comes last, because the start has moved even when it fails.
-    this.#core.guarded('writing the leader epochs', () => this.#core.epochs.truncateFromStart(offset));
     return true;
   }
 
@@ -122,15 +176,24 @@ export class LogTrimmer {
       nowMs: this.#core.environment.clock.nowMs(),
     });
     if (count === 0) return 0;
-    this.#core.guarded('deleting segments', () => {
-      if (count === this.#core.segments.all.length) this.#core.rollAt(this.#core.logEndOffset);
-      const nextStart = this.#core.segments.all[count]?.baseOffset ?? this.#core.segments.active.baseOffset;
-      this.advanceLogStartOffset(Math.max(this.#core.logStartOffset, nextStart));
-      this.#core.retireSnapshots(this.#core.segments.removeFirst(count, this.#core.config.fileDeleteDelayMs));
-    });
+    const nextStart = this.#core.segments.all[count]?.baseOffset ?? this.#core.logEndOffset;
+    try {
+      this.#retireFirst(count, nextStart);
+    } catch (error) {
+      if (!isDiskFull(error)) throw error;
+      this.deleteRecordsBefore(nextStart);
+    }
     this.#core.generation++;
     this.#core.reader.reset();
     this.#core.reportChange();
     return count;
+  }
+
+  #retireFirst(count: number, nextStart: number): void {
+    this.#core.guarded('deleting segments', () => {
+      if (count === this.#core.segments.all.length) this.#core.rollAt(nextStart);
+      this.advanceLogStartOffset(nextStart);
+      this.#core.retireSnapshots(this.#core.segments.removeFirst(count, this.#core.config.fileDeleteDelayMs));
+    });
   }
 }

@@ -141,6 +141,8 @@ export interface OpenLogOptions {
   readonly verifyTransactions?: (() => boolean) | undefined;
   /** Called when a truncation has lowered the recovery point. The checkpoint file is wrong until it is written again. */
   readonly onRecoveryPointLowered?: () => void;
+  /** Called when records were deleted on request. A kill may bring them back until the checkpoints are written. */
+  readonly onRecordsDeleted?: () => void;
   /** Writes the recovery point to the disk before it returns. */
   readonly syncRecoveryPoint?: () => void;
   /** Called before records from `offset` on are replaced by those of another replica, which may be less compacted. */

@@ -212,7 +212,7 @@ export class PartitionLog {
     allocate?: (sizeBytes: number) => Buffer,
     cutsLastBatch = false,
   ): ReadResult {
-    if (fetchOffset < this.logStartOffset || fetchOffset > this.logEndOffset) throw this.#outOfRange(fetchOffset);
+    if (fetchOffset < this.logStartOffset || fetchOffset > this.logEndOffset) throw this.#core.outOfRange(fetchOffset);
     const endOffset = Math.min(maxOffset, this.#core.logEndOffset);
     if (fetchOffset >= endOffset) return emptyRead(fetchOffset);
     // Kafka's reads end with a segment, and its followers refuse more bytes at once than a segment may have.
@@ -254,13 +254,6 @@ export class PartitionLog {
         : this.#core.guarded('reading', () => reader.find(segments.all, segments.floorIndex(offset), offset));
     if (found !== undefined) return { segmentBaseOffset: found.segment.baseOffset, position: found.position };
     return { segmentBaseOffset: segments.active.baseOffset, position: segments.active.sizeBytes };
-  }
-
-  #outOfRange(offset: number): KafkaError {
-    return new KafkaError(
-      'OFFSET_OUT_OF_RANGE',
-      `Received request for offset ${offset} for partition ${this.#core.topicPartition}, but we only have log segments from offset ${this.#core.logStartOffset} to ${this.#core.logEndOffset}.`,
-    );
   }
 
   /** The limit for a read_committed read. Throws CORRUPT_MESSAGE within a transaction whose marker may be damaged. */
@@ -307,9 +300,14 @@ export class PartitionLog {
     return this.#trimmer.updateHighWatermark(offset);
   }
 
-  /** Moves the log start, for DeleteRecords or to follow a leader. Throws OFFSET_OUT_OF_RANGE above the high watermark. */
+  /** Moves the log start, and leaves the files to retention. Throws OFFSET_OUT_OF_RANGE above the high watermark. */
   advanceLogStartOffset(offset: number): boolean {
     return this.#trimmer.advanceLogStartOffset(offset);
+  }
+
+  /** Does the same and removes the files at once, for DeleteRecords or to follow a leader. */
+  deleteRecordsBefore(offset: number): boolean {
+    return this.#trimmer.deleteRecordsBefore(offset);
   }
 
   /** Removes all records from `offset` on and syncs that; false when there were none. */

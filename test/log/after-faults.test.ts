@@ -68,11 +68,11 @@ test.each(['0.log', '0.index', '1.log'])('retention leaves no hole after %s coul
   log.flush();
   const rename = disk.rename.bind(disk);
   disk.rename = (from, to) => {
-    if (from.endsWith(name)) throw Object.assign(new Error('no space left'), { code: 'ENOSPC' });
+    if (from.endsWith(name)) throw Object.assign(new Error('the file is in use'), { code: 'EBUSY' });
     rename(from, to);
   };
   log.advanceLogStartOffset(2);
-  expect(() => log.applyRetention()).toThrowError('no space left');
+  expect(() => log.applyRetention()).toThrowError('the file is in use');
   disk.rename = rename;
   log.advanceLogStartOffset(3);
   log.applyRetention();

@@ -4,6 +4,7 @@ import { countRecords, firstRetainedOffset } from '../../log/cleaning/record-lim
 import type { LogManager } from '../../log/log-manager.ts';
 import { isReassigning } from '../../metadata/partition-registration.ts';
 import type { NodeContext } from '../config/node-context.ts';
+import type { CoordinatorPartitions } from '../partitions/coordinator-partitions.ts';
 import type { Partition } from '../partitions/partition.ts';
 import type { ReplicaManager } from '../partitions/replica-manager.ts';
 
@@ -16,6 +17,8 @@ export interface TopicView {
   readonly activeIds: readonly number[];
   /** Empty when there is no such topic. */
   readonly partitions: readonly PartitionView[];
+  /** The number of partitions that the coordinators of an internal topic use. Earlier releases leave it out, and use all. */
+  readonly usedPartitionCount?: number | undefined;
 }
 
 export interface PartitionView {
@@ -73,6 +76,7 @@ export function logOperations(
   context: NodeContext,
   replicaManager: ReplicaManager,
   logManager: LogManager,
+  coordinatorPartitions: CoordinatorPartitions,
 ): LogOperations {
   const { nodeId, image, loader, clock } = context;
   const replicasOf = (topic: string): Partition[] =>
@@ -89,6 +93,7 @@ export function logOperations(
     viewTopic: (topic) => ({
       nodeId,
       metadataOffset: loader.lastAppliedOffset,
+      usedPartitionCount: coordinatorPartitions.countOf(topic),
       activeIds: [...image.brokers.values()].flatMap(({ id, fenced }) => (fenced ? [] : id)),
       partitions: (image.topic(topic)?.partitions ?? []).map((registration, index) => {
         const { leader, replicas, isr } = registration;
@@ -125,9 +130,8 @@ export function logOperations(
       for (const { topicId, partition, offset } of starts) {
         const replica = replicaManager.get(image.topicById(topicId)?.name ?? '', partition);
         if (replica === undefined) continue;
-        const { log } = replica;
-        if (log.advanceLogStartOffset(Math.min(offset, log.highWatermark))) replica.moved();
-        if (log.logStartOffset < offset && replica.isr.includes(nodeId)) late = replica;
+        moveLogStart(replica, offset);
+        if (replica.log.logStartOffset < offset && replica.isr.includes(nodeId)) late = replica;
       }
       if (late !== undefined) throw lacksRecords(late);
       // Kafka writes the starts once a minute, so a kill would bring the records back.
@@ -168,8 +172,5 @@ function checkRetention(partition: Partition): void {
 /** Moves the log start as DeleteRecords does, and deletes the segments before it. */
 function moveLogStart(partition: Partition, offset: number): void {
   const { log } = partition;
-  if (!log.advanceLogStartOffset(Math.min(offset, log.highWatermark))) return;
-  if (log.logStartOffset === log.logEndOffset) log.roll();
-  log.applyRetention();
-  partition.moved();
+  if (log.deleteRecordsBefore(Math.min(offset, log.highWatermark))) partition.moved();
 }

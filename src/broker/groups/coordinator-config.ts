@@ -28,7 +28,6 @@ export function groupCoordinatorConfig(config: BrokerConfig, kindnesses: Kindnes
     offsetsRetentionMs: config.number('offsets.retention.minutes') * MINUTE_MS,
     offsetsRetentionCheckIntervalMs: config.number('offsets.retention.check.interval.ms'),
     offsetsCommitTimeoutMs: config.number('offsets.commit.timeout.ms'),
-    offsetsTopicNumPartitions: config.number('offsets.topic.num.partitions'),
     get messageMaxBytes() {
       return config.number('message.max.bytes');
     },

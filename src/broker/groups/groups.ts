@@ -33,6 +33,8 @@ export class Groups {
       endOffsets,
       config: groupCoordinatorConfig(config, kindnesses),
       metadata: this.#metadata,
+      partitionCount: () =>
+        coordinators.partitionCountOf(OFFSETS_TOPIC) ?? config.number('offsets.topic.num.partitions'),
       append: coordinators.appenderTo(OFFSETS_TOPIC),
     });
     coordinators.add(OFFSETS_TOPIC, this.coordinator.runtime, {

@@ -96,8 +96,8 @@ function coordinatorOf(
   }
   const refusal = refusalOf(topic, key, context);
   if (refusal !== undefined) return noCoordinator(refusal);
-  const partitions = services.image.topic(topic)?.partitions;
-  const leader = partitions?.[coordinatorPartition(key, partitions.length)]?.leader ?? -1;
+  const partition = coordinatorPartition(key, services.kraft.coordinatorPartitions.countOf(topic) ?? 1);
+  const leader = services.image.topic(topic)?.partitions[partition]?.leader ?? -1;
   const node = leader === -1 ? undefined : services.cluster.aliveBroker(leader, context);
   if (node === undefined) return noCoordinator(ErrorCode.COORDINATOR_NOT_AVAILABLE);
   const isOneKey = request.coordinatorKeys.length <= 1;

@@ -5,6 +5,7 @@ import { buildCoordinatorBatch } from '../../coordinator/batch.ts';
 import type { CoordinatorRuntime, PartitionLoader } from '../../coordinator/runtime.ts';
 import type { AppendRecords, CoordinatorRecord, CoordinatorState, VerifiedProducer } from '../../coordinator/types.ts';
 import { codecName } from '../../records/compression.ts';
+import type { CoordinatorPartitions } from './coordinator-partitions.ts';
 import type { Partition } from './partition.ts';
 import type { ReplicaManager } from './replica-manager.ts';
 
@@ -25,6 +26,7 @@ export interface CoordinatorHostOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly replicaManager: ReplicaManager;
+  readonly coordinatorPartitions: Pick<CoordinatorPartitions, 'countOf'>;
 }
 
 type HostedRuntime = Pick<
@@ -64,6 +66,11 @@ export class CoordinatorHost {
     this.#loadOptions.set(topic, loadOptions);
     this.#runtimes.set(topic, runtime);
     if (this.#isShutDown) runtime.shutdown();
+  }
+
+  /** The number of partitions over which a coordinator spreads its keys; undefined while its topic does not exist. */
+  partitionCountOf(topic: string): number | undefined {
+    return this.#options.coordinatorPartitions.countOf(topic);
   }
 
   /** Returns the function that appends a coordinator's records to its topic. */

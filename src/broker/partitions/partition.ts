@@ -329,7 +329,7 @@ export class Partition {
     }
     const target = offset === -1 ? this.log.highWatermark : offset;
     if (target < 0) throw new KafkaError('OFFSET_OUT_OF_RANGE', `offset ${offset} of ${this} is not valid`);
-    this.log.advanceLogStartOffset(target);
+    this.log.deleteRecordsBefore(target);
     return target;
   }
 

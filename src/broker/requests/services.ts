@@ -11,6 +11,7 @@ import type { FromNode } from '../config/node-context.ts';
 import type { ListenerType, ResponseSink } from '../listeners/connection-info.ts';
 import type { Listeners } from '../listeners/listeners.ts';
 import type { AutoTopics } from '../partitions/auto-topics.ts';
+import type { CoordinatorPartitions } from '../partitions/coordinator-partitions.ts';
 import type { ReplicaManager } from '../partitions/replica-manager.ts';
 import type { Forwarder } from '../peers/forwarder.ts';
 import type { ProducerIds } from '../peers/producer-ids.ts';
@@ -49,6 +50,7 @@ export interface BrokerServices extends FromNode<'nodeId' | 'clusterId' | 'clock
     readonly forwarder: Forwarder;
     /** The offset of the last metadata record in the image. */
     metadataOffset(): number;
+    readonly coordinatorPartitions: CoordinatorPartitions;
   };
   readonly security: FromNode<'addressOfHost'> & {
     /** Undefined when everybody may do everything. Handlers ask `context.access` instead. */

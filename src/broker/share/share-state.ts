@@ -45,7 +45,7 @@ export class ShareState {
       coldSnapshotIntervalMs: config.number('share.coordinator.cold.partition.snapshot.interval.ms'),
       messageMaxBytes: () => config.number('message.max.bytes'),
       partitionCount: () =>
-        image.topic(SHARE_STATE_TOPIC)?.partitions.length ??
+        coordinators.partitionCountOf(SHARE_STATE_TOPIC) ??
         config.number('share.coordinator.state.topic.num.partitions'),
       append: coordinators.appenderTo(SHARE_STATE_TOPIC),
       deleteRecords: (partition, offset) => coordinators.deleteRecords(SHARE_STATE_TOPIC, partition, offset),

@@ -44,6 +44,7 @@ export function openLogs(
     producerIdExpirationMs: () => config.number('producer.id.expiration.ms'),
     verifyTransactions: () => config.boolean('transaction.partition.verification.enable'),
     retentionCheckIntervalMs: config.number('log.retention.check.interval.ms'),
+    whileDiskIsFull: (makeRoom) => reserves.whileShort(makeRoom),
     initialTaskDelayMs: config.number('log.initial.task.delay.ms'),
     flushSchedulerIntervalMs: config.number('log.flush.scheduler.interval.ms'),
     recoveryPointCheckpointIntervalMs: Math.min(

@@ -61,7 +61,7 @@ export class Transactions {
       append: coordinators.appenderTo(TRANSACTIONS_TOPIC),
       messageMaxBytes: () => config.number('message.max.bytes'),
       partitionCount: () =>
-        image.topic(TRANSACTIONS_TOPIC)?.partitions.length ?? config.number('transaction.state.log.num.partitions'),
+        coordinators.partitionCountOf(TRANSACTIONS_TOPIC) ?? config.number('transaction.state.log.num.partitions'),
       featureLevel: () => image.featureLevel(TRANSACTION_VERSION),
       coordinatorEpoch: (partition) => replicaManager.getOrThrow(TRANSACTIONS_TOPIC, partition).leaderEpoch,
       partitionExists: (topic, partition) => replicaManager.exists(topic, partition),

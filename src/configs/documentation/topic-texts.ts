@@ -24,7 +24,8 @@ export const TOPIC_TEXTS: Readonly<Record<string, string>> = {
   'flush.messages':
     'The number of records after which the disk is synced. Usually replicas protect records, not syncs.',
   'flush.ms': 'The time after which the disk is synced. Usually replicas protect records, not syncs.',
-  'file.delete.delay.ms': 'The time between the deletion of records and the removal of their files.',
+  'file.delete.delay.ms':
+    'The time for which the files of a deleted topic, or those that retention or compaction drops, stay on a disk with room.',
   'index.interval.bytes': 'The distance between two entries in the index of offsets.',
   'segment.index.bytes': 'The largest size of an index.',
   'segment.jitter.ms': 'A random time that files begin earlier, so that not all partitions begin one at once.',

@@ -28,6 +28,8 @@ export interface Survey {
   readonly brokers: ReadonlyMap<number, AsyncOperations>;
   /** The partitions, each with the high watermark of its leader. Empty when there is no such topic. */
   readonly partitions: readonly PartitionView[];
+  /** The number of partitions that the coordinators of an internal topic use; they ignore those that were added later. */
+  readonly usedPartitionCount: number;
 }
 
 /**
@@ -105,7 +107,8 @@ async function survey(session: Session, topic: string): Promise<Survey> {
     ...partition,
     highWatermark: brokers.find(({ view }) => view.nodeId === partition.leader)?.view.partitions[index]?.highWatermark,
   }));
-  return { topic, partitions, brokers: new Map(brokers.map(({ view, operations }) => [view.nodeId, operations])) };
+  const byId = new Map(brokers.map(({ view, operations }) => [view.nodeId, operations]));
+  return { topic, partitions, brokers: byId, usedPartitionCount: newest.usedPartitionCount ?? partitions.length };
 }
 
 /** Does the same as {@link survey}, but throws UNKNOWN_TOPIC_OR_PARTITION for a topic that does not exist. */
@@ -144,6 +147,6 @@ export function atCoordinator<T>(
   return patiently(session, async () => {
     const found = await survey(session, topic);
     if (found.partitions.length === 0) throw notFound;
-    return operation(leaderOf(found, coordinatorPartition(key, found.partitions.length)).operations, found);
+    return operation(leaderOf(found, coordinatorPartition(key, found.usedPartitionCount)).operations, found);
   });
 }

@@ -33,8 +33,8 @@ async function move(
   node: number | undefined,
   untilLoaded: () => Promise<Survey>,
 ): Promise<CoordinatorMove> {
-  const { topic, partitions } = await untilLoaded();
-  const partition = coordinatorPartition(key, partitions.length);
+  const { topic, partitions, usedPartitionCount } = await untilLoaded();
+  const partition = coordinatorPartition(key, usedPartitionCount);
   const { leader, previousLeader } = await moveLeader(session, { topic, partition }, node).catch((error: unknown) => {
     if (!(error instanceof KafkaError)) throw error;
     const isAlone =

@@ -60,13 +60,37 @@ export async function readPendingOffsets(
   if (groupIds.length === 0 || !(await allowedTo(client, options)).onTopic('READ', OFFSETS_TOPIC)) return new Map();
   const count = (await readTopics(client, [OFFSETS_TOPIC], options)).get(OFFSETS_TOPIC)?.partitions.length;
   if (count === undefined) return new Map();
+  const found = await openInPartitionsOf(client, groupIds, count, options);
+  const missing = groupIds.filter((groupId) => found.get(groupId)?.length === 0);
+  // A running broker ignores partitions that were added to the topic. No API tells how many it uses, but its config usually does.
+  const firstCount = missing.length === 0 ? count : await configuredPartitionCount(client, options);
+  if (!(firstCount > 0 && firstCount < count)) return found;
+  return new Map([...found, ...(await openInPartitionsOf(client, missing, firstCount, options))]);
+}
+
+async function openInPartitionsOf(
+  client: KafkaClient,
+  groupIds: readonly string[],
+  partitionCount: number,
+  options: CallOptions,
+): Promise<Map<string, OpenTransaction[]>> {
   const places = groupIds.map((groupId) => ({
     groupId,
     topic: OFFSETS_TOPIC,
-    partition: coordinatorPartition(groupId, count),
+    partition: coordinatorPartition(groupId, partitionCount),
   }));
   const open = await readOpen(client, places, options);
   return new Map(places.map(({ groupId, partition }) => [groupId, open.filter((it) => it.partition === partition)]));
+}
+
+/** Returns NaN when no broker tells it. */
+async function configuredPartitionCount(client: KafkaClient, options: CallOptions): Promise<number> {
+  const broker = client.metadata.leader(OFFSETS_TOPIC, 0);
+  if (broker === undefined) return Number.NaN;
+  const resources = [{ type: ConfigResourceType.BROKER, name: String(broker.id) }];
+  const names = ['offsets.topic.num.partitions'];
+  const described = await ifAnswered(describeConfigs(client, resources, { ...options, names }));
+  return Number(described?.[0]?.entries[0]?.value);
 }
 
 /** True when open transactions hold back the members of a share group. */

@@ -46,28 +46,39 @@ class Reserve {
   readonly directory: string;
   readonly #path: string;
   readonly #options: DiskReserveOptions;
-  readonly #onSpent: () => void;
+  readonly #onShort: () => void;
   /** True from the use of the reserve until there is room for a new one. Records are refused meanwhile. */
   isSpent = false;
+  /** True when the last check found less room than the reserve has, or the disk has refused records since then. */
+  #isTight = false;
+  /** True when files were removed since the last check. */
+  hasRemoved = false;
   isRoomy = false;
   #coordinatorBytesLeft = 0;
   #uncheckedBytes = 0;
 
-  constructor(directory: string, options: DiskReserveOptions, onSpent: () => void) {
-    this.#onSpent = onSpent;
+  constructor(directory: string, options: DiskReserveOptions, onShort: () => void) {
+    this.#onShort = onShort;
     this.directory = directory;
     this.#path = `${directory}/.reserve`;
     this.#options = options;
+  }
+
+  /** True while the disk may refuse records. It can do so long before a write needs the reserve. */
+  get isShort(): boolean {
+    return this.isSpent || this.#isTight;
   }
 
   /** Makes or removes the file, as the free space asks for. */
   check(): void {
     const { fileSystem, logger, diskSpace } = this.#options;
     this.#uncheckedBytes = 0;
+    this.hasRemoved = false;
     try {
       const { totalBytes, usableBytes } = diskSpace(this.directory);
       this.isRoomy = usableBytes > ROOMY_BYTES;
       const sizeBytes = Math.min(RESERVE_BYTES, Math.floor(totalBytes / 8));
+      this.#isTight = usableBytes < sizeBytes;
       const isNeeded = sizeBytes > 0 && usableBytes < NEARLY_FULL_BYTES;
       const exists = fileSystem.exists(this.#path);
       if (exists && usableBytes > 2 * NEARLY_FULL_BYTES) fileSystem.remove(this.#path);
@@ -103,9 +114,9 @@ class Reserve {
   #spend(freeBytes: number): void {
     if (this.isSpent) return;
     this.isSpent = true;
-    this.#onSpent();
+    this.#onShort();
     this.#coordinatorBytesLeft = freeBytes / 4;
-    const remedy = 'Delete a topic or records, or make room on the disk';
+    const remedy = 'Empty or delete a topic, or make room on the disk';
     this.#options.logger.warn(`the disk of ${this.directory} is full: new records are refused. ${remedy}`);
   }
 
@@ -121,6 +132,7 @@ class Reserve {
 
   write(file: FileHandle, kind: WriteKind, chunks: readonly Uint8Array[], position: number): number {
     const isRefused = kind === 'records' || (kind === 'coordinator' && this.#coordinatorBytesLeft <= 0);
+    if (this.isSpent && isRefused && this.hasRemoved) this.check();
     if (this.isSpent && isRefused) {
       throw Object.assign(new Error('ENOSPC: no space left on device, write'), { code: 'ENOSPC', path: file.path });
     }
@@ -128,6 +140,10 @@ class Reserve {
     try {
       sizeBytes = file.write(chunks, position);
     } catch (error) {
+      if (isDiskFull(error)) {
+        this.#isTight = true;
+        this.#onShort();
+      }
       if (kind === 'records' || !this.release(error)) throw error;
       sizeBytes = file.write(chunks, position);
     }
@@ -147,6 +163,7 @@ export class DiskReserves {
   readonly #removals = new Set<() => void>();
   readonly #dueRemovals: SlicedWork;
   #timer: Timer | undefined;
+  #makeRoom: (() => void) | undefined;
   /** True while the next check is far away. */
   #isRelaxed = false;
 
@@ -154,7 +171,7 @@ export class DiskReserves {
     const disk = options.fileSystem;
     this.#clock = options.clock;
     this.#dueRemovals = new SlicedWork(options.clock);
-    this.#reserves = directories.map((directory) => new Reserve(directory, options, () => this.#onSpent()));
+    this.#reserves = directories.map((directory) => new Reserve(directory, options, () => this.#onShort()));
     // A simulated disk is an object of a class, so its methods cannot be spread.
     const replaced: Partial<FileSystem> = {
       open: (path, mode) => (mode === 'read' ? disk.open(path, mode) : this.#openForWriting(disk, path)),
@@ -162,6 +179,11 @@ export class DiskReserves {
       makeDirectory: (path) => this.#essential(path, () => disk.makeDirectory(path)),
       rename: (from, to) => this.#essential(to, () => disk.rename(from, to)),
       lock: (path) => this.#essential(path, () => disk.lock(path)),
+      remove: (path) => {
+        disk.remove(path);
+        const reserve = this.#reserveOf(path);
+        if (reserve !== undefined) reserve.hasRemoved = true;
+      },
     };
     this.fileSystem = new Proxy(disk, {
       get(target, name: keyof FileSystem) {
@@ -176,10 +198,23 @@ export class DiskReserves {
     return this.#reserves.some(({ isSpent }) => isSpent);
   }
 
+  get #isShort(): boolean {
+    return this.#reserves.some(({ isShort }) => isShort);
+  }
+
+  /** Sets a function that each check calls while a disk has too little room. */
+  whileShort(makeRoom: () => void): void {
+    this.#makeRoom = makeRoom;
+  }
+
   /** Starts the checks. The data dirs must be locked. */
   start(): void {
+    const wasShort = this.#isShort;
     for (const reserve of this.#reserves) reserve.check();
-    if (this.isFull) for (const remove of [...this.#removals]) remove();
+    if (wasShort || this.#isShort) {
+      this.#makeRoom?.();
+      for (const remove of [...this.#removals]) remove();
+    }
     this.#isRelaxed = this.#reserves.every(({ isRoomy }) => isRoomy);
     this.#timer = this.#clock.schedule(
       this.#isRelaxed ? ROOMY_CHECK_INTERVAL_MS : CHECK_INTERVAL_MS,
@@ -189,7 +224,7 @@ export class DiskReserves {
   }
 
   // A disk that has become full must be watched closely from now on.
-  #onSpent(): void {
+  #onShort(): void {
     if (!this.#isRelaxed) return;
     this.#isRelaxed = false;
     this.#timer?.cancel();
@@ -208,7 +243,7 @@ export class DiskReserves {
       // The removals of a large topic become due in the same turn.
       if (this.#removals.delete(run)) this.#dueRemovals.add(remove);
     };
-    const timer = this.#clock.schedule(this.isFull ? 0 : delayMs, run, true);
+    const timer = this.#clock.schedule(this.#isShort ? 0 : delayMs, run, true);
     this.#removals.add(run);
   };
 

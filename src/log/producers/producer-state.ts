@@ -294,6 +294,10 @@ export class ProducerStates {
     this.#snapshots = this.#snapshots.filter((offset) => !isUnwanted(offset));
   }
 
+  removeSnapshotsBefore(baseOffset: number): void {
+    this.#removeSnapshots((offset) => offset < baseOffset);
+  }
+
   /** Keeps the snapshots at segment starts, and the newest other one if it is above all of them. Removes the rest. */
   removeStraySnapshots(segmentBaseOffsets: readonly number[]): void {
     const bases = new Set(segmentBaseOffsets);

@@ -1,3 +1,4 @@
+import { isDiskFull } from '../../base/system/files/disk-error.ts';
 import type { LogConfig } from '../../configs/topic-configs.ts';
 import { scheduleRemoval } from '../directories/retired-directory.ts';
 import type { LogEnvironment } from '../partition-log-types.ts';
@@ -126,12 +127,33 @@ export class SegmentList {
     if (former.baseOffset === baseOffset && former.sizeBytes === 0) return undefined;
     former.seal();
     former.release();
+    this.#startAt(baseOffset, config);
+    return former;
+  }
+
+  /** Starts a new active segment after one that has only deleted records. That needs no byte of the disk. */
+  startAfterDeleted(baseOffset: number, config: LogConfig): void {
+    try {
+      this.#startAt(baseOffset, config);
+    } catch (error) {
+      if (!isDiskFull(error)) throw error;
+      // The disk has no room for another name. The indexes make room, because the segment also works with empty ones.
+      for (const index of [this.#active.offsetIndex, this.#active.timeIndex]) {
+        const { file } = index.entries;
+        index.reset();
+        file.close();
+        this.#environment.fileSystem.remove(file.path);
+      }
+      this.#startAt(baseOffset, config);
+    }
+  }
+
+  #startAt(baseOffset: number, config: LogConfig): void {
     const { fileSystem } = this.#environment;
     for (const suffix of [OFFSET_INDEX_SUFFIX, TIME_INDEX_SUFFIX, TRANSACTION_INDEX_SUFFIX]) {
       fileSystem.remove(`${this.#directory}/${offsetFileName(baseOffset, suffix)}`);
     }
     this.#push(createSegment(this.#environment, this.#directory, baseOffset, config));
-    return former;
   }
 
   #push(segment: LogSegment): void {
@@ -149,6 +171,23 @@ export class SegmentList {
     this.#expired = { segments: removed, delayMs };
     this.finishRenames();
     return removed;
+  }
+
+  /** Removes the first `count` segments, but not the active one, and their files now. Also ends an interrupted removal. */
+  discardFirst(count: number): void {
+    this.#discardExpired();
+    if (count === 0) return;
+    this.finishRenames();
+    this.#expired = { segments: this.#segments.splice(0, count), delayMs: 0 };
+    this.#recount();
+    this.#discardExpired();
+  }
+
+  #discardExpired(): void {
+    for (const segment of this.#expired?.segments ?? []) {
+      for (const path of retiredPaths(segment)) this.#environment.fileSystem.remove(path);
+    }
+    this.#expired = undefined;
   }
 
   #retire(segments: readonly LogSegment[], delayMs: number): void {
@@ -224,5 +263,16 @@ export class SegmentList {
   moveTo(directory: string): void {
     this.#directory = directory;
     for (const segment of this.#segments) segment.moveTo(directory);
+  }
+}
+
+/** Renames the files of a segment, so that one that is still open does not hold its name on Windows. A full disk may refuse that. */
+function retiredPaths(segment: LogSegment): string[] {
+  try {
+    return segment.retire();
+  } catch (error) {
+    if (!isDiskFull(error)) throw error;
+    const { file, offsetIndex, timeIndex, transactionIndex } = segment;
+    return [file, offsetIndex.entries.file, timeIndex.entries.file, transactionIndex.file].map(({ path }) => path);
   }
 }

@@ -59,6 +59,9 @@ export class LogUpkeep {
     const initialMs = options.initialTaskDelayMs ?? DEFAULT_INITIAL_TASK_DELAY_MS;
     const retentionMs = options.retentionCheckIntervalMs ?? DEFAULT_RETENTION_CHECK_INTERVAL_MS;
     this.#repeat(initialMs, retentionMs, () => this.#applyRetention());
+    options.whileDiskIsFull?.(() => {
+      if (this.#timers.size > 0) this.#applyRetention();
+    });
     const producersMs = options.producerIdCheckIntervalMs ?? retentionMs;
     this.#repeat(producersMs, producersMs, () => this.#expireProducers());
     const checkpointMs = options.recoveryPointCheckpointIntervalMs ?? DEFAULT_RECOVERY_POINT_CHECKPOINT_INTERVAL_MS;
@@ -87,6 +90,8 @@ export class LogUpkeep {
 
   #applyRetention(): void {
     this.#visitDue(this.#retention, this.#clock.nowMs(), 'cleaning up', (log) => {
+      // An earlier release, a kill or a full disk may have left segments that have only deleted records.
+      log.deleteRecordsBefore(log.logStartOffset);
       log.applyRetention();
       return log.retentionDueMs;
     });

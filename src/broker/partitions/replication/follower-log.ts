@@ -22,16 +22,22 @@ export interface FollowerAppend {
  */
 export function appendFetched(log: PartitionLog, leaderEpoch: number, fetched: FetchedRecords): FollowerAppend {
   const { records } = fetched;
+  const before = log.highWatermark;
   let sizeBytes = 0;
   if (records !== null && records.length > 0) {
+    // Deleted records go first. On a full disk the new ones need their space, and they must not get into the same segment.
+    if (fetched.logStartOffset > log.logStartOffset) adoptOffsets(log, fetched);
     startWithWholeBatch(log, records);
     sizeBytes = log.appendAsFollower(records, leaderEpoch).sizeBytes;
   }
-  const before = log.highWatermark;
-  const after = log.updateHighWatermark(Math.min(fetched.highWatermark, log.logEndOffset));
-  const logStartOffset = Math.min(fetched.logStartOffset, after);
-  if (logStartOffset > log.logStartOffset) log.advanceLogStartOffset(logStartOffset);
-  return { sizeBytes, isHighWatermarkMoved: after !== before };
+  adoptOffsets(log, fetched);
+  return { sizeBytes, isHighWatermarkMoved: log.highWatermark !== before };
+}
+
+function adoptOffsets(log: PartitionLog, fetched: FetchedRecords): void {
+  const highWatermark = log.updateHighWatermark(Math.min(fetched.highWatermark, log.logEndOffset));
+  const logStartOffset = Math.min(fetched.logStartOffset, highWatermark);
+  if (logStartOffset > log.logStartOffset) log.deleteRecordsBefore(logStartOffset);
 }
 
 // The leader's log may start in the middle of a batch (DeleteRecords). A new replica gets the whole batch, and can

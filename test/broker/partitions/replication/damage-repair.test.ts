@@ -164,6 +164,7 @@ test.each([
     clock: leader.clock,
     logger: silentLogger,
     replicaManager: leader.replicaManager,
+    coordinatorPartitions: { countOf: () => 1 },
   });
   host.add('t', { onElection: () => loader, onResignation: vi.fn(), shutdown: vi.fn(), onTransactionMarker: vi.fn() });
   host.leadershipChanged(leader.partition(), true);

@@ -1,10 +1,15 @@
-/** Goal: a single broker on a full disk serves its records, starts again, and lets a user delete a topic to get room back. */
+/** Goal: a single broker on a full disk serves its records, starts again, and lets a user delete data to get room back. */
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type FileSystem, nodeFileSystem } from '../../../../src/base/system/files/file-system.ts';
 import { BrokerServer } from '../../../../src/broker/broker-server.ts';
 import { deleteTopicsRequest, deleteTopicsResponse } from '../../../../src/protocol/messages/20-delete-topics.ts';
+import { deleteRecordsRequest, deleteRecordsResponse } from '../../../../src/protocol/messages/21-delete-records.ts';
+import {
+  incrementalAlterConfigsRequest,
+  incrementalAlterConfigsResponse,
+} from '../../../../src/protocol/messages/44-incremental-alter-configs.ts';
 import { removeFolder, temporaryFolder } from '../../../support/processes.ts';
 import { connectTo, type KafkaConnection, produceBatch, readAll } from '../../../support/raw-client.ts';
 import { until } from '../../../support/wait.ts';
@@ -121,4 +126,24 @@ test('a broker starts on a disk that became full while it was stopped, and once 
   await stop();
   await start();
   await expectRoomAfterDeletion();
+});
+
+test('deleted records give their room to the very next write', async () => {
+  await start();
+  await fillDisk();
+  otherBytes = usableBytes();
+  await until('the reserve is used', () => lines.find((line) => line.includes('is full: new records are refused')));
+  const topics = [{ name: 'big', partitions: [{ partitionIndex: 0, offset: -1 }] }];
+  const answer = await connection.send(deleteRecordsRequest, deleteRecordsResponse, 2, { topics, timeoutMs: 30_000 });
+  expect(answer.topics[0]?.partitions).toMatchObject([{ errorCode: 0 }]);
+  expect(await isStored('big', 'x'.repeat(400_000))).toBe(true);
+});
+
+test('a shorter retention waits neither for its interval nor for file.delete.delay.ms', async () => {
+  await start();
+  await fillDisk();
+  const configs = [{ name: 'retention.ms', configOperation: 0, value: '1' }];
+  const resources = [{ resourceType: 2, resourceName: 'big', configs }];
+  await connection.send(incrementalAlterConfigsRequest, incrementalAlterConfigsResponse, 1, { resources });
+  await until('records are taken again', async () => (await isStored('small', 'x'.repeat(400_000))) || undefined);
 });
