@@ -7,6 +7,7 @@ import { transactionalIds } from '../inspect/transactions.ts';
 import { deleteEmptyGroups, deleteEverywhere } from './changes.ts';
 import { checkOptions, shown } from './options.ts';
 import { removeOwnRecords, removeRecords } from './records/removal.ts';
+import { dropPending } from './seeds/keeping/pending.ts';
 import type { Session } from './session.ts';
 import { inTurn } from './turns.ts';
 import { abortOwnTransactions, clearOwnGroups } from './use/own-groups.ts';
@@ -48,11 +49,17 @@ export async function clear(session: Session, options: ClearOptions): Promise<vo
   await inTurn(session, async () => {
     if (options.reseed) await (await import('./seeds/reseed.ts')).reseed(session, options);
     else await session.withClient((client) => clearWith(session, client, options));
+    // No start may bring back the seeds of an earlier call now.
+    dropPending(session.target);
   });
 }
 
 /** The work of {@link clear} without a reseed. */
-export async function clearWith(session: Session, client: KafkaClient, { schemas }: ClearOptions): Promise<void> {
+export async function clearWith(
+  session: Session,
+  client: KafkaClient,
+  { schemas, keepsFaults = false }: ClearOptions & { readonly keepsFaults?: boolean },
+): Promise<void> {
   const { target } = session;
   if (target.use !== undefined) {
     await abortOwnTransactions(client, target, target.use);
@@ -60,7 +67,7 @@ export async function clearWith(session: Session, client: KafkaClient, { schemas
     return;
   }
   // A broker that cannot be reached by HTTP has no faults: it has just stopped, or it never got any.
-  await Promise.allSettled(target.brokers().map(({ operations }) => operations.forget()));
+  if (!keepsFaults) await Promise.allSettled(target.brokers().map(({ operations }) => operations.forget()));
   // This asks every broker, so it also waits until the cluster has noticed a killed one.
   await abortTransactions(client);
   // A registry notices that its topic is a new one, and starts again without schemas.

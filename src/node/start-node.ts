@@ -36,7 +36,7 @@ export interface NodeOptions extends Omit<BrokerServerOptions, 'beforeOpening' |
   /** Called when the folder and the ports are open. From then on the node can be stopped, even while it waits for a quorum. */
   readonly onOpened?: (node: Pick<BrokerServer, 'close' | 'cutOffFrom' | 'clusterId' | 'view'>) => void;
   /** Writes the first data, when the node serves clients and before it is announced. A failure ends the start. */
-  readonly prepare?: ((target: Target) => Promise<void>) | undefined;
+  readonly prepare?: ((view: BrokerView, target: () => Promise<Target>) => Promise<void>) | undefined;
   /** Tells the user that the node is ready. A failure ends the start. */
   readonly announce?: (node: StartedNode) => Promise<void>;
 }
@@ -123,7 +123,8 @@ export async function startNode(options: NodeOptions): Promise<StartedNode> {
     await http?.openRegistryPorts();
     const findings = async () => (await http?.findings()) ?? [];
     const node = { broker, operations, findings, http: options.http && http, access: secured?.accessOf(server), close };
-    await options.prepare?.((await import('./own-target.ts')).ownTarget(server, clock));
+    const own = { view: broker, gateway: server.gateway, operations, findings };
+    await options.prepare?.(broker, async () => (await import('./own-target.ts')).ownTarget(own, clock));
     await options.announce?.(node);
     // The warning comes last, where the user looks.
     const warning = protectionWarning(broker, secured);

@@ -1,4 +1,5 @@
 /** The state with which a broker or cluster of the library begins: the first records of its topics, and its seed. */
+import { hasPending } from '../control/seeds/keeping/pending.ts';
 import type { SeedSource } from '../control/seeds/source.ts';
 import type { Seed } from '../control/seeds/types.ts';
 import type { Session } from '../control/session.ts';
@@ -15,12 +16,20 @@ export interface SeedOptions {
   readonly seed?: string | Seed;
 }
 
-/** The topics exist already. They count as a seed when one of them has records, or when there is a seed. */
+/**
+ * The topics exist already. They count as a seed when one of them has records, or when there is a seed.
+ * @param startedMs the time at which the start began
+ */
 export async function writeFirstState(
   session: Session,
   topics: readonly (TopicDefinition | string)[],
   seed: SeedSource | undefined,
+  startedMs: number,
 ): Promise<void> {
+  if (hasPending(session.target.folder?.())) {
+    const { finishAtStart } = await import('../control/seeds/finish.ts');
+    for (const remark of await finishAtStart(session, startedMs)) warnProcess(remark);
+  }
   await writeFirstRecords(suiteHelpers(session), topics);
   const definitions = topics.map(definitionOf);
   if (definitions.some(({ records }) => records !== undefined || seed !== undefined))

@@ -145,6 +145,9 @@ export async function readOptions(starter: StartFunction, object: unknown): Prom
   if (replicationFactor > brokers)
     refuse(`replicationFactor must be at most ${brokers}, the number of brokers, received ${replicationFactor}`);
   if (seed === undefined) return values;
-  const { loadSeed } = await import('../control/seeds/reading/load.ts');
-  return { ...values, seed: await loadSeed(seed, process.cwd()).catch(asWrongOption) };
+  const { loadStartSeed } = await import('../control/seeds/reading/start-seed.ts');
+  const { seed: _, ...others }: StartOptions = values;
+  const folder = () => others.dataDir ?? (others.config?.['log.dirs'] ?? others.config?.['log.dir'])?.split(',')[0];
+  const source = await loadStartSeed(seed, { cwd: process.cwd(), folder, warn: warnProcess }).catch(asWrongOption);
+  return source === undefined ? others : { ...others, seed: source };
 }

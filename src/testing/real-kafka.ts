@@ -36,7 +36,7 @@ export async function useRealKafka(
         helpers.createTopic({ name, partitions, replicationFactor, configs }),
       ),
     );
-    await writeFirstState(session, givenTopics, seed);
+    await writeFirstState(session, givenTopics, seed, session.clock.nowMs());
   } catch (error) {
     await close().catch(() => {});
     throw error;

@@ -126,6 +126,7 @@ async function start(given: StartBrokerOptions): Promise<Broker> {
     return (await (await import('./real-kafka.ts')).useRealKafka('broker', options, given.topics ?? [])) as Broker;
   if (options.logger !== undefined) warnOfMissingNatives(options.logger);
   const properties = brokerProperties(options);
+  const startedMs = systemClock.nowMs();
   const node = await startNode(nodeOptions(options, properties));
   try {
     const hold = new ProcessHold();
@@ -134,7 +135,7 @@ async function start(given: StartBrokerOptions): Promise<Broker> {
       : undefined;
     const { broker, session } = embeddedBroker(node, hold, containers);
     await createRules(broker, given.acls);
-    await writeFirstState(session, given.topics ?? [], options.seed);
+    await writeFirstState(session, given.topics ?? [], options.seed, startedMs);
     if (options.keepAlive === undefined && hasFixedPort(properties) && !isInTestRunner()) hold.start();
     return broker;
   } catch (error) {

@@ -1,4 +1,5 @@
 import { resolve } from 'node:path';
+import { systemClock } from '../base/clock.ts';
 import { asClusterError } from '../cluster/layout.ts';
 import { type LaunchedCluster, launchCluster } from '../cluster/running-cluster.ts';
 import { clusterTarget } from '../control/cluster-target.ts';
@@ -61,6 +62,7 @@ export async function startCluster(options: StartClusterOptions = {}): Promise<R
     const { useRealKafka } = await import('./real-kafka.ts');
     return (await useRealKafka('cluster', checked, options.topics ?? []).catch(asClusterError)) as RunningCluster;
   }
+  const startedMs = systemClock.nowMs();
   const { running, cluster } = await launchAlone(checked);
   const closeNodes = running.close.bind(running);
   const session = new Session(clusterTarget(cluster, running));
@@ -72,7 +74,7 @@ export async function startCluster(options: StartClusterOptions = {}): Promise<R
   const whole = Object.assign(running, { ...helpers, close, [Symbol.asyncDispose]: close });
   try {
     await createRules(whole, options.acls);
-    await writeFirstState(session, options.topics ?? [], seed).catch(seed ? asClusterError : undefined);
+    await writeFirstState(session, options.topics ?? [], seed, startedMs).catch(seed ? asClusterError : undefined);
   } catch (error) {
     await close();
     throw error;

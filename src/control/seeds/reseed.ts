@@ -9,7 +9,8 @@ import type { Session } from '../session.ts';
 import { checkOwnGroups } from '../use/own-groups.ts';
 import { claimTopics } from '../use/ownership.ts';
 import { openSeed } from './keeping/copies.ts';
-import { pathIn, readMemory, type SeedMemory, type TopicShape } from './keeping/memory.ts';
+import { changeMemory, pathIn, readMemory, type SeedMemory, type TopicShape, withWritten } from './keeping/memory.ts';
+import { withPending } from './keeping/pending.ts';
 import { checkCollisions, type ParsedSeed, type ParsedTopic } from './reading/parse.ts';
 import { carryOut } from './writing/carry-out.ts';
 import { checkNoMembers, type OffsetRange, resolveOffsets } from './writing/groups.ts';
@@ -133,15 +134,19 @@ async function rehearse(
   return { seeds, shapes, counts };
 }
 
-function withOutcome(session: Session, outcome: string): (error: unknown) => never {
+function withOutcome(session: Session, outcome: string, remedy = ''): (error: unknown) => never {
   return (error) => {
     if (!(error instanceof KafkaError) || session.isEnded) throw error;
-    throw new KafkaError(error.errorName, `${outcome}: ${error.message}`, { cause: error });
+    throw new KafkaError(
+      error.errorName,
+      `${outcome}: ${remedy === '' ? error.message : error.message.replace(/\.$/, '')}${remedy}`,
+      { cause: error },
+    );
   };
 }
 
 /** Clears, and writes all remembered seeds again in their order. Throws KafkaError before it clears when it cannot. */
-export async function reseed(session: Session, options: ClearOptions): Promise<void> {
+export async function reseed(session: Session, options: ClearOptions, { keepsFaults = false } = {}): Promise<void> {
   const { target } = session;
   const memory = readMemory(target);
   if (memory.seeds.length === 0) {
@@ -155,14 +160,18 @@ export async function reseed(session: Session, options: ClearOptions): Promise<v
     const { seeds, shapes, counts } = await rehearse(session, client, memory, options).catch(
       withOutcome(session, 'the reseed cannot succeed, so nothing was cleared'),
     );
-    await clearWith(session, client, options);
-    await restoreShapes(client, target, shapes).catch(
-      withOutcome(session, 'the records are cleared, but no seed is written'),
-    );
-    for (const [i, seed] of seeds.entries()) {
-      await planSeed(session, client, seed, { trustsShapes: true, counts: counts[i] })
-        .then((plan) => carryOut(session, client, plan))
-        .catch(withOutcome(session, `the records are cleared, but only ${i} of ${seeds.length} seeds are written`));
-    }
+    const failed = (outcome: string) => withOutcome(session, outcome, '. Reseed again, or the next start does');
+    await withPending(session, { kind: 'reseed', schemas: options.schemas === true }, async () => {
+      await clearWith(session, client, { ...options, keepsFaults });
+      await restoreShapes(client, target, shapes).catch(failed('the records are cleared, but no seed is written'));
+      for (const [i, seed] of seeds.entries()) {
+        await planSeed(session, client, seed, { trustsShapes: true, counts: counts[i] })
+          .then((plan) => carryOut(session, client, plan))
+          .catch(failed(`the records are cleared, but only ${i} of ${seeds.length} seeds are written`));
+      }
+      // A seed that was unfinished is whole now.
+      for (const seed of memory.seeds)
+        if (seed.unfinished) changeMemory(target, { like: seed, by: withWritten(seed, seed.unfinished) });
+    });
   });
 }

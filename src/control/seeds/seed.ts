@@ -1,66 +1,28 @@
 /** Writes a seed, and remembers it: once for a call, and once in the life of a folder for a start. */
+
+import { KafkaError } from '../../base/kafka-error.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import type { Session } from '../session.ts';
 import type { Target } from '../target.ts';
 import { inTurn } from '../turns.ts';
 import { changedParts } from './changes.ts';
-import { dropCopies, openSeed, withCopies } from './keeping/copies.ts';
-import {
-  changeMemory,
-  isVersionOf,
-  type RememberedSeed,
-  readMemory,
-  type SeedParts,
-  writeMemory,
-} from './keeping/memory.ts';
+import { openSeed, withCopies } from './keeping/copies.ts';
+import { adoptEarlier } from './keeping/earlier-release.ts';
+import { changeMemory, isVersionOf, type RememberedSeed, readMemory, writeMemory } from './keeping/memory.ts';
+import { dropPending, readPending, unfinishedText } from './keeping/pending.ts';
 import type { ParsedSeed } from './reading/parse.ts';
 import { seedError } from './reading/place.ts';
 import { digestOf, type KeptSource, type SeedSource } from './source.ts';
 import type { SeedResult } from './types.ts';
-import { carryOut, PartialSeedError } from './writing/carry-out.ts';
-import { type PlanOptions, planSeed, presentRanges } from './writing/plan.ts';
+import { planSeed, presentRanges } from './writing/plan.ts';
+import { resume, writeRemembered } from './writing/remembered.ts';
 import { findTopics } from './writing/topics.ts';
 
 const MAX_NAMES_SHOWN = 5;
 
-function united(a: SeedParts | undefined, b: SeedParts): SeedParts {
-  const both = (name: keyof SeedParts): string[] => [...new Set([...(a?.[name] ?? []), ...b[name]])];
-  return { topics: both('topics'), groups: both('groups') };
-}
-
 /** An earlier version only serves for comparisons. One that cannot be read any more must not stop its mended successor. */
 function openEarlier(target: Target, { source }: RememberedSeed): Promise<ParsedSeed | undefined> {
   return openSeed(target, source).catch(() => undefined);
-}
-
-/** The memory says "unfinished" from before the first write until after the last, so a start after a kill can go on. */
-async function write(
-  session: Session,
-  client: KafkaClient,
-  entry: RememberedSeed,
-  parsed: ParsedSeed,
-  options: PlanOptions,
-): Promise<{ readonly records: number; readonly warnings: readonly string[] }> {
-  const { target } = session;
-  const plan = await planSeed(session, client, parsed, options);
-  const earlier = readMemory(target).seeds.filter(isVersionOf(entry));
-  const like = { origin: entry.origin, source: entry.source };
-  changeMemory(target, { like, by: { ...entry, unfinished: plan.progress } });
-  try {
-    const records = await carryOut(session, client, plan).catch((error: unknown) => {
-      // A seed of which something stays is left unfinished, so that the next attempt writes only the rest.
-      if (!session.isEnded && !(error instanceof PartialSeedError)) changeMemory(target, { like, by: earlier[0] });
-      throw error;
-    });
-    changeMemory(target, {
-      like,
-      by: { ...entry, written: united(entry.written, plan.progress), unfinished: undefined },
-      shapes: plan.topics.map(({ exists: _, effective: __, ...shape }) => shape),
-    });
-    return { records, warnings: plan.warnings };
-  } finally {
-    dropCopies(target, earlier);
-  }
 }
 
 /** Throws KafkaError when a changed seed would put its records behind those of its earlier version. */
@@ -88,7 +50,12 @@ function withSeed<T>(
   work: (client: KafkaClient, kept: KeptSource) => Promise<T>,
 ): Promise<T> {
   return inTurn(session, () =>
-    session.withClient((client) => withCopies(session.target, source, (kept) => work(client, kept))),
+    session.withClient((client) =>
+      withCopies(session.target, source, (kept) => {
+        adoptEarlier(session.target, source, kept);
+        return work(client, kept);
+      }),
+    ),
   );
 }
 
@@ -100,10 +67,18 @@ export function seed(session: Session, given: SeedSource): Promise<SeedResult> {
     const before = readMemory(target).seeds.find(isVersionOf({ origin: 'call', source }));
     const entry = { origin: before?.origin ?? 'call', source, written: before?.written };
     const isSame = before !== undefined && digestOf(before.source) === source.digest;
-    const ends = isSame ? before.unfinished?.ends : undefined;
+    const resumes = isSame ? before.unfinished : undefined;
     if (before !== undefined && !isSame) await checkReplaceable(client, await openEarlier(target, before), parsed);
-    const options = { ends, fillsOnlyEmpty: before !== undefined && ends === undefined };
-    const { records, warnings } = await write(session, client, entry, parsed, options);
+    const options = { resumes, fillsOnlyEmpty: before !== undefined && resumes === undefined };
+    const plan = await planSeed(session, client, parsed, options);
+    const pending = readPending(target);
+    const doubt = pending === undefined || pending.work?.kind === 'seed' ? undefined : unfinishedText(pending);
+    // The records that a topic has may be half of this seed.
+    if (doubt !== undefined && plan.progress.filled?.length) throw new KafkaError('INVALID_REQUEST', doubt);
+    const records = await writeRemembered(session, client, entry, plan);
+    const isMended = pending?.work?.kind === 'reseed' && readMemory(target).seeds.length === 1;
+    if (isMended) dropPending(target);
+    const warnings = [...(doubt === undefined || isMended ? [] : [doubt]), ...plan.warnings];
     const { topics, schemas, groups } = parsed;
     return {
       topics: topics.length,
@@ -121,10 +96,7 @@ export function seedAtStart(session: Session, given: SeedSource): Promise<readon
   return withSeed(session, given, async (client, source) => {
     const find = () => readMemory(target).seeds.find(isVersionOf({ origin: 'start', source }));
     const broken = find();
-    if (broken?.unfinished) {
-      const options = { only: broken.unfinished, ends: broken.unfinished.ends };
-      await write(session, client, broken, await openSeed(target, broken.source), options);
-    }
+    if (broken !== undefined) await resume(session, client, broken);
     const before = find();
     const entry = { origin: 'start', source, written: before?.written } as const;
     const parsed = await openSeed(target, source);
@@ -139,7 +111,9 @@ export function seedAtStart(session: Session, given: SeedSource): Promise<readon
     };
     const earlier = before && (await openEarlier(target, before));
     const changed = earlier === undefined ? { topics, groups } : await changedParts(earlier, parsed);
-    const { warnings } = await write(session, client, entry, parsed, { only });
+    const plan = await planSeed(session, client, parsed, { only });
+    await writeRemembered(session, client, entry, plan);
+    const { warnings } = plan;
     const names = [...changed.topics, ...changed.groups];
     if (names.length === 0) return warnings;
     const { seeds, shapes } = readMemory(target);

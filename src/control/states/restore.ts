@@ -2,10 +2,13 @@
  * Returns to a remembered state. It keeps no list of what a test has done: each step compares a part of the state with the present,
  * and changes what differs. So a return after a test that has changed nothing only looks.
  */
+
 import { SCHEMAS_TOPIC } from '../../base/internal-topics.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
 import { safeLine } from '../../base/text/escape.ts';
 import { abortTransactions } from '../clear.ts';
 import { startLogsAt } from '../records/removal.ts';
+import { type PendingRestore, readPending, withPending } from '../seeds/keeping/pending.ts';
 import type { Session } from '../session.ts';
 import { inTurn } from '../turns.ts';
 import { restoreGroups } from './groups.ts';
@@ -24,14 +27,14 @@ export function restore(session: Session, id: string, options: RestoreOptions): 
   const state = loadState(session.target, id);
   return inTurn(session, () =>
     Visit.during(session, async (visit) => {
-      if (session.target.use === undefined) await restoreCluster(visit, state, options);
+      if (session.target.use === undefined) await restoreCluster(visit, id, state, options);
       else await restoreOwn(visit, state, options);
       return { notes: visit.notes };
     }),
   );
 }
 
-async function restoreCluster(visit: Visit, state: State, options: RestoreOptions): Promise<void> {
+async function restoreCluster(visit: Visit, id: string, state: State, options: RestoreOptions): Promise<void> {
   const { keepMembers = false, keepRecords = false, timeoutMs } = options;
   await repairNodes(visit, state);
   // The work in flight ends without faults, but with the ACLs and configs under which it began.
@@ -42,28 +45,68 @@ async function restoreCluster(visit: Visit, state: State, options: RestoreOption
   if (!keepMembers) await expireNewMembers(visit, state);
   await awaitRest(visit, (isAgain) => readWork(visit, isAgain, mayHaveHeld), timeoutMs);
   if (visit.view.transactionalIds.length > 0) {
-    for (const id of await abortTransactions(await visit.client()))
+    for (const transactionalId of await abortTransactions(await visit.client()))
       visit.notes.push(
-        `the transaction ${safeLine(id)} was still open; ottla has aborted it, which fences its producer`,
+        `the transaction ${safeLine(transactionalId)} was still open; ottla has aborted it, which fences its producer`,
       );
     await visit.look();
   }
   await restoreSettings(visit, state);
-  const { view } = visit;
-  await restoreTopics(visit, state);
-  // A topic that a client has caused in the meantime lacks its configs.
-  if (visit.view !== view) await restoreSettings(visit, state);
-  await restoreSubjects(visit, state);
-  const keptIds = new Set(view.topics.map(({ id }) => id));
-  const created = visit.view.topics.flatMap(({ name, id }) => (keptIds.has(id) ? [] : name));
-  await restoreContent(
-    visit,
-    state,
-    keepRecords ? [...created, ...topicsSeededSince(visit.session.target, state)] : undefined,
-  );
+  const present = visit.view.topics.map(({ name }) => name);
+  const only = keepRecords ? topicsToRefill(visit, state) : undefined;
+  await restoreData(visit, state, { kind: 'restore', state: id, present, only }, () => restoreSettings(visit, state));
   if (keepMembers) await letNewMembersYield(visit, state);
   await setFaults(visit.view, [...state.faults.values()]);
   await breakNodes(visit.session.target, state);
+}
+
+/** The topics that lose their records although the others keep theirs: those that are created again, or may have half a seed. */
+function topicsToRefill({ view, session: { target } }: Visit, state: State): string[] {
+  const counts = new Map(view.topics.map(({ name, partitions }) => [name, partitions.length]));
+  const created = [...state.topics].flatMap(([name, { length }]) =>
+    (counts.get(name) ?? Infinity) > length ? name : [],
+  );
+  const earlier = readPending(target)?.work;
+  const halves =
+    earlier === undefined || earlier.kind === 'seed'
+      ? []
+      : ((earlier.kind === 'restore' ? earlier.only : undefined) ??
+        [...state.seedShapes.values()].map(({ name }) => name));
+  return [...created, ...halves, ...topicsSeededSince(target, state)];
+}
+
+/**
+ * The steps between which a seed is not whole.
+ * @param afterNewTopics runs when topics were deleted or created. One that a client has caused in the meantime lacks its configs.
+ */
+function restoreData(
+  visit: Visit,
+  state: State,
+  work: PendingRestore,
+  afterNewTopics?: () => Promise<void>,
+): Promise<void> {
+  const steps = async (): Promise<void> => {
+    const { view } = visit;
+    await restoreTopics(visit, state, work.present);
+    if (visit.view !== view) await afterNewTopics?.();
+    await restoreSubjects(visit, state);
+    const keptIds = new Set(view.topics.map(({ id }) => id));
+    const created = visit.view.topics.flatMap(({ name, id }) => (keptIds.has(id) ? [] : name));
+    await restoreContent(visit, state, work.only && [...work.only, ...created]);
+  };
+  return withPending(visit.session, work, steps, state.seeds.size > 0);
+}
+
+/** Repeats those steps after a restore was broken off. The settings were back before them, and users and faults are those of this start. */
+export function finishRestore(session: Session, work: PendingRestore): Promise<void> {
+  const { target } = session;
+  if (target.kind === 'cluster' && target.nodes === undefined)
+    throw new KafkaError('INVALID_REQUEST', `it needs all brokers; restore the state ${work.state} again`);
+  const state = loadState(target, work.state);
+  return Visit.during(session, async (visit) => {
+    await visit.look();
+    await restoreData(visit, state, work);
+  });
 }
 
 /** This also forgets the recorded requests and the refused clients. Brokers that share their rules must not write at the same time. */

@@ -41,10 +41,12 @@ export function isNeeded(
   return reader !== undefined;
 }
 
-export async function restoreTopics(visit: Visit, state: State): Promise<void> {
+/** @param deletable the topics that may be deleted if the state does not have them */
+export async function restoreTopics(visit: Visit, state: State, deletable: readonly string[]): Promise<void> {
+  const mayGo = new Set(deletable);
   const groups = visit.view.groups.filter(({ members }) => members.length > 0);
   let added = visit.view.topics.filter(
-    ({ name }) => isOfTests(name) && !state.topics.has(name) && !isNeeded(name, groups, visit.notes),
+    ({ name }) => isOfTests(name) && mayGo.has(name) && !state.topics.has(name) && !isNeeded(name, groups, visit.notes),
   );
   for (let round = 1; await restorePartitionCounts(visit, state, added); round++) {
     if (round > MAX_ROUNDS) throw new KafkaError('TOPIC_ALREADY_EXISTS', 'a client keeps changing the topics');

@@ -1,5 +1,5 @@
 /** Goal: a folder gets the seed of its start once, whatever happens to it, and a reseed brings the state back. */
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Kafka, logLevel } from 'kafkajs';
 import { expect, onTestFinished, test, vi } from 'vitest';
@@ -47,10 +47,9 @@ test('a changed seed adds its new topics, names the changed ones, and is what a 
     options.seed,
     SEED.replace('[a, b,', '[x, b,').replace('topics:', 'topics:\n  - { name: new, records: [n] }'),
   );
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  onTestFinished(() => warn.mockRestore());
+  const said = warnings();
   const broker = await started(options);
-  expect(warn.mock.calls[0]?.[0]).toContain('has changed, and the data of orders stays as it is');
+  expect(said[0]).toContain('has changed, and the data of orders stays as it is');
   expect([await valuesOf(broker, 'orders'), await valuesOf(broker, 'new')]).toEqual([['a', 'b', 'c'], ['n']]);
   await broker.clear({ reseed: true });
   expect(await valuesOf(broker, 'orders')).toEqual(['x', 'b', 'c']);
@@ -81,6 +80,66 @@ test('a start goes on where a killed one has stopped', async () => {
   expect([await valuesOf(broker, 'orders'), await valuesOf(broker, 'users')]).toEqual([['a', 'b', 'c'], ['v']]);
   expect(await committed(broker, 'billing')).toEqual({ 'orders-0': 2 });
   expect(readFileSync(path, 'utf8')).not.toContain('unfinished');
+});
+
+function warnings(): string[] {
+  const all: string[] = [];
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation((text) => void all.push(String(text)));
+  onTestFinished(() => warn.mockRestore());
+  return all;
+}
+
+test('a start does not finish a reseed over records that came later; it says so until a reseed', async () => {
+  const options = { seed: seedFile(SEED), dataDir: folderWith() };
+  const first = await started(options);
+  await first.produce('orders', ['later']);
+  // This is the note of a reseed that was broken off before these records.
+  const note = join(options.dataDir, 'ottla-state-pending.json');
+  writeFileSync(note, JSON.stringify({ work: { kind: 'reseed', schemas: false }, pid: process.pid }));
+  utimesSync(note, Date.now() / 1000 - 60, Date.now() / 1000 - 60);
+  await expect(first.seed(options.seed)).rejects.toThrow('the last reseed was broken off');
+  await first.close();
+  const said = warnings();
+  const broker = await started({ dataDir: options.dataDir });
+  expect(said).toEqual([expect.stringMatching(/seeded data may be missing.* has got other records since.* --reseed/)]);
+  expect(await valuesOf(broker, 'orders')).toEqual(['a', 'b', 'c', 'later']);
+  await broker.clear({ reseed: true });
+  expect(existsSync(note)).toBe(false);
+});
+
+/** A folder as release 0.3.0 has left it, with a schema that it took for Avro. */
+async function folderOf030(source: { text: string; path: string; files: Record<string, string> }): Promise<string> {
+  const dataDir = folderWith();
+  const schemas = [{ subject: 'id', type: 'AVRO', schema: '{"type":"string","format":"uuid"}' }] as const;
+  await (await started({ dataDir, seed: { schemas, topics: [{ name: 'orders', records: ['a'] }] } })).close();
+  const seeds = [{ origin: 'start', source, written: { topics: ['orders'], groups: [] } }];
+  writeFileSync(join(dataDir, 'ottla-seeds.json'), JSON.stringify({ seeds, shapes: [] }));
+  return dataDir;
+}
+
+test('the unchanged seed of a folder of 0.3.0 writes nothing, and its schemas keep their type', async () => {
+  const text = `schemas: [{ subject: id, schema: { type: string, format: uuid } }]
+topics: [{ name: orders, recordsFile: r.jsonl }]`;
+  const path = seedFile(text, { 'r.jsonl': '{"value":"a"}\r\n' });
+  const dataDir = await folderOf030({ text, path, files: { 'r.jsonl': '{"value":"a"}\n' } });
+  const said = warnings();
+  const broker = await started({ dataDir, seed: path });
+  expect(await broker.records('orders')).toMatchObject([{ offset: 0, value: 'a' }]);
+  expect(await broker.seed(path)).toMatchObject({ records: 0 });
+  await broker.clear({ reseed: true });
+  expect(await broker.records('orders')).toMatchObject([{ offset: 1, value: 'a' }]);
+  expect(said).toEqual([]);
+});
+
+test('a folder of 0.3.0 starts with its seed, although that would be refused today', async () => {
+  const text = 'topics: [{ name: orders, records: [{ value: a, timestamp: 2026-02-30 }] }]';
+  const path = seedFile(text);
+  const dataDir = await folderOf030({ text, path, files: {} });
+  const said = warnings();
+  await (await started({ dataDir, seed: path })).close();
+  expect(said).toEqual([expect.stringMatching(/^an earlier release has written this seed.*2026-02-30/)]);
+  writeFileSync(path, `${text}\n`);
+  await expect(startBroker({ dataDir, seed: path })).rejects.toThrow('2026-02-30');
 });
 
 test('a wrong seed stops the start, and the mended one is written whole', async () => {

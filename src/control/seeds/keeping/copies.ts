@@ -20,7 +20,7 @@ import { pathIn, type RememberedSeed, readMemory } from './memory.ts';
 const COPY_CHUNK_BYTES = 256 * 1024;
 
 /** `json` has the texts of a seed, and `records` is a file of records. `held` is empty, and says that a state needs the copy. */
-function pathOf(target: Target, digest: string, kind: 'json' | 'records' | 'held'): string {
+export function copyPathOf(target: Target, digest: string, kind: 'json' | 'records' | 'held'): string {
   return pathIn(target, `${SEED_COPY_PREFIX}${digest}.${kind}`);
 }
 
@@ -43,7 +43,7 @@ async function digestOfFile(path: string, copy?: FileHandle): Promise<string> {
 
 async function keepFile(target: Target, { path, isUpload = false }: DiskFile): Promise<string> {
   const digest = await digestOfFile(path);
-  const place = pathOf(target, digest, 'records');
+  const place = copyPathOf(target, digest, 'records');
   if (disk.exists(place)) return digest;
   const temporary = isUpload ? path : `${place}.tmp`;
   try {
@@ -76,8 +76,8 @@ function removeUnused(target: Target, digests: readonly string[]): void {
     for (const digest of digestsOf(source)) unused.delete(digest);
   }
   for (const digest of unused) {
-    if (disk.exists(pathOf(target, digest, 'held'))) continue;
-    for (const kind of ['json', 'records'] as const) disk.remove(pathOf(target, digest, kind));
+    if (disk.exists(copyPathOf(target, digest, 'held'))) continue;
+    for (const kind of ['json', 'records'] as const) disk.remove(copyPathOf(target, digest, kind));
   }
 }
 
@@ -91,7 +91,7 @@ export function dropCopies(target: Target, seeds: readonly RememberedSeed[]): vo
 
 /** Keeps the copies of some seeds for good, because a state names them. */
 export function holdCopies(target: Target, seeds: readonly RememberedSeed[]): void {
-  const paths = seeds.flatMap(({ source }) => digestsOf(source)).map((digest) => pathOf(target, digest, 'held'));
+  const paths = seeds.flatMap(({ source }) => digestsOf(source)).map((digest) => copyPathOf(target, digest, 'held'));
   for (const path of paths) if (!disk.exists(path)) createPrivateFile(path);
 }
 
@@ -116,7 +116,7 @@ export async function withCopies<T>(
       kept = { name, path, copies, digest: contentDigest(source, copies) };
       made.push(kept.digest);
       subject = name ?? 'the seed';
-      const place = pathOf(target, kept.digest, 'json');
+      const place = copyPathOf(target, kept.digest, 'json');
       if (!disk.exists(place)) disk.writeFileAtomically(place, JSON.stringify({ text, files }), OWNER_ONLY);
     } catch (error) {
       if (error instanceof KafkaError) throw error;
@@ -138,11 +138,11 @@ export async function openSeed(target: Target, source: RememberedSeed['source'])
     return new KafkaError('KAFKA_STORAGE_ERROR', safeLine(problem));
   };
   const recordFiles = Object.entries(copies).map(([written, copy]) => {
-    const path = pathOf(target, copy, 'records');
+    const path = copyPathOf(target, copy, 'records');
     if (!disk.exists(path)) throw lost(path);
     return [written, { path }] as const;
   });
-  const place = pathOf(target, digest, 'json');
+  const place = copyPathOf(target, digest, 'json');
   const stored: Partial<SeedSource> = (disk.exists(place) && parseObject(disk.readFile(place).toString())) || {};
   if (typeof stored.text !== 'string') throw lost(place);
   return parseSource({ name, text: stored.text, files: stored.files, recordFiles: Object.fromEntries(recordFiles) });

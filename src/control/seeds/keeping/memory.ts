@@ -26,6 +26,8 @@ export interface SeedParts {
 export interface Progress extends SeedParts {
   /** The end offsets by `topic-partition`; a missing one is 0. */
   readonly ends: Readonly<Record<string, number>>;
+  /** The topics that get no records, because they had some already. */
+  readonly filled?: readonly string[] | undefined;
 }
 
 export interface RememberedSeed {
@@ -71,7 +73,7 @@ interface KnownFile {
 const knownFiles = new Map<string, KnownFile>();
 
 /** The path of a file of seeds in the folder of a broker or cluster. */
-export function pathIn({ folder }: Target, name = SEEDS_FILE_NAME): string {
+export function pathIn({ folder }: Pick<Target, 'folder'>, name = SEEDS_FILE_NAME): string {
   if (folder === undefined) throw new KafkaError('UNSUPPORTED_VERSION', 'seeds need the folder of a broker');
   return join(folder(), name);
 }
@@ -84,6 +86,12 @@ export function isVersionOf({ origin, source }: SeedChange['like']): (other: Rem
     ((origin === 'start' && other.origin === 'start') ||
       (source.path !== undefined && other.source.path === source.path) ||
       digestOf(other.source) === digest);
+}
+
+/** The seed after some of its parts are written. */
+export function withWritten({ origin, source, written }: RememberedSeed, parts: SeedParts): RememberedSeed {
+  const both = (name: keyof SeedParts): string[] => [...new Set([...(written?.[name] ?? []), ...parts[name]])];
+  return { origin, source, written: { topics: both('topics'), groups: both('groups') } };
 }
 
 function changed(memory: SeedMemory, { like, by, shapes = [] }: SeedChange): SeedMemory {
@@ -127,7 +135,7 @@ function present(path: string): KnownFile {
 }
 
 /** Throws KafkaError KAFKA_STORAGE_ERROR for a damaged file. */
-export function readMemory(target: Target): SeedMemory {
+export function readMemory(target: Pick<Target, 'folder'>): SeedMemory {
   return present(pathIn(target)).memory;
 }
 

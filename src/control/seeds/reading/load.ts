@@ -12,7 +12,7 @@ import { TO_A_FILE } from './document.ts';
 import { type NamedFiles, type ParsedSeed, parseSeed, withFiles } from './parse.ts';
 import { recordsOf } from './records-file.ts';
 
-const MAX_CHARACTERS = 64 * 1024 * 1024;
+export const MAX_CHARACTERS = 64 * 1024 * 1024;
 const MAX_KEPT = 8;
 /** So many records of a file are checked before a broker starts. The check of all comes with the plan. */
 const FIRST_RECORDS = 1000;
@@ -64,7 +64,7 @@ export async function parseSource(source: SeedSource): Promise<ParsedSeed> {
   return known === undefined ? keep(key, await parseSeed(source, named)) : withFiles(known, named);
 }
 
-const withLineFeeds = (text: string): string => text.replaceAll(/\r\n?/g, '\n');
+export const withLineFeeds = (text: string): string => text.replaceAll(/\r\n?/g, '\n');
 
 function readSeedFile(name: string, cwd: string): SeedSource {
   try {

@@ -19,7 +19,7 @@ import { Field, hintFor } from './field.ts';
 import { atPlace, type Place, seedError, Warnings } from './place.ts';
 import { type ParsedRecord, readRecord } from './records.ts';
 import type { RecordsFile } from './records-file.ts';
-import { isBareName, schemaTypeOf } from './schema-type.ts';
+import { earlierTypeOf, isBareName, schemaTypeOf } from './schema-type.ts';
 
 const MAX_REPLICAS = 0x7fff;
 /** The least that a record in the text of a seed needs while it is read. */
@@ -45,6 +45,8 @@ export interface ParsedSchema {
   readonly place: Place;
   readonly subject: string;
   readonly type: string;
+  /** Another type that release 0.3.0 has guessed. It counts if the subject has the schema in that type. */
+  readonly earlierType?: string | undefined;
   readonly text: string;
   readonly references: readonly { name: string; subject: string; version: number | undefined }[];
   readonly compatibility: string | undefined;
@@ -173,6 +175,8 @@ export function checkPartition(
 function guessedType(entry: Field, fileName: string, text: string, warnings: Warnings): string {
   const type = schemaTypeOf(fileName, text);
   const subject = fileName || 'the schema';
+  // Release 0.3.0 has taken these, such as `properties` beside Avro's `doc`.
+  if (type === 'unclear' && earlierTypeOf(fileName, text) === 'JSON') return 'JSON';
   if (type === 'unclear') throw entry.error(`: ${subject} does not show its type; add type: AVRO or type: JSON`);
   if (type !== 'either') return type;
   warnings.add(
@@ -194,8 +198,10 @@ function readSchema(entry: Field, files: NamedFiles, warnings: Warnings): Parsed
   if (schema && /^\S+\.(?:avsc|proto|json)$/.test(text)) throw schema.error('names a file; did you mean file?');
   const typeName = type?.text().toUpperCase() ?? guessedType(entry, name, text, warnings);
   if (type && !SCHEMA_TYPES.some((known) => known === typeName)) throw type.mustBe(`one of ${SCHEMA_TYPES.join(', ')}`);
+  const earlierType = type === undefined ? earlierTypeOf(name, text) : undefined;
   return {
     place: entry.place,
+    ...(earlierType !== undefined && earlierType !== typeName && { earlierType }),
     subject: entry.needs('subject', subject).name(),
     type: typeName,
     text: typeName === 'AVRO' && isBareName(text) ? JSON.stringify(text.trim()) : text,

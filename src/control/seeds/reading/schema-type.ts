@@ -1,5 +1,6 @@
 /** Tells the type of a schema from its text. Avro and JSON Schema both come in `.json` files, and share some words. */
 
+import { isObject, parseObject } from '../../../base/json-object.ts';
 import { TextError } from '../../../base/text/decode.ts';
 import { JsonError } from '../../../base/text/json-reader.ts';
 import { jsonTree, type Tree } from '../../../base/text/tree.ts';
@@ -63,4 +64,15 @@ export function schemaTypeOf(fileName: string, text: string): Finding {
     if (!START_OF_JSON.test(text.slice(0, 10_000))) return 'PROTOBUF';
     return !text.includes('"fields"') && /"(?:\$\w+|properties|object)"/.test(text) ? 'JSON' : 'AVRO';
   }
+}
+
+/** The type that release 0.3.0 gave a schema of JSON text without `type`; undefined when the name of the file or the text decided. */
+export function earlierTypeOf(fileName: string, text: string): 'AVRO' | 'JSON' | undefined {
+  const json = /\.(?:proto|avsc)$/i.test(fileName) ? undefined : parseObject(text);
+  if (json === undefined) return undefined;
+  const isJsonSchema =
+    ['$schema', '$id', '$ref', 'oneOf', 'anyOf', 'allOf'].some((keyword) => keyword in json) ||
+    JSON_TYPES.has(String(json['type'])) ||
+    (isObject(json['properties']) && !('fields' in json));
+  return isJsonSchema ? 'JSON' : 'AVRO';
 }

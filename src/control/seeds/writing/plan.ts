@@ -21,8 +21,8 @@ export type Counts = ReadonlyMap<string, readonly number[]>;
 export interface PlanOptions {
   /** The parts to write. The default is all; schemas are always registered, which changes nothing the second time. */
   readonly only?: SeedParts | undefined;
-  /** The ends of the partitions before a seeding that was broken off. The records that it has written are left out. */
-  readonly ends?: Progress['ends'] | undefined;
+  /** A seeding that was broken off. The records that it has written are left out. */
+  readonly resumes?: Progress | undefined;
   /** True to write no records to a topic that has some. */
   readonly fillsOnlyEmpty?: boolean;
   /** True when the caller has just given the topics their shapes. */
@@ -66,14 +66,17 @@ export function missingRecords(
   { name }: KnownTopic,
   counts: readonly number[],
   ranges: Map<string, OffsetRange>,
-  { ends, fillsOnlyEmpty = false }: PlanOptions,
+  { resumes, fillsOnlyEmpty = false }: PlanOptions,
 ): Pick<TopicWrite, 'counts' | 'skips' | 'isBehindOthers'> | undefined {
   const present = counts.map((_, i) => ranges.get(partitionName(name, i)) ?? { first: 0, end: 0 });
   const isBehindOthers = present.some(({ first, end }) => end > first);
-  if (counts.every((count) => count === 0) || (fillsOnlyEmpty && isBehindOthers)) return undefined;
-  const skips = present.map(({ end }, i) => {
+  const isFilled = isBehindOthers && (fillsOnlyEmpty || resumes?.filled?.includes(name) === true);
+  if (isFilled || counts.every((count) => count === 0)) return undefined;
+  const skips = present.map(({ first: start, end }, i) => {
     const count = counts[i] ?? 0;
-    const first = Math.min(end, ends === undefined ? end : (ends[partitionName(name, i)] ?? 0));
+    // The records of the last attempt may have been taken back or cleared.
+    const first =
+      resumes === undefined || start === end ? end : Math.min(end, resumes.ends[partitionName(name, i)] ?? 0);
     ranges.set(partitionName(name, i), { first, end: first + count });
     return Math.min(count, end - first);
   });
@@ -133,14 +136,21 @@ export async function planSeed(
         );
   const present = await presentRanges(client, existing);
   const ranges = new Map(present);
-  const ends = options.ends ?? Object.fromEntries(Array.from(ranges, ([name, { end }]) => [name, end]));
   const writes = chosen.flatMap((parsed) => {
     const topic = known.get(parsed.name);
     const missing = topic && missingRecords(topic, counts.get(parsed.name) ?? [], ranges, options);
     return missing ? { parsed, topic, ...missing } : [];
   });
+  // Each partition's range now begins where the seed's records do, unless its topic gets none.
+  const isFilled = (name: string): boolean =>
+    (counts.get(name) ?? []).some((_, i) => {
+      const [range, now] = [ranges, present].map((all) => all.get(partitionName(name, i)));
+      return range === now && now !== undefined && now.end > now.first;
+    });
+  const ends = Object.fromEntries(Array.from(ranges, ([name, { first }]) => [name, first]));
+  const filled = progress.topics.filter((name) => counts.get(name)?.some((count) => count > 0) && isFilled(name));
   return {
-    ...{ seed, options, present, writes, knownGroups, warnings: warnings.all, progress: { ...progress, ends } },
+    ...{ seed, options, present, writes, knownGroups, warnings: warnings.all, progress: { ...progress, ends, filled } },
     topics: progress.topics.flatMap((name) => known.get(name) ?? []),
     commits: groups.map((group) => resolveOffsets(group, known, ranges)),
   };

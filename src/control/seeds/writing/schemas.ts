@@ -35,7 +35,7 @@ export async function withRegistry<T>(
 async function register(registry: SchemaRegistry, schemas: readonly ParsedSchema[]): Promise<number[]> {
   const versions = new Map<string, unknown>();
   const ids: number[] = [];
-  for (const { place, subject, type, text, references, compatibility } of schemas) {
+  for (const { place, subject, type, earlierType, text, references, compatibility } of schemas) {
     const send = async (method: string, path: string, body?: object) => {
       const request = { method, path, query: new URLSearchParams(), body: Buffer.from(JSON.stringify(body ?? {})) };
       const response = await registry.handle({ ...request, isForwarded: false });
@@ -50,11 +50,13 @@ async function register(registry: SchemaRegistry, schemas: readonly ParsedSchema
     const name = encodeURIComponent(subject);
     const level = compatibility && (await send('GET', `/config/${name}`)).answer['compatibilityLevel'];
     if (compatibility?.toUpperCase() !== level) await change('PUT', `/config/${name}`, { compatibility });
-    const { id, version } = await change('POST', `/subjects/${name}/versions`, {
-      schemaType: type,
+    const schema = {
       schema: text,
       references: references.map((used) => ({ ...used, version: used.version ?? versions.get(used.subject) ?? -1 })),
-    });
+    };
+    const earlier = earlierType && (await send('POST', `/subjects/${name}`, { ...schema, schemaType: earlierType }));
+    const schemaType = earlier && earlier.status === 200 ? earlierType : type;
+    const { id, version } = await change('POST', `/subjects/${name}/versions`, { ...schema, schemaType });
     versions.set(subject, version);
     ids.push(Number(id));
   }

@@ -6,17 +6,15 @@ import { counted, plural } from '../../../base/text/counts.ts';
 import { Cluster } from '../../../cluster/cluster.ts';
 import { recoveryAdvice } from '../../../cluster/faults/unavailable-nodes.ts';
 import { asClusterError, ClusterError, ClusterLayout } from '../../../cluster/layout.ts';
-import { ClusterNodes } from '../../../cluster/node-control.ts';
 import { withLauncherLock } from '../../../cluster/processes/launcher-lock.ts';
-import { launcherProperties, launcherServers } from '../../../cluster/security/access.ts';
 import { clusterStatus } from '../../../cluster/status.ts';
 import { CONTAINER_HOST } from '../../../configs/container-listener.ts';
-import { clusterTarget } from '../../../control/cluster-target.ts';
-import type { SeedSource } from '../../../control/seeds/source.ts';
+import { hasPending } from '../../../control/seeds/keeping/pending.ts';
 import { planOf } from '../../../node/options/cluster-plan.ts';
 import type { StartOptions } from '../../../node/options/table.ts';
 import { passwordResetText } from '../../../security/setup/choice.ts';
-import { writeStartSeed } from '../../shared/control/start-seed.ts';
+import { writeClusterSeed } from '../../shared/control/cluster-seed.ts';
+import type { StartSeed } from '../../shared/control/start-seed.ts';
 import { clusterCommand } from '../../shared/local-nodes/absent-nodes.ts';
 import { printLogs, ShownLog } from '../../shared/local-nodes/follow-logs.ts';
 import { keepInstances } from '../../shared/local-nodes/kept-instances.ts';
@@ -35,7 +33,7 @@ import { NODES_TO_STOP, superviseInForeground } from './supervise.ts';
 
 export async function start(context: VerbContext, flags: StartFlags & { readonly detach?: boolean }): Promise<number> {
   const { io, directory } = context;
-  const options = await readStartValues(flags, io).catch(asClusterError);
+  const options = await readStartValues(flags, io, () => directory).catch(asClusterError);
   let interrupted = false;
   const unhook = io.onInterrupt(() => {
     interrupted = true;
@@ -70,10 +68,11 @@ async function findOrCreate(
   const runningBefore = cluster.runningIds().length;
   cluster.allowsControl = allowControl === true;
   cluster.firstRules.push(...faults);
-  const endSeeding = seed && noteSeeding(cluster.spec.clusterId, io.env);
+  const start = { seed, startedMs: io.clock.nowMs() };
+  const endSeeding = seed || hasPending(directory) ? noteSeeding(cluster.spec.clusterId, io.env) : undefined;
   try {
     for (const name of await cluster.start(isCancelled)) io.stderr.write(`ottla cluster: ${passwordResetText(name)}\n`);
-    if (seed !== undefined) await seedCluster(cluster, seed, runningBefore > 0, io);
+    await seedCluster(cluster, start, runningBefore > 0, io);
   } catch (error) {
     // A new cluster that failed to start holds no data. Its wrong options must not affect the next attempt.
     if (found === undefined) await cluster.purge();
@@ -92,17 +91,9 @@ async function findOrCreate(
 }
 
 /** A seed that fails stops the nodes, unless they belong to another command. */
-async function seedCluster(cluster: Cluster, seed: SeedSource, wasRunning: boolean, io: ToolIo): Promise<void> {
-  const target = {
-    ...clusterTarget(cluster, new ClusterNodes(cluster, false)),
-    // The launcher has its own login, so a start needs no password of a user.
-    clientProperties: () => [
-      ['bootstrap.servers', launcherServers(cluster.spec)] as const,
-      ...launcherProperties(cluster),
-    ],
-  };
+async function seedCluster(cluster: Cluster, start: StartSeed, wasRunning: boolean, io: ToolIo): Promise<void> {
   try {
-    await writeStartSeed('ottla cluster', target, seed, io);
+    await writeClusterSeed('ottla cluster', cluster, start, io);
   } catch (error) {
     if (!wasRunning) await cluster.stop();
     asClusterError(error);
@@ -165,7 +156,10 @@ async function restartNode({ io, isOfExec, directory }: VerbContext, cluster: Cl
       `ottla cluster: node ${id} waits for a quorum, because ${why}.\nIn another terminal, run: ${command}\n`,
     );
   }
+  const start = { seed: undefined, startedMs: io.clock.nowMs() };
   await (isOfExec ? restartByExec(io, id) : cluster.restartNode(id));
+  // The tests of `ottla exec` have seen their call fail, and go on in their own way.
+  if (!isOfExec) await seedCluster(cluster, start, true, io);
 }
 
 export async function startNode(context: VerbContext, id: number): Promise<number> {

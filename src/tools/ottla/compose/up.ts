@@ -19,6 +19,7 @@ import { withFlags } from '../../../cluster/spec/plan.ts';
 import { unknownPropertyIn } from '../../../configs/unknown-property.ts';
 import { nodeFlagsOf } from '../../../node/options/cluster-plan.ts';
 import type { UserChanges } from '../../../security/setup/user-changes.ts';
+import { writeClusterSeed } from '../../shared/control/cluster-seed.ts';
 import { keepInstances } from '../../shared/local-nodes/kept-instances.ts';
 import type { StartFlags } from '../../shared/options/start-options.ts';
 import { startedJson } from '../cluster/print.ts';
@@ -263,6 +264,7 @@ async function startOne(
     ...(options.noUsers === true ? ['--no-users'] : []),
     ...(options.acls === false ? ['--no-acls'] : []),
   ];
+  const start = { seed: undefined, startedMs: context.io.clock.nowMs() };
   try {
     await found.cluster.start(isCancelled, usersOf(found));
   } catch (error) {
@@ -270,6 +272,7 @@ async function startOne(
     if (former === undefined) await found.cluster.purge();
     throw error;
   }
+  await writeClusterSeed('ottla compose', found.cluster, start, context.io);
   return { found, isNew, wasRunning };
 }
 

@@ -10,6 +10,7 @@ import { PortChoice } from '../../../cluster/compose/planning/port-choice.ts';
 import { registryPort } from '../../../cluster/compose/planning/schema-registry.ts';
 import { isActive, warningsOf } from '../../../cluster/compose/project/problems.ts';
 import { ClusterError, portsOf } from '../../../cluster/layout.ts';
+import { writeClusterSeed } from '../../shared/control/cluster-seed.ts';
 import { askBeforeDeletion, draw } from '../../shared/terminal/terminal.ts';
 import { statusJson } from '../cluster/print.ts';
 import {
@@ -157,7 +158,9 @@ export async function changeState(
       const service = of.serviceNames.get(id) ?? '';
       for (const port of portsOf(of.cluster.node(id))) await ports.claim(port, service);
     }
+    const start = { seed: undefined, startedMs: context.io.clock.nowMs() };
     await (isWhole ? cluster.start() : Promise.all(stopped.map((id) => cluster.startNode(id))));
+    await writeClusterSeed('ottla compose', cluster, start, context.io);
   }
   return say(context, `${[...new Set(nodes.map(({ service }) => service))].join(', ')} ${DONE[verb]}`);
 }

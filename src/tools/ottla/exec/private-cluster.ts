@@ -46,7 +46,7 @@ export async function startPrivateCluster(
   const folder = running.dataDir;
   try {
     const target = clusterTarget(cluster, running);
-    if (seed !== undefined && !isCancelled()) await writeStartSeed('ottla exec', target, seed, io);
+    if (seed !== undefined && !isCancelled()) await writeStartSeed('ottla exec', target, { seed, startedMs: 0 }, io);
     const control = await openControlPort({
       clock,
       logger: { ...silentLogger, error: (message, cause) => stderr.write(`ottla exec: ${message}: ${cause}\n`) },

@@ -38,7 +38,7 @@ export async function useRealKafka(options: StartOptions, io: ToolIo): Promise<P
   const leave = () => run.close().catch((error: Error) => report(`the run's topics are not removed: ${error.message}`));
   try {
     for (const topic of topics) await runCall(run.session, 'createTopic', topic);
-    if (seed !== undefined) await writeStartSeed('ottla exec', target, seed, io);
+    if (seed !== undefined) await writeStartSeed('ottla exec', target, { seed, startedMs: 0 }, io);
     const control = await openControlPort({
       clock: io.clock,
       logger: { ...silentLogger, error: (message, cause) => report(`${message}: ${cause}`) },

@@ -17,7 +17,7 @@ import type { ToolIo } from '../../shared/tool.ts';
 import type { Announcement } from './announcement.ts';
 import { failure } from './failure.ts';
 import { beginLog, MARKER_LINE } from './own-log.ts';
-import { type ServeOptions, withFileProperties, withUsers } from './properties.ts';
+import { type ServeOptions, seedFolderOf, withFileProperties, withUsers } from './properties.ts';
 
 const POLL_MS = 10;
 /** Reading the notes of all nodes may need another program, so it is done less often. */
@@ -29,7 +29,7 @@ const MESSAGE_START = /^(?:\[\d{4}-[\d :,-]+\]|ottla(?: serve)?:) /m;
 
 /** Reads all that only this process can get: the passwords from the terminal, and the files, which may be pipes. */
 export async function readInputs(options: ServeOptions, io: ToolIo): Promise<ServeOptions> {
-  const values = await readStartValues(options, io);
+  const values = await readStartValues(options, io, () => seedFolderOf(options, io));
   return { ...withUsers(withFileProperties(options, io), values), seedSource: values.seed };
 }
 

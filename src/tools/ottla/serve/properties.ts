@@ -57,6 +57,11 @@ export function firstDataDir(properties: ReadonlyMap<string, string>, io: ToolIo
   return first && resolve(io.cwd, first);
 }
 
+/** The folder in which a broker remembers its seeds; undefined for a temporary one. */
+export function seedFolderOf(options: BrokerOptions, io: ToolIo): string | undefined {
+  return firstDataDir(brokerProperties(options, io).properties, io);
+}
+
 type BrokerOptions = Pick<ServeOptions, 'fileProperties' | 'ownFolders' | 'ownPort'> &
   Pick<StartOptions, 'configFile' | 'config' | 'ephemeral' | 'dataDir' | 'port' | 'host'>;
 

@@ -2,7 +2,9 @@ import { KafkaError } from '../../../base/kafka-error.ts';
 import type { Logger } from '../../../base/logger.ts';
 import { acceptStopRequests, stopWithParent } from '../../../base/system/processes/signals.ts';
 import { safeLine } from '../../../base/text/escape.ts';
+import type { BrokerView } from '../../../broker/broker-view.ts';
 import { listOf } from '../../../configs/properties.ts';
+import { hasPending } from '../../../control/seeds/keeping/pending.ts';
 import type { StartOptions } from '../../../node/options/table.ts';
 import { type NodeOptions, type StartedNode, startNode } from '../../../node/start-node.ts';
 import { writeStartSeed } from '../../shared/control/start-seed.ts';
@@ -14,7 +16,7 @@ import { failure, isInUse, report, reportFailure } from './failure.ts';
 import { watchFaultFile } from './fault-file.ts';
 import { nodeOptions } from './node-options.ts';
 import { OwnLog } from './own-log.ts';
-import { type ServeOptions, withFileProperties, withUsers } from './properties.ts';
+import { type ServeOptions, seedFolderOf, withFileProperties, withUsers } from './properties.ts';
 import { Registration } from './registration.ts';
 
 /** Opening stdin takes 2 ms, so it waits until most brokers are ready. */
@@ -86,7 +88,9 @@ export async function serve(options: ServeOptions, plainIo: ToolIo, onReady = ()
 async function readValues(options: ServeOptions, io: ToolIo): Promise<[StartOptions, ServeOptions]> {
   const { seed: _, ...withoutSeed } = options;
   const { seedSource } = options;
-  const values = await readStartValues(seedSource === undefined ? options : withoutSeed, io);
+  const values = await readStartValues(seedSource === undefined ? options : withoutSeed, io, () =>
+    seedFolderOf(options, io),
+  );
   return [{ ...values, ...(seedSource && { seed: seedSource }) }, withUsers(options, values)];
 }
 
@@ -97,6 +101,7 @@ async function runBroker(
   log: OwnLog,
 ): Promise<number> {
   const { io } = log;
+  const startedMs = io.clock.nowMs();
   const [values, complete] = await readValues(options, io);
   const registration = new Registration(complete, log);
   const { seed } = values;
@@ -129,11 +134,16 @@ async function runBroker(
   // A file as stdin only ends, and a broken pipe only closes.
   const watchStdin = (): void => void io.stdin.once('end', stop).once('close', stop).resume();
   const stdinTimer = options.untilStdinEnds === true ? io.clock.schedule(USUAL_START_MS, watchStdin) : undefined;
+  const needsSeeding = ({ node }: BrokerView): boolean => seed !== undefined || hasPending(node.logDirs[0]);
+  const prepare: NodeOptions['prepare'] = async (view, target) => {
+    if (needsSeeding(view)) await writeStartSeed('ottla', await target(), { seed, startedMs, stopped: finished }, io);
+    endSeeding();
+  };
   const onOpened: NodeOptions['onOpened'] = (node) => {
     opened = node;
     onOpen();
     registration.noteOpen(node.view);
-    if (seed !== undefined) endSeeding = noteSeeding(node.clusterId, io.env);
+    if (needsSeeding(node.view)) endSeeding = noteSeeding(node.clusterId, io.env);
     const { cutsFile: path } = options;
     if (path !== undefined) faults = watchFaultFile(path, io.clock, (nodeIds) => node.cutOffFrom(nodeIds));
   };
@@ -148,7 +158,7 @@ async function runBroker(
       ...translated,
       onFatal: fatal,
       onOpened,
-      prepare: seed && ((target) => writeStartSeed('ottla', target, seed, io, finished).then(endSeeding)),
+      prepare,
       ...(options.launched !== true && { announce: announceReady }),
     });
     // The launcher reads the log up to the ready event, so that comes after the last warning.

@@ -11,19 +11,27 @@ import type { StartFlags } from './start-options.ts';
 
 const USERS_VARIABLE = 'OTTLA_USERS';
 
-/** May ask for passwords. Throws RangeError for a wrong topic, and KafkaError for a wrong fault, user or seed. */
-export async function readStartValues(flags: StartFlags, io: ToolIo): Promise<StartOptions> {
+/**
+ * May ask for passwords. Throws RangeError for a wrong topic, and KafkaError for a wrong fault, user or seed.
+ * @param folder the folder of the broker or cluster, which may have the seed already
+ */
+export async function readStartValues(
+  flags: StartFlags,
+  io: ToolIo,
+  folder = (): string | undefined => undefined,
+): Promise<StartOptions> {
   const { topics = [], faults = [], seed, users: _, ...others } = flags;
   const specs = topics
     .map((text) => parseTopicSpec(text))
     .map((spec) => ({ ...spec, configs: plainConfigs(spec.configs, (warning) => warnOfDoubt(io, warning)) }));
   const parsed = { ...others, topics: specs, faults: parseRules(faults) };
   const users = await usersOf(flags, io);
-  const seeds = seed === undefined ? undefined : await import('../../../control/seeds/reading/load.ts');
+  const seeds = seed === undefined ? undefined : await import('../../../control/seeds/reading/start-seed.ts');
+  const source = await seeds?.loadStartSeed(seed, { cwd: io.cwd, folder, warn: (text) => warnOfDoubt(io, text) });
   return {
     ...parsed,
     ...(users.length > 0 && { users }),
-    ...(seeds !== undefined && { seed: await seeds.loadSeed(seed, io.cwd) }),
+    ...(source !== undefined && { seed: source }),
   };
 }
 

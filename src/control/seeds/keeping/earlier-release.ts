@@ -1,0 +1,42 @@
+/** Recognizes the seeds in a folder of release 0.3.0. It kept the text of each named file in the memory, also that of records. */
+import { dirname } from 'node:path';
+import { readTextFile, TextError } from '../../../base/text/decode.ts';
+import type { Target } from '../../target.ts';
+import { MAX_CHARACTERS, withLineFeeds } from '../reading/load.ts';
+import { digestOf, type KeptSource, type SeedSource } from '../source.ts';
+import { copyPathOf } from './copies.ts';
+import { type RememberedSeed, readMemory, writeMemory } from './memory.ts';
+
+/** @param textOf gives the present text of a file that the seed names */
+function isUnchanged({ origin, source }: RememberedSeed, text: string, textOf: (name: string) => string | undefined) {
+  if (origin === 'topics' || 'digest' in source || source.text !== text) return false;
+  return Object.entries(source.files ?? {}).every(([name, content]) => textOf(name) === content);
+}
+
+function textOfFile(path: string, cwd?: string): string | undefined {
+  try {
+    return withLineFeeds(readTextFile(path, { ...(cwd !== undefined && { cwd }), maxBytes: MAX_CHARACTERS }));
+  } catch (error) {
+    if (error instanceof TextError) return undefined;
+    throw error;
+  }
+}
+
+/** A seed with files of records has another digest today. So its entry gets the present form, and then counts as the same seed. */
+export function adoptEarlier(target: Target, { text, files = {} }: SeedSource, kept: KeptSource): void {
+  const textOf = (name: string): string | undefined => {
+    const copy = Object.hasOwn(kept.copies, name) ? kept.copies[name] : undefined;
+    return copy === undefined ? files[name] : textOfFile(copyPathOf(target, copy, 'records'));
+  };
+  const { seeds, shapes } = readMemory(target);
+  const old = seeds.find((seed) => isUnchanged(seed, text, textOf) && digestOf(seed.source) !== kept.digest);
+  if (old !== undefined)
+    writeMemory(target, { seeds: seeds.map((seed) => (seed === old ? { ...seed, source: kept } : seed)), shapes });
+}
+
+/** True when that release has written the whole of this seed to a folder. The seed need not be one that can be read today. */
+export function isWrittenEarlier(folder: string, { text, path }: SeedSource, cwd: string): boolean {
+  const textOf = (name: string) => textOfFile(name, path === undefined ? cwd : dirname(path));
+  const { seeds } = readMemory({ folder: () => folder });
+  return seeds.some((seed) => seed.unfinished === undefined && isUnchanged(seed, text, textOf));
+}
