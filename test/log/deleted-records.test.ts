@@ -1,7 +1,7 @@
 /** Goal: deleted records leave the disk at once, also a full one, and neither a kill nor a power failure takes an offset back. */
 import { expect, test } from 'vitest';
 import { seededRandom } from '../../src/base/random.ts';
-import { appendFetched } from '../../src/broker/partitions/replication/follower-log.ts';
+import { appendFetched, resetToLeader } from '../../src/broker/partitions/replication/follower-log.ts';
 import { DEFAULT_LOG_CONFIG, type LogConfig } from '../../src/configs/topic-configs.ts';
 import { LogManager } from '../../src/log/log-manager.ts';
 import * as batch from '../../src/records/record-batch.ts';
@@ -138,6 +138,15 @@ test('a follower removes the deleted records before it appends new ones', () => 
   batch.setPartitionLeaderEpoch(records, 0, 0);
   appendFetched(log, 0, { records, highWatermark: 5, logStartOffset: 4 });
   expect([log.segmentBaseOffsets, contentsOf(log), log.highWatermark]).toEqual([[4], ['4:e'], 5]);
+});
+
+test('a follower that is behind the start of its leader keeps no records on the disk', () => {
+  const { log, disk, segmentFiles } = filledLog();
+  resetToLeader(log, 9, 9);
+  expect(segmentFiles().filter((name) => name.includes('.log') && disk.fileSizeBytes(`/data/t-0/${name}`) > 0)).toEqual(
+    [],
+  );
+  expect(log).toMatchObject({ logStartOffset: 9, logEndOffset: 9 });
 });
 
 test('the check of retention removes the segments that an earlier release has left', () => {

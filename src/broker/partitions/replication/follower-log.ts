@@ -90,5 +90,9 @@ export function beginFollowing(log: PartitionLog): void {
 export function resetToLeader(log: PartitionLog, latest: number, earliest: number): void {
   if (latest < 0 || earliest < 0) throw new KafkaError('UNKNOWN_SERVER_ERROR', 'the leader returned no offset');
   if (latest < log.logEndOffset) log.truncateTo(latest);
-  else if (earliest > log.logEndOffset) log.truncateFullyAndStartAt(earliest);
+  else if (earliest > log.logEndOffset) {
+    // The leader has deleted all records of this log. A truncation alone would keep their files for a while, and needs free space.
+    log.deleteRecordsBefore(log.updateHighWatermark(log.logEndOffset));
+    log.truncateFullyAndStartAt(earliest);
+  }
 }
