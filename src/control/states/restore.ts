@@ -3,11 +3,9 @@
  * and changes what differs. So a return after a test that has changed nothing only looks.
  */
 
-import { SCHEMAS_TOPIC } from '../../base/internal-topics.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { safeLine } from '../../base/text/escape.ts';
 import { abortTransactions } from '../clear.ts';
-import { startLogsAt } from '../records/removal.ts';
 import { type PendingRestore, readPending, withPending } from '../seeds/keeping/pending.ts';
 import type { Session } from '../session.ts';
 import { inTurn } from '../turns.ts';
@@ -19,7 +17,7 @@ import { restoreSeedMemory, topicsSeededSince, type WrittenSeeds, writeSeeds } f
 import { restoreSettings } from './settings.ts';
 import { digestOf, isSame, loadState, type RememberedFault, readMemo, type State, writeMemo } from './state.ts';
 import { restoreSubjects } from './subjects.ts';
-import { restoreTopics } from './topics.ts';
+import { empty, filledIn, restoreTopics } from './topics.ts';
 import type { Restored, RestoreOptions } from './types.ts';
 import { type ClusterView, Visit } from './visit.ts';
 
@@ -155,19 +153,4 @@ function isWorkUnwanted({ groups }: ClusterView, written: WrittenSeeds): boolean
     topics.flatMap((topic) => (written.topics.includes(topic) ? { groupId, topic } : [])),
   );
   return readings.length > 0 && readings.every((reading) => written.caughtUp.some((other) => isSame(other, reading)));
-}
-
-/** The partitions with records, without that of the schemas. */
-function filledIn({ logs, topics }: ClusterView) {
-  const ids = new Map(topics.map(({ name, id }) => [name, id]));
-  return logs.flatMap(({ topic, partition, start, end }) =>
-    end > start && topic !== SCHEMAS_TOPIC
-      ? { topic, topicId: ids.get(topic) ?? '', partition, start, offset: end }
-      : [],
-  );
-}
-
-async function empty({ session, view }: Visit, isChosen: (topic: string) => boolean): Promise<void> {
-  const filled = filledIn(view).filter(({ topic }) => isChosen(topic));
-  if (filled.length > 0) await startLogsAt(session, filled);
 }

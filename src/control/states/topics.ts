@@ -12,6 +12,7 @@ import type { TopicPartition } from '../../client/types.ts';
 import { isExisting, planCreation } from '../../operations/create-topics.ts';
 import { throwUnlessDone } from '../../operations/outcome.ts';
 import { deleteByIds, growEverywhere } from '../changes.ts';
+import { startLogsAt } from '../records/removal.ts';
 import { outOfSync } from './nodes.ts';
 import { settingsOf } from './settings.ts';
 import { changes, isSame, type Placement, type State } from './state.ts';
@@ -72,6 +73,9 @@ async function restorePartitionCounts(visit: Visit, state: State, added: readonl
         `the topic ${name} had grown and is created again; the group ${safeLine(groupId)} may miss its next records`,
       );
   }
+  // The files of a deleted topic stay for file.delete.delay.ms, so those of many restores would pile up.
+  const names = new Set(deleted.map(({ name }) => name));
+  await empty(visit, (name) => names.has(name));
   const client = await visit.client();
   await deleteByIds(client, new Map(deleted.map(({ name, id }) => [name, id])));
   const configs = [...state.configs.values()].filter(({ type }) => type === ConfigResourceType.TOPIC);
@@ -140,4 +144,19 @@ async function restoreFolders(visit: Visit, state: State): Promise<void> {
     const late = movesIn(view).find((it) => results.get(`${it.topic}-${it.partition}-${it.brokerId}`) === undefined);
     return late && `${late.topic}-${late.partition} has not arrived in ${late.logDir}`;
   });
+}
+
+/** The partitions with records, without that of the schemas. */
+export function filledIn({ logs, topics }: ClusterView) {
+  const ids = new Map(topics.map(({ name, id }) => [name, id]));
+  return logs.flatMap(({ topic, partition, start, end }) =>
+    end > start && topic !== SCHEMAS_TOPIC
+      ? { topic, topicId: ids.get(topic) ?? '', partition, start, offset: end }
+      : [],
+  );
+}
+
+export async function empty({ session, view }: Visit, isChosen: (topic: string) => boolean): Promise<void> {
+  const filled = filledIn(view).filter(({ topic }) => isChosen(topic));
+  if (filled.length > 0) await startLogsAt(session, filled);
 }

@@ -1,5 +1,6 @@
 /** Goal: `restore` gives back the records, seeds, faults, users and groups of a broker. returns.test.ts judges the rest. */
-import { readdirSync } from 'node:fs';
+import { readdirSync, statSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { alterConsumerGroupOffsets } from '../../../src/client/admin/groups/group-offsets.ts';
 import { alterUserScramCredentials } from '../../../src/client/admin/security/scram.ts';
@@ -191,4 +192,21 @@ test('the view of a broker is the same in its own process and in another one', a
   const view = await (Reflect.get(broker, BROKER_HANDLE) as BrokerHandle).operations.viewState();
   expect(view.acls).toHaveLength(1);
   expect(view).toStrictEqual(JSON.parse(JSON.stringify(view)));
+});
+
+test('restores leave no deleted records on the disk, also of topics that they delete', async () => {
+  const broker = await brokerWith({ seed: prices('cheap') });
+  const state = await broker.remember();
+  const recordBytes = (): number =>
+    readdirSync(broker.dataDir, { recursive: true, encoding: 'utf8' })
+      .filter((path) => /^(prices|new)-.*\.log/.test(path))
+      .reduce((sum, path) => sum + statSync(join(broker.dataDir, path)).size, 0);
+  const sizes: number[] = [];
+  for (let round = 0; round < 3; round++) {
+    for (const topic of ['prices', 'new']) await broker.produce(topic, ['of a test']);
+    await broker.restore(state);
+    sizes.push(recordBytes());
+  }
+  expect(sizes[0]).toBeGreaterThan(0);
+  expect(new Set(sizes).size).toBe(1);
 });
