@@ -70,7 +70,7 @@ export interface ClientEnvironment {
   /** Sees each new client, to watch its waits. */
   readonly onClient?: ((client: KafkaClient) => void) | undefined;
   /** Counts the processes of a cluster's controllers; undefined when they do not run on this machine. */
-  readonly localControllers?: (clusterId: string | null) => ControllerCount | undefined;
+  readonly localControllers?: (clusterId: string | null) => Promise<ControllerCount | undefined>;
   /** Sees each change that a read-only client refuses, before the caller gets the error. */
   readonly onRefusal?: (error: KafkaError) => void;
   /** Sees the settings of each new client. */

@@ -13,6 +13,8 @@ export interface WaitSubject {
   readonly partition?: number | undefined;
   /** True when records are written to the partition. */
   readonly isWrite?: boolean;
+  /** True for work that may take long in a healthy cluster. */
+  readonly isLongWork?: boolean;
   /** The group or the transactional id whose coordinator must answer. */
   readonly coordinated?: { readonly kind: 'group' | 'transactional id'; readonly id: string };
 }

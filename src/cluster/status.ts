@@ -9,6 +9,7 @@ import { listTopics } from '../client/admin/topics/list-topics.ts';
 import type { KafkaClient } from '../client/index.ts';
 import type { Cluster } from './cluster.ts';
 import { clientOf } from './cluster-client.ts';
+import { countControllers } from './faults/unavailable-nodes.ts';
 import type { NodeSpec } from './layout.ts';
 import type { NodeState } from './processes/node-process.ts';
 
@@ -16,6 +17,9 @@ import type { NodeState } from './processes/node-process.ts';
 const PATIENCE_MS = 5000;
 /** The time that the other brokers get for their answers after the first good one. */
 const GRACE_MS = 1000;
+
+/** The problem of a status when the brokers keep the question for the quorum, as they do while they know no leader. */
+export const NO_ANSWER = 'there was no answer in time';
 
 /** A node as `ottla cluster status` shows it. */
 export interface NodeStatus {
@@ -102,7 +106,7 @@ async function askAll(cluster: Cluster, nodes: readonly NodeSpec[], patienceMs: 
 }
 
 function problemOf(error: unknown): string {
-  if (error instanceof KafkaError && error.errorName === 'REQUEST_TIMED_OUT') return 'there was no answer in time';
+  if (error instanceof KafkaError && error.errorName === 'REQUEST_TIMED_OUT') return NO_ANSWER;
   return messageOf(error);
 }
 
@@ -165,7 +169,12 @@ export async function clusterStatus(cluster: Cluster, patienceMs = PATIENCE_MS):
   const alive = cluster.nodes.filter(
     (node) => node.port !== undefined && cluster.process(node.id).state() === 'running',
   );
-  const { best, counts, totals, problem, unaware } = await askBrokers(cluster, alive, patienceMs);
+  const { all, present } = countControllers(
+    cluster.nodes.map(({ id, roles }) => ({ roles, ...processStatus(cluster, id) })),
+  );
+  // Without a majority there is no election to wait for.
+  const limitMs = 2 * present > all ? patienceMs : Math.min(patienceMs, GRACE_MS);
+  const { best, counts, totals, problem, unaware } = await askBrokers(cluster, alive, limitMs);
   const { unfenced, quorum } = best ?? { unfenced: undefined, quorum: undefined };
   const ends = new Map(
     [...(quorum?.voters ?? []), ...(quorum?.observers ?? [])].map((r) => [r.replicaId, r.logEndOffset]),

@@ -3,6 +3,8 @@ import { KafkaError } from '../base/kafka-error.ts';
 import { CONTROL_CLIENT_ID } from '../base/own-clients.ts';
 import { type ClientEnvironment, KafkaClient } from '../client/index.ts';
 import { withOwnDefaults } from '../client/own-defaults.ts';
+import { countControllers } from '../cluster/faults/unavailable-nodes.ts';
+import { withCause } from '../inspect/cause.ts';
 import type { Target } from './target.ts';
 
 const API_TIMEOUT_MS = 10_000;
@@ -20,7 +22,7 @@ export interface Closable {
   close(): void;
 }
 
-/** A timeout of a Kafka client does not name its cause, which is often a node that the test itself has broken. */
+/** The cause of a timeout is often a node that the test itself has broken. */
 function withAbsentNodes(error: unknown, { nodes }: Target): unknown {
   if (!(error instanceof KafkaError) || error.errorName !== 'REQUEST_TIMED_OUT' || explained.has(error)) return error;
   const absent = (nodes?.nodes ?? []).flatMap(({ id, state }) => (state === 'running' ? [] : `${id} (${state})`));
@@ -47,7 +49,8 @@ export class Session {
 
   constructor(target: Target) {
     this.target = target;
-    this.clientEnvironment = target.clientEnvironment ?? {};
+    const localControllers = async () => target.nodes && countControllers(target.nodes.nodes);
+    this.clientEnvironment = { localControllers, ...target.clientEnvironment };
     this.clock = this.clientEnvironment.clock ?? systemClock;
   }
 
@@ -86,7 +89,7 @@ export class Session {
       return await work();
     } catch (error) {
       this.checkOpen();
-      throw withAbsentNodes(error, this.target);
+      throw withAbsentNodes(await withCause(error), this.target);
     } finally {
       this.#clients.delete(client);
     }
@@ -100,7 +103,7 @@ export class Session {
       yield* pieces;
     } catch (error) {
       this.checkOpen();
-      throw withAbsentNodes(error, this.target);
+      throw withAbsentNodes(await withCause(error), this.target);
     } finally {
       this.#clients.delete(client);
       client.close();

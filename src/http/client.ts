@@ -42,6 +42,9 @@ export interface HttpResponse {
   readonly refusal: RefusalKind | undefined;
 }
 
+/** The error when a request gets no complete answer in time. */
+export class HttpTimeout extends Error {}
+
 /** The TLS, the login and the read-only profile of a client. */
 export async function routeOf({ config }: KafkaClient): Promise<HttpRoute> {
   const { securityProtocol, values } = config;
@@ -79,7 +82,7 @@ export async function sendRequest(target: HttpTarget, call: HttpCall): Promise<H
   if (lines.some((line) => /[\r\n]/.test(line))) throw new Error('a header of the request has a line end');
   const socket = (route.withTls?.(tcpConnector) ?? tcpConnector)(host, port);
   if (signal !== undefined) addAbortSignal(signal, socket);
-  const timer = clock.schedule(timeoutMs, () => socket.destroy(new Error(`no answer within ${timeoutMs} ms`)));
+  const timer = clock.schedule(timeoutMs, () => socket.destroy(new HttpTimeout(`no answer within ${timeoutMs} ms`)));
   try {
     socket.write(Buffer.concat([Buffer.from(`${lines.join('\r\n')}\r\n\r\n`), body]));
     const chunks: Buffer[] = [];

@@ -23,7 +23,8 @@ export async function troubleOf(client: KafkaClient, wait: Wait): Promise<Reason
   ]);
   if (!mayBeExplained(wait) || client.config.usesControllers) return undefined;
   const survey = await surveyCluster(client, topicsFor(wait));
-  return reasonFor(wait, survey, client.environment.localControllers?.(survey.clusterId ?? client.metadata.clusterId));
+  const clusterId = survey.clusterId ?? client.metadata.clusterId;
+  return reasonFor(wait, survey, await client.environment.localControllers?.(clusterId));
 }
 
 /** False for a failure that has told its cause: a port with another protocol, or a TLS handshake that fails. */

@@ -1,6 +1,8 @@
 import { plural } from '../../base/text/counts.ts';
+import type { ControllerCount } from '../../client/environment.ts';
 import type { Cluster } from '../cluster.ts';
-import type { NodeSpec } from '../layout.ts';
+import type { NodeRole, NodeSpec } from '../layout.ts';
+import type { NodeState } from '../processes/node-process.ts';
 
 /**
  * Nodes that cannot take part now, each with the reason: a user paused them, or cut them off from the majority of the
@@ -20,6 +22,14 @@ export function unavailableNodes(cluster: Cluster): Map<number, 'paused' | 'cut 
     else if (reached.length <= controllers.length / 2) unavailable.set(id, 'cut off');
   }
   return unavailable;
+}
+
+/** Counts the controllers, and those among them whose process runs and is not paused. */
+export function countControllers(
+  nodes: readonly { readonly roles: readonly NodeRole[]; readonly state: NodeState }[],
+): ControllerCount {
+  const controllers = nodes.filter(({ roles }) => roles.includes('controller'));
+  return { all: controllers.length, present: controllers.filter(({ state }) => state === 'running').length };
 }
 
 /** The brokers that run and can follow the metadata log. */

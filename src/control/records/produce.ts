@@ -2,6 +2,7 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import { counted } from '../../base/text/counts.ts';
 import { withOwnDefaults } from '../../client/own-defaults.ts';
 import { type BatchResult, Producer, type ProducerRecord } from '../../client/producer/producer.ts';
+import { countControllers } from '../../cluster/faults/unavailable-nodes.ts';
 import type { Session } from '../session.ts';
 import type { Target } from '../target.ts';
 import { checkOwnTopics, ensureOwnTopic } from '../use/ownership.ts';
@@ -31,8 +32,8 @@ function withTimestamps({ target, clock }: Session, records: readonly RecordToPr
 /** In a cluster a write may be repeated after its time limit. But only a controller gives out producer ids. */
 function needsIdempotence({ kind, nodes }: Target): boolean {
   if (nodes === undefined) return kind !== 'broker';
-  const controllers = nodes.nodes.filter(({ roles }) => roles.includes('controller'));
-  return 2 * controllers.filter(({ state }) => state === 'running').length > controllers.length;
+  const { all, present } = countControllers(nodes.nodes);
+  return 2 * present > all;
 }
 
 /** Writes records, and resolves when they are in the topic. Nothing is written when one does not fit its schema or has no partition. */

@@ -5,6 +5,7 @@ import { counted } from '../../base/text/counts.ts';
 import { withOwnDefaults } from '../../client/own-defaults.ts';
 import { type BatchResult, Producer, type ProducerRecord } from '../../client/producer/producer.ts';
 import { HttpError } from '../../http/answer.ts';
+import { withCause } from '../../inspect/cause.ts';
 import { errorOf } from '../../network/errors.ts';
 import type { RecordDecoder } from '../../registry/index.ts';
 import { schemaHeader, withSchemaHeader } from '../../registry/serde/schema-marks.ts';
@@ -138,7 +139,11 @@ function bytesOf(name: string, content: unknown, unchanged: Buffer | null | unde
 }
 
 /** Sends one record and returns its place. Throws KafkaError when the broker refuses it. */
-export async function sendRecord(context: PageContext, { topic, record }: RecordToSend): Promise<RecordPlace> {
+export function sendRecord(context: PageContext, toSend: RecordToSend): Promise<RecordPlace> {
+  return send(context, toSend).catch(async (error: unknown) => Promise.reject(await withCause(error)));
+}
+
+async function send(context: PageContext, { topic, record }: RecordToSend): Promise<RecordPlace> {
   await checkTopic(context, topic, record.partition ?? 0);
   let result: BatchResult | undefined;
   const properties = withOwnDefaults(TIME_LIMITS, context.clientProperties);

@@ -6,6 +6,7 @@ import type { Clock } from '../../base/clock.ts';
 import { systemClock } from '../../base/clock.ts';
 import { systemRandom } from '../../base/random.ts';
 import { safeLine, safeText } from '../../base/text/escape.ts';
+import { makeRoomForLine } from './terminal/progress.ts';
 import { EXIT_CODE_OF, type Interrupt, type ToolIo, type ToolOutput } from './tool.ts';
 
 const STDOUT = 1;
@@ -202,6 +203,7 @@ export class InterruptGuard {
   };
 
   #endOrReport(signal: Interrupt, waitsFor: string | undefined): void {
+    makeRoomForLine({ stderr: this.#stderr });
     if (waitsFor !== undefined) {
       this.#stderr.write(`waiting for ${waitsFor}; Ctrl-C again ends this at once\n`);
       return;

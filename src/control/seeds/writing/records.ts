@@ -1,9 +1,11 @@
 /** The two passes over the records of a topic. The first checks them as the broker will, and the second writes them. */
+
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { otherUnitOf, unitDoubt, unitHint } from '../../../base/text/time-units.ts';
 import { partitionOfKey } from '../../../client/producer/partitioner.ts';
 import type { BatchResult, Producer } from '../../../client/producer/producer.ts';
 import { partitionName } from '../../../client/types.ts';
+import { withCause } from '../../../inspect/cause.ts';
 import { BatchBuilder } from '../../../records/batch-builder.ts';
 import { withProducer } from '../../records/produce.ts';
 import type { Session } from '../../session.ts';
@@ -110,14 +112,6 @@ function replicaProblem(topic: KnownTopic): string | undefined {
     : undefined;
 }
 
-/** The producer asks again while replicas are missing, so it reports only that its time is over. */
-function causeOf({ errorName, message }: KafkaError, topic: KnownTopic): string {
-  if (errorName === 'NOT_ENOUGH_REPLICAS') return replicaProblem(topic) ?? message;
-  const needed = Math.min(Number(topic.effective.get('min.insync.replicas') ?? 1), topic.replicationFactor);
-  const mayLackReplicas = errorName === 'REQUEST_TIMED_OUT' && needed > 1;
-  return mayLackReplicas ? `${message}; by min.insync.replicas, a write needs ${needed} replicas in sync` : message;
-}
-
 /** The first pass. Returns the number of records for each partition. Throws KafkaError with the place of a record. */
 export async function checkRecords(
   source: RecordSource,
@@ -163,7 +157,8 @@ class Sender {
   /** For each topic and partition: the places of the records without an answer, in their order. */
   readonly #waiting = new Map<string, Place[][]>();
   #unansweredBytes = 0;
-  #failure: KafkaError | undefined;
+  /** Makes the error for the first batch that was lost. */
+  #failure: (() => Promise<never>) | undefined;
 
   constructor(writes: readonly TopicWrite[], acknowledged: Map<string, number>) {
     this.#writes = new Map(writes.map((write) => [write.topic.name, write]));
@@ -174,19 +169,21 @@ class Sender {
     const [first] = this.#waiting.get(topic)?.[partition]?.splice(0, recordCount) ?? [];
     const name = partitionName(topic, partition);
     if (error === undefined) this.#acknowledged.set(name, (this.#acknowledged.get(name) ?? 0) + recordCount);
-    else this.#failure ??= this.#errorAt(topic, first, error);
+    else this.#failure ??= () => this.#failAt(topic, first, error);
   };
 
-  #errorAt(name: string, place: Place | undefined, error: unknown): KafkaError {
+  async #failAt(name: string, place: Place | undefined, thrown: unknown): Promise<never> {
+    const error = await withCause(thrown);
     const write = this.#writes.get(name);
     if (write === undefined || !(error instanceof KafkaError)) throw error;
-    const problem = `: the broker does not take the records from here on: ${causeOf(error, write.topic)}`;
-    return seedError({ ...(place ?? write.parsed.place), topic: name }, problem, error.errorName);
+    const cause = (error.errorName === 'NOT_ENOUGH_REPLICAS' && replicaProblem(write.topic)) || error.message;
+    const problem = `: the broker does not take the records from here on: ${cause}`;
+    throw seedError({ ...(place ?? write.parsed.place), topic: name }, problem, error.errorName);
   }
 
   async sendAll(producer: Producer, source: RecordSource, nowMs: number): Promise<void> {
     const connect = (name: string) =>
-      producer.connectTopic(name).catch((error: unknown) => Promise.reject(this.#errorAt(name, undefined, error)));
+      producer.connectTopic(name).catch((error: unknown) => this.#failAt(name, undefined, error));
     await Promise.all(Array.from(this.#writes.keys(), connect));
     for (const write of this.#writes.values()) await this.#send(producer, source, write, nowMs);
     await this.#flush(producer);
@@ -195,7 +192,7 @@ class Sender {
   async #flush(producer: Producer): Promise<void> {
     this.#unansweredBytes = 0;
     await producer.flush();
-    if (this.#failure !== undefined) throw this.#failure;
+    if (this.#failure !== undefined) await this.#failure();
   }
 
   /** Records without a time get one millisecond after another up to now, which keeps their order across partitions. */
@@ -219,12 +216,12 @@ class Sender {
           skips[partition] = skip - 1;
           continue;
         }
-        if (this.#failure !== undefined) throw this.#failure;
+        if (this.#failure !== undefined) await this.#failure();
         const timestampMs = relativeMs === undefined ? (record.timestampMs ?? ownMs) : nowMs + relativeMs;
         try {
           producer.send(topic.name, { key, value, headers, partition, timestampMs });
         } catch (error) {
-          throw this.#errorAt(topic.name, place, error);
+          await this.#failAt(topic.name, place, error);
         }
         waiting[partition]?.push(place);
         this.#unansweredBytes += contentBytes(record) + RECORD_OVERHEAD_BYTES;

@@ -2,9 +2,11 @@ import { counted } from '../../../base/text/counts.ts';
 import { safeText } from '../../../base/text/escape.ts';
 import type { Cluster } from '../../../cluster/cluster.ts';
 import { containerAddressesOf } from '../../../cluster/container-addresses.ts';
+import { countControllers } from '../../../cluster/faults/unavailable-nodes.ts';
 import { isBroker, type NodeSpec, pageUrlOf } from '../../../cluster/layout.ts';
 import { userAccess } from '../../../cluster/security/access.ts';
-import type { ClusterStatus, NodeStatus } from '../../../cluster/status.ts';
+import { type ClusterStatus, NO_ANSWER, type NodeStatus } from '../../../cluster/status.ts';
+import { majorityOf, quorumText } from '../../../inspect/trouble/facts.ts';
 import { clusterCommand } from '../../shared/local-nodes/absent-nodes.ts';
 import {
   type ClientAccess,
@@ -73,10 +75,18 @@ export function pageText({ nodes, spec }: Cluster, among = nodes): string {
   return url === undefined ? '' : `to see what happens, open ${url}\n`;
 }
 
+/** Says why no broker knows an active controller; undefined when one does. */
+function problemOf({ nodes, problem }: ClusterStatus): string | undefined {
+  const { all, present } = countControllers(nodes.map(({ node: { roles }, state }) => ({ roles, state })));
+  const hasBroker = nodes.some(({ node, state }) => isBroker(node) && state === 'running');
+  // A controller that has just lost the others still believes for some seconds that it leads.
+  return hasBroker && (present < majorityOf(all) || problem === NO_ANSWER) ? quorumText(all, present) : problem;
+}
+
 export function statusJson(status: ClusterStatus): string {
   return `${JSON.stringify({
     ...status,
-    problem: status.problem ?? null,
+    problem: problemOf(status) ?? null,
     nodes: status.nodes.map(({ node, ...rest }) => ({ ...node, ...rest })),
   })}\n`;
 }
@@ -125,7 +135,8 @@ function row(status: NodeStatus): string[] {
 
 function summary(status: ClusterStatus): string {
   const unaware = status.unaware.length === 0 ? '' : `, unknown to node ${status.unaware.join(', ')}`;
-  if (status.problem !== undefined) return `No broker knows an active controller: ${status.problem}\n`;
+  const problem = problemOf(status);
+  if (problem !== undefined) return `No broker knows an active controller: ${problem}\n`;
   return (
     `${counted(status.topics, 'topic', String)}, ${counted(status.partitions, 'partition', String)}, ${status.underReplicated} under-replicated, ` +
     `${status.withoutLeader} without a leader; controller ${status.activeController} in epoch ${status.controllerEpoch}${unaware}\n`
@@ -157,7 +168,10 @@ export async function statusTable(status: ClusterStatus, io: ToolIo): Promise<st
     return (rows[i] ?? []).map((text, column): Cell => (HEADINGS[column] === 'STATE' ? { text, colour } : text));
   });
   const isBad =
-    status.problem !== undefined || status.unaware.length > 0 || status.underReplicated > 0 || status.withoutLeader > 0;
+    problemOf(status) !== undefined ||
+    status.unaware.length > 0 ||
+    status.underReplicated > 0 ||
+    status.withoutLeader > 0;
   const table = await terminalTable(COLUMNS, coloured, io.columns);
   const below = wrapped(safeText(summary(status)), io.columns);
   return `${table}\n${isBad ? chalk.yellow(below) : below}`;

@@ -6,18 +6,18 @@ import type { KafkaClient } from '../../../client/index.ts';
 import type { Properties } from '../../../configs/properties.ts';
 import { transactionalProducers } from '../../../inspect/transactions.ts';
 import { connectionNews } from '../../shared/connection/connection-news.ts';
+import { failWith, refusal } from '../../shared/connection/failure.ts';
 import { reachTarget } from '../../shared/connection/ottla-session.ts';
+import { WaitNews } from '../../shared/connection/wait-news.ts';
 import { CLOSE_MS } from '../../shared/end-request.ts';
 import { cutRanges, type OffsetRange, wholeRanges } from '../../shared/records/offset-ranges.ts';
 import { openTransactionsText, watchOpenTransactions } from '../../shared/records/open-transactions.ts';
 import {
   checkWritable,
   chooseTopic,
-  failureOf,
   missingPartitionText,
   missingTopicText,
   partitionCounts,
-  refusal,
 } from '../../shared/records/topic-client.ts';
 import type { Purpose } from '../../shared/targeting/announce.ts';
 import { loadChalk } from '../../shared/terminal/terminal.ts';
@@ -72,7 +72,7 @@ async function plan(options: ConsumeOptions, io: ToolIo): Promise<Plan> {
   try {
     return planOf(options, opened, io);
   } catch (error) {
-    throw failureOf(COMMAND, error);
+    return failWith(COMMAND, error);
   }
 }
 
@@ -99,12 +99,12 @@ export async function consume(topics: readonly string[], given: ConsumeOptions, 
   try {
     await new Consumption(topicsToRead, options, io, reading).run(properties);
   } catch (error) {
-    if (!reading.isStopped) throw failureOf(COMMAND, error);
+    if (!reading.isStopped) await failWith(COMMAND, error);
   } finally {
     reading.flush();
     unhook();
   }
-  if (reading.failure !== undefined) throw failureOf(COMMAND, reading.failure);
+  if (reading.failure !== undefined) await failWith(COMMAND, reading.failure);
   if (io.terminal.stderr) io.stderr.write(`${counted(reading.count, 'record', String)}\n`);
   return exitCode;
 }
@@ -133,7 +133,7 @@ class Consumption {
       if (event === 'unknown-topics' || event === 'unknown-partition') void this.#endIfDeleted(fetcher.client);
       else news.warn(message, event);
     };
-    const environment = { clock: this.#io.clock, random: this.#io.random, logger: { ...news, warn } };
+    const environment = { ...new WaitNews(COMMAND, this.#io).environment, logger: { ...news, warn } };
     const fetcher = await Fetcher.create(properties, { environment });
     if (options.raw !== true) {
       const openDecoder = async () => {

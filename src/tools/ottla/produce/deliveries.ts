@@ -1,5 +1,6 @@
 import type { KafkaError } from '../../../base/kafka-error.ts';
 import type { BatchResult } from '../../../client/producer/producer.ts';
+import { failureText } from '../../shared/connection/failure.ts';
 
 interface Place {
   readonly topic: string;
@@ -18,12 +19,13 @@ export class Deliveries {
   delivered = 0;
   lost = 0;
   /** The error of the first lost record. */
-  reason = '';
+  #error: Error | undefined;
+  #reason: Promise<string> | undefined;
 
   take({ topic, partition, recordCount, baseOffset, error }: BatchResult): void {
     if (error !== undefined) {
       this.lost += recordCount;
-      this.reason ||= error.message;
+      this.#error ??= error;
       return;
     }
     this.delivered += recordCount;
@@ -43,7 +45,13 @@ export class Deliveries {
   /** Counts a record that the producer refused. */
   refused(error: KafkaError, lineNumber: number): void {
     this.lost++;
-    this.reason ||= `line ${lineNumber}: ${error.message}`;
+    this.#error ??= new Error(`line ${lineNumber}: ${error.message}`);
+  }
+
+  /** The cause of the first loss. */
+  reason(): Promise<string> {
+    this.#reason ??= failureText(this.#error ?? '');
+    return this.#reason;
   }
 
   /**

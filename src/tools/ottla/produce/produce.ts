@@ -10,13 +10,15 @@ import { Producer } from '../../../client/producer/producer.ts';
 import { RecordFormatError, type RecordFromJson } from '../../../client/record-json.ts';
 import { mayHaveSchema } from '../../../registry/serde/schema-marks.ts';
 import { connectionNews } from '../../shared/connection/connection-news.ts';
+import { failWith, refusal } from '../../shared/connection/failure.ts';
 import { reachTarget } from '../../shared/connection/ottla-session.ts';
+import { WaitNews } from '../../shared/connection/wait-news.ts';
 import { sayError } from '../../shared/own-error.ts';
 import { allowLargeBatches } from '../../shared/records/large-batches.ts';
-import { checkWritable, chooseTopic, failureOf, refusal } from '../../shared/records/topic-client.ts';
+import { checkWritable, chooseTopic } from '../../shared/records/topic-client.ts';
 import { TypedLines } from '../../shared/records/typed-lines.ts';
 import type { TargetOptions } from '../../shared/targeting/words.ts';
-import { NO_PROGRESS, type Progress, startProgress } from '../../shared/terminal/progress.ts';
+import { NO_PROGRESS, startProgress } from '../../shared/terminal/progress.ts';
 import { loadChalk } from '../../shared/terminal/terminal.ts';
 import { EXIT_CODE_OF, type ToolIo } from '../../shared/tool.ts';
 import { Deliveries } from './deliveries.ts';
@@ -82,12 +84,14 @@ export async function produce(given: string | undefined, options: ProduceOptions
   let producer: Producer | undefined;
   let sending: Sending | undefined;
   const logger = connectionNews(COMMAND, io);
+  const waitNews = new WaitNews(COMMAND, io);
   const schemas = new Schemas(properties, io, logger, {
     ...options,
     schema: options.schema === true ? undefined : options.schema,
     isFromJson: options.input === 'json',
     onRemark: (kind, text) => sending?.remarkOnce(kind, text),
   });
+  let isClosing = false;
   let stop = (): void => {};
   const stopped = new Promise<void>((resolve) => {
     stop = resolve;
@@ -96,11 +100,12 @@ export async function produce(given: string | undefined, options: ProduceOptions
     interrupted = EXIT_CODE_OF[signal];
     sending?.dropWaiting();
     io.stdin.destroy();
+    if (isClosing) void producer?.close(CLOSE_MS);
     stop();
   });
   try {
     producer = await Producer.create(producerSettings(opened, io), {
-      environment: { clock: io.clock, random: io.random, logger },
+      environment: { ...waitNews.environment, logger },
       onBatch: (result) => {
         deliveries.take(result);
         progress.advanceTo(deliveries.delivered);
@@ -108,30 +113,37 @@ export async function produce(given: string | undefined, options: ProduceOptions
     });
     producer.takesTurns = true;
     sending = new Sending(producer, topic, options, deliveries, schemas, io);
+    if (isTyped) waitNews.print = sending.remark;
     const work = sending.all(isTyped, () => interrupted !== undefined);
     work.catch(() => {});
     await Promise.race([work, stopped]);
   } catch (error) {
-    if (interrupted === undefined) throw failureOf(COMMAND, error);
+    if (interrupted === undefined) await failWith(COMMAND, error);
   } finally {
     await sending?.abortUncommitted();
+    isClosing = true;
     await producer?.close(interrupted === undefined ? Number.POSITIVE_INFINITY : CLOSE_MS);
     schemas.close();
     unhook();
     progress.stop();
-    report(deliveries, progress, interrupted !== undefined, io);
+    const waited = waitNews.lastReason === undefined ? '' : `, because ${waitNews.lastReason}`;
+    await report(
+      deliveries,
+      interrupted === undefined ? undefined : `the broker did not accept them in time${waited}`,
+      io,
+    );
   }
   if (interrupted !== undefined) return interrupted;
   return deliveries.lost === 0 ? 0 : 1;
 }
 
-function report(deliveries: Deliveries, progress: Progress, isInterrupted: boolean, io: ToolIo): void {
-  progress.makeRoom();
+/** @param interruption the reason for lost records after a signal */
+async function report(deliveries: Deliveries, interruption: string | undefined, io: ToolIo): Promise<void> {
   const text = deliveries.news();
   if (io.terminal.stderr && text !== '') io.stderr.write(`${text}\n`);
   if (deliveries.lost === 0) return;
   const all = deliveries.lost + deliveries.delivered;
-  const reason = isInterrupted ? 'the broker did not accept them in time' : deliveries.reason;
+  const reason = interruption ?? (await deliveries.reason());
   const lost = `${deliveries.lost} of ${counted(all, 'record', String)} ${plural(all, 'was', 'were')}`;
   sayError(io, COMMAND, `${lost} not delivered: ${reason}`);
 }
@@ -177,22 +189,22 @@ class Sending {
     this.#read = lineReader(options, (name) => {
       if (this.#unknownFields.has(name) || this.#unknownFields.size >= MAX_NAMED_FIELDS) return;
       this.#unknownFields.add(name);
-      this.#remark(
+      this.remark(
         `line ${this.#lineNumber}: the field ${JSON.stringify(name.slice(0, 100))} is not known and is not sent`,
       );
     });
   }
 
-  #remark(text: string): void {
+  readonly remark = (text: string): void => {
     if (this.#typed === undefined) this.#io.stderr.write(`${COMMAND}: ${safeLine(text)}\n`);
     else this.#typed.print(safeLine(text));
-  }
+  };
 
   /** Remarks on the current line, unless an earlier one had a remark of this kind. */
   readonly remarkOnce = (kind: string, text: string): void => {
     if (this.#kindsOfRemarks.has(kind) || this.#kindsOfRemarks.size >= MAX_KINDS_OF_REMARKS) return;
     this.#kindsOfRemarks.add(kind);
-    this.#remark(`line ${this.#lineNumber}: ${text}`);
+    this.remark(`line ${this.#lineNumber}: ${text}`);
   };
 
   /** Gives up the typed lines that still wait for the line before them. */
@@ -254,7 +266,7 @@ class Sending {
     }
     const count = this.#emptyCount;
     if (count > 0)
-      this.#remark(count === 1 ? '1 empty line became an empty record' : `${count} empty lines became empty records`);
+      this.remark(count === 1 ? '1 empty line became an empty record' : `${count} empty lines became empty records`);
     await this.#hint;
   }
 
@@ -263,11 +275,11 @@ class Sending {
     const isJson = input === 'json' || schema !== undefined;
     const hasValues = schema !== undefined && keySeparator === undefined;
     const onNotUtf8 = (lineNumber: number): void =>
-      this.#remark(
+      this.remark(
         `line ${lineNumber} is not UTF-8, and its bytes are sent as they are; --encoding latin1 converts them, --encoding binary keeps them`,
       );
     const onNul = (lineNumber: number): void =>
-      this.#remark(
+      this.remark(
         `line ${lineNumber} has a NUL byte, and is sent as it is; if it is UTF-16, save the input as UTF-8; if it is binary, use --encoding binary`,
       );
     const entries =
@@ -318,14 +330,14 @@ class Sending {
       const text = this.#deliveries.news();
       if (text !== '') typed.print(chalk.dim(text));
       if (this.#deliveries.lost > lostBefore && !this.#io.stdin.destroyed) {
-        typed.print(chalk.yellow(`not delivered: ${this.#deliveries.reason}`));
+        typed.print(chalk.yellow(`not delivered: ${await this.#deliveries.reason()}`));
       }
     }
   }
 
   async #connect(topic: string): Promise<number> {
     const { count, remark } = await openTopic(COMMAND, this.#producer.client, topic, this.#options, this.#io);
-    if (remark !== undefined) this.#remark(remark);
+    if (remark !== undefined) this.remark(remark);
     const { partition } = this.#options;
     if (typeof partition === 'number' && partition >= count) {
       throw refusal(COMMAND, `${topic} has no partition ${partition}; its last one is ${count - 1}`);

@@ -11,8 +11,9 @@ import { loadSeed } from '../../../control/seeds/reading/load.ts';
 import type { SeedSource } from '../../../control/seeds/source.ts';
 import { UPLOADS_PATH } from '../../../control/seeds/upload-route.ts';
 import { type HttpResponse, type HttpTarget, sendRequest } from '../../../http/client.ts';
+import { refusal } from '../../shared/connection/failure.ts';
 import type { ControlOptions } from '../../shared/control/options.ts';
-import { failure, httpTargetOf, requestOf, resultOf } from '../../shared/control/send-call.ts';
+import { requestOf, resultOf } from '../../shared/control/send-call.ts';
 import { printJson } from '../../shared/json-output.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 
@@ -27,7 +28,7 @@ const WORK_MS_A_PIECE = 10_000;
 function checkSize({ recordFiles: _, ...source }: SeedSource): void {
   if (Buffer.byteLength(JSON.stringify({ source })) <= MAX_BYTES) return;
   const problem = `${source.name} with its schemas and pipes is larger than the 16 MiB of a call`;
-  throw failure(COMMAND, `${problem}; ${TO_A_FILE}`);
+  throw refusal(COMMAND, `${problem}; ${TO_A_FILE}`);
 }
 
 /** Returns the number of pieces, or the response that has refused one. */
@@ -46,12 +47,12 @@ async function upload(target: HttpTarget, id: string, name: string, path: string
   const before = stamp();
   const chunks = chunksOf({ path }, PIECE_BYTES);
   const unreadable = (error: unknown) =>
-    Promise.reject(failure(COMMAND, `${name} cannot be read: ${messageOf(error)}`));
+    Promise.reject(refusal(COMMAND, `${name} cannot be read: ${messageOf(error)}`));
   try {
     for (let pieces = 1, position = 0; ; pieces++, position += PIECE_BYTES) {
       const body = (await chunks.next().catch(unreadable)).value ?? Buffer.alloc(0);
       if (stamp() !== before)
-        throw failure(COMMAND, `${name} has changed while it was read; seed again when it is complete`);
+        throw refusal(COMMAND, `${name} has changed while it was read; seed again when it is complete`);
       const response = await put(position, body);
       if (response.status !== 200) return response;
       if (body.length < PIECE_BYTES) return pieces;
@@ -64,12 +65,11 @@ async function upload(target: HttpTarget, id: string, name: string, path: string
 /** Reads a seed with its files, and sends all of it. The broker reads no file for a caller. */
 export async function sendSeed(file: string, options: ControlOptions, io: ToolIo): Promise<number> {
   const loaded = await loadSeed(file, io.cwd, checkSize).catch((error: unknown) => {
-    throw error instanceof KafkaError ? failure(COMMAND, error.message) : error;
+    throw error instanceof KafkaError ? refusal(COMMAND, error.message) : error;
   });
   checkSize(loaded);
   const { recordFiles = {}, ...texts } = loaded;
-  const result = await resultOf(COMMAND, 'seed', async () => {
-    const target = await httpTargetOf(COMMAND, 'seed', options, io);
+  const result = await resultOf(COMMAND, 'seed', options, io, async (target) => {
     const ids = new Map<string, string>();
     let workMs = 0;
     for (const [name, { path }] of Object.entries(recordFiles)) {

@@ -1,18 +1,17 @@
 import { silentLogger } from '../../../base/logger.ts';
-import { safeText } from '../../../base/text/escape.ts';
 import { quotedAddress } from '../../../base/text/secret-names.ts';
 import { parseHostPort } from '../../../client/connections/bootstrap.ts';
 import { KafkaClient } from '../../../client/index.ts';
 import { withOwnDefaults } from '../../../client/own-defaults.ts';
 import type { Properties } from '../../../configs/properties.ts';
-import { javaMessageOf } from '../java/errors.ts';
 import { isListening } from '../local-nodes/local-broker.ts';
-import { systemFailureOf } from '../system-failure.ts';
 import { announce, type Purpose } from '../targeting/announce.ts';
 import { findTarget, settingsOf, type Target, type TargetQuestion } from '../targeting/target.ts';
 import type { TargetOptions } from '../targeting/words.ts';
 import { ToolExit, type ToolIo } from '../tool.ts';
 import { clientLogger } from './client-logger.ts';
+import { failWith } from './failure.ts';
+import { WaitNews } from './wait-news.ts';
 
 /** A running broker answers within milliseconds, so a minute would be too long to wait for a missing one. */
 const TIMEOUT_MS = 10_000;
@@ -51,11 +50,6 @@ export interface OpenTarget {
   readonly settings: Properties;
 }
 
-function failureOf(command: string, error: unknown): ToolExit {
-  if (error instanceof ToolExit) return error;
-  return new ToolExit(1, { stderr: `${command}: ${safeText(systemFailureOf(error) ?? javaMessageOf(error))}\n` });
-}
-
 /** Finds the target of one of ottla's own commands, and tells the user about it. Throws ToolExit. */
 export async function openTarget(
   command: string,
@@ -68,7 +62,7 @@ export async function openTarget(
     await announce(target, purpose, io);
     return { target, settings: settingsOf(target, io.cwd).set('bootstrap.servers', target.bootstrapServers) };
   } catch (error) {
-    throw failureOf(command, error);
+    return failWith(command, error);
   }
 }
 
@@ -84,7 +78,10 @@ export async function reachTarget(
   return { target, settings: new Map([['client.id', command.replace(' ', '-')], ...settings]) };
 }
 
-/** Runs `use` with an admin client for one of ottla's own commands. A failure is one sentence and exit code 1. */
+/**
+ * Runs `use` with an admin client for one of ottla's own commands. A call that waits says why. A failure is one sentence with its cause,
+ * and exit code 1.
+ */
 export async function withOttlaAdmin<T>(
   command: string,
   { settings }: OpenTarget,
@@ -94,13 +91,12 @@ export async function withOttlaAdmin<T>(
   let admin: KafkaClient | undefined;
   try {
     admin = await KafkaClient.create('admin', withOwnDefaults(timeoutsOf(TIMEOUT_MS), settings), {
-      clock: io.clock,
-      random: io.random,
+      ...new WaitNews(command, io).environment,
       logger: io.terminal.stderr ? clientLogger(io) : silentLogger,
     });
     return await use(admin);
   } catch (error) {
-    throw failureOf(command, error);
+    return await failWith(command, error);
   } finally {
     admin?.close();
   }

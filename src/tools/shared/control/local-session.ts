@@ -4,12 +4,14 @@ import { remoteBroker } from '../../../control/remote.ts';
 import { Session } from '../../../control/session.ts';
 import type { Finding } from '../../../doctor/types.ts';
 import { OPEN_ACCESS } from '../../../security/setup/client-settings.ts';
+import { refusal } from '../connection/failure.ts';
 import { checkReachable, openTarget } from '../connection/ottla-session.ts';
+import { WaitNews } from '../connection/wait-news.ts';
 import { localAccounts } from '../local-nodes/local-accounts.ts';
 import { localBrokers } from '../local-nodes/local-pages.ts';
 import type { ToolIo } from '../tool.ts';
 import type { ControlOptions } from './options.ts';
-import { failure, sendCall } from './send-call.ts';
+import { sendCall } from './send-call.ts';
 
 /** ottla's brokers on this machine know their clients. Any other Kafka is examined from outside. */
 async function examine(client: KafkaClient, bootstrapServers: string, io: ToolIo): Promise<readonly Finding[]> {
@@ -43,7 +45,7 @@ export async function withLocalSession<T>(
     kind: 'cluster',
     forClients: () => ({ bootstrapServers, access: OPEN_ACCESS }),
     clientProperties: () => properties,
-    clientEnvironment: { clock: io.clock, random: io.random },
+    clientEnvironment: new WaitNews(command, io).environment,
     brokers: () => [],
     accounts: (client) => localAccounts(client, io, url !== undefined),
     examine: async () =>
@@ -54,7 +56,7 @@ export async function withLocalSession<T>(
   try {
     return await work(session);
   } catch (error) {
-    throw error instanceof KafkaError ? failure(command, error.message) : error;
+    throw error instanceof KafkaError ? refusal(command, error.message) : error;
   } finally {
     session.end();
   }

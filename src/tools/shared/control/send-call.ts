@@ -2,16 +2,26 @@
 
 import { messageOf } from '../../../base/errors.ts';
 import { parseObject } from '../../../base/json-object.ts';
-import { safeText } from '../../../base/text/escape.ts';
 import { parseHostPort } from '../../../client/connections/bootstrap.ts';
 import { KafkaClient } from '../../../client/index.ts';
+import { Wait } from '../../../client/waits.ts';
 import type { Call } from '../../../control/call.ts';
 import { CALLS, type CallName, type ResultOf } from '../../../control/calls.ts';
 import { errorIn } from '../../../control/remote.ts';
 import { CONTROL_PATH } from '../../../http/answer.ts';
-import { type HttpCall, type HttpResponse, type HttpTarget, routeOf, sendRequest } from '../../../http/client.ts';
+import {
+  type HttpCall,
+  type HttpResponse,
+  type HttpTarget,
+  HttpTimeout,
+  routeOf,
+  sendRequest,
+} from '../../../http/client.ts';
 import { hasReason } from '../../../network/errors.ts';
+import { refusal } from '../connection/failure.ts';
 import { checkReachable, openTarget } from '../connection/ottla-session.ts';
+import { WaitNews } from '../connection/wait-news.ts';
+import { isListening } from '../local-nodes/local-broker.ts';
 import { isAmong } from '../targeting/local-default.ts';
 import { ToolExit, type ToolIo } from '../tool.ts';
 import type { ControlOptions } from './options.ts';
@@ -22,17 +32,15 @@ const TIMEOUT_MS = 120_000;
 const RESEED_TIMEOUT_MS = 3_600_000;
 const PROBE_MS = 5000;
 
-export function failure(command: string, text: string): ToolExit {
-  return new ToolExit(1, { stderr: `${command}: ${safeText(text)}\n` });
+/** The broker that gets the requests of a call. */
+interface Receiver {
+  readonly target: HttpTarget;
+  /** Watches the cluster during the call. Undefined with OTTLA_URL, whose port may not speak Kafka's protocol. */
+  readonly client: KafkaClient | undefined;
 }
 
 /** The first broker that answers. A frozen one accepts connections, too. */
-export async function httpTargetOf(
-  command: string,
-  name: CallName,
-  options: ControlOptions,
-  io: ToolIo,
-): Promise<HttpTarget> {
+async function receiverOf(command: string, name: CallName, options: ControlOptions, io: ToolIo): Promise<Receiver> {
   const changesData = CALLS[name].method !== 'GET';
   const { target, settings } = await openTarget(command, { ...options, takesUrl: true }, io, { changesData });
   const { url, bootstrapServers: addresses } = target;
@@ -40,7 +48,7 @@ export async function httpTargetOf(
   const used = io.env['OTTLA_USE'];
   if (used && isAmong(addresses, used)) {
     const remedy = 'run it inside ottla exec, without --bootstrap-server and --command-config';
-    throw failure(command, `${addresses} is the Kafka of OTTLA_USE, which takes no calls by HTTP; ${remedy}`);
+    throw refusal(command, `${addresses} is the Kafka of OTTLA_USE, which takes no calls by HTTP; ${remedy}`);
   }
   await checkReachable(command, addresses, io);
   const properties = new Map([['security.protocol', isHttps ? 'SSL' : 'PLAINTEXT'], ...settings]);
@@ -59,9 +67,14 @@ export async function httpTargetOf(
       await sendRequest(target, { path: '/healthz', timeoutMs: PROBE_MS, signal: answered.signal });
     return target;
   };
-  return Promise.any(targets.map(probe))
+  const first = await Promise.any(targets.map(probe))
     .catch((error: AggregateError) => Promise.reject(error.errors[0]))
     .finally(() => answered.abort());
+  if (url !== undefined) return { target: first, client: undefined };
+  return {
+    target: first,
+    client: await KafkaClient.create('admin', properties, new WaitNews(command, io).environment),
+  };
 }
 
 /** Puts the fields of a call into the path, and the others into the body or the query. */
@@ -88,29 +101,53 @@ export function sendCall<Name extends CallName>(
   options: ControlOptions,
   io: ToolIo,
 ): Promise<ResultOf<Name>> {
-  return resultOf(command, name, async () =>
-    sendRequest(await httpTargetOf(command, name, options, io), requestOf(CALLS[name], input)),
-  );
+  return resultOf(command, name, options, io, (target) => sendRequest(target, requestOf(CALLS[name], input)));
+}
+
+/** Says why the requests of a call got no answer. */
+async function silenceText(error: unknown, receiver: Receiver | undefined): Promise<string> {
+  const { host = '', port = 0 } = receiver?.target.address ?? {};
+  const unknown = 'it is not known how much of the work was done';
+  if (receiver !== undefined && !(await isListening(host, port)))
+    return `the broker at ${host}:${port} has stopped before it answered; ${unknown}`;
+  if (error instanceof HttpTimeout) {
+    const { troubleOf } = await import('../../../inspect/cause.ts');
+    const trouble = receiver?.client && (await troubleOf(receiver.client, new Wait({}, 0)));
+    const text = trouble?.text ?? `no answer by HTTP: ${error.message}`;
+    return receiver === undefined ? text : `${text}; ${unknown}`;
+  }
+  const causes =
+    'This call needs a broker of ottla that was not started with --no-page, and its TLS settings in --command-config.';
+  return `no answer by HTTP: ${messageOf(error)}. ${causes}`;
 }
 
 /** Runs the requests of a call. `send` returns the last response. */
 export async function resultOf<Name extends CallName>(
   command: string,
   name: Name,
-  send: () => Promise<HttpResponse>,
+  options: ControlOptions,
+  io: ToolIo,
+  send: (target: HttpTarget) => Promise<HttpResponse>,
 ): Promise<ResultOf<Name>> {
-  const { status, body } = await send().catch((error: unknown) => {
+  let receiver: Receiver | undefined;
+  const exchange = async (): Promise<HttpResponse> => {
+    receiver = await receiverOf(command, name, options, io);
+    const { target, client } = receiver;
+    // The broker does the work, so only the state of its cluster can tell why that takes long.
+    const subject = { isLongWork: true, isWrite: CALLS[name].method !== 'GET' };
+    return client === undefined
+      ? send(target)
+      : client.waits.during(subject, () => send(target)).finally(() => client.close());
+  };
+  const { status, body } = await exchange().catch(async (error: unknown) => {
     if (error instanceof ToolExit) throw error;
-    if (hasReason(error, 'read-only')) throw failure(command, error.message);
-    const causes =
-      'This call needs a broker of ottla that was not started with --no-page, and its TLS settings in --command-config.';
-    throw failure(command, `no answer by HTTP: ${messageOf(error)}. ${causes}`);
+    throw refusal(command, hasReason(error, 'read-only') ? error.message : await silenceText(error, receiver));
   });
   const result = parseObject(body);
   if (status === 200 && result !== undefined) return result as ResultOf<Name>;
   const isUnknown = status === 404 && result?.['errorName'] === undefined;
   const login = status === 401 ? ' Name a file with the login in --command-config.' : '';
-  throw failure(
+  throw refusal(
     command,
     isUnknown ? `this broker does not know the call ${name}; it may be an older ottla` : errorIn(body).message + login,
   );

@@ -1,10 +1,13 @@
 /** Finds the node of a local cluster to which an unanswered address belongs. Another broker there would keep that node from starting. */
+
 import { existsSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { systemClock } from '../../../base/clock.ts';
 import { nodeFileSystem } from '../../../base/system/files/file-system.ts';
 import { defaultFolder } from '../../../base/system/files/user-folders.ts';
 import { offeredCommand } from '../../../base/text/offered-command.ts';
+import type { ControllerCount } from '../../../client/environment.ts';
+import { countControllers } from '../../../cluster/faults/unavailable-nodes.ts';
 import { ClusterLayout, type NodeSpec } from '../../../cluster/layout.ts';
 import { NodeProcess } from '../../../cluster/processes/node-process.ts';
 import { LOCAL_HOST, startAdvice } from './local-broker.ts';
@@ -106,6 +109,21 @@ export function stoppedNodeOf(clusterId: string | null, id: number, env: Environ
   const directories = others.map(({ dataDir = '' }) => clusterFolderOf(dataDir));
   const node = absentNodeAmong(directories, { id }, env);
   return node?.state === 'stopped' ? node : undefined;
+}
+
+/** Counts the controllers of a cluster that has a running node on this machine. Never throws. */
+export function localControllers(clusterId: string | null, env: Environment): ControllerCount | undefined {
+  try {
+    const { dataDir = '' } = runningNodes(env).find((node) => node.clusterId === clusterId) ?? {};
+    const directory = clusterFolderOf(dataDir);
+    if (directory === undefined) return undefined;
+    const layout = new ClusterLayout(directory, nodeFileSystem);
+    const stateOf = (id: number) => new NodeProcess(id, layout, nodeFileSystem, systemClock).state();
+    return countControllers(layout.readSpec().nodes.map(({ id, roles }) => ({ roles, state: stateOf(id) })));
+  } catch {
+    // The cluster's files cannot be read, so its brokers are asked.
+    return undefined;
+  }
 }
 
 /** Says that nothing listens at an address, and what to do. `node` is set when the address is that of a local cluster. */

@@ -1,18 +1,20 @@
-import { messageOf } from '../../../base/errors.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { closestName, similarName } from '../../../base/text/closest.ts';
+import { pollUntil } from '../../../base/waiting/deadline.ts';
 import { describeTopics } from '../../../client/admin/topics/describe-topics.ts';
 import { listTopics } from '../../../client/admin/topics/list-topics.ts';
 import { createTopics } from '../../../client/admin/topics/topic-changes.ts';
 import { KafkaClient } from '../../../client/index.ts';
 import { READ_ONLY_SETTING, readOnlyError } from '../../../client/read-only.ts';
 import type { Properties } from '../../../configs/properties.ts';
+import { causeOf } from '../../../inspect/cause.ts';
 import { errorOf, isRetriable, PeerError } from '../../../network/errors.ts';
+import { failWith, refusal } from '../connection/failure.ts';
+import { WaitNews } from '../connection/wait-news.ts';
 import { mayMissTopics } from '../refusals/hidden-topics.ts';
-import { systemFailureOf } from '../system-failure.ts';
 import { offeredOnTarget } from '../targeting/offered.ts';
 import { askName, canAsk } from '../terminal/terminal.ts';
-import { ToolExit, type ToolIo } from '../tool.ts';
+import type { ToolIo } from '../tool.ts';
 
 /** The longest time that a broker may take to list the topics. */
 const TOPICS_TIMEOUT_MS = 10_000;
@@ -20,32 +22,23 @@ const RETRY_MS = 100;
 const NONE_YET = 'there are no topics yet';
 const NONE_VISIBLE = 'there are no topics, or none that you may see';
 
-/** Ends one of ottla's own commands with one sentence for people. */
-export function refusal(command: string, sentence: string): ToolExit {
-  return new ToolExit(1, { stderr: `${command}: ${sentence}\n` });
-}
-
-/** Does the same as {@link refusal} for any thrown value. */
-export function failureOf(command: string, error: unknown): ToolExit {
-  if (error instanceof ToolExit) return error;
-  return refusal(command, systemFailureOf(error) ?? messageOf(error));
-}
-
 /** Ends a change through a read-only profile, before the command asks for a topic or waits for one. Throws ToolExit. */
 export function checkWritable(command: string, properties: Properties, change: string): void {
   const profile = properties.get(READ_ONLY_SETTING);
-  if (profile !== undefined) throw failureOf(command, readOnlyError(profile, change));
+  if (profile !== undefined) throw refusal(command, readOnlyError(profile, change).message);
 }
 
 /** Finds the topic for a command line that names none: the only topic, or the one that the user chooses. Throws ToolExit. */
 export async function chooseTopic(command: string, properties: Properties, io: ToolIo): Promise<string> {
   if (!canAsk(io)) throw refusal(command, `name the topic: ${command} TOPIC`);
-  const client = await KafkaClient.create('admin', properties, { clock: io.clock, random: io.random });
+  const client = await KafkaClient.create('admin', properties, new WaitNews(command, io).environment);
   try {
     const names = (await listTopics(client, { timeoutMs: TOPICS_TIMEOUT_MS })).map(({ name }) => name);
     const [only, ...others] = names;
     if (only === undefined) throw refusal(command, (await mayMissTopics(client)) ? NONE_VISIBLE : NONE_YET);
     return others.length === 0 ? only : await askName('Which topic?', names);
+  } catch (error) {
+    return await failWith(command, error);
   } finally {
     client.close();
   }
@@ -104,7 +97,8 @@ export async function partitionCounts(
   const { clock } = client.environment;
   const deadlineMs = clock.nowMs() + TOPICS_TIMEOUT_MS;
   const created = new Set<string>();
-  for (;;) {
+  const polling = { clock, timeoutMs: TOPICS_TIMEOUT_MS, pauseMs: RETRY_MS, sleep: (ms: number) => client.sleep(ms) };
+  const found = await pollUntil(polling, async () => {
     // After a hang-up, the next attempt finds out whether the broker wants a login.
     await client.fetchMetadata(topics, deadlineMs).catch((error: unknown) => {
       if (!(error instanceof PeerError && error.kind === 'gone')) throw error;
@@ -122,10 +116,10 @@ export async function partitionCounts(
         created.add(name);
       }
     }
-    if (counts.size === topics.length) return counts;
-    if (clock.nowMs() >= deadlineMs) throw refusal(command, `no broker leads the topic ${topics.join(', ')}`);
-    await client.sleep(RETRY_MS);
-  }
+    return counts.size === topics.length && counts;
+  });
+  if (found === undefined) throw refusal(command, `no broker leads the topic ${topics.join(', ')}`);
+  return found;
 }
 
 async function refuseMissing(
@@ -151,6 +145,6 @@ async function createTopic(
   const result = (await createTopics(client, [{ name, numPartitions }])).get(name);
   // The broker that was asked may not have heard of a topic that another client has just created.
   if (result instanceof Error && result.errorName !== 'TOPIC_ALREADY_EXISTS')
-    throw refusal(command, `topic ${name} cannot be created: ${result.message}`);
+    throw refusal(command, `topic ${name} cannot be created: ${await causeOf(client, result)}`);
   return !(result instanceof Error);
 }

@@ -49,7 +49,7 @@ export function startProgress(io: ToolIo, options: ProgressOptions): Progress {
 const SHOWN = new WeakMap<ToolOutput, Progress>();
 
 /** Does {@link Progress.makeRoom} for code that does not know whether a progress is shown. */
-export function makeRoomForLine({ stderr }: ToolIo): void {
+export function makeRoomForLine({ stderr }: Pick<ToolIo, 'stderr'>): void {
   SHOWN.get(stderr)?.makeRoom();
 }
 
