@@ -1,7 +1,7 @@
 import type { Timer } from '../base/clock.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { silentLogger } from '../base/logger.ts';
-import { within } from '../base/waiting/deadline.ts';
+import { type Polling, within } from '../base/waiting/deadline.ts';
 import type { Connection, Node } from '../network/connection.ts';
 import {
   closedError,
@@ -153,6 +153,11 @@ export class KafkaClient {
   /** Waits `delayMs`. Rejects when the client is closed. */
   sleep(delayMs: number): Promise<void> {
     return this.#timers.sleep(delayMs);
+  }
+
+  /** The settings for `pollUntil` with pauses that reject when the client is closed. */
+  polling(timeoutMs: number, pauseMs: Polling['pauseMs']): Polling {
+    return { clock: this.environment.clock, timeoutMs, pauseMs, sleep: (delayMs) => this.sleep(delayMs) };
   }
 
   /** Calls `run` after `delayMs`, unless the client is closed before. */

@@ -11,7 +11,9 @@ export interface WaitSubject {
   readonly node?: number | undefined;
   readonly topic?: string | undefined;
   readonly partition?: number | undefined;
-  /** True when records are written to the partition. */
+  /** The topics of work that needs several, of which some may not exist yet. */
+  readonly topics?: readonly string[];
+  /** True when records are written. */
   readonly isWrite?: boolean;
   /** True for work that may take long in a healthy cluster. */
   readonly isLongWork?: boolean;

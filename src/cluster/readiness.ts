@@ -1,5 +1,5 @@
-import { sleep } from '../base/clock.ts';
 import { KafkaError } from '../base/kafka-error.ts';
+import { pollUntil } from '../base/waiting/deadline.ts';
 import { describeCluster } from '../client/admin/cluster/cluster.ts';
 import { describeFeatures } from '../client/admin/cluster/features.ts';
 import { waitUntilTopicsKnown } from '../client/admin/topics/known-topics.ts';
@@ -30,13 +30,13 @@ export async function waitUntilReady(
   isCancelled: () => boolean,
 ): Promise<void> {
   const { clock } = cluster;
-  const deadlineMs = clock.monotonicMs() + START_TIMEOUT_MS;
   let starting = starts.filter(({ id }) => ids.includes(id));
   const isAlone = cluster.nodes.length === 1 && starting.length === 1;
   let missing = ids;
   let nextCheckMs = 0;
   let nextQuestionMs = 0;
-  for (;;) {
+  const polling = { clock, timeoutMs: START_TIMEOUT_MS, pauseMs: isAlone ? LOG_POLL_MS : POLL_MS / 3 };
+  const areReady = await pollUntil(polling, () => {
     const nowMs = clock.monotonicMs();
     starting = starting.filter((start) => !start.hasAnnounced());
     const isDone = isAlone ? starting.length === 0 : missing.length === 0;
@@ -45,7 +45,7 @@ export async function waitUntilReady(
       for (const id of ids) throwIfEnded(cluster, id);
       nextCheckMs = nowMs + END_CHECK_MS;
     }
-    if (isDone) return;
+    if (isDone) return true;
     // An answer may take seconds. The loop goes on meanwhile, so that it notices a node that ends.
     if (starting.length === 0 && nowMs >= nextQuestionMs) {
       nextQuestionMs = Number.POSITIVE_INFINITY;
@@ -54,9 +54,9 @@ export async function waitUntilReady(
         nextQuestionMs = clock.monotonicMs() + POLL_MS;
       });
     }
-    if (nowMs > deadlineMs) throw notReady(cluster, starting.length > 0 ? starting.map(({ id }) => id) : missing);
-    await sleep(clock, isAlone ? LOG_POLL_MS : POLL_MS / 3);
-  }
+    return false;
+  });
+  if (!areReady) throw notReady(cluster, starting.length > 0 ? starting.map(({ id }) => id) : missing);
 }
 
 function notReady(cluster: Cluster, ids: readonly number[]): ClusterError {
@@ -76,23 +76,23 @@ export async function waitForTopics(cluster: Cluster, client: KafkaClient, names
 
 /**
  * Waits until every broker that can be reached has applied all changes that the controller has confirmed, such as ACLs and
- * configs. Throws ClusterError after a minute.
+ * configs. Throws ClusterError when a broker needs more than a minute.
  */
 export async function waitForMetadata(cluster: Cluster): Promise<void> {
   const { clock } = cluster;
-  const deadlineMs = clock.monotonicMs() + START_TIMEOUT_MS;
   const unavailable = unavailableNodes(cluster);
   const runningIds = cluster.runningIds().filter((id) => !unavailable.has(id));
   if (runningIds.length < 2) return;
   // The active controller is among these nodes, and has applied a change when it confirms it.
   const newest = Math.max(...(await Promise.all(runningIds.map((id) => metadataOffset(cluster, cluster.node(id))))));
   for (const node of reachableBrokers(cluster)) {
-    while ((await metadataOffset(cluster, node)) < newest) {
+    const hasNewest = await pollUntil({ clock, timeoutMs: START_TIMEOUT_MS, pauseMs: POLL_MS }, async () => {
+      if ((await metadataOffset(cluster, node)) >= newest) return true;
       throwIfEnded(cluster, node.id);
-      if (clock.monotonicMs() > deadlineMs)
-        throw new ClusterError(`node ${node.id} does not have the newest metadata after ${START_TIMEOUT_MS} ms`);
-      await sleep(clock, POLL_MS);
-    }
+      return false;
+    });
+    if (!hasNewest)
+      throw new ClusterError(`node ${node.id} does not have the newest metadata after ${START_TIMEOUT_MS} ms`);
   }
 }
 

@@ -1,6 +1,7 @@
 import { KafkaError } from '../base/kafka-error.ts';
 import { counted } from '../base/text/counts.ts';
 import { waitText } from '../base/text/durations.ts';
+import { within } from '../base/waiting/deadline.ts';
 import type { KafkaClient } from '../client/index.ts';
 import { succeeded } from '../client/results.ts';
 import {
@@ -16,7 +17,7 @@ import { readLogOffsets, readTopics } from '../inspect/topics.ts';
 import { listed } from '../inspect/words.ts';
 import { accountsOf } from './remote.ts';
 import type { Session } from './session.ts';
-import { waitUntil, within } from './waiting.ts';
+import { waitUntil } from './waiting.ts';
 
 /** The expected state of a group. */
 export interface GroupExpectation {
@@ -102,7 +103,7 @@ function accountSource(session: Session, client: KafkaClient, deadlineMs = Numbe
   const { target, clock } = session;
   const source = target.accounts?.(client) ?? ((question) => accountsOf(target.use ? [] : target.brokers())(question));
   const patienceMs = (): number => Math.min(ASKING_MS, Math.max(LAST_LOOK_MS, deadlineMs - clock.monotonicMs()));
-  return async (question) => (await within(session, patienceMs(), source(question))) ?? [];
+  return async (question) => (await within(session.clock, patienceMs(), source(question)).catch(() => undefined)) ?? [];
 }
 
 async function verdictSentence(session: Session, client: KafkaClient, groupId: string): Promise<string | undefined> {

@@ -1,8 +1,10 @@
 /** Waits with a time limit. A wait that fails says what was missing, which clients were refused, and what the doctor finds. */
+
 import { sleep } from '../base/clock.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { similarName } from '../base/text/closest.ts';
 import { safeLine } from '../base/text/escape.ts';
+import { pollUntil, within } from '../base/waiting/deadline.ts';
 import { listTopics } from '../client/admin/topics/list-topics.ts';
 import type { Finding } from '../doctor/types.ts';
 import { findings, isRefusal, isVerdict, refusalsAmong } from './findings.ts';
@@ -39,7 +41,7 @@ export interface Wait<T> {
   /** The subject of the wait. The doctor's findings about it come first. */
   readonly about: Pick<Finding['about'], 'topic' | 'group'>;
   /** Looks once. Without a result, it pauses until another look makes sense, and returns undefined. */
-  attempt(): Promise<T | undefined>;
+  attempt(leftMs: number): Promise<T | undefined>;
   /** Says what was missing at the last attempt. */
   missing(): string;
   /** The result when the time is over, if the last attempt was good enough. */
@@ -61,11 +63,10 @@ export async function waitUntil<T>(session: Session, wait: Wait<T>): Promise<T> 
     return undefined;
   };
   try {
-    for (;;) {
-      const result = await wait.attempt().catch(afterOutage);
-      if (result !== undefined) return result;
-      if (isLate()) break;
-    }
+    // An attempt makes its own pause.
+    const polling = { clock, timeoutMs: wait.timeoutMs, pauseMs: 0, sleep: async () => {} };
+    const result = await pollUntil(polling, (leftMs) => wait.attempt(leftMs).catch(afterOutage));
+    if (result !== undefined) return result;
   } catch (error) {
     if (!isLate() || session.isEnded) throw error;
   } finally {
@@ -83,7 +84,7 @@ async function explanation(session: Session, { timeoutMs, about, verdict }: Wait
   const hasDoctor = session.target.use === undefined;
   const [all, judged] = await Promise.all([
     hasDoctor ? findings(session, patienceMs) : [],
-    verdict && within(session, patienceMs, verdict()),
+    verdict && within(session.clock, patienceMs, verdict()).catch(() => undefined),
   ]);
   const own = judged === undefined ? [] : [judged];
   if (!hasDoctor) return listed('\nThe doctor finds:', own);
@@ -108,14 +109,6 @@ async function explanation(session: Session, { timeoutMs, about, verdict }: Wait
   );
 }
 
-/** Undefined when the answer fails or comes too late. */
-export function within<T>({ clock }: Session, timeoutMs: number, answer: Promise<T>): Promise<T | undefined> {
-  return new Promise((resolve) => {
-    const timer = clock.schedule(timeoutMs, () => resolve(undefined));
-    answer.then(resolve, () => resolve(undefined)).finally(() => timer.cancel());
-  });
-}
-
 function listed(heading: string, sentences: readonly string[]): string {
   return sentences.length === 0 ? '' : [heading, ...sentences].join('\n  ');
 }
@@ -123,7 +116,9 @@ function listed(heading: string, sentences: readonly string[]): string {
 /** Throws the error of a wait that has seen nothing in a topic, with the name that the test or its application may have misspelled. */
 export async function withSimilarTopic(session: Session, topic: string, error: unknown): Promise<never> {
   if (!(error instanceof KafkaError) || error.errorName !== 'REQUEST_TIMED_OUT') throw error;
-  const topics = await session.withClient((client) => listTopics(client, { timeoutMs: MIN_DOCTOR_MS })).catch(() => []);
+  const topics = await session
+    .withClient((client) => listTopics(client, { timeoutMs: MIN_DOCTOR_MS }).catch(() => []))
+    .catch(() => []);
   const similar = similarName(
     topic,
     topics.map(({ name }) => name),

@@ -2,11 +2,13 @@
  * Tries the addresses that a broker advertises, for its own doctor and for its start. The broker's own clients cannot notice a wrong
  * one, because they take a short cut.
  */
+
 import dns from 'node:dns/promises';
 import { connect } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import type { Clock } from '../base/clock.ts';
 import { silentLogger } from '../base/logger.ts';
+import { within } from '../base/waiting/deadline.ts';
 import type { BrokerView, ClientProblem, ConnectionView } from '../broker/broker-view.ts';
 import { isLoopback } from '../http/addresses.ts';
 import { CLIENT_RULES, DOCTOR_CLIENT_ID } from './rules/clients.ts';
@@ -59,11 +61,8 @@ export function otherClusterFinding(addresses: string, clusterIds: string[], adv
   return { rule: 'other-cluster', severity: 'problem', about: {}, sentence, evidence, command: null };
 }
 
-function within<T>(clock: Clock, work: Promise<T>, late: T): Promise<T> {
-  return new Promise((resolve) => {
-    const timer = clock.schedule(PATIENCE_MS, () => resolve(late), true);
-    void work.then(resolve).finally(() => timer.cancel());
-  });
+async function inTime<T>(clock: Clock, work: Promise<T>, late: T): Promise<T> {
+  return (await within(clock, PATIENCE_MS, work, true)) ?? late;
 }
 
 function isOfThisMachine(ip: string): boolean {
@@ -73,7 +72,7 @@ function isOfThisMachine(ip: string): boolean {
 
 async function reachOf({ host, port }: Address, clock: Clock, scope: Scope = 'any machine'): Promise<Reach> {
   const lookUp = dns.lookup(host, { all: true }).catch(() => []);
-  const found = await within(clock, lookUp, undefined);
+  const found = await inTime(clock, lookUp, undefined);
   if (found === undefined) return 'unknown';
   if (found.length === 0) return 'unknown-name';
   const ips = found.map(({ address }) => address).filter((ip) => scope === 'any machine' || isOfThisMachine(ip));
@@ -83,7 +82,7 @@ async function reachOf({ host, port }: Address, clock: Clock, scope: Scope = 'an
     const isAccepted = new Promise<boolean>((resolve) => {
       socket.once('connect', () => resolve(true)).on('error', () => resolve(false));
     });
-    return within(clock, isAccepted, false).finally(() => socket.destroy());
+    return inTime(clock, isAccepted, false).finally(() => socket.destroy());
   });
   const ip = ips[(await Promise.all(attempts)).indexOf(true)];
   return ip === undefined ? 'unreachable' : { at: textOf({ host: ip.includes(':') ? `[${ip}]` : ip, port }) };

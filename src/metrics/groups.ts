@@ -1,5 +1,6 @@
 import type { Clock } from '../base/clock.ts';
 import type { Logger } from '../base/logger.ts';
+import { within } from '../base/waiting/deadline.ts';
 import type { Slices } from '../base/waiting/slices.ts';
 import type { BrokerView, CommittedOffsets } from '../broker/broker-view.ts';
 import { byTopic } from '../client/admin/by-topic.ts';
@@ -125,9 +126,7 @@ export class GroupMetrics {
   }
 
   async #waitBriefly(lookup: Promise<unknown>): Promise<void> {
-    const { clock } = this.#context;
-    const timeout = new Promise<void>((resolve) => void clock.schedule(LOOKUP_MS, resolve, true));
-    await Promise.race([lookup, timeout]);
+    await within(this.#context.clock, LOOKUP_MS, lookup, true);
   }
 
   async #askLeaders(partitions: readonly TopicPartition[]): Promise<void> {

@@ -1,5 +1,5 @@
-import type { Timer } from '../base/clock.ts';
 import { messageOf } from '../base/errors.ts';
+import { within } from '../base/waiting/deadline.ts';
 import { type CountedLog, RecordCounter } from '../inspect/record-counter.ts';
 import type { PageContext } from './context.ts';
 
@@ -17,14 +17,9 @@ export function counterOf(context: PageContext): RecordCounter {
 
 export async function followLogs(context: PageContext, logs: readonly CountedLog[]): Promise<void> {
   if (logs.length === 0) return;
-  let timer: Timer | undefined;
   const counting = context
     .reader()
     .then((client) => counterOf(context).follow(client, logs))
     .catch((error) => context.logger.debug?.(`the page could not count records: ${messageOf(error)}`));
-  const patience = new Promise<void>((resolve) => {
-    timer = context.clock.schedule(PATIENCE_MS, resolve, true);
-  });
-  await Promise.race([counting, patience]);
-  timer?.cancel();
+  await within(context.clock, PATIENCE_MS, counting, true);
 }

@@ -1,8 +1,9 @@
-import { type Clock, sleep } from '../base/clock.ts';
+import type { Clock } from '../base/clock.ts';
 import { parseObject } from '../base/json-object.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import type { Logger } from '../base/logger.ts';
 import { safeLine } from '../base/text/escape.ts';
+import { pollUntil, within } from '../base/waiting/deadline.ts';
 import type { ClientEnvironment } from '../client/index.ts';
 import * as errors from './errors.ts';
 import { Call, PlainText, type RegistryRequest, type Target } from './rest/call.ts';
@@ -107,18 +108,21 @@ export class SchemaRegistry {
 
   /** Returns to an earlier content in one write. The ids of removed schemas stay readable. Throws KafkaError. */
   async returnTo(content: ReadonlyMap<string, string>): Promise<void> {
-    const deadlineMs = this.#clock.monotonicMs() + WRITE_TIMEOUT_MS;
     const decide = async (): Promise<Proposal> => {
       await this.#catchUpOrCreate();
       const { state, nextOffset: offset } = this.#topic;
       return { offset, body: undefined, ...safeBatch(state, recordsToReturn(state, content)) };
     };
-    while ((await this.#change(decide)) === undefined) {
-      if (this.#clock.monotonicMs() >= deadlineMs)
-        throw new KafkaError('REQUEST_TIMED_OUT', 'the topic _schemas takes no records');
-      await sleep(this.#clock, RETRY_MS);
-      await this.#topic.refreshLeader();
-    }
+    if ((await this.#untilWritten(() => this.#change(decide))) === undefined)
+      throw new KafkaError('REQUEST_TIMED_OUT', 'the topic _schemas takes no records');
+  }
+
+  /** Repeats a write with the newest leader until it has a result; undefined when its time is over. */
+  #untilWritten<T extends object>(write: () => Promise<T | undefined>): Promise<T | undefined> {
+    return pollUntil({ clock: this.#clock, timeoutMs: WRITE_TIMEOUT_MS, pauseMs: RETRY_MS }, async (_, pauses) => {
+      if (pauses > 0) await this.#topic.refreshLeader();
+      return write();
+    });
   }
 
   #refusalOf(error: unknown, { method, path }: RegistryRequest): errors.RegistryError {
@@ -159,15 +163,12 @@ export class SchemaRegistry {
     return respond(await route.read(this.#call(request, target)));
   }
 
-  #succeedsSoon(work: Promise<unknown>): Promise<boolean> {
-    return new Promise((resolve) => {
-      const timer = this.#clock.schedule(FINAL_WAIT_MS, () => resolve(false));
-      const settle = (hasSucceeded: boolean) => (): void => {
-        timer.cancel();
-        resolve(hasSucceeded);
-      };
-      void work.then(settle(true), settle(false));
-    });
+  async #succeedsSoon(work: Promise<unknown>): Promise<boolean> {
+    const outcome = work.then(
+      () => true,
+      () => false,
+    );
+    return (await within(this.#clock, FINAL_WAIT_MS, outcome)) ?? false;
   }
 
   /** Reads the topic to its end. Returns false when it does not exist; then the state is empty. */
@@ -191,7 +192,6 @@ export class SchemaRegistry {
   /** Decides about a change here, or lets the node decide that leads the topic. */
   async #write(sent: RegistryRequest, sentTarget: Target, route: WritingRoute): Promise<RegistryResponse> {
     const { nodeId, passOn } = this.#options;
-    const deadlineMs = this.#clock.monotonicMs() + WRITE_TIMEOUT_MS;
     // A forwarded request means that another node takes this one for the leader, and its metadata may be newer.
     if (this.#topic.leaderId === undefined || sent.isForwarded || route.pin !== undefined)
       await this.#catchUpOrCreate();
@@ -199,19 +199,18 @@ export class SchemaRegistry {
     const request = pinned === undefined ? sent : { ...sent, path: sent.path.replace(/[^/]+\/?$/, pinned) };
     const target = pinned === undefined ? sentTarget : findRoute(request);
     const results = new Map<string, unknown>();
-    for (;;) {
+    let isDecidedHere = true;
+    const answer = await this.#untilWritten(async () => {
       const { leaderId } = this.#topic;
-      const isDecidedHere = passOn === undefined || leaderId === nodeId;
+      isDecidedHere = passOn === undefined || leaderId === nodeId;
       const response = isDecidedHere
         ? await this.#change(() => this.#decide(route, () => this.#call(request, target, results)))
         : await this.#askLeader(leaderId, request);
-      if (response !== undefined) return response;
-      if (request.isForwarded) throw errors.unknownLeader();
-      if (this.#clock.monotonicMs() >= deadlineMs)
-        throw isDecidedHere ? errors.writeTimedOut() : errors.unknownLeader();
-      await sleep(this.#clock, RETRY_MS);
-      await this.#topic.refreshLeader();
-    }
+      if (response === undefined && request.isForwarded) throw errors.unknownLeader();
+      return response;
+    });
+    if (answer === undefined) throw isDecidedHere ? errors.writeTimedOut() : errors.unknownLeader();
+    return answer;
   }
 
   #inOrder<T>(change: () => Promise<T>): Promise<T> {

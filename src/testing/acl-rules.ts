@@ -2,6 +2,7 @@
 
 import { KafkaError } from '../base/kafka-error.ts';
 import { CONTROL_CLIENT_ID } from '../base/own-clients.ts';
+import { pollUntil } from '../base/waiting/deadline.ts';
 import { describeCluster } from '../client/admin/cluster/cluster.ts';
 import { createAcls, describeAcls, operationOption } from '../client/admin/security/acls.ts';
 import { KafkaClient } from '../client/index.ts';
@@ -70,15 +71,11 @@ export async function createRules(helpers: SuiteHelpers, rules: SecurityOptions[
   try {
     const failure = (await createAcls(client, acls)).find((error) => error !== undefined);
     if (failure !== undefined) throw new KafkaError('INVALID_CONFIG', `an ACL cannot be created: ${failure.message}`);
-    const { clock } = client.environment;
-    const deadlineMs = clock.monotonicMs() + TIMEOUT_MS;
     for (const { id: node } of (await describeCluster(client)).nodes) {
       for (const acl of acls) {
-        while ((await describeAcls(client, acl, { node })).length === 0) {
-          if (clock.monotonicMs() > deadlineMs)
-            throw new KafkaError('REQUEST_TIMED_OUT', `broker ${node} does not get the ACLs`);
-          await client.sleep(POLL_MS);
-        }
+        const isKnown = async () => (await describeAcls(client, acl, { node })).length > 0;
+        if (!(await pollUntil(client.polling(TIMEOUT_MS, POLL_MS), isKnown)))
+          throw new KafkaError('REQUEST_TIMED_OUT', `broker ${node} does not get the ACLs`);
       }
     }
   } finally {

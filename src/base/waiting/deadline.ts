@@ -1,12 +1,12 @@
-/** The one way to wait for something that has to be asked for again and again. */
+/** The two ways to wait with a time limit: for something that has to be asked for again and again, and for a promise. */
 import { type Clock, sleep } from '../clock.ts';
 
 export interface Polling {
   readonly clock: Clock;
   /** The time after which no further look begins. There is always one look. */
   readonly timeoutMs: number;
-  /** The pause between two looks. It ends at the deadline at the latest. */
-  readonly pauseMs: number;
+  /** The pause between two looks, or a function of the number of earlier pauses. It ends at the deadline at the latest. */
+  readonly pauseMs: number | ((pauses: number) => number);
   /** Makes the pause, in place of the clock. A client passes its own, which rejects when the client is closed. */
   readonly sleep?: (delayMs: number) => Promise<void>;
 }
@@ -14,27 +14,35 @@ export interface Polling {
 /**
  * Repeats `look` until it has a result, and returns that. `undefined` and `false` mean "not yet". After a last look at the deadline,
  * the result is undefined; the caller knows best what was missing then.
- * @param look gets the time that is left, which is never negative
+ * @param look gets the time that is left, which is never negative, and the number of pauses so far
  */
 export async function pollUntil<T>(
   { clock, timeoutMs, pauseMs, sleep: pause = (delayMs) => sleep(clock, delayMs) }: Polling,
-  look: (leftMs: number) => Promise<T | undefined | false> | T | undefined | false,
+  look: (leftMs: number, pauses: number) => Promise<T | undefined | false> | T | undefined | false,
 ): Promise<T | undefined> {
   const deadlineMs = clock.monotonicMs() + timeoutMs;
   const timeLeftMs = (): number => Math.max(0, deadlineMs - clock.monotonicMs());
-  for (;;) {
-    const result = await look(timeLeftMs());
+  for (let pauses = 0; ; pauses++) {
+    const result = await look(timeLeftMs(), pauses);
     if (result !== undefined && result !== false) return result;
     const leftMs = timeLeftMs();
     if (leftMs === 0) return undefined;
-    await pause(Math.min(pauseMs, leftMs));
+    await pause(Math.min(typeof pauseMs === 'number' ? pauseMs : pauseMs(pauses), leftMs));
   }
 }
 
-/** Gives the result of `work`, or undefined when it takes longer than `timeoutMs`. The work goes on then, and its failure is dropped. */
-export function within<T>(clock: Pick<Clock, 'schedule'>, timeoutMs: number, work: Promise<T>): Promise<T | undefined> {
+/**
+ * Gives the result of `work`, or undefined when it takes longer than `timeoutMs`. The work goes on then, and its failure is dropped.
+ * @param isBackground true when the wait must not keep the process alive
+ */
+export function within<T>(
+  clock: Clock,
+  timeoutMs: number,
+  work: Promise<T>,
+  isBackground = false,
+): Promise<T | undefined> {
   return new Promise((resolve, reject) => {
-    const timer = clock.schedule(timeoutMs, () => resolve(undefined));
+    const timer = clock.schedule(timeoutMs, () => resolve(undefined), isBackground);
     work.finally(() => timer.cancel()).then(resolve, reject);
   });
 }

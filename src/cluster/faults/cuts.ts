@@ -1,5 +1,6 @@
-import { type Clock, sleep } from '../../base/clock.ts';
+import type { Clock } from '../../base/clock.ts';
 import type { FileSystem } from '../../base/system/files/file-system.ts';
+import { pollUntil } from '../../base/waiting/deadline.ts';
 import { ClusterError, type ClusterLayout } from '../layout.ts';
 import type { NodeProcess } from '../processes/node-process.ts';
 
@@ -63,7 +64,6 @@ export class Cuts {
 
   // A node confirms its cuts: it copies the file to `.applied`. A stopped or paused node does so when it runs again.
   async #waitForConfirmation(ids: readonly number[]): Promise<void> {
-    const deadline = this.#clock.monotonicMs() + CONFIRM_TIMEOUT_MS;
     const isConfirmed = (id: number): boolean => {
       const path = this.#layout.faultsPath(id);
       if (this.#process(id).state() !== 'running' || !this.#fileSystem.exists(path)) return true;
@@ -72,12 +72,9 @@ export class Cuts {
         this.#fileSystem.exists(applied) && this.#fileSystem.readFile(applied).equals(this.#fileSystem.readFile(path))
       );
     };
-    while (!ids.every(isConfirmed)) {
-      if (this.#clock.monotonicMs() > deadline) {
-        const missing = ids.filter((id) => !isConfirmed(id)).join(', ');
-        throw new ClusterError(`node ${missing} did not confirm within ${CONFIRM_TIMEOUT_MS} ms`);
-      }
-      await sleep(this.#clock, POLL_MS);
-    }
+    const polling = { clock: this.#clock, timeoutMs: CONFIRM_TIMEOUT_MS, pauseMs: POLL_MS };
+    if (await pollUntil(polling, () => ids.every(isConfirmed))) return;
+    const missing = ids.filter((id) => !isConfirmed(id)).join(', ');
+    throw new ClusterError(`node ${missing} did not confirm within ${CONFIRM_TIMEOUT_MS} ms`);
   }
 }

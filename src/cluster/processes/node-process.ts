@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { closeSync, existsSync, fstatSync, openSync, realpathSync, writeSync } from 'node:fs';
-import { type Clock, sleep } from '../../base/clock.ts';
+import type { Clock } from '../../base/clock.ts';
 import { logDate } from '../../base/java/log-date.ts';
 import { parseObject } from '../../base/json-object.ts';
 import { lockHolder } from '../../base/system/files/file-lock.ts';
@@ -11,6 +11,7 @@ import { holdsLock } from '../../base/system/processes/lock-proof.ts';
 import { printsTo } from '../../base/system/processes/proc-files.ts';
 import { findProcess, type ProcessIdentity } from '../../base/system/processes/process-identity.ts';
 import { askToStop, CAN_PAUSE, killProcess, pauseProcess, resumeProcess } from '../../base/system/processes/signals.ts';
+import { pollUntil } from '../../base/waiting/deadline.ts';
 import { UNKNOWN_PROPERTY_ENDING } from '../../configs/unknown-property.ts';
 import { type UserChanges, userChangesVariable } from '../../security/setup/user-changes.ts';
 import { ClusterError, type ClusterLayout } from '../layout.ts';
@@ -271,13 +272,11 @@ export class NodeProcess {
 
   // Windows releases the lock of a killed process a moment after the process counts as ended.
   async #waitForEnd(identity: ProcessIdentity, timeoutMs: number): Promise<boolean> {
-    const deadline = this.#clock.monotonicMs() + timeoutMs;
-    let looks = 0;
-    while (findProcess(identity) !== undefined || holdsLock(identity.pid, this.#layout.lockPath(this.id))) {
-      if (this.#clock.monotonicMs() > deadline) return false;
-      // A killed process is gone after a few milliseconds.
-      await sleep(this.#clock, Math.min(1 + (looks++ >> 2), POLL_MS));
-    }
+    // A killed process is gone after a few milliseconds.
+    const pauseMs = (pauses: number): number => Math.min(1 + (pauses >> 2), POLL_MS);
+    const isGone = () =>
+      findProcess(identity) === undefined && !holdsLock(identity.pid, this.#layout.lockPath(this.id));
+    if (!(await pollUntil({ clock: this.#clock, timeoutMs, pauseMs }, isGone))) return false;
     // Another launcher may have started the node again meanwhile.
     if ((this.#readFile()?.pid ?? identity.pid) === identity.pid) this.#removeFile();
     return true;

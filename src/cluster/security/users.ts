@@ -1,4 +1,5 @@
 import { KafkaError } from '../../base/kafka-error.ts';
+import { pollUntil } from '../../base/waiting/deadline.ts';
 import { requestOfController } from '../../client/admin/controller-call.ts';
 import { ScramMechanism } from '../../client/admin/security/scram.ts';
 import { listTopics } from '../../client/admin/topics/list-topics.ts';
@@ -94,10 +95,8 @@ async function waitForBrokers(
   brokers: readonly NodeSpec[],
   isRight: (known: ReadonlyMap<string, readonly number[]>) => boolean,
 ): Promise<void> {
-  const { clock } = client.environment;
-  const deadlineMs = clock.monotonicMs() + TIMEOUT_MS;
   for (const { id } of brokers) {
-    for (;;) {
+    const hasThem = await pollUntil(client.polling(TIMEOUT_MS, POLL_MS), async () => {
       const { results } = await client.request({
         name: 'describeUserScramCredentials',
         node: id,
@@ -108,9 +107,8 @@ async function waitForBrokers(
       const known = results.map(
         ({ user, credentialInfos }) => [user, credentialInfos.map(({ mechanism }) => mechanism)] as const,
       );
-      if (isRight(new Map(known))) break;
-      if (clock.monotonicMs() > deadlineMs) throw new KafkaError('REQUEST_TIMED_OUT', `broker ${id} does not get them`);
-      await client.sleep(POLL_MS);
-    }
+      return isRight(new Map(known));
+    });
+    if (!hasThem) throw new KafkaError('REQUEST_TIMED_OUT', `broker ${id} does not get them`);
   }
 }

@@ -3,6 +3,7 @@
 import { KafkaError } from '../../base/kafka-error.ts';
 import { counted } from '../../base/text/counts.ts';
 import { waitText } from '../../base/text/durations.ts';
+import { within } from '../../base/waiting/deadline.ts';
 import type { FaultRule, FaultState } from '../../broker/faults/types.ts';
 import type { Session } from '../session.ts';
 import type { AsyncOperations, BrokerHandle } from '../target.ts';
@@ -38,12 +39,7 @@ async function askAny<T>(session: Session, ask: (operations: AsyncOperations) =>
 async function change<T>(session: Session, operation: (operations: AsyncOperations) => Promise<T>): Promise<T> {
   const [first, ...others] = runningBrokers(session);
   const result = await operation(first.operations);
-  await new Promise<unknown>((resolve) => {
-    const timer = session.clock.schedule(CONFIRM_MS, () => resolve(undefined));
-    void Promise.allSettled(others.map(({ operations }) => operations.faults()))
-      .then(resolve)
-      .finally(() => timer.cancel());
-  });
+  await within(session.clock, CONFIRM_MS, Promise.allSettled(others.map(({ operations }) => operations.faults())));
   return result;
 }
 
@@ -68,11 +64,10 @@ export async function waitForHits(session: Session, id: number, hits: number, ti
   const { times = hits, topic, group } = state;
   if (times < hits)
     throw new KafkaError('INVALID_REQUEST', `fault ${id} ends after ${counted(times, 'hit')}, so it never has ${hits}`);
-  const deadlineMs = session.clock.monotonicMs() + timeoutMs;
   let giveUp = (): void => {};
   const client = { close: () => giveUp() };
-  const attempt = async (): Promise<FaultState | undefined> => {
-    const waitMs = Math.max(1, Math.min(MAX_WAIT_MS, deadlineMs - session.clock.monotonicMs()));
+  const attempt = async (leftMs: number): Promise<FaultState | undefined> => {
+    const waitMs = Math.max(1, Math.min(MAX_WAIT_MS, leftMs));
     state = await new Promise<FaultState>((resolve, reject) => {
       giveUp = () => reject(new KafkaError('BROKER_NOT_AVAILABLE', 'the broker does not answer'));
       look(waitMs).then(resolve, reject);

@@ -1,7 +1,9 @@
 /** Finds the brokers that an action needs, and repeats an attempt while leaders and coordinators are on their way. */
+
 import { coordinatorPartition } from '../../base/java/hash.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { safeLine } from '../../base/text/escape.ts';
+import { pollUntil } from '../../base/waiting/deadline.ts';
 import type { PartitionView, TopicView } from '../../broker/operations.ts';
 import type { Session } from '../session.ts';
 import type { AsyncOperations } from '../target.ts';
@@ -52,16 +54,18 @@ export function answerOf<T>(
 /** Repeats an attempt that fails for a passing cause. Throws the last error when the time is over. */
 export async function patiently<T>(session: Session, attempt: () => Promise<T>, timeoutMs = TIMEOUT_MS): Promise<T> {
   const { clock, target } = session;
-  const deadlineMs = clock.monotonicMs() + timeoutMs;
-  for (;;) {
+  let lastError: unknown;
+  const done = await pollUntil({ clock, timeoutMs, pauseMs: POLL_MS }, async () => {
     try {
-      return await answerOf(session, attempt);
+      return { result: await answerOf(session, attempt) };
     } catch (error) {
-      const isPassing = error instanceof KafkaError && PASSING.has(error.errorName) && target.brokers().length > 0;
-      if (!isPassing || clock.monotonicMs() > deadlineMs) throw error;
+      if (!(error instanceof KafkaError && PASSING.has(error.errorName) && target.brokers().length > 0)) throw error;
+      lastError = error;
+      return undefined;
     }
-    await new Promise<void>((resolve) => clock.schedule(POLL_MS, resolve));
-  }
+  });
+  if (done === undefined) throw lastError;
+  return done.result;
 }
 
 type AnyView = Pick<TopicView, 'nodeId' | 'metadataOffset' | 'activeIds'>;

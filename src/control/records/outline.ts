@@ -1,7 +1,9 @@
 /** The outline of a topic: its id, and the leader and the offsets of each partition. */
+
 import { KafkaError } from '../../base/kafka-error.ts';
 import { plural } from '../../base/text/counts.ts';
 import type { Uuid } from '../../base/uuid.ts';
+import { within } from '../../base/waiting/deadline.ts';
 import { describeTopics, type TopicDescription } from '../../client/admin/topics/describe-topics.ts';
 import { listOffsetsAt, OffsetSpec } from '../../client/admin/topics/offsets.ts';
 import type { KafkaClient } from '../../client/index.ts';
@@ -76,7 +78,7 @@ export async function outlineOf(
     allSucceeded(await listOffsetsAt(client, named, timestamp, { readCommitted: true }));
   const asked = Promise.all([offsetsAt(OffsetSpec.EARLIEST), offsetsAt(OffsetSpec.LATEST)]);
   // The client asks for the offsets of a deleted topic until its time is over.
-  while ((await Promise.race([asked, client.sleep(POLL_MS)])) === undefined)
+  while ((await within(client.environment.clock, POLL_MS, asked)) === undefined)
     if ((await look()).topicId !== topicId) return outlineOf(client, topic, onHindrance);
   const [starts, ends] = await asked;
   const outlined = partitions.map(({ partition, leader }) => {

@@ -1,6 +1,7 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { ZERO_UUID } from '../../base/uuid.ts';
+import { pollUntil } from '../../base/waiting/deadline.ts';
 import { BatchFilter } from '../../client/consumer/batch-filter.ts';
 import { checkBatch, wholeBatches } from '../../client/consumer/fetch-partition.ts';
 import { KafkaClient } from '../../client/index.ts';
@@ -104,20 +105,22 @@ export class TopicReader {
       isServed = true;
       first.take(fetched);
     };
-    const { clock } = this.#session;
-    const deadlineMs = clock.monotonicMs() + this.client.config.defaultApiTimeoutMs;
-    for (let pauseMs = RETRY_MS; ; pauseMs = Math.min(2 * pauseMs, MAX_RETRY_MS)) {
-      const positions = [{ partition, fetchOffset, take }, ...others.splice(0)];
-      const failure = await this.tryFetch(positions, partitionMaxBytes, 0);
-      if (isServed) return;
-      if (clock.monotonicMs() > deadlineMs)
-        throw timeoutError(`no broker gives the records of ${partitionName(this.topic, partition)}`, failure);
-      await this.client.sleep(pauseMs);
-      const before = this.#outline;
-      const present = await this.look().catch(noneWithoutTopic);
-      if (present?.topicId !== before.topicId || (present.partitions[partition]?.endOffset ?? 0) <= fetchOffset)
-        throw new TopicChanged(this.topic);
-    }
+    let failure: unknown;
+    const pauseMs = (pauses: number): number => Math.min(RETRY_MS * 2 ** pauses, MAX_RETRY_MS);
+    await pollUntil(this.client.polling(this.client.config.defaultApiTimeoutMs, pauseMs), async (_, pauses) => {
+      if (pauses > 0) await this.#checkUnchanged(partition, fetchOffset);
+      failure = await this.tryFetch([{ partition, fetchOffset, take }, ...others.splice(0)], partitionMaxBytes, 0);
+      return isServed;
+    });
+    if (!isServed)
+      throw timeoutError(`no broker gives the records of ${partitionName(this.topic, partition)}`, failure);
+  }
+
+  async #checkUnchanged(partition: number, fetchOffset: number): Promise<void> {
+    const before = this.#outline;
+    const present = await this.look().catch(noneWithoutTopic);
+    if (present?.topicId !== before.topicId || (present.partitions[partition]?.endOffset ?? 0) <= fetchOffset)
+      throw new TopicChanged(this.topic);
   }
 
   /** Asks each leader once. Returns a failure that may pass, and throws any other one when all leaders have answered. */

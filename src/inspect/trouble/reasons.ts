@@ -15,7 +15,7 @@ import type { Survey } from './survey.ts';
 
 export interface Reason {
   readonly text: string;
-  readonly kind?: 'full disk' | 'no broker';
+  readonly kind?: 'full disk' | 'no broker' | 'no leader';
 }
 
 const COORDINATORS = {
@@ -52,10 +52,10 @@ function isAboutReplicas({ refusal }: Wait): boolean {
 
 /** The topics that {@link reasonFor} needs in its survey. */
 export function topicsFor(wait: Wait): readonly string[] | 'all' {
-  const { topic, coordinated, isWrite = false } = wait.subject;
+  const { topic, topics = [], coordinated } = wait.subject;
   if (coordinated !== undefined) return [COORDINATORS[coordinated.kind].topic];
   if (topic !== undefined) return [topic];
-  return isWrite || isAboutReplicas(wait) ? 'all' : [];
+  return isAboutReplicas(wait) ? 'all' : topics;
 }
 
 /** @param local the controllers as their processes show them, when they run on this machine */
@@ -75,7 +75,8 @@ export function reasonFor(wait: Wait, survey: Survey, local: ControllerCount | u
   const quorum = lostQuorumText(survey, local);
   // Without a controller, nobody replaces a dead leader or a replica that is missing.
   const text = near === undefined || quorum === undefined ? (near ?? quorum) : `${near}, and ${quorum}`;
-  if (text !== undefined) return { text };
+  const isLeaderless = survey.topics?.get(subject.topic ?? '')?.partitions[subject.partition ?? -1]?.leader === -1;
+  if (text !== undefined) return isLeaderless && quorum === undefined ? { text, kind: 'no leader' } : { text };
   if (disk !== undefined && (subject.isWrite === true || subject.coordinated !== undefined)) return disk;
   // A broker that the work does not need is no reason for an answer of another one.
   const silent = refusal === undefined || refusal.errorName === 'REQUEST_TIMED_OUT' ? silentIds(survey) : [];
@@ -155,7 +156,7 @@ function partitionsText(survey: Survey, isWrite: boolean, only?: number): string
 function partitionText(name: string, facts: PartitionFacts, minInsync: number | undefined, survey: Survey) {
   const { leader, replicas, isr } = facts;
   const missing = replicas.filter((id) => isMissing(survey, id)).sort((a, b) => a - b);
-  if (leader < 0) return `${name} has no leader${missing.length === 0 ? '' : `, because ${silenceText(missing)}`}`;
+  if (leader < 0) return `${name} has no leader${missing.length === 0 ? '' : ` (${silenceText(missing)})`}`;
   if (missing.includes(leader)) return `broker ${leader}, which leads ${name}, does not answer`;
   if (minInsync === undefined) return undefined;
   // Apache Kafka 4 and ottla ask for no more replicas than a partition has.

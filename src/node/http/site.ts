@@ -2,6 +2,7 @@ import { getOrInsert } from '../../base/get-or-insert.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { silentLogger } from '../../base/logger.ts';
 import { PAGE_CLIENT_ID } from '../../base/own-clients.ts';
+import { pollUntil } from '../../base/waiting/deadline.ts';
 import { describeCluster } from '../../client/admin/cluster/cluster.ts';
 import { KafkaClient } from '../../client/index.ts';
 import { withOwnDefaults } from '../../client/own-defaults.ts';
@@ -130,14 +131,12 @@ export class Site {
   }
 
   async #clientOfController(): Promise<KafkaClient> {
-    const { broker, clock } = this.#context;
+    const { broker } = this.#context;
     const client = await this.#sharedClient();
-    const endMs = clock.monotonicMs() + ELECTION_MS;
     // The broker would keep the change, and make it long after the person was told that it failed.
-    while (broker !== undefined && broker.activeController() === undefined) {
-      if (clock.monotonicMs() > endMs) throw new HttpError(503, NO_CONTROLLER);
-      await client.sleep(POLL_MS);
-    }
+    const hasController = () => broker === undefined || broker.activeController() !== undefined;
+    if (!(await pollUntil(client.polling(ELECTION_MS, POLL_MS), hasController)))
+      throw new HttpError(503, NO_CONTROLLER);
     return client.forController;
   }
 

@@ -1,4 +1,5 @@
 import type { Clock } from '../../base/clock.ts';
+import { within } from '../../base/waiting/deadline.ts';
 
 /** A live screen waits this long for a new answer. `LiveLoop` would make a longer wait into a pause of ten times the length. */
 const PATIENCE_MS = 90;
@@ -41,14 +42,7 @@ export class Latest<T> {
   async #ask(patienceMs: number): Promise<void> {
     if (this.#clock.monotonicMs() - this.#answeredMs >= this.#pauseMs) this.#question ??= this.#answer();
     if (this.#question === undefined) return;
-    const question = this.#question;
-    await new Promise<void>((resolve) => {
-      const timer = this.#clock.schedule(patienceMs, resolve, true);
-      void question.then(() => {
-        timer.cancel();
-        resolve();
-      });
-    });
+    await within(this.#clock, patienceMs, this.#question, true);
   }
 
   async #answer(): Promise<void> {

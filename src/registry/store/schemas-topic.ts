@@ -1,6 +1,7 @@
 import { SCHEMAS_TOPIC as TOPIC } from '../../base/internal-topics.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { ZERO_UUID } from '../../base/uuid.ts';
+import { pollUntil } from '../../base/waiting/deadline.ts';
 import { waitUntilTopicsKnown } from '../../client/admin/topics/known-topics.ts';
 import { createTopics } from '../../client/admin/topics/topic-changes.ts';
 import { Fetcher, type RecordCursor } from '../../client/consumer/fetcher.ts';
@@ -291,19 +292,22 @@ export class SchemasTopic {
 
   /** Runs `attempt` at the leader, again while there is no leader or another one. */
   async #atLeader<T>(client: KafkaClient, attempt: (connection: Connection) => Promise<T>): Promise<T> {
-    const { clock } = client.environment;
-    const deadlineMs = clock.nowMs() + client.config.defaultApiTimeoutMs;
-    for (let tries = 0; ; tries++) {
+    let lastError: unknown;
+    const polling = client.polling(client.config.defaultApiTimeoutMs, (tries) => client.retryBackoffMs(tries));
+    const done = await pollUntil(polling, async (_, tries) => {
+      if (tries > 0) await this.refreshLeader();
+      if (tries > 0 && !(await this.#exists(client))) throw namedError('UNKNOWN_TOPIC_OR_PARTITION');
       try {
         if (this.leaderId === undefined) throw namedError('LEADER_NOT_AVAILABLE');
-        return await attempt(await this.#connectTo(this.leaderId, client));
+        return { result: await attempt(await this.#connectTo(this.leaderId, client)) };
       } catch (error) {
-        if (!isRetriable(error) || client.isClosed || clock.nowMs() >= deadlineMs) throw error;
-        await client.sleep(client.retryBackoffMs(tries));
-        await this.refreshLeader();
-        if (!(await this.#exists(client))) throw namedError('UNKNOWN_TOPIC_OR_PARTITION');
+        if (!isRetriable(error) || client.isClosed) throw error;
+        lastError = error;
+        return undefined;
       }
-    }
+    });
+    if (done === undefined) throw lastError;
+    return done.result;
   }
 }
 

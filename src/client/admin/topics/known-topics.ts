@@ -1,5 +1,6 @@
 import type { KafkaError } from '../../../base/kafka-error.ts';
 import { ZERO_UUID } from '../../../base/uuid.ts';
+import { pollUntil } from '../../../base/waiting/deadline.ts';
 import type { Connection } from '../../../network/connection.ts';
 import { errorOf, isRetriable, namedError, timeoutError } from '../../../network/errors.ts';
 import { listOffsetsRequest, listOffsetsResponse } from '../../../protocol/messages/02-list-offsets.ts';
@@ -35,24 +36,24 @@ export async function waitUntilTopicsKnown(
   { brokerIds, timeoutMs = client.config.defaultApiTimeoutMs }: KnownTopicsOptions = {},
 ): Promise<void> {
   if (names.length === 0) return;
-  const { clock } = client.environment;
-  const deadlineMs = clock.monotonicMs() + timeoutMs;
   const topics = [...new Set(names)];
   const waitForBroker = async (node: number): Promise<void> => {
-    for (;;) {
-      const obstacle = await client.call({
+    let obstacle: Obstacle | undefined;
+    const isKnown = await pollUntil(client.polling(timeoutMs, POLL_MS), async () => {
+      obstacle = await client.call({
         name: 'waitUntilTopicsKnown',
         node,
         timeoutMs,
         attempt: (connection, attemptMs) => findObstacle(connection, node, topics, attemptMs),
       });
-      if (obstacle === undefined) return;
-      const { topic, error } = obstacle;
-      if (!isRetriable(error)) throw error;
-      if (clock.monotonicMs() >= deadlineMs)
-        throw timeoutError(`broker ${node} does not serve topic ${topic} after ${timeoutMs} ms`, error);
-      await client.sleep(POLL_MS);
-    }
+      if (obstacle !== undefined && !isRetriable(obstacle.error)) throw obstacle.error;
+      return obstacle === undefined;
+    });
+    if (isKnown === undefined)
+      throw timeoutError(
+        `broker ${node} does not serve topic ${obstacle?.topic} after ${timeoutMs} ms`,
+        obstacle?.error,
+      );
   };
   await (brokerIds === undefined ? askEveryBroker(client, waitForBroker) : Promise.all(brokerIds.map(waitForBroker)));
 }

@@ -1,3 +1,4 @@
+import { within } from '../../../base/waiting/deadline.ts';
 import { ShareConsumer } from '../../../client/consumer/share/share-consumer.ts';
 import type { Properties } from '../../../configs/properties.ts';
 import { addressOf } from '../../shared/connection/admin-session.ts';
@@ -75,14 +76,9 @@ function acknowledging(
 }
 
 /** Resolves to true when all output has left this process. */
-function isPrinted({ stdout, clock }: ToolIo): Promise<boolean> {
-  return new Promise((resolve) => {
-    const timer = clock.schedule(LAST_OUTPUT_MS, () => resolve(false));
-    void stdout.drained().then(() => {
-      timer.cancel();
-      resolve(!stdout.closed);
-    });
-  });
+async function isPrinted({ stdout, clock }: ToolIo): Promise<boolean> {
+  const printed = stdout.drained().then(() => !stdout.closed);
+  return (await within(clock, LAST_OUTPUT_MS, printed)) ?? false;
 }
 
 async function open(line: Line, properties: Properties, formatter: MessageFormatter, io: ToolIo): Promise<ConsoleRun> {

@@ -1,5 +1,6 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { plural } from '../../../base/text/counts.ts';
+import { pollUntil } from '../../../base/waiting/deadline.ts';
 import { alterReplicaLogDirs, describeLogDirs } from '../../../client/admin/cluster/log-dirs.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { comparePartitions } from '../../../client/types.ts';
@@ -123,9 +124,9 @@ export async function startDirectoryMoves(
   { admin, line, io }: ReassignRun,
   moves: readonly DirectoryMove[],
 ): Promise<void> {
-  const deadlineMs = io.clock.nowMs() + (line.longOf('timeout') ?? 10_000);
   let pending = byBroker(moves);
-  while (pending.length > 0) {
+  if (pending.length === 0) return;
+  const areStarted = await pollUntil(admin.polling(line.longOf('timeout') ?? 10_000, RETRY_MS), async () => {
     const results = await alterReplicaLogDirs(admin, pending);
     const waiting: DirectoryMove[] = [];
     for (const move of pending) {
@@ -143,12 +144,10 @@ export async function startDirectoryMoves(
       }
     }
     pending = waiting;
-    if (pending.length === 0) return;
-    if (io.clock.nowMs() >= deadlineMs) {
-      const names = pending.map(replicaName).join(',');
-      const what = `log directory ${plural(pending.length, 'move')}`;
-      throw new ToolExit(1, { stdout: `Timed out before ${what} could be started for: ${names}\n` });
-    }
-    await admin.sleep(RETRY_MS);
-  }
+    return pending.length === 0;
+  });
+  if (areStarted) return;
+  const names = pending.map(replicaName).join(',');
+  const what = `log directory ${plural(pending.length, 'move')}`;
+  throw new ToolExit(1, { stdout: `Timed out before ${what} could be started for: ${names}\n` });
 }

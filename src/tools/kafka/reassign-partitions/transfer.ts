@@ -1,6 +1,7 @@
 import { getOrInsert } from '../../../base/get-or-insert.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { counted } from '../../../base/text/counts.ts';
+import { within } from '../../../base/waiting/deadline.ts';
 import { describeCluster } from '../../../client/admin/cluster/cluster.ts';
 import { describeLogDirs, type LogDirDescription } from '../../../client/admin/cluster/log-dirs.ts';
 import type { PartitionReassignment } from '../../../client/admin/topics/partitions.ts';
@@ -97,7 +98,7 @@ export async function tellTransfer(
       ),
     );
   };
-  const transfer = await Promise.race([readTransfer(), admin.sleep(PATIENCE_MS)]).catch(() => undefined);
+  const transfer = await within(admin.environment.clock, PATIENCE_MS, readTransfer()).catch(() => undefined);
   if (transfer === undefined || transfer.totalBytes === 0) return;
   const { replicas, arrivedBytes, totalBytes } = transfer;
   const power = Math.min(UNITS.length - 1, Math.max(0, Math.floor(Math.log10(totalBytes / 10) / 3)));

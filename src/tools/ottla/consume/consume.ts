@@ -133,7 +133,7 @@ class Consumption {
       if (event === 'unknown-topics' || event === 'unknown-partition') void this.#endIfDeleted(fetcher.client);
       else news.warn(message, event);
     };
-    const environment = { ...new WaitNews(COMMAND, this.#io).environment, logger: { ...news, warn } };
+    const environment = { ...new WaitNews(COMMAND, this.#io, 'no leader').environment, logger: { ...news, warn } };
     const fetcher = await Fetcher.create(properties, { environment });
     if (options.raw !== true) {
       const openDecoder = async () => {

@@ -6,6 +6,7 @@ import { safeLine } from '../../../base/text/escape.ts';
 import { Input, type InputSettings } from '../../../base/text/lines/input.ts';
 import { LineError, maxLineBytes } from '../../../base/text/lines/line-scanner.ts';
 import { hasOddDigits, unitDoubt } from '../../../base/text/time-units.ts';
+import { within } from '../../../base/waiting/deadline.ts';
 import { Producer } from '../../../client/producer/producer.ts';
 import { RecordFormatError, type RecordFromJson } from '../../../client/record-json.ts';
 import { mayHaveSchema } from '../../../registry/serde/schema-marks.ts';
@@ -384,7 +385,7 @@ class Sending {
     const { client } = this.#producer;
     const answer = this.#schemas.existFor(topic, client);
     // Without an answer there is no hint. The records are sent all the same.
-    const isThere = await Promise.race([answer, client.sleep(HINT_MS)]).catch(() => false);
+    const isThere = await within(this.#io.clock, HINT_MS, answer, true).catch(() => false);
     if (isThere !== true) return;
     const text = `${topic} has a schema; --schema encodes the lines with it`;
     if (this.#typed === undefined) this.#io.stderr.write(`${COMMAND}: ${text}\n`);

@@ -1,4 +1,5 @@
 /** With `-X transactional.id`, all records of `ottla produce` are one transaction, as in kcat. */
+import { within } from '../../../base/waiting/deadline.ts';
 import { withOwnDefaults } from '../../../client/own-defaults.ts';
 import type { Producer } from '../../../client/producer/producer.ts';
 import type { Properties } from '../../../configs/properties.ts';
@@ -18,5 +19,6 @@ export function producerSettings({ target, settings }: OpenTarget, io: ToolIo): 
 
 /** Aborts an open transaction, so that readers need not wait for its timeout. It waits at most `timeoutMs`, and never rejects. */
 export async function abortTransaction({ transactions, client }: Producer, timeoutMs: number): Promise<void> {
-  await Promise.race([transactions?.abort(), client.sleep(timeoutMs)]).catch(() => {});
+  if (transactions !== undefined)
+    await within(client.environment.clock, timeoutMs, transactions.abort()).catch(() => {});
 }

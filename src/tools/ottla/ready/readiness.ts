@@ -1,8 +1,8 @@
-import { sleep } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/errors.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { silentLogger } from '../../../base/logger.ts';
 import { fullDurationText } from '../../../base/text/durations.ts';
+import { pollUntil } from '../../../base/waiting/deadline.ts';
 import { describeTopics } from '../../../client/admin/topics/describe-topics.ts';
 import { listTopics } from '../../../client/admin/topics/list-topics.ts';
 import { KafkaClient } from '../../../client/index.ts';
@@ -70,32 +70,30 @@ function namesAbsentBroker(options: ReadyOptions, io: ToolIo): Promise<boolean> 
 
 /** Tries until the brokers are ready or the time is over. Returns the exit code. */
 export async function waitUntilReady(options: ReadyOptions, io: ToolIo): Promise<number> {
-  const deadlineMs = io.clock.monotonicMs() + options.wait;
-  for (;;) {
+  let notReady: { readonly addresses: string; readonly problem: string } | undefined;
+  const look = async (isLast: boolean): Promise<boolean> => {
     // The address is looked up each time, because the broker may start later and on any port.
-    const isLast = io.clock.monotonicMs() + POLL_MS > deadlineMs;
-    if (!isLast && (await namesAbsentBroker(options, io))) {
-      await sleep(io.clock, POLL_MS);
-      continue;
-    }
+    notReady = undefined;
+    if (!isLast && (await namesAbsentBroker(options, io))) return false;
     const { target, settings } = await openTarget('ottla ready', options, io, { namesItself: true });
     const { bootstrapServers: addresses } = target;
     const problem = await problemOf(addresses, settings, options.topic, io).catch((error: KafkaError) => {
       const stderr = `ottla: ${addresses} cannot be asked: ${error.message}\n`;
       throw new ToolExit(1, { stderr, reason: failedLoginText(addresses, error) });
     });
-    if (problem === undefined) {
-      io.stdout.write(`ottla: ${addresses} is ready\n`);
-      return 0;
-    }
-    if (io.clock.monotonicMs() + POLL_MS > deadlineMs) {
-      const [first] = problem === NO_BROKER && io.terminal.stderr ? endpointsOf(addresses) : [];
-      const text =
-        first === undefined ? `${addresses} is not ready: ${problem}` : noBrokerAt(addresses, first, io.env).text;
-      if (options.wait > 0) io.stderr.write(`ottla: waited ${fullDurationText(options.wait)}\n`);
-      sayError(io, 'ottla ready', text, 'ottla');
-      return 1;
-    }
-    await sleep(io.clock, POLL_MS);
-  }
+    if (problem === undefined) io.stdout.write(`ottla: ${addresses} is ready\n`);
+    else notReady = { addresses, problem };
+    return problem === undefined;
+  };
+  const polling = { clock: io.clock, timeoutMs: options.wait, pauseMs: POLL_MS };
+  if (await pollUntil(polling, (leftMs) => look(leftMs === 0))) return 0;
+  // The time may have ended during a look that found no broker of that name.
+  if (notReady === undefined && (await look(true))) return 0;
+  const { addresses = '', problem = '' } = notReady ?? {};
+  const [first] = problem === NO_BROKER && io.terminal.stderr ? endpointsOf(addresses) : [];
+  const text =
+    first === undefined ? `${addresses} is not ready: ${problem}` : noBrokerAt(addresses, first, io.env).text;
+  if (options.wait > 0) io.stderr.write(`ottla: waited ${fullDurationText(options.wait)}\n`);
+  sayError(io, 'ottla ready', text, 'ottla');
+  return 1;
 }

@@ -1,13 +1,14 @@
 /** Starts a broker that outlives this process, for `ottla serve --detach` and `kafka-server-start -daemon`. */
+
 import type { ChildProcess } from 'node:child_process';
 import { closeSync, fstatSync } from 'node:fs';
-import { sleep } from '../../../base/clock.ts';
 import { parseObject } from '../../../base/json-object.ts';
 import { readFrom } from '../../../base/system/files/log-file.ts';
 import { startDetached } from '../../../base/system/processes/detached.ts';
 import type { ProcessIdentity } from '../../../base/system/processes/process-identity.ts';
 import { askToStop } from '../../../base/system/processes/signals.ts';
 import { safeText } from '../../../base/text/escape.ts';
+import { pollUntil } from '../../../base/waiting/deadline.ts';
 import { ottlaCommand } from '../../../cluster/processes/ottla-command.ts';
 import { READY_EVENT } from '../../../cluster/processes/ready-event.ts';
 import { startedNodes } from '../../shared/local-nodes/running-nodes.ts';
@@ -113,22 +114,21 @@ export class Launch {
   /** Waits for the next step of the start, for a limited time. `waiting` is a node that waits for its controllers. */
   async next(timeoutMs: number): Promise<'ready' | 'ended' | 'waiting' | 'starting'> {
     const { clock, env } = this.#io;
-    const deadlineMs = clock.monotonicMs() + timeoutMs;
     let lookAtMs = clock.monotonicMs() + NOTES_POLL_MS;
     let openAtMs: number | undefined;
-    while (this.#ending === undefined) {
+    const step = await pollUntil({ clock, timeoutMs, pauseMs: POLL_MS }, () => {
+      if (this.#ending !== undefined) return 'ended';
       if (this.readyEvent() !== undefined) return 'ready';
       const nowMs = clock.monotonicMs();
-      if (nowMs > deadlineMs) return 'starting';
       if (openAtMs !== undefined && nowMs > openAtMs + QUORUM_MS) return 'waiting';
       if (openAtMs === undefined && nowMs > lookAtMs) {
         lookAtMs = nowMs + NOTES_POLL_MS;
         const note = startedNodes(env).find(({ pid }) => pid === this.pid);
         if (note?.isStarting && !isSeeding(note.clusterId, env)) openAtMs = nowMs;
       }
-      await sleep(clock, POLL_MS);
-    }
-    return 'ended';
+      return undefined;
+    });
+    return step ?? 'starting';
   }
 
   stop(): void {

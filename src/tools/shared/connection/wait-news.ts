@@ -1,6 +1,8 @@
 /** Tells the user why one of ottla's own commands waits. */
+
 import type { ClientEnvironment, KafkaClient } from '../../../client/index.ts';
 import type { Wait } from '../../../client/waits.ts';
+import type { Reason } from '../../../inspect/trouble/reasons.ts';
 import { makeRoomForLine } from '../terminal/progress.ts';
 import type { ToolIo } from '../tool.ts';
 
@@ -22,7 +24,11 @@ export class WaitNews {
   /** The monotonic time at which each reason held last. */
   readonly #seenMs = new Map<string, number>();
 
-  constructor(command: string, io: ToolIo) {
+  readonly #toldElsewhere: Reason['kind'];
+
+  /** @param toldElsewhere a kind of reason that the command tells itself */
+  constructor(command: string, io: ToolIo, toldElsewhere?: Reason['kind']) {
+    this.#toldElsewhere = toldElsewhere;
     this.#io = io;
     this.print = (text) => {
       makeRoomForLine(io);
@@ -55,7 +61,9 @@ export class WaitNews {
     const stillWaiting = this.#longWait(client);
     const text = reason?.text ?? (wait.subject.isLongWork === true ? undefined : stillWaiting?.lastNews);
     // A logger that hears of connections has told of the lost ones.
-    const isTold = reason?.kind === 'no broker' && client.environment.logger.nodeNews !== undefined;
+    const hearsOfLosses = client.environment.logger.nodeNews !== undefined;
+    const isTold =
+      reason?.kind === 'no broker' ? hearsOfLosses : reason?.kind !== undefined && reason.kind === this.#toldElsewhere;
     if (stillWaiting !== undefined && text !== undefined) this.#tell(text, isTold);
     this.#checkLater(client, pauseMs, Math.min(2 * pauseMs, LONGEST_PAUSE_MS));
   }

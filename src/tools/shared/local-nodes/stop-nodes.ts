@@ -1,8 +1,9 @@
 /** Ends the processes of brokers and clusters on this machine. */
-import { sleep } from '../../../base/clock.ts';
+
 import { nodeFileSystem } from '../../../base/system/files/file-system.ts';
 import { findProcess } from '../../../base/system/processes/process-identity.ts';
 import { askToStop, CAN_PAUSE, killProcess, resumeProcess } from '../../../base/system/processes/signals.ts';
+import { pollUntil } from '../../../base/waiting/deadline.ts';
 import type { ClusterEnvironment } from '../../../cluster/cluster.ts';
 import { ClusterError } from '../../../cluster/layout.ts';
 import { ottlaCommand } from '../../../cluster/processes/ottla-command.ts';
@@ -20,12 +21,9 @@ export function clusterEnvironment(io: ToolIo): ClusterEnvironment {
 
 /** Waits for the end of nodes. Returns those that still run when the time is over. */
 export async function awaitEnd(nodes: readonly RunningNode[], { clock }: ToolIo): Promise<RunningNode[]> {
-  const deadlineMs = clock.monotonicMs() + STOP_TIMEOUT_MS;
-  for (;;) {
-    const running = nodes.filter((node) => findProcess(node) !== undefined);
-    if (running.length === 0 || clock.monotonicMs() > deadlineMs) return running;
-    await sleep(clock, POLL_MS);
-  }
+  const running = () => nodes.filter((node) => findProcess(node) !== undefined);
+  await pollUntil({ clock, timeoutMs: STOP_TIMEOUT_MS, pauseMs: POLL_MS }, () => running().length === 0);
+  return running();
 }
 
 /** Stops a broker cleanly. Like the node of a cluster, it is killed when it does not react. Returns false in that case. */

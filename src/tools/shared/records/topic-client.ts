@@ -97,8 +97,7 @@ export async function partitionCounts(
   const { clock } = client.environment;
   const deadlineMs = clock.nowMs() + TOPICS_TIMEOUT_MS;
   const created = new Set<string>();
-  const polling = { clock, timeoutMs: TOPICS_TIMEOUT_MS, pauseMs: RETRY_MS, sleep: (ms: number) => client.sleep(ms) };
-  const found = await pollUntil(polling, async () => {
+  const found = await pollUntil(client.polling(TOPICS_TIMEOUT_MS, RETRY_MS), async () => {
     // After a hang-up, the next attempt finds out whether the broker wants a login.
     await client.fetchMetadata(topics, deadlineMs).catch((error: unknown) => {
       if (!(error instanceof PeerError && error.kind === 'gone')) throw error;
