@@ -1,6 +1,6 @@
 import { KafkaError } from '../base/kafka-error.ts';
 import type { Connection } from '../network/connection.ts';
-import { errorOf, isRetriable, namedError, withReason } from '../network/errors.ts';
+import { errorOf, finalError, isRetriable, namedError, withReason } from '../network/errors.ts';
 import { metadataRequest, metadataResponse } from '../protocol/messages/03-metadata.ts';
 import { findCoordinatorRequest, findCoordinatorResponse } from '../protocol/messages/10-find-coordinator.ts';
 import type { KafkaClient } from './client.ts';
@@ -21,11 +21,17 @@ interface CallForItems<Item, V> extends Pick<KeyedCall<Item, V>, 'name' | 'api' 
   readonly attempt: (connection: Connection, items: Item[], timeoutMs: number) => Promise<Results<string, V>>;
 }
 
+interface LeaderOptions {
+  readonly brokerId?: number | undefined;
+  /** True when an unknown topic is an error at once. By default it is requested again until the timeout. */
+  readonly needsTopics?: boolean | undefined;
+}
+
 /** Runs a call at the leaders of partitions, or at the broker `brokerId`. The keys of the results are `topic-partition`. */
 export function callLeaders<P extends TopicPartition, V>(
   client: KafkaClient,
   partitions: readonly P[],
-  { attempt, brokerId, ...call }: CallForItems<P, V> & { readonly brokerId?: number | undefined },
+  { attempt, brokerId, needsTopics = false, ...call }: CallForItems<P, V> & LeaderOptions,
 ): Promise<Results<string, V>> {
   return keyedCall<P, V>(client, {
     ...call,
@@ -34,7 +40,7 @@ export function callLeaders<P extends TopicPartition, V>(
     keys: new Map(partitions.map((item) => [partitionName(item.topic, item.partition), item])),
     lookup:
       brokerId === undefined
-        ? lookUpLeaders(client)
+        ? lookUpLeaders(client, needsTopics)
         : async (keys) => new Map([...keys.keys()].map((id) => [id, brokerId])),
     attempt: (connection, keys, timeoutMs) => attempt(connection, [...keys.values()], timeoutMs),
   });
@@ -67,8 +73,8 @@ export function coordinatedSubject(keyType: number, id: string): WaitSubject {
   return { coordinated: { kind: keyType === CoordinatorType.TRANSACTION ? 'transactional id' : 'group', id } };
 }
 
-/** Finds the leaders of partitions with Metadata. An unknown topic is requested again until the timeout, as in Kafka. */
-function lookUpLeaders(client: KafkaClient): KeyedCall<TopicPartition, never>['lookup'] {
+/** Finds the leaders of partitions with Metadata. */
+function lookUpLeaders(client: KafkaClient, needsTopics: boolean): KeyedCall<TopicPartition, never>['lookup'] {
   return async (keys, connection, timeoutMs, onRefusal) => {
     const named = [...new Set([...keys.values()].map((key) => key.topic))].map((name) => ({ name }));
     const body = (version: number) => metadataBody(named, version);
@@ -87,6 +93,7 @@ function lookUpLeaders(client: KafkaClient): KeyedCall<TopicPartition, never>['l
       if (error !== undefined && !IGNORED_UNTIL_TIMEOUT.has(error.errorName)) places.set(id, error);
       const leaderId = topic?.leaders.get(key.partition) ?? -1;
       if (leaderId >= 0) places.set(id, leaderId);
+      else if (needsTopics && error?.errorName === 'UNKNOWN_TOPIC_OR_PARTITION') places.set(id, finalError(error));
       else onRefusal(id, error ?? namedError('LEADER_NOT_AVAILABLE'));
     }
     return places;

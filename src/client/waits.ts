@@ -122,7 +122,12 @@ export class Waits {
 
   /** The wait that has lasted longest. */
   get longest(): Wait | undefined {
-    return longestOf([...this.#sources].map((source) => source()));
+    const waits = [...this.#sources].flatMap((source) => source() ?? []);
+    const longest = longestOf(waits);
+    if (longest === undefined || longest.refusal !== undefined) return longest;
+    // Work that waits for a lookup has no answer of its own.
+    const { refusal } = waits.find((it) => it.refusal !== undefined && it.subjectText === longest.subjectText) ?? {};
+    return new Wait(longest.subject, longest.sinceMs).note(refusal).note(longest.loss);
   }
 
   /** Marks an error as the end of a wait, for {@link endedWaitOf}. */

@@ -4,7 +4,7 @@ import { sleep } from '../base/clock.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { similarName } from '../base/text/closest.ts';
 import { safeLine } from '../base/text/escape.ts';
-import { pollUntil, within } from '../base/waiting/deadline.ts';
+import { pollUntil, WITHOUT_PAUSE, within } from '../base/waiting/deadline.ts';
 import { listTopics } from '../client/admin/topics/list-topics.ts';
 import type { Finding } from '../doctor/types.ts';
 import { findings, isRefusal, isVerdict, refusalsAmong } from './findings.ts';
@@ -63,8 +63,7 @@ export async function waitUntil<T>(session: Session, wait: Wait<T>): Promise<T> 
     return undefined;
   };
   try {
-    // An attempt makes its own pause.
-    const polling = { clock, timeoutMs: wait.timeoutMs, pauseMs: 0, sleep: async () => {} };
+    const polling = { clock, timeoutMs: wait.timeoutMs, ...WITHOUT_PAUSE };
     const result = await pollUntil(polling, (leftMs) => wait.attempt(leftMs).catch(afterOutage));
     if (result !== undefined) return result;
   } catch (error) {

@@ -320,6 +320,12 @@ describe('bans', () => {
         /^(?:base\/text\/(?:json-reader|yaml-syntax|lines\/json-splitter)|cluster\/compose\/(?:document\/interpolation|shell\/syntax))\.ts$/,
       inStrings: true,
     },
+    {
+      what: 'race with a timer beside `within` of base/waiting/deadline.ts',
+      pattern: /Promise\.race\(.*\bsleep\(|\.schedule\([^,]+, \(\) => resolve\((?:undefined|false)?\)/,
+      // The pause of `--watch` ends at a signal; it is no time limit.
+      except: /^(?:base\/waiting\/deadline|tools\/watch)\.ts$/,
+    },
     { what: 'any', pattern: /(?::|<|\bas|\|)\s*any\b/, except: /^$/ },
     { what: 'cast that silences the compiler', pattern: /\bas unknown as\b/, except: /^$/ },
     { what: 'unfinished work', pattern: /\bnot implemented\b/i, except: /^$/ },
@@ -335,6 +341,23 @@ describe('bans', () => {
         if (pattern.test(line)) offenders.push(`${file.path}:${i + 1} ${line.trim()}`);
       });
     }
+    expect(offenders).toEqual([]);
+  });
+
+  test('no loop above the broker pauses until a deadline of its own; pollUntil does that', () => {
+    // The client's retries imitate Kafka's, and the perf test paces its records by the clock.
+    const except =
+      /^(?:broker\/|client\/(?!admin\/topics\/known)|base\/waiting\/deadline|tools\/kafka\/producer-perf-test\/)/;
+    const pause = /\bawait\b.*\b(?:sleep|schedule|setTimeout)\((?!(?:[\w.]+, )?0\))/;
+    const time =
+      /(?:onotonicMs|owMs)(?:\(\))? (?:- [\w.#]+ )?[<>]|[<>]=? [\w.#]*(?:onotonicMs|owMs)\b|[dD]eadline|\bisLate\b/;
+    const offenders = sourceFiles
+      .filter(({ path }) => !except.test(path))
+      .flatMap(({ path, code }) =>
+        [...code.matchAll(/^( *)(?:for|while|do)\b.*(?:\n(?:\1 .*|\1[)}].*|$))*/gm)]
+          .filter(([loop]) => pause.test(loop) && time.test(loop))
+          .map(({ index }) => `${path}:${code.slice(0, index).split('\n').length}`),
+      );
     expect(offenders).toEqual([]);
   });
 

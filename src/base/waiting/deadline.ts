@@ -11,6 +11,9 @@ export interface Polling {
   readonly sleep?: (delayMs: number) => Promise<void>;
 }
 
+/** The part of a {@link Polling} for looks that wait by themselves, such as fetches. */
+export const WITHOUT_PAUSE: Pick<Polling, 'pauseMs' | 'sleep'> = { pauseMs: 0, sleep: async () => {} };
+
 /**
  * Repeats `look` until it has a result, and returns that. `undefined` and `false` mean "not yet". After a last look at the deadline,
  * the result is undefined; the caller knows best what was missing then.

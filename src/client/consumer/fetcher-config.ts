@@ -62,3 +62,8 @@ export function parseOffsetReset(text: string): OffsetReset {
   const why = `Invalid value \`${text}\` for configuration auto.offset.reset. The value must be either 'earliest', 'latest', 'none' or of the format 'by_duration:<PnDTnHnMn.nS.>'.`;
   throw invalid('auto.offset.reset', text, why);
 }
+
+/** The fields of a Fetch request that come from the settings. */
+export function fetchLimits({ maxWaitMs, minBytes, maxBytes, isReadCommitted, rackId }: FetcherConfig) {
+  return { maxWaitMs, minBytes, maxBytes, isolationLevel: isReadCommitted ? 1 : 0, rackId };
+}

@@ -12,13 +12,20 @@ import { checkTopicsAllowed, topicsDenied } from '../refusals/denials.ts';
 import type { TopicPartition } from '../types.ts';
 import {
   type Assignment,
+  BusyBrokers,
   FetchChunk,
   FetchPartition,
   type RecordVisitor,
   type StartOffset,
   wholeBatches,
 } from './fetch-partition.ts';
-import { type FetcherConfig, type FetcherOptions, fetcherConfig, fetcherDefinitions } from './fetcher-config.ts';
+import {
+  type FetcherConfig,
+  type FetcherOptions,
+  fetcherConfig,
+  fetcherDefinitions,
+  fetchLimits,
+} from './fetcher-config.ts';
 import { PositionLookup } from './position-lookup.ts';
 
 export type { RecordCursor } from '../../records/record-cursor.ts';
@@ -38,13 +45,11 @@ const CONSUMER_POSITION = { logStartOffset: -1, lastFetchedEpoch: -1 };
  * most one response ahead of the polled records.
  */
 export class Fetcher {
-  /** The underlying client, for example for metadata and admin calls. */
   readonly client: KafkaClient;
   readonly config: FetcherConfig;
   #partitions = new Map<string, FetchPartition>();
   readonly #sessions = new Map<number, FetchSession<FetchTarget>>();
-  /** Ids of brokers with a pending request. */
-  readonly #busy = new Set<number>();
+  readonly #busy = new BusyBrokers();
   readonly #positions: PositionLookup;
   #chunks: FetchChunk[] = [];
   #error: KafkaError | undefined;
@@ -64,6 +69,7 @@ export class Fetcher {
   constructor(client: KafkaClient) {
     this.client = client;
     this.config = fetcherConfig(client.config.values);
+    client.waits.add(() => this.#busy.longestWait);
     this.#positions = new PositionLookup(client, this.config, (error) => {
       if (error !== undefined) this.#fail(error);
       this.#fetch();
@@ -238,21 +244,11 @@ export class Fetcher {
     for (const partition of this.#partitions.values()) {
       if (partition.retryAtMs > nowMs) this.#fetchWhenDue(partition.retryAtMs - nowMs);
       if (!partition.isFetchable(nowMs)) continue;
-      const node = this.#nodeFor(partition, nowMs);
+      const node = partition.nodeIn(this.client.metadata, nowMs);
       if (node === undefined) this.#refreshMetadata();
       else getOrInsert(nodes, node, () => []).push(partition);
     }
     return nodes;
-  }
-
-  #nodeFor(partition: FetchPartition, nowMs: number): Node | undefined {
-    const { metadata } = this.client;
-    if (partition.preferredReplica >= 0 && partition.preferredUntilMs > nowMs) {
-      const replica = metadata.brokers.get(partition.preferredReplica);
-      if (replica !== undefined) return replica;
-    }
-    partition.preferredReplica = -1;
-    return metadata.leader(partition.topic, partition.partition);
   }
 
   #connect(node: Node): void {
@@ -282,7 +278,7 @@ export class Fetcher {
   }
 
   #send(connection: Connection, node: Node, partitions: readonly FetchPartition[]): void {
-    const { metadata } = this.client;
+    const { metadata, config, environment } = this.client;
     const positions = new Map<FetchTarget, FetchPosition>();
     const generations = new Map<string, number>();
     for (const target of partitions) {
@@ -297,10 +293,9 @@ export class Fetcher {
     const version = connection.versions.choose(fetchRequest, hasIds ? {} : { maxVersion: LAST_VERSION_WITH_NAMES });
     const session = this.#sessions.get(node.id) ?? new FetchSession<FetchTarget>();
     this.#sessions.set(node.id, session);
-    const body = { ...this.#limits(), ...session.nextFor(positions, this.config.maxPartitionBytes) };
-    const timeoutMs = this.client.config.requestTimeoutMs;
-    this.#busy.add(node.id);
-    connection.request(fetchRequest, fetchResponse, version, body, timeoutMs, (error, response) => {
+    const body = { ...fetchLimits(this.config), ...session.nextFor(positions, this.config.maxPartitionBytes) };
+    this.#busy.add(node.id, partitions[0], environment.clock.nowMs() + this.config.maxWaitMs);
+    connection.request(fetchRequest, fetchResponse, version, body, config.requestTimeoutMs, (error, response) => {
       this.#busy.delete(node.id);
       for (const target of partitions) target.isFetching = false;
       if (response === undefined) {
@@ -317,11 +312,6 @@ export class Fetcher {
       this.#fetch();
       this.#wake();
     });
-  }
-
-  #limits() {
-    const { maxWaitMs, minBytes, maxBytes, isReadCommitted, rackId } = this.config;
-    return { maxWaitMs, minBytes, maxBytes, isolationLevel: isReadCommitted ? 1 : 0, rackId };
   }
 
   #storeResponse(response: FetchResponse, generations: ReadonlyMap<string, number>): void {

@@ -1,3 +1,4 @@
+import { pollUntil, WITHOUT_PAUSE } from '../../base/waiting/deadline.ts';
 import * as batch from '../../records/record-batch.ts';
 import { RecordCursor } from '../../records/record-cursor.ts';
 import type { Range } from './lane.ts';
@@ -74,13 +75,13 @@ export class RecordCounter {
     if (this.#outline === undefined) return reader.client.sleep(TOPIC_POLL_MS);
     const { clock } = reader.client.environment;
     const { count } = this;
-    const endMs = clock.monotonicMs() + POLL_MS;
     const hasOneLeader = new Set(this.#outline.partitions.map(({ leaderId }) => leaderId)).size === 1;
     try {
-      do {
+      await pollUntil({ clock, timeoutMs: POLL_MS, ...WITHOUT_PAUSE }, async () => {
         const failure = await reader.tryFetch(this.#partitions, FETCH_BYTES, hasOneLeader ? POLL_MS : FETCH_WAIT_MS);
-        if (failure !== undefined) return await reader.client.sleep(FETCH_WAIT_MS);
-      } while (this.count === count && clock.monotonicMs() < endMs);
+        if (failure !== undefined) await reader.client.sleep(FETCH_WAIT_MS);
+        return failure !== undefined || this.count !== count;
+      });
     } catch (error) {
       this.forget();
       if (!(error instanceof TopicChanged)) throw error;

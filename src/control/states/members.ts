@@ -1,7 +1,9 @@
 /** Removes the members that a test has left in groups, and lets the others finish their work. */
+
 import { KafkaError } from '../../base/kafka-error.ts';
 import { counted } from '../../base/text/counts.ts';
 import { safeLine } from '../../base/text/escape.ts';
+import { pollUntil } from '../../base/waiting/deadline.ts';
 import type { GroupView } from '../../broker/operations.ts';
 import { partitionName } from '../../client/types.ts';
 import { readGroupStatus } from '../groups.ts';
@@ -109,16 +111,14 @@ export async function awaitRest(
     lags.size > 0 || isRebalancing || hasTransactions;
   let work = await read(false);
   if (!isBusy(work) && !work.isStirred) return;
-  const startMs = clock.monotonicMs();
-  for (let movedMs = startMs; ; ) {
-    const nowMs = clock.monotonicMs();
-    const quietMs = isBusy(work) ? (work.isRebalancing ? REBALANCE_MS : QUIET_MS) : LINGER_MS;
-    if (nowMs - movedMs >= quietMs || nowMs - startMs >= timeoutMs) break;
-    await (await visit.client()).sleep(POLL_MS);
+  let movedMs = clock.monotonicMs();
+  await pollUntil((await visit.client()).polling(timeoutMs, POLL_MS), async (_, pauses) => {
     const before = work;
-    work = await read(true);
+    if (pauses > 0) work = await read(true);
     if (work.progress !== before.progress || work.isRebalancing !== before.isRebalancing) movedMs = clock.monotonicMs();
-  }
+    const quietMs = isBusy(work) ? (work.isRebalancing ? REBALANCE_MS : QUIET_MS) : LINGER_MS;
+    return clock.monotonicMs() - movedMs >= quietMs;
+  });
   for (const [groupId, lag] of work.lags) {
     const risk =
       'Its results may show up in the next test; let it commit sooner if it commits rarely, or else wait for its lag 0';

@@ -7,6 +7,7 @@ import { systemRandom } from '../../../src/base/random.ts';
 import { nodeFileSystem } from '../../../src/base/system/files/file-system.ts';
 import { Cluster, type ClusterEnvironment } from '../../../src/cluster/cluster.ts';
 import { ottlaCommand } from '../../../src/cluster/processes/ottla-command.ts';
+import { runNamed } from '../../../src/tools/main.ts';
 import type { VerbContext } from '../../../src/tools/ottla/cluster/command.ts';
 import { superviseInForeground } from '../../../src/tools/ottla/cluster/supervise.ts';
 import { status } from '../../../src/tools/ottla/cluster/verbs.ts';
@@ -75,7 +76,7 @@ test('Ctrl-C stops a cluster in the foreground while its view waits', async () =
   expect(cluster.runningIds()).toEqual([]);
 });
 
-test('Ctrl-C ends a repeated status while it waits', async () => {
+test('Ctrl-C ends a repeated status while it waits; the status and a change name the controller', async () => {
   await cluster.process(2).kill();
   let exitCode: number | undefined;
   const running = status(context, true).then((code) => {
@@ -86,6 +87,11 @@ test('Ctrl-C ends a repeated status while it waits', async () => {
   await until('it ends', () => exitCode !== undefined, SOON_MS);
   await running;
   expect(exitCode).toBe(0);
+  expect(io.stdout.text).toContain('active controller: its only controller does not answer');
+  const piped = new TestIo();
+  const limits = ['-X', 'default.api.timeout.ms=1500', '-X', 'request.timeout.ms=1500'];
+  await runNamed('ottla', ['topics', 'create', 'more', '-b', cluster.bootstrapServers, ...limits], piped);
+  expect(piped.stderr.text).toContain('controller leads the cluster: its only controller');
 });
 
 test('a single status does not handle Ctrl-C itself, so the signal ends the process', async () => {

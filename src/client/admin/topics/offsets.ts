@@ -26,7 +26,11 @@ export interface OffsetAndTimestamp {
 
 const FIRST_VERSION_WITH_ISOLATION_LEVEL = 2;
 
-export type ListOffsetsOptions = CallOptions & { readonly readCommitted?: boolean };
+export type ListOffsetsOptions = CallOptions & {
+  readonly readCommitted?: boolean;
+  /** True when an unknown topic is an error at once, as for Kafka's Admin client. */
+  readonly needsTopics?: boolean;
+};
 type OffsetQuery = TopicPartition & { readonly timestamp: number };
 
 // The lowest version of ListOffsets that has all special timestamps of the queries.
@@ -50,6 +54,7 @@ export function listOffsets(
   return callLeaders(client, partitions, {
     name: 'listOffsets',
     api: 'LIST_OFFSETS',
+    needsTopics: options.needsTopics,
     timeoutMs: options.timeoutMs,
     attempt: async (connection, brokerPartitions, timeoutMs) => {
       const topics = [...byTopic(brokerPartitions)].map(([name, group]) => ({

@@ -7,7 +7,7 @@ import { safeLine } from '../../../base/text/escape.ts';
 import { CALLS } from '../../../control/calls.ts';
 import { chunksOf } from '../../../control/seeds/reading/chunks.ts';
 import { TO_A_FILE } from '../../../control/seeds/reading/document.ts';
-import { loadSeed } from '../../../control/seeds/reading/load.ts';
+import { loadSeed, parseSource } from '../../../control/seeds/reading/load.ts';
 import type { SeedSource } from '../../../control/seeds/source.ts';
 import { UPLOADS_PATH } from '../../../control/seeds/upload-route.ts';
 import { type HttpResponse, type HttpTarget, sendRequest } from '../../../http/client.ts';
@@ -69,7 +69,7 @@ export async function sendSeed(file: string, options: ControlOptions, io: ToolIo
   });
   checkSize(loaded);
   const { recordFiles = {}, ...texts } = loaded;
-  const result = await resultOf(COMMAND, 'seed', options, io, async (target) => {
+  const send = async (target: HttpTarget): Promise<HttpResponse> => {
     const ids = new Map<string, string>();
     let workMs = 0;
     for (const [name, { path }] of Object.entries(recordFiles)) {
@@ -83,7 +83,9 @@ export async function sendSeed(file: string, options: ControlOptions, io: ToolIo
       source: { ...texts, uploads: ids.size === 0 ? undefined : Object.fromEntries(ids) },
     });
     return sendRequest(target, { ...request, timeoutMs: request.timeoutMs + workMs });
-  });
+  };
+  const topics = (await parseSource(loaded)).topics.map(({ name }) => name);
+  const result = await resultOf(COMMAND, 'seed', options, io, send, topics);
   if (options.output === 'json') {
     printJson(io, result);
     return 0;

@@ -121,20 +121,24 @@ async function silenceText(error: unknown, receiver: Receiver | undefined): Prom
   return `no answer by HTTP: ${messageOf(error)}. ${causes}`;
 }
 
-/** Runs the requests of a call. `send` returns the last response. */
+/**
+ * Runs the requests of a call. `send` returns the last response.
+ * @param topics the topics that the call writes to
+ */
 export async function resultOf<Name extends CallName>(
   command: string,
   name: Name,
   options: ControlOptions,
   io: ToolIo,
   send: (target: HttpTarget) => Promise<HttpResponse>,
+  topics: readonly string[] = [],
 ): Promise<ResultOf<Name>> {
   let receiver: Receiver | undefined;
   const exchange = async (): Promise<HttpResponse> => {
     receiver = await receiverOf(command, name, options, io);
     const { target, client } = receiver;
     // The broker does the work, so only the state of its cluster can tell why that takes long.
-    const subject = { isLongWork: true, isWrite: CALLS[name].method !== 'GET' };
+    const subject = { topics, isLongWork: true, isWrite: CALLS[name].method !== 'GET' };
     return client === undefined
       ? send(target)
       : client.waits.during(subject, () => send(target)).finally(() => client.close());

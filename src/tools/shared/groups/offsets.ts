@@ -49,26 +49,55 @@ export async function logOffsets(
   const offsets = new Map<string, number>();
   if (partitions.length === 0) return offsets;
   const { client, timeoutMs } = context;
-  const results = await orRuntimeException(listOffsetsAt(client, partitions, timestamp, { timeoutMs }));
+  const results = await orRuntimeException(
+    listOffsetsAt(client, partitions, timestamp, { timeoutMs, needsTopics: true }),
+  );
   for (const [name, result] of results) {
-    refuseInvalidTopic(context, name, result);
+    refuseWrongTopic(context, name, result);
     const found = valueOrThrow(result);
     if (found !== undefined) offsets.set(name, found.offset);
   }
   return offsets;
 }
 
-// Throws for an invalid topic name. Java's admin client has a special message for it when it looks for the leader.
-function refuseInvalidTopic({ client, io }: GroupsContext, name: string, result: unknown): void {
-  if (!(result instanceof KafkaError) || result.errorName !== 'INVALID_TOPIC_EXCEPTION') return;
-  const topic = name.slice(0, name.lastIndexOf('-'));
-  const text = `Received invalid topic error for topic ${topic} in \`Metadata\` response`;
+/** The texts of Java's admin client when it looks for the leader of a wrong topic (`PartitionLeaderStrategy.handleTopicError`). */
+const WRONG_TOPICS = {
+  INVALID_TOPIC_EXCEPTION: (topic: string) => ({
+    line: `Received invalid topic error for topic ${topic} in \`Metadata\` response`,
+    why: `due to invalid topic \`${topic}\``,
+  }),
+  UNKNOWN_TOPIC_OR_PARTITION: (topic: string) => ({
+    line: `Received unknown topic error for topic ${topic}`,
+    why: `because metadata for topic \`${topic}\` could not be found`,
+  }),
+};
+
+function refuseWrongTopic({ client, io }: GroupsContext, name: string, result: unknown): void {
+  const errorName = result instanceof KafkaError ? result.errorName : undefined;
+  if (errorName !== 'INVALID_TOPIC_EXCEPTION' && errorName !== 'UNKNOWN_TOPIC_OR_PARTITION') return;
+  const { line, why } = WRONG_TOPICS[errorName](name.slice(0, name.lastIndexOf('-')));
   if (!io.terminal.stderr) {
-    logLine(io, 'ERROR', `${client.config.logPrefix}${text}`, LEADER_LOGGER);
-    io.stderr.write(`${throwableText(namedError('INVALID_TOPIC_EXCEPTION'))}\n`);
+    logLine(io, 'ERROR', `${client.config.logPrefix}${line}`, LEADER_LOGGER);
+    io.stderr.write(`${throwableText(namedError(errorName))}\n`);
   }
-  const message = `Failed to fetch metadata for partition ${name} due to invalid topic \`${topic}\``;
-  throw runtimeException(futureException(namedError('INVALID_TOPIC_EXCEPTION', message)));
+  throw runtimeException(
+    futureException(namedError(errorName, `Failed to fetch metadata for partition ${name} ${why}`)),
+  );
+}
+
+/** Tells a person at once of a topic or a partition that does not exist. Kafka's tool waits for such a partition until its timeout. */
+export async function refuseUnknownForPerson(
+  { client, io }: GroupsContext,
+  partitions: readonly TopicPartition[],
+): Promise<void> {
+  if (!isWatched(io)) return;
+  const lastPartitions = new Map(
+    partitions.toSorted((a, b) => a.partition - b.partition).map((at) => [at.topic, at.partition]),
+  );
+  for (const [topic, partition] of lastPartitions) {
+    const text = await wrongTopicText(client, topic, partition);
+    if (text !== undefined) throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', text);
+  }
 }
 
 const LEADER_LOGGER = 'org.apache.kafka.clients.admin.internals.PartitionLeaderStrategy';

@@ -22,7 +22,14 @@ import { ToolExit } from '../tool.ts';
 import { inPartitionHashOrder } from '../topics/partitions.ts';
 import { columnWidth, type GroupsContext, MISSING, printError, runtimeException } from './context.ts';
 import { csvLine, type PlannedOffset, parsePlan } from './csv.ts';
-import { committedOffsets, logOffsets, partitionNames, topicsOf, withTopicName } from './offsets.ts';
+import {
+  committedOffsets,
+  logOffsets,
+  partitionNames,
+  refuseUnknownForPerson,
+  topicsOf,
+  withTopicName,
+} from './offsets.ts';
 import { parseDateTime, parseDurationMs, TimeFormatError, timeProblem } from './times.ts';
 
 /** The offsets that `--reset-offsets` sets. */
@@ -286,6 +293,7 @@ async function fromFile(context: GroupsContext, { group, groupOptions }: PlanInp
   }
   if (plan.some(({ offset }) => offset < 0)) throw illegalArgument('Invalid negative offset');
   const latest = new Map(plan.map((planned) => [partitionName(planned.topic, planned.partition), planned]));
+  await refuseUnknownForPerson(context, plan);
   return inLog(context, [...latest.values()], (name) => latest.get(name)?.offset ?? 0);
 }
 

@@ -4,14 +4,19 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type FileSystem, nodeFileSystem } from '../../../../src/base/system/files/file-system.ts';
 import { BrokerServer } from '../../../../src/broker/broker-server.ts';
+import { produce } from '../../../../src/control/records/produce.ts';
+import { Session } from '../../../../src/control/session.ts';
 import { deleteTopicsRequest, deleteTopicsResponse } from '../../../../src/protocol/messages/20-delete-topics.ts';
 import { deleteRecordsRequest, deleteRecordsResponse } from '../../../../src/protocol/messages/21-delete-records.ts';
 import {
   incrementalAlterConfigsRequest,
   incrementalAlterConfigsResponse,
 } from '../../../../src/protocol/messages/44-incremental-alter-configs.ts';
+import { OPEN_ACCESS } from '../../../../src/security/setup/client-settings.ts';
+import { runNamed } from '../../../../src/tools/main.ts';
 import { removeFolder, temporaryFolder } from '../../../support/processes.ts';
 import { connectTo, type KafkaConnection, produceBatch, readAll } from '../../../support/raw-client.ts';
+import { TestIo } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';
 
 const TOTAL_BYTES = 4_000_000;
@@ -115,6 +120,31 @@ test('a running broker lives on', async () => {
   otherBytes = usableBytes();
   await until('the reserve is used', () => lines.find((line) => line.includes('is full: new records are refused')));
   await expectRoomAfterDeletion();
+});
+
+test('a test call and ottla produce name the full disk, and not their timeout', async () => {
+  await start();
+  await fillDisk();
+  otherBytes = usableBytes();
+  await until('the reserve is used', () => lines.find((line) => line.includes('is full: new records are refused')));
+  const { bootstrapServers } = broker;
+  const session = new Session({
+    kind: 'broker',
+    forClients: () => ({ bootstrapServers, access: OPEN_ACCESS }),
+    clientProperties: () => Object.entries({ 'bootstrap.servers': bootstrapServers, 'default.api.timeout.ms': '1500' }),
+    brokers: () => [],
+  });
+  const io = new TestIo('refused\n');
+  const limits = ['-X', 'delivery.timeout.ms=1500', '-X', 'request.timeout.ms=1400'];
+  const [error] = await Promise.all([
+    produce(session, 'small', [{ key: null, value: Buffer.from('refused'), headers: [], needsSchema: false }]).catch(
+      (thrown: unknown) => thrown,
+    ),
+    runNamed('ottla', ['produce', 'small', '-b', bootstrapServers, ...limits], io),
+  ]);
+  const cause = `the disk of broker 1 is full (${folder})`;
+  expect(error).toMatchObject({ errorName: 'KAFKA_STORAGE_ERROR', message: cause });
+  expect(io.stderr.text).toContain(`not delivered: ${cause}`);
 });
 
 test('a broker starts on a disk that became full while it was stopped, and once more', async () => {
