@@ -1,11 +1,11 @@
 import { resolve } from 'node:path';
 import { systemClock } from '../base/clock.ts';
-import { KafkaError } from '../base/kafka-error.ts';
 import { systemRandom } from '../base/random.ts';
 import { nodeFileSystem } from '../base/system/files/file-system.ts';
 import { abandonedFolders, makeTemporaryFolder } from '../base/system/files/temporary-folder.ts';
 import { blockUntilReleased, killProcess } from '../base/system/processes/signals.ts';
-import { createTopics } from '../client/admin/topics/topic-changes.ts';
+import { firstLook } from '../inspect/silent-brokers.ts';
+import { planCreation } from '../operations/create-topics.ts';
 import type { Access } from '../security/setup/client-settings.ts';
 import { Cluster, type ClusterEnvironment } from './cluster.ts';
 import { clientOfAll } from './cluster-client.ts';
@@ -127,20 +127,24 @@ async function createMissingTopics(cluster: Cluster, topics: readonly ClusterTop
   if (topics.length === 0) return;
   const client = await clientOfAll(cluster);
   try {
-    const results = await createTopics(
-      client,
-      topics.map(({ name, partitions, replicationFactor, configs = {} }) => ({
-        name,
-        numPartitions: partitions,
-        replicationFactor,
-        configs: new Map(Object.entries(configs)),
-      })),
-    );
-    for (const [name, result] of results) {
-      if (!(result instanceof KafkaError) || result.errorName === 'TOPIC_ALREADY_EXISTS') continue;
-      throw new ClusterError(`topic ${name} cannot be created: ${result.message}`, { cause: result });
+    const wanted = topics.map(({ name, partitions: numPartitions, replicationFactor, configs = {} }) => {
+      return { name, numPartitions, replicationFactor, configs: new Map(Object.entries(configs)) };
+    });
+    const plan = await planCreation({ client, look: await firstLook(client) }, wanted, {
+      ifNotExists: true,
+      isEachAlone: true,
+    });
+    for (const { name, failure } of await plan.apply()) {
+      if (failure === undefined) continue;
+      const problem =
+        failure.outcome === 'refused' ? `topic ${name} cannot be created: ${failure.cause.message}` : failure.message;
+      throw new ClusterError(problem, { cause: failure });
     }
-    await waitForTopics(cluster, client, [...results.keys()]);
+    await waitForTopics(
+      cluster,
+      client,
+      wanted.map(({ name }) => name),
+    );
   } finally {
     client.close();
   }

@@ -25,13 +25,22 @@ export async function firstLook(client: KafkaClient): Promise<FirstLook> {
   const topics = await readAllTopics(client);
   const wantedMs = Math.max(LEAST_PATIENCE_MS, Math.round(PATIENCE_FACTOR * (clock.monotonicMs() - startMs)));
   const timeoutMs = Math.min(wantedMs, client.config.defaultApiTimeoutMs);
-  const question = { name: 'listNodes', timeoutMs, request: metadataRequest, response: metadataResponse };
   const ids = [...client.metadata.brokers.keys()];
   // A single broker has just answered.
-  const answers = (ids.length === 1 ? [] : ids).map(async (node) =>
+  return { topics, timeoutMs, silent: silentAmong(client, ids.length === 1 ? [] : ids, timeoutMs) };
+}
+
+/** The brokers among some that do not answer in time. */
+export async function silentAmong(
+  client: KafkaClient,
+  ids: readonly number[],
+  timeoutMs: number,
+): Promise<Set<number>> {
+  const question = { name: 'listNodes', timeoutMs, request: metadataRequest, response: metadataResponse };
+  const answers = ids.map(async (node) =>
     (await ifAnswered(client.request({ ...question, node, body: () => ({ topics: [] }) }))) === undefined ? node : [],
   );
-  return { topics, timeoutMs, silent: Promise.all(answers).then((all) => new Set(all.flat())) };
+  return new Set((await Promise.all(answers)).flat());
 }
 
 /** The partitions of topics whose leaders answer. */

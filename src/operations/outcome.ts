@@ -98,7 +98,7 @@ export function failureOf(
   what: string,
   { outcome, cause }: Exclude<Ending, { outcome: 'done' }>,
 ): ChangeFailure {
-  const text = `${what}. ${asSentence(cause.message)}`;
+  const text = `${what}. ${asSentence(cause.message || `the broker has answered ${cause.errorName}`)}`;
   if (outcome === 'refused') return new ChangeFailure(outcome, text, cause);
   const terminal = { command: 'ottla', bootstrapServers: site.client.config.bootstrapServers.join(',') };
   const command = site.showCommand?.(noun, name) ?? verbLine(terminal, noun, 'describe', name);

@@ -1,13 +1,15 @@
 /** The topics that a compose file creates, and the configs that it sets for them. */
 
-import { KafkaError } from '../../../base/kafka-error.ts';
-import { AlterConfigOpType, ConfigResourceType, incrementalAlterConfigs } from '../../../client/admin/configs.ts';
-import { createTopics } from '../../../client/admin/topics/topic-changes.ts';
+import { AlterConfigOpType } from '../../../client/admin/configs.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import type { Cluster } from '../../../cluster/cluster.ts';
 import { clientOfAll } from '../../../cluster/cluster-client.ts';
 import type { WantedConfigs, WantedTopic } from '../../../cluster/compose/planning/topics.ts';
 import { waitForTopics } from '../../../cluster/readiness.ts';
+import { firstLook } from '../../../inspect/silent-brokers.ts';
+import { setConfigs } from '../../../operations/alter-steps.ts';
+import { planCreation } from '../../../operations/create-topics.ts';
+import { reportOf } from '../../../operations/outcome.ts';
 import { addressHere, type ProjectCluster } from './project.ts';
 
 export interface TopicResults {
@@ -35,7 +37,7 @@ export async function createMissingTopics(
     const isHere = (wanted: WantedTopic | WantedConfigs): boolean => serverOf(wanted) === server;
     try {
       await waitForTopics(server, client, await create(client, topics.filter(isHere), results));
-      await setConfigs(client, configs.filter(isHere), results);
+      await configure(client, configs.filter(isHere), results);
     } finally {
       client.close();
     }
@@ -52,23 +54,24 @@ async function create(client: KafkaClient, topics: readonly WantedTopic[], resul
     configs: new Map(Object.entries(configs)),
   }));
   if (all.length === 0) return [];
-  const created: string[] = [];
   const unique = [...new Map(all.map((topic) => [topic.name, topic])).values()];
-  for (const [name, result] of await createTopics(client, unique)) {
-    if (!(result instanceof KafkaError)) created.push(name);
-    else if (result.errorName !== 'TOPIC_ALREADY_EXISTS')
-      results.problems.push(`topic ${name} could not be created: ${result.message}`);
-  }
+  const plan = await planCreation({ client, look: await firstLook(client) }, unique, {
+    ifNotExists: true,
+    isEachAlone: true,
+  });
+  const reports = await plan.apply();
+  results.problems.push(...reports.flatMap(({ failure }) => failure?.message ?? []));
+  const created = reports.flatMap((report) => (report.created === undefined ? [] : report.name));
   results.created.push(...created);
   return created;
 }
 
-async function setConfigs(client: KafkaClient, wanted: readonly WantedConfigs[], results: TopicResults): Promise<void> {
+async function configure(client: KafkaClient, wanted: readonly WantedConfigs[], results: TopicResults): Promise<void> {
   // One request for each command, because a request may name a topic only once.
   for (const { topic, configs } of wanted) {
-    const resource = { type: ConfigResourceType.TOPIC, name: topic };
     const ops = Object.entries(configs).map(([name, value]) => ({ name, value, op: AlterConfigOpType.SET }));
-    const [error] = await incrementalAlterConfigs(client, [{ resource, ops }]);
-    if (error !== undefined) results.problems.push(`the configs of topic ${topic} could not be set: ${error.message}`);
+    const site = { client, look: await firstLook(client) };
+    for (const ending of (await setConfigs(site, new Map([[topic, ops]]))).values())
+      results.problems.push(...[reportOf(site, 'topic', topic, 'changed', ending).failure?.message ?? []].flat());
   }
 }

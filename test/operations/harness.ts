@@ -1,0 +1,182 @@
+/** A cluster of three in this process, in which the items of cases are set up, and from which kafkajs reads the truth. */
+import { join } from 'node:path';
+import { type Admin, ConfigResourceTypes, Kafka, logLevel } from 'kafkajs';
+import { onTestFinished } from 'vitest';
+import type { BrokerServer } from '../../src/broker/broker-server.ts';
+import { alterConsumerGroupOffsets } from '../../src/client/admin/groups/group-offsets.ts';
+import { KafkaClient } from '../../src/client/index.ts';
+import { allSucceeded } from '../../src/client/results.ts';
+import { type Connector, tcpConnector } from '../../src/network/connector.ts';
+import { clusters, settle, type TestNode } from '../broker/cluster-harness.ts';
+import { type FailingDisk, failingDisk } from '../support/failing-disk.ts';
+import { removeFolder, temporaryFolder } from '../support/processes.ts';
+import { until } from '../support/wait.ts';
+import {
+  type Case,
+  existsBefore,
+  FIRST_MS,
+  isOfGroups,
+  PARTITIONS,
+  RECORDS,
+  RETENTION_MS,
+  type State,
+} from './cases.ts';
+
+/** A case whose items have names. */
+export interface NamedCase extends Case {
+  readonly names: readonly string[];
+}
+
+/** The topic in which all groups have their offsets. */
+const READ_TOPIC = 'read';
+const LAG_MS = 20;
+const PATIENT = { timeoutMs: 60_000 };
+
+/** Delays all that a node gets from its peers, so that it learns each change after the others. */
+const lateConnector: Connector = (host, port, receive) =>
+  tcpConnector(host, port, receive && ((chunk) => void setTimeout(receive, LAG_MS, Buffer.from(chunk))));
+
+export class World {
+  readonly nodes = new Map<number, BrokerServer>();
+  readonly disk: FailingDisk;
+  readonly #start: (id: number) => Promise<BrokerServer>;
+
+  constructor(start: (id: number) => Promise<BrokerServer>, disk: FailingDisk) {
+    this.#start = start;
+    this.disk = disk;
+  }
+
+  /** Node 1 never stops. */
+  get address(): string {
+    return this.nodes.get(1)?.bootstrapServers ?? '';
+  }
+
+  /** Ends nodes without a word to the others. */
+  async kill(...ids: number[]): Promise<void> {
+    await Promise.all(ids.map((id) => this.nodes.get(id)?.close()));
+    for (const id of ids) this.nodes.delete(id);
+  }
+
+  /** Ends all faults, and waits until every replica is in sync. */
+  async heal(): Promise<void> {
+    this.disk.repair();
+    const stopped = [1, 2, 3].filter((id) => !this.nodes.has(id));
+    await Promise.all(stopped.map(async (id) => this.nodes.set(id, await this.#start(id))));
+    await until('all replicas are in sync', () =>
+      [...this.nodes.values()].every(({ view: { metadata } }) =>
+        [...metadata.topics()].every(({ partitions }) =>
+          partitions.every(({ leader, isr, replicas }) => leader >= 0 && isr.length === replicas.length),
+        ),
+      ),
+    );
+    await settle(this.nodes.values());
+  }
+
+  #kafka(): Kafka {
+    return new Kafka({
+      brokers: [this.address],
+      logLevel: logLevel.NOTHING,
+      retry: { initialRetryTime: 20, retries: 12 },
+    });
+  }
+
+  async setUp(cases: readonly NamedCase[]): Promise<void> {
+    const present = cases.flatMap(({ change, items, names }) =>
+      items.flatMap((item, i) =>
+        existsBefore(change, item) ? { ...item, name: names[i] ?? '', isGroup: isOfGroups(change) } : [],
+      ),
+    );
+    const topics = [{ name: READ_TOPIC, replicas: 3, quirk: undefined }, ...present.filter(({ isGroup }) => !isGroup)];
+    const [admin, producer] = [this.#kafka().admin(), this.#kafka().producer({ allowAutoTopicCreation: false })];
+    await admin.createTopics({
+      waitForLeaders: false,
+      timeout: PATIENT.timeoutMs,
+      topics: topics.map(({ name: topic, replicas: replicationFactor, quirk }) => ({
+        ...{ topic, numPartitions: PARTITIONS, replicationFactor },
+        configEntries: [
+          { name: 'retention.ms', value: String(RETENTION_MS) },
+          { name: 'cleanup.policy', value: quirk === 'compacted' ? 'compact' : 'delete' },
+        ],
+      })),
+    });
+    await until('a node knows the topics', () =>
+      [...this.nodes.values()].some(({ view }) => view.metadata.topic(READ_TOPIC)),
+    );
+    await this.heal();
+    const messages = Array.from({ length: PARTITIONS * RECORDS }, (_, i) => ({
+      ...{ key: String(i), value: 'v', partition: Math.floor(i / RECORDS) },
+      timestamp: String(FIRST_MS + 1000 * ((i % RECORDS) + 1)),
+    }));
+    await producer.connect();
+    await producer.sendBatch({ topicMessages: topics.map(({ name: topic }) => ({ topic, messages })) });
+    await Promise.all([admin.disconnect(), producer.disconnect()]);
+    const client = await KafkaClient.create('admin', new Map([['bootstrap.servers', this.address]]));
+    const commit = async ({ name, offsets }: (typeof present)[number]): Promise<void> => {
+      const set = offsets.flatMap((offset, partition) =>
+        offset === undefined ? [] : { topic: READ_TOPIC, partition, offset },
+      );
+      allSucceeded(await alterConsumerGroupOffsets(client, name, set, PATIENT));
+    };
+    await Promise.all(present.filter(({ isGroup }) => isGroup).map(commit)).finally(() => client.close());
+  }
+
+  /** The state of each item, as kafkajs sees it. */
+  async read(cases: readonly NamedCase[]): Promise<Map<string, State>> {
+    const admin = this.#kafka().admin();
+    try {
+      const topics = await admin.listTopics();
+      const groups = (await admin.listGroups()).groups.map(({ groupId }) => groupId);
+      const states = new Map<string, State>();
+      for (const { change, names } of cases) {
+        const [existing, stateOf] = isOfGroups(change) ? [groups, groupState] : [topics, topicState];
+        for (const name of names)
+          states.set(name, existing.includes(name) ? await stateOf(admin, name) : { exists: 0 });
+      }
+      return states;
+    } finally {
+      await admin.disconnect();
+    }
+  }
+}
+
+async function topicState(admin: Admin, name: string): Promise<State> {
+  const logs = await admin.fetchTopicOffsets(name);
+  const resources = [{ type: ConfigResourceTypes.TOPIC, name, configNames: ['retention.ms'] }];
+  const [described] = (await admin.describeConfigs({ resources, includeSynonyms: false })).resources;
+  const records = logs.reduce((sum, { low, high }) => sum + Number(high) - Number(low), 0);
+  return { exists: 1, partitions: logs.length, retentionMs: Number(described?.configEntries[0]?.configValue), records };
+}
+
+async function groupState(admin: Admin, groupId: string): Promise<State> {
+  const offsets = (await admin.fetchOffsets({ groupId })).flatMap(({ partitions }) => partitions);
+  return {
+    exists: 1,
+    ...Object.fromEntries(offsets.map(({ partition, offset }) => [`offset ${partition}`, Number(offset)])),
+  };
+}
+
+/** Call it at the top of a test file. Node 3 learns late, and has a disk that can fail. */
+export function worlds(): () => Promise<World> {
+  const { plan } = clusters();
+  return async () => {
+    const folder = temporaryFolder();
+    onTestFinished(() => removeFolder(folder));
+    const disk = failingDisk(join(folder, 'data'));
+    const properties = {
+      'controlled.shutdown.enable': 'false',
+      'offsets.topic.num.partitions': '3',
+      'broker.session.timeout.ms': '3000',
+      'controller.quorum.fetch.timeout.ms': '1500',
+    };
+    const nodes: TestNode[] = [1, 2, 3].map((id) => ({
+      ...{ id, roles: 'broker,controller', properties },
+      ...(id === 3 && {
+        properties: { ...properties, 'log.dirs': join(folder, 'data'), 'metadata.log.dir': join(folder, 'metadata') },
+        environment: { fileSystem: disk.fileSystem, connector: lateConnector },
+      }),
+    }));
+    const world = new World((await plan(nodes)).start, disk);
+    await world.heal();
+    return world;
+  };
+}

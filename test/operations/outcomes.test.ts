@@ -1,0 +1,117 @@
+/** Goal: a verb looks at the truth after a lost response, never applies a relative change twice, and checks all items before the first. */
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { runNamed } from '../../src/tools/main.ts';
+import { tool as groups } from '../../src/tools/ottla/groups/command.ts';
+import { tool as topics } from '../../src/tools/ottla/topics/command.ts';
+import { runGuarded } from '../../src/tools/shared/run-guarded.ts';
+import type { Tool } from '../../src/tools/shared/tool.ts';
+import { GuardedBroker } from '../support/guarded-broker.ts';
+import { ToolBench } from '../support/tool-bench.ts';
+import { TestIo } from '../support/tool-io.ts';
+
+let bench: ToolBench;
+beforeAll(async () => {
+  bench = await ToolBench.start([]);
+});
+afterAll(() => bench.close());
+
+async function ottla(line: string, io = new TestIo()) {
+  const target = ['-b', bench.broker.bootstrapServers, '-X', 'client.id=operator'];
+  const code = await runNamed('ottla', [...line.split(' '), ...target, '--output', 'json'], io);
+  return { code, answer: [JSON.parse(io.stdout.text)].flat()[0], stderr: io.stderr.text };
+}
+
+let count = 0;
+
+/** Makes a topic and a group of one new name, and puts that into a line. */
+async function withItem(line: string): Promise<[line: string, name: string]> {
+  const name = `item${count++}`;
+  const records = [...'abcdefgh'];
+  await bench.broker.seed({ topics: [{ name, records }], groups: [{ id: name, offsets: { [name]: 2 } }] });
+  return [line.replace('NAME', name), name];
+}
+
+const CHANGES = [
+  ['topics create NAME-new -p 2 -c retention.ms=1h', 'CreateTopics', { created: true, partitions: 2 }],
+  ['topics add-partitions NAME --num 2', 'CreatePartitions', { partitions: 3 }],
+  ['topics alter NAME -c retention.ms=1h', 'IncrementalAlterConfigs', { configs: { 'retention.ms': '3600000' } }],
+  ['topics empty NAME', 'DeleteRecords', { deleted: 8 }],
+  ['topics delete NAME', 'DeleteTopics', { deleted: true }],
+  [
+    'groups reset NAME --shift-by 3 -y',
+    'OffsetCommit',
+    { isSet: true, partitions: [{ newOffset: 5, outcome: 'done' }] },
+  ],
+  ['groups delete NAME', 'DeleteGroups', { deleted: true }],
+] as const;
+
+test.each(CHANGES)('%s is done although its response is lost', async (template, api, fields) => {
+  const [line, name] = await withItem(template);
+  await bench.broker.fault({ api, when: 'after', disconnect: true, times: 1 });
+  expect(await ottla(line)).toMatchObject({ code: 0, answer: { ...fields, outcome: 'done' } });
+  if (api === 'OffsetCommit')
+    expect((await ottla(`groups ${name}`)).answer.partitions).toMatchObject([{ committed: 5 }]);
+  if (api === 'CreatePartitions') expect((await ottla(`topics describe ${name}`)).answer.partitions).toHaveLength(3);
+});
+
+test.each(CHANGES)('%s is unknown after Ctrl-C, and claims nothing', async (template, api) => {
+  const [line, name] = await withItem(template);
+  const fault = await bench.broker.fault({ api, when: 'after', silence: true, times: 1 });
+  const io = new TestIo();
+  const running = ottla(line, io);
+  await fault.waitForHits(1, { timeoutMs: 60_000 });
+  io.interrupt('SIGINT');
+  const { code, answer, stderr } = await running;
+  expect([code, answer.outcome, Object.values(answer).includes(false)]).toEqual([1, 'unknown', false]);
+  const command = `ottla ${line.split(' ')[0]} describe -b ${bench.broker.bootstrapServers} ${name}`;
+  expect(stderr).toMatch(/it is unknown whether/);
+  expect(stderr).toContain(command);
+});
+
+test('the wait for a deletion is no request for a missing topic', async () => {
+  const [line, name] = await withItem('topics delete NAME');
+  await ottla(line);
+  expect((await bench.broker.doctor()).filter(({ about }) => about.topic === name)).toEqual([]);
+});
+
+const guarded = (tool: Tool): Tool => ({ ...tool, run: (argv, io) => runGuarded(tool, argv, io) });
+
+describe('a missing permission for the second item', () => {
+  let broker: GuardedBroker;
+  const everything = async () => {
+    const shown = await Promise.all([
+      broker.run(topics, 'admin', 'describe * --output json'),
+      broker.run(groups, 'admin', 'describe mine theirs --output json'),
+    ]);
+    return shown.map(({ stdout }) =>
+      JSON.parse(stdout).map(({ topic, group, partitions, configs }: never) => [topic, group, partitions, configs]),
+    );
+  };
+  beforeAll(async () => {
+    broker = await GuardedBroker.start();
+    await broker.run(topics, 'admin', 'create mine theirs');
+    for (const name of ['mine', 'theirs']) {
+      await runNamed('ottla', ['produce', name, '-b', broker.address('PLAINTEXT')], new TestIo('a\nb\n'));
+      await broker.run(groups, 'admin', `reset ${name} --create -t mine,theirs --to start -y`);
+    }
+    await broker.allow('alice', '--operation All --topic mine --group mine --resource-pattern-type prefixed');
+    await broker.allow('alice', '--operation Describe --topic theirs --group theirs');
+  });
+  afterAll(() => broker.close());
+
+  test.each([
+    [topics, 'create mine2 theirs2'],
+    [topics, 'alter mine theirs -p 2'],
+    [topics, 'alter mine theirs -c retention.ms=1d'],
+    [topics, 'empty mine theirs'],
+    [topics, 'delete mine theirs'],
+    [groups, 'reset mine --to end -y'],
+    [groups, 'delete mine theirs'],
+  ])('leaves the first one alone: %#', async (tool, line) => {
+    const before = await everything();
+    const { code, stdout, stderr } = await broker.run(guarded(tool), 'alice', `${line} --output json`);
+    const outcomes = [JSON.parse(stdout)].flat().map(({ outcome }) => outcome);
+    expect([code, new Set(outcomes), stderr]).toEqual([1, new Set(['refused']), expect.stringContaining('theirs')]);
+    expect(await everything()).toEqual(before);
+  });
+});
