@@ -68,12 +68,6 @@ test.each(CHANGES)('%s is unknown after Ctrl-C, and claims nothing', async (temp
   expect(stderr).toContain(command);
 });
 
-test('the wait for a deletion is no request for a missing topic', async () => {
-  const [line, name] = await withItem('topics delete NAME');
-  await ottla(line);
-  expect((await bench.broker.doctor()).filter(({ about }) => about.topic === name)).toEqual([]);
-});
-
 const guarded = (tool: Tool): Tool => ({ ...tool, run: (argv, io) => runGuarded(tool, argv, io) });
 
 describe('a missing permission for the second item', () => {

@@ -47,3 +47,14 @@ test('only startNode starts a broker and builds its HTTP entry', () => {
   expect(pathsWith(/\bBrokerServer\.start\(/)).toEqual(['node/start-node.ts']);
   expect(pathsWith(/\bnew HttpEntry\(/)).toEqual(['node/start-node.ts']);
 });
+
+test("only the operations and Kafka's tools send the changes of topics and groups", () => {
+  const calls =
+    'createTopics|createPartitions|deleteTopics|deleteRecords|deleteGroups|alter(?:Consumer|Share)GroupOffsets';
+  const users = pathsWith(new RegExp(`import {[^}]*\\b(?:${calls})\\b[^}]*} from '[./]*client/admin/`));
+  expect(users).toContain('operations/create-topics.ts');
+  // The registry creates its own topic, and tells nobody.
+  expect(users.filter((path) => !/^(?:operations|tools\/kafka|tools\/shared\/groups)\//.test(path))).toEqual([
+    'registry/store/schemas-topic.ts',
+  ]);
+});
