@@ -3,11 +3,9 @@ import { closestName, similarName } from '../../../base/text/closest.ts';
 import { pollUntil } from '../../../base/waiting/deadline.ts';
 import { describeTopics } from '../../../client/admin/topics/describe-topics.ts';
 import { listTopics } from '../../../client/admin/topics/list-topics.ts';
-import { createTopics } from '../../../client/admin/topics/topic-changes.ts';
 import { KafkaClient } from '../../../client/index.ts';
 import { READ_ONLY_SETTING, readOnlyError } from '../../../client/read-only.ts';
 import type { Properties } from '../../../configs/properties.ts';
-import { causeOf } from '../../../inspect/cause.ts';
 import { errorOf, isRetriable, PeerError } from '../../../network/errors.ts';
 import { failWith, refusal } from '../connection/failure.ts';
 import { WaitNews } from '../connection/wait-news.ts';
@@ -141,9 +139,11 @@ async function createTopic(
   name: string,
   numPartitions: number | undefined,
 ): Promise<boolean> {
-  const result = (await createTopics(client, [{ name, numPartitions }])).get(name);
+  const { planCreation } = await import('../../../operations/create-topics.ts');
   // The broker that was asked may not have heard of a topic that another client has just created.
-  if (result instanceof Error && result.errorName !== 'TOPIC_ALREADY_EXISTS')
-    throw refusal(command, `topic ${name} cannot be created: ${await causeOf(client, result)}`);
-  return !(result instanceof Error);
+  const [report] = await (await planCreation({ client }, [{ name, numPartitions }], { ifNotExists: true })).apply();
+  const { failure, created } = report ?? {};
+  if (failure === undefined) return created !== undefined;
+  const isRefused = failure.outcome === 'refused';
+  throw refusal(command, isRefused ? `topic ${name} cannot be created: ${failure.cause.message}` : failure.message);
 }
