@@ -1,9 +1,13 @@
 /** Goal: the readers of JSON and YAML keep what was written, and name the line of a mistake. */
+
 import { expect, test } from 'vitest';
+import { seededRandom } from '../../src/base/random.ts';
+import { TextError } from '../../src/base/text/decode.ts';
 import { jsonMembers } from '../../src/base/text/json-members.ts';
 import { JsonReader } from '../../src/base/text/json-reader.ts';
 import { AS_WRITTEN, printJson, readJson } from '../../src/base/text/json-values.ts';
 import { yamlTrees } from '../../src/base/text/yaml-reader.ts';
+import { atOnce } from '../../src/base/waiting/steps.ts';
 
 test('JSON keeps its digits and its order, and has comments only on request', () => {
   const text = '{"b": 1.10, // one\n "2": [9007199254740993 /* two */, "/*"]}';
@@ -31,6 +35,53 @@ test.each([
   ['!!merge <<', ['a', 'b']],
   ['"<<"', ['<<', 'b']],
 ])('a map of YAML with the key %s has the members %j', (key, names) => {
-  const [tree] = yamlTrees(`${key}: { a: 1 }\nb: 2`, 'f');
+  const [tree] = atOnce(yamlTrees(`${key}: { a: 1 }\nb: 2`, 'f'));
   expect(tree?.kind === 'map' && [...tree.members.keys()]).toEqual(names);
+});
+
+test('YAML that is composed in pieces gives the same tree, or is refused too', () => {
+  const random = seededRandom(1);
+  const sample = `%TAG !e! tag:e:
+---
+x: &a { k: 1, 'l': [a, b: c, ? d, !e!t e, ], m, } # one
+list:
+  - *a
+  - - 1
+    -
+    # two
+    - !!str 2
+  - <<: *a
+    ? n
+    : |
+      text
+    o:
+  - [ { p: "q" }, # three
+      r, [], &b s, *b ]
+---
+[1, 2]
+`;
+  const read = (text: string, pieceLength: number): string => {
+    try {
+      const trees = atOnce(yamlTrees(text, 'f', undefined, pieceLength));
+      // A value that is left out has no place of its own.
+      const plain = (value: { text?: string }) => (value?.text === '' ? { ...value, line: 0 } : value);
+      return JSON.stringify(trees, (_, value) => (value instanceof Map ? [...value] : plain(value)));
+    } catch (error) {
+      if (!(error instanceof TextError)) throw error;
+      return 'refused';
+    }
+  };
+  const signs = ['', '', ' ', '\n', ',', ':', '-', '?', '#', '[', ']', '{', '}', '&c ', '"', 'z'];
+  const outcomes = new Set<string>();
+  for (let round = 0; round < Number(process.env['OTTLA_YAML_ROUNDS'] ?? 300); round++) {
+    let text = sample;
+    for (let edits = Math.min(round, 1 + random.int(2)); edits > 0; edits--) {
+      const at = random.int(text.length);
+      text = text.slice(0, at) + signs[random.int(signs.length)] + text.slice(at + random.int(2));
+    }
+    const whole = read(text, text.length + 100);
+    expect(read(text, random.int(30)), text).toBe(whole);
+    outcomes.add(whole);
+  }
+  expect(outcomes.size).toBeGreaterThan(30);
 });

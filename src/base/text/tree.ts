@@ -1,8 +1,10 @@
 /** The values of a file in YAML or JSON. Each has its line, and a scalar has its text as it was written. */
+import { Pace, type Steps } from '../waiting/steps.ts';
 import { TextError } from './decode.ts';
 import { JsonReader, unquoted } from './json-reader.ts';
 
 export const MAX_DEPTH = 200;
+const VALUES_A_STEP = 5000;
 
 interface Marked {
   readonly line: number;
@@ -48,15 +50,14 @@ export function tooDeep(name: string): TextError {
 }
 
 /** Reads JSON with comments and trailing commas, many times faster than YAML. Throws JsonError and TextError. */
-export function jsonTree(text: string, name: string): Tree {
+export function* jsonTree(text: string, name: string): Steps<Tree> {
+  const pace = new Pace(VALUES_A_STEP);
   const reader = new JsonReader(text, { isEdited: true });
   const scalarOf = (json: string): Scalar =>
     json[0] === '"'
       ? { kind: 'quoted', line: reader.line, text: unquoted(json), json }
       : { kind: 'plain', line: reader.line, text: json };
-  const readTree = (depth: number): Tree => {
-    const kind = reader.enter();
-    if (kind === undefined) return scalarOf(reader.scalar());
+  function* readCollection(kind: 'object' | 'array', depth: number): Steps<Tree> {
     if (depth > MAX_DEPTH) throw tooDeep(name);
     const { line } = reader;
     const items: Tree[] = [];
@@ -69,12 +70,16 @@ export function jsonTree(text: string, name: string): Tree {
           'malformed',
           `has the key ${JSON.stringify(key.text.slice(0, 80))} twice, in line ${key.line}`,
         );
-      if (key) members.set(key.text, { key, value: readTree(depth + 1) });
-      else items.push(readTree(depth + 1));
+      const inner = reader.enter();
+      const value = inner === undefined ? scalarOf(reader.scalar()) : yield* readCollection(inner, depth + 1);
+      if (key) members.set(key.text, { key, value });
+      else items.push(value);
+      if (pace.isDue()) yield;
     }
     return kind === 'array' ? { kind: 'list', line, items } : { kind: 'map', line, members };
-  };
-  const tree = readTree(0);
+  }
+  const outer = reader.enter();
+  const tree = outer === undefined ? scalarOf(reader.scalar()) : yield* readCollection(outer, 0);
   reader.end();
   return tree;
 }

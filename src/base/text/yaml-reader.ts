@@ -1,7 +1,11 @@
 /** The reader of YAML. It replaces aliases and merge keys, and converts no scalar, so `007` and `no` stay as they are. */
-import { isAlias, isMap, isNode, isScalar, isSeq, type Node, type YAMLMap } from 'yaml';
+
+import { isAlias, isMap, isNode, isScalar, isSeq, type Node, type YAMLMap, type YAMLSeq } from 'yaml';
+import { Pace, type Steps } from '../waiting/steps.ts';
 import { isNull, MAX_DEPTH, type MapTree, type Member, type Tree, tooDeep } from './tree.ts';
-import { invalidYaml, MAX_CHARACTERS, MAX_VALUES, parseYaml, tooLarge } from './yaml-syntax.ts';
+import { invalidYaml, MAX_CHARACTERS, MAX_VALUES, type ParsedYaml, parseYaml, tooLarge } from './yaml-syntax.ts';
+
+const VALUES_A_STEP = 1000;
 
 /** The value of an anchor, and all that a copy of it costs. */
 interface Anchored {
@@ -14,16 +18,25 @@ interface Anchored {
 /**
  * Returns a tree for each document. The limits count each use of an alias, so a caller may walk the whole tree. Throws TextError.
  * @param check is called once for each value that is written
+ * @param pieceLength lets a test cut short texts into pieces
  */
-export function yamlTrees(text: string, name: string, check: (tree: Tree) => void = () => {}): Tree[] {
-  const { documents, lineOf } = parseYaml(text, name);
-  const builder = new TreeBuilder(name, lineOf, check);
-  return documents.map(({ contents }) => builder.treeOf(contents, 0, 1));
+export function* yamlTrees(
+  text: string,
+  name: string,
+  check: (tree: Tree) => void = () => {},
+  pieceLength?: number,
+): Steps<Tree[]> {
+  const parsed = yield* parseYaml(text, name, pieceLength);
+  const builder = new TreeBuilder(name, parsed, check);
+  const trees: Tree[] = [];
+  for (const { contents } of parsed.documents) trees.push(yield* builder.treeOf(contents, 0, 1));
+  return trees;
 }
 
 class TreeBuilder {
   readonly #name: string;
-  readonly #lineOf: (offset: number) => number;
+  readonly #parsed: ParsedYaml;
+  readonly #pace = new Pace(VALUES_A_STEP);
   readonly #check: (tree: Tree) => void;
   /** An anchor is undefined while its own value is read. */
   readonly #anchors = new Map<string, Anchored | undefined>();
@@ -32,22 +45,23 @@ class TreeBuilder {
   /** The deepest level that was reached within the innermost open anchor. */
   #deepest = 0;
 
-  constructor(name: string, lineOf: (offset: number) => number, check: (tree: Tree) => void) {
+  constructor(name: string, parsed: ParsedYaml, check: (tree: Tree) => void) {
     this.#name = name;
-    this.#lineOf = lineOf;
+    this.#parsed = parsed;
     this.#check = check;
   }
 
   /** @param outerLine the line of a value that is left out */
-  treeOf(node: unknown, depth: number, outerLine: number): Tree {
+  *treeOf(node: unknown, depth: number, outerLine: number): Steps<Tree> {
+    if (this.#pace.isDue()) yield;
     if (!isNode(node)) return { kind: 'plain', line: outerLine, text: '' };
-    const line = this.#lineOf(node.range?.[0] ?? 0);
+    const line = this.#parsed.lineOf(node.range?.[0] ?? 0);
     if (isAlias(node)) return this.#aliasedTree(node.source, depth, line);
-    if (node.anchor === undefined) return this.#ownTree(node, depth, line);
+    if (node.anchor === undefined) return yield* this.#ownTree(node, depth, line);
     const [values, characters, deepest] = [this.#values, this.#characters, this.#deepest];
     this.#anchors.set(node.anchor, undefined);
     this.#deepest = depth;
-    const tree = this.#ownTree(node, depth, line);
+    const tree = yield* this.#ownTree(node, depth, line);
     const cost = { values: this.#values - values, characters: this.#characters - characters };
     // An anchor of the same name within the value comes later, and wins.
     if (this.#anchors.get(node.anchor) === undefined)
@@ -74,44 +88,58 @@ class TreeBuilder {
     if (this.#characters > MAX_CHARACTERS) throw tooLarge(this.#name, 'characters');
   }
 
-  #ownTree(node: Node, depth: number, line: number): Tree {
+  *#ownTree(node: Node, depth: number, line: number): Steps<Tree> {
     const text = isScalar(node) ? (node.source ?? '') : '';
     this.#count(1, text.length, depth);
     const marks = { line, tag: node.tag?.replace('tag:yaml.org,2002:', '!!'), anchor: node.anchor };
     const isPlain = marks.tag === undefined && isScalar(node) && node.type === 'PLAIN';
     const tree: Tree = isMap(node)
-      ? { kind: 'map', ...marks, ...this.#membersOf(node, depth + 1, line) }
+      ? { kind: 'map', ...marks, ...(yield* this.#membersOf(node, depth + 1, line)) }
       : isSeq(node)
-        ? { kind: 'list', ...marks, items: node.items.map((item) => this.treeOf(item, depth + 1, line)) }
+        ? { kind: 'list', ...marks, items: yield* this.#itemsOf(node, depth + 1, line) }
         : { kind: marks.tag === '!!binary' ? 'binary' : isPlain ? 'plain' : 'quoted', ...marks, text };
     this.#check(tree);
     return tree;
   }
 
+  *#itemsOf(list: YAMLSeq, depth: number, line: number): Steps<Tree[]> {
+    const trees: Tree[] = [];
+    for (const { items } of this.#parsed.piecesOf(list))
+      for (const item of items) trees.push(yield* this.treeOf(item, depth, line));
+    return trees;
+  }
+
   /** The map's own keys win, then those of the first merged map. */
-  #membersOf({ items }: YAMLMap, depth: number, line: number): Pick<MapTree, 'members' | 'written'> {
+  *#membersOf(map: YAMLMap, depth: number, line: number): Steps<Pick<MapTree, 'members' | 'written'>> {
     const members = new Map<string, Member>();
     const ownKeys = new Set<string>();
-    const written = items.map((item): Member => {
-      // A key does not count as a value.
-      this.#values--;
-      const key = this.treeOf(item.key, depth, line);
-      if (key.kind !== 'plain' && key.kind !== 'quoted')
-        throw invalidYaml(this.#name, key.line, 'a key must be a text; a value that begins with {{ needs quotes');
-      const value = this.treeOf(item.value, depth, key.line);
-      if (key.text === '<<' && (key.kind === 'plain' || key.tag === '!!merge')) {
-        const merged = this.#mapsIn(value, key.line);
-        for (const map of merged)
-          for (const [name, member] of map.members) members.set(name, members.get(name) ?? member);
-        return { key, value, merged };
+    const written: Member[] = [];
+    for (const { items } of this.#parsed.piecesOf(map)) {
+      for (const item of items) {
+        // A key does not count as a value.
+        this.#values--;
+        const key = yield* this.treeOf(item.key, depth, line);
+        if (key.kind !== 'plain' && key.kind !== 'quoted')
+          throw invalidYaml(this.#name, key.line, 'a key must be a text; a value that begins with {{ needs quotes');
+        written.push(this.#add({ key, value: yield* this.treeOf(item.value, depth, key.line) }, members, ownKeys));
       }
-      if (ownKeys.has(key.text))
-        throw invalidYaml(this.#name, key.line, `the key ${JSON.stringify(key.text.slice(0, 80))} is there twice`);
-      ownKeys.add(key.text);
-      members.set(key.text, { key, value });
-      return { key, value };
-    });
+    }
     return { members, written };
+  }
+
+  /** Returns the member as it is written. */
+  #add(member: Member, members: Map<string, Member>, ownKeys: Set<string>): Member {
+    const { key, value } = member;
+    if (key.text === '<<' && (key.kind === 'plain' || key.tag === '!!merge')) {
+      const merged = this.#mapsIn(value, key.line);
+      for (const map of merged) for (const [name, other] of map.members) members.set(name, members.get(name) ?? other);
+      return { key, value, merged };
+    }
+    if (ownKeys.has(key.text))
+      throw invalidYaml(this.#name, key.line, `the key ${JSON.stringify(key.text.slice(0, 80))} is there twice`);
+    ownKeys.add(key.text);
+    members.set(key.text, member);
+    return member;
   }
 
   #mapsIn(tree: Tree, line: number): MapTree[] {

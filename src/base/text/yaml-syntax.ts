@@ -1,5 +1,7 @@
 /** Parses text into the syntax trees of the package `yaml`, within limits on time and memory. */
-import { Composer, CST, type Document, Lexer, LineCounter, Parser } from 'yaml';
+
+import { Composer, CST, type Document, isCollection, Lexer, LineCounter, type Node, Parser } from 'yaml';
+import { Pace, type Steps } from '../waiting/steps.ts';
 import { count } from './counts.ts';
 import { TextError } from './decode.ts';
 import { MAX_DEPTH, tooDeep } from './tree.ts';
@@ -10,7 +12,15 @@ export const MAX_CHARACTERS = 32_000_000;
 export interface ParsedYaml {
   readonly documents: readonly Document.Parsed[];
   readonly lineOf: (offset: number) => number;
+  /** A long list or map comes without its items. This gives it piece by piece, once; any other node is its own piece. Throws TextError. */
+  piecesOf<Collection extends Node>(node: Collection): Iterable<Collection>;
 }
+
+type CollectionToken = CST.BlockMap | CST.BlockSequence | CST.FlowCollection;
+
+/** The package composes a document in one go, so it gets a longer list or map in pieces of this many characters. */
+const PIECE_LENGTH = 8192;
+export const TOKENS_A_STEP = 4000;
 
 /** The tokens that begin a value. Each costs memory in the trees. */
 const VALUE_TOKEN = /^(?:scalar|alias|flow-(?:seq|map)-start|explicit-key-ind|doc-start|.*-quoted-scalar)$/;
@@ -29,44 +39,132 @@ export function tooLarge(name: string, unit: 'values' | 'characters'): TextError
 }
 
 /** Throws TextError with the line of the first error. */
-export function parseYaml(original: string, name: string): ParsedYaml {
-  const text = withIndentedValues(original.replaceAll(/\r\n?/g, '\n'), name);
+export function* parseYaml(original: string, name: string, pieceLength = PIECE_LENGTH): Steps<ParsedYaml> {
+  const text = yield* withIndentedValues(original.replaceAll(/\r\n?/g, '\n'), name);
   const lines = new LineCounter();
   const parser = new Parser(lines.addNewLine);
   lines.addNewLine(0);
-  function* tokens(): Generator<CST.Token> {
-    for (const token of new Lexer().lex(text)) {
-      for (const part of parser.next(token)) yield part.type === 'error' ? fail(part.offset, part.message) : part;
-      if (parser.stack.length > MAX_DEPTH + 2) throw tooDeep(name);
-    }
-    yield* parser.end();
-  }
   const lineOf = (offset: number): number => lines.linePos(offset).line;
   let failure: TextError | undefined;
   const fail = (offset: number, why: string): never => {
     failure ??= invalidYaml(name, lineOf(offset), why);
     throw failure;
   };
+  const [composer, pieces, pace] = [composerWith(fail), new Pieces(pieceLength, fail), new Pace(TOKENS_A_STEP)];
+  const documents: Document.Parsed[] = [];
+  let directives: CST.Token[] = [];
+  const compose = (part: CST.Token): void => {
+    if (part.type === 'error') fail(part.offset, part.message);
+    if (part.type === 'directive') directives.push(part);
+    if (part.type === 'document') {
+      pieces.setAside(part.value, parser.offset, directives);
+      directives = [];
+    }
+    documents.push(...composer.next(part));
+  };
+  for (const token of new Lexer().lex(text)) {
+    for (const part of parser.next(token)) compose(part);
+    if (parser.stack.length > MAX_DEPTH + 2) throw tooDeep(name);
+    if (pace.isDue()) yield;
+  }
+  for (const part of parser.end()) compose(part);
+  documents.push(...composer.end());
+  for (const { pos, message } of documents.flatMap(({ errors }) => errors)) fail(pos[0], message);
+  return { documents, lineOf, piecesOf: (node) => pieces.of(node) };
+}
+
+type Fail = (offset: number, why: string) => never;
+
+function composerWith(fail: Fail): Composer {
   // The library's own check of keys takes time with the square of their number.
-  const composer = new Composer({ schema: 'failsafe', uniqueKeys: false });
+  const composer = new Composer({ schema: 'failsafe', uniqueKeys: false, keepSourceTokens: true });
   // It would also collect every error and warning, and a broken file can have a million.
   const onError = (place: number | number[] | { offset: number }, _code: string, why: string, isWarning = false) => {
     if (!isWarning)
       fail(typeof place === 'number' ? place : Array.isArray(place) ? (place[0] ?? 0) : place.offset, why);
   };
-  const documents = [...Object.assign(composer, { onError } as object).compose(tokens())];
-  for (const { pos, message } of documents.flatMap(({ errors }) => errors)) fail(pos[0], message);
-  return { documents, lineOf };
+  return Object.assign(composer, { onError } as object);
+}
+
+const startOf = (item: CST.CollectionItem | undefined): number | undefined =>
+  (item?.start[0] ?? item?.key ?? item?.sep?.[0] ?? item?.value)?.offset;
+
+/** Takes the items out of long collections, and composes them later, some at a time, as documents of their own. */
+class Pieces {
+  readonly #length: number;
+  readonly #fail: Fail;
+  readonly #waiting = new WeakMap<CST.Token, { items: CST.CollectionItem[]; end: number; directives: CST.Token[] }>();
+
+  constructor(length: number, fail: Fail) {
+    this.#length = length;
+    this.#fail = fail;
+  }
+
+  /** @param end the offset at which the token has ended */
+  setAside(token: CST.Token | null | undefined, end: number, directives: CST.Token[]): void {
+    if (!CST.isCollection(token) || end - token.offset <= this.#length) return;
+    this.#waiting.set(token, { items: token.items, end, directives });
+    token.items = [];
+  }
+
+  of<Collection extends Node>(node: Collection): Iterable<Collection> {
+    const token = node.srcToken;
+    return CST.isCollection(token) && this.#waiting.has(token) ? (this.#cut(token) as Iterable<Collection>) : [node];
+  }
+
+  *#cut(token: CollectionToken): Generator<Node, void> {
+    const { items = [], end = 0, directives = [] } = this.#waiting.get(token) ?? {};
+    this.#waiting.delete(token);
+    // Each item leaves the list when its turn has come, which frees its memory.
+    items.reverse();
+    for (let [offset, isFirst] = [token.offset, true]; items.length > 0; isFirst = false) {
+      const piece: CST.CollectionItem[] = [];
+      let next = offset;
+      for (let item = items.pop(); item !== undefined; item = items.pop()) {
+        piece.push(item);
+        next = startOf(items.at(-1)) ?? end;
+        this.setAside(item.key, item.sep?.[0]?.offset ?? next, directives);
+        this.setAside(item.value, next, directives);
+        // An empty item is allowed only at the end, so it must not end a piece.
+        const isEmpty = token.type !== 'block-seq' && item.sep === undefined && item.value === undefined;
+        if (next - offset > this.#length && !isEmpty) break;
+      }
+      yield this.#compose({ ...token, offset, items: piece } as CollectionToken, isFirst, directives);
+      offset = next;
+    }
+  }
+
+  #compose(value: CollectionToken, isFirst: boolean, directives: readonly CST.Token[]): Node {
+    const at = { offset: value.offset, indent: 0 };
+    // In brackets, a further piece begins with a comma. So it gets an item before that.
+    const needsFiller = value.type === 'flow-collection' && !isFirst;
+    if (value.type === 'flow-collection') {
+      const filler = { type: 'scalar', ...at, source: 'x' } as const;
+      if (needsFiller) value.items.unshift({ start: [], key: filler, sep: [] });
+      value.end = value.end.slice(0, 1);
+    }
+    const start: CST.SourceToken[] = [
+      { type: 'doc-start', ...at, source: '' },
+      { type: 'newline', ...at, source: '' },
+    ];
+    const [document] = composerWith(this.#fail).compose([...directives, { type: 'document', ...at, start, value }]);
+    for (const { pos, message } of document?.errors ?? []) this.#fail(pos[0], message);
+    const node = document?.contents;
+    if (!isCollection(node)) throw new RangeError('a piece of a collection must be a collection');
+    if (needsFiller) node.items.shift();
+    return node;
+  }
 }
 
 /**
  * Indents the further lines of values in quotes or brackets. YAML demands this, but Docker does not, and many files have a
  * closing quote below its key. Spaces at the start of such lines mean nothing.
  */
-function withIndentedValues(original: string, name: string): string {
+function* withIndentedValues(original: string, name: string): Steps<string> {
   let text = original;
+  const pace = new Pace(TOKENS_A_STEP);
   for (let work = 0; ; work += text.length) {
-    const start = firstBrokenValue(text, name);
+    const start = yield* firstBrokenValue(text, name, pace);
     const end = start === undefined || work > MAX_REPAIR_WORK ? undefined : endOfValue(text, start);
     if (start === undefined || end === undefined) return text;
     const value = text.slice(start, end);
@@ -86,7 +184,7 @@ export function* yamlTokens(text: string): Generator<{ readonly type: string; re
 }
 
 /** Returns the start of the first value whose quote or bracket is not closed for YAML. Counts the values on its way. */
-function firstBrokenValue(text: string, name: string): number | undefined {
+function* firstBrokenValue(text: string, name: string, pace: Pace): Steps<number | undefined> {
   let [offset, values, depth, outerStart] = [0, 0, 0, 0];
   let broken: number | undefined;
   for (const { type, source: token } of yamlTokens(text)) {
@@ -102,6 +200,7 @@ function firstBrokenValue(text: string, name: string): number | undefined {
       broken ??= depth > 0 ? outerStart : offset;
     }
     if (type !== 'scalar' && type !== 'doc-mode' && type !== 'flow-error-end') offset += token.length;
+    if (pace.isDue()) yield;
   }
   return broken;
 }

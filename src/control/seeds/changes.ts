@@ -1,27 +1,31 @@
 /** Compares two versions of a seed. */
 import { createHash } from 'node:crypto';
+import { sleep, systemClock } from '../../base/clock.ts';
+import { Pace } from '../../base/waiting/steps.ts';
 import type { SeedParts } from './keeping/memory.ts';
 import type { ParsedSeed, ParsedTopic } from './reading/parse.ts';
-import { recordsOf } from './reading/records-file.ts';
+import { RECORDS_A_PIECE, recordsOf } from './reading/records-file.ts';
 
 const contentOf = (part: unknown): string =>
-  JSON.stringify(part, (name, value) => (name === 'place' || name === 'file' ? undefined : value));
+  JSON.stringify(part, (name, value) => (['place', 'file', 'records'].includes(name) ? undefined : value));
 
-async function digestOfFile(topic: ParsedTopic): Promise<string> {
+async function digestOfRecords(topic: ParsedTopic): Promise<string> {
   const hash = createHash('sha256');
-  for await (const records of recordsOf({ ...topic, records: [] })) {
+  const textOf = (bytes: Buffer | null | undefined) => bytes?.toString('latin1');
+  for await (const records of recordsOf(topic)) {
     for (const { key, value, headers, partition, timestampMs, relativeMs, needsSchema } of records) {
-      const [keyText, valueText] = [key?.toString('latin1'), value?.toString('latin1')];
-      hash.update(JSON.stringify([keyText, valueText, headers, partition, timestampMs, relativeMs, needsSchema]));
+      const texts = [textOf(key), textOf(value), headers.map((header) => [header.key, textOf(header.value)])];
+      hash.update(JSON.stringify([texts, partition, timestampMs, relativeMs, needsSchema]));
     }
   }
   return hash.digest('hex');
 }
 
-/** The path of a copy follows from its content. Other files may still have the same records. */
-async function hasSameFile(old: ParsedTopic, present: ParsedTopic): Promise<boolean> {
+/** The path of a copy follows from its content, so a file with the same path is not read. Other files may still have the same records. */
+async function hasSameRecords(old: ParsedTopic, present: ParsedTopic): Promise<boolean> {
   const [one, other] = [old, present].map(({ file }) => JSON.stringify([file?.content, file?.needsSchema]));
-  return one === other || (await digestOfFile(old).catch(() => '')) === (await digestOfFile(present));
+  const digestOf = (topic: ParsedTopic) => digestOfRecords(one === other ? { ...topic, file: undefined } : topic);
+  return (await digestOf(old).catch(() => '')) === (await digestOf(present));
 }
 
 /** The names of the topics and groups that both seeds have, with other content. */
@@ -29,9 +33,11 @@ export async function changedParts(before: ParsedSeed, after: ParsedSeed): Promi
   const oldTopics = new Map(before.topics.map((topic) => [topic.name, topic]));
   const oldGroups = new Map(before.groups.map((group) => [group.id, group]));
   const topics: string[] = [];
+  const pace = new Pace(RECORDS_A_PIECE);
   for (const topic of after.topics) {
+    if (pace.isDue(1 + topic.records.length)) await sleep(systemClock, 0);
     const old = oldTopics.get(topic.name);
-    if (old && (contentOf(old) !== contentOf(topic) || !(await hasSameFile(old, topic)))) topics.push(topic.name);
+    if (old && (contentOf(old) !== contentOf(topic) || !(await hasSameRecords(old, topic)))) topics.push(topic.name);
   }
   const groups = after.groups.filter((group) => contentOf(oldGroups.get(group.id) ?? group) !== contentOf(group));
   return { topics, groups: groups.map(({ id }) => id) };

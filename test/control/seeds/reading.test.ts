@@ -1,5 +1,10 @@
 /** Goal: the text of a seed is read as its writer meant it, or is refused with the line and the cause. */
-import { describe, expect, test } from 'vitest';
+
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { Composer, Parser } from 'yaml';
+import { JsonReader } from '../../../src/base/text/json-reader.ts';
+import { changedParts } from '../../../src/control/seeds/changes.ts';
+import { Field } from '../../../src/control/seeds/reading/field.ts';
 import { parseSource } from '../../../src/control/seeds/reading/load.ts';
 
 const parse = (name: string, text: string, files = {}) => parseSource({ name, text, files });
@@ -136,5 +141,65 @@ describe('a message', () => {
     ['{ timestamp: 1767225600000000000 }', /looks like nanoseconds/],
   ])('explains the record %s', async (record, message) => {
     await expect(parse('kafka.yaml', `topics: [{ name: t, records: [${record}] }]`)).rejects.toThrow(message);
+  });
+});
+
+describe('a large seed lets others run', () => {
+  const COUNT = 6000;
+  const many = (item: (i: number) => string, between: string): string =>
+    Array.from({ length: COUNT }, (_, i) => item(i)).join(between);
+
+  /** The most that a counter grows within one turn of the event loop, as a share of all its growth. */
+  async function largestShares(counters: readonly (() => number)[], work: () => Promise<unknown>): Promise<number[]> {
+    const seen = counters.map(() => ({ total: 0, most: 0 }));
+    let isOver = false;
+    const look = (): void => {
+      for (const [i, counter] of counters.entries()) {
+        const { total = 0, most = 0 } = seen[i] ?? {};
+        seen[i] = { total: counter(), most: Math.max(most, counter() - total) };
+      }
+      if (!isOver) setImmediate(look);
+    };
+    look();
+    await work().finally(() => {
+      isOver = true;
+    });
+    look();
+    return seen.map(({ total, most }) => (total < COUNT ? 0 : most / total));
+  }
+
+  test.each([
+    ['block.yaml', `topics:\n- name: t\n  records:\n${many((i) => `  - {value: v${i}}`, '\n')}`],
+    ['flow.yaml', `{topics: [{name: t, records: [${many((i) => `{value: v${i}}`, ', ')}]}]}`],
+    ['topics.yaml', `topics:\n${many((i) => `- name: t${i}`, '\n')}`],
+    ['seed.json', withRecords(many((i) => `{"key": "k", "value": "v${i}"}`, ','))],
+  ])('%s', async (name, text) => {
+    onTestFinished(() => void vi.restoreAllMocks());
+    const spies = [
+      vi.spyOn(Parser.prototype, 'next'),
+      vi.spyOn(JsonReader.prototype, 'scalar'),
+      vi.spyOn(Field.prototype, 'fields'),
+    ];
+    // The composer does a whole document in one call, so the size of each counts.
+    let composed = 0;
+    const { next } = Composer.prototype;
+    const sizeOf = (token: unknown): number => JSON.stringify(token).length / 100;
+    vi.spyOn(Composer.prototype, 'next').mockImplementation(function (this: Composer, token) {
+      composed += sizeOf(token);
+      return next.call(this, token);
+    });
+    const counters = [...spies.map((spy) => () => spy.mock.calls.length), () => composed];
+    const shares = await largestShares(counters, () => parse(name, text));
+    expect(Math.max(...shares)).toBeGreaterThan(0);
+    expect(Math.max(...shares)).toBeLessThan(0.35);
+  });
+
+  test('while it is compared with its earlier version', async () => {
+    const seed = await parse('seed.json', withRecords(many((i) => `"v${i}"`, ',')));
+    onTestFinished(() => void vi.restoreAllMocks());
+    const { mock } = vi.spyOn(JSON, 'stringify');
+    const [share] = await largestShares([() => mock.calls.length], () => changedParts(seed, seed));
+    expect(share).toBeGreaterThan(0);
+    expect(share).toBeLessThan(0.35);
   });
 });

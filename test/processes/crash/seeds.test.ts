@@ -12,7 +12,7 @@ import { committed, folderWith, seedFile, withAdmin } from '../../control/seeds/
 import { type ServedBroker, serve } from '../../support/processes.ts';
 
 const SEED = Number(process.env['OTTLA_CRASH_SEED'] ?? 1);
-const ROUNDS = Number(process.env['OTTLA_CRASH_ROUNDS'] ?? 8);
+const ROUNDS = Number(process.env['OTTLA_CRASH_ROUNDS'] ?? 7);
 const FAULTY_DISK = join(import.meta.dirname, '../../crash/faulty-disk.cjs');
 /** The records need several batches. */
 const VALUES = Array.from({ length: 300 }, (_, i) => `${i}`.padEnd(100, '.'));

@@ -1,7 +1,9 @@
 /** Reads a compose file into plain values, as Docker understands its scalars and tags. */
+
 import { TextError } from '../../../base/text/decode.ts';
 import type { MapTree, Scalar, Tree } from '../../../base/text/tree.ts';
 import { yamlTrees } from '../../../base/text/yaml-reader.ts';
+import { atOnce } from '../../../base/waiting/steps.ts';
 import { ClusterError } from '../../layout.ts';
 import type { Reading } from './reading.ts';
 import { plainScalar } from './scalars.ts';
@@ -37,7 +39,7 @@ export function readLayers(path: string, reading: Reading): Layer[] {
 
 function treesOf(text: string, path: string): Tree[] {
   try {
-    return yamlTrees(text, path);
+    return atOnce(yamlTrees(text, path));
   } catch (error) {
     throw error instanceof TextError ? new ClusterError(error.message) : error;
   }

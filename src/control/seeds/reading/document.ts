@@ -1,9 +1,11 @@
 /** Reads the text of a seed, which is JSON or one document of YAML. */
+import { sleep, systemClock } from '../../../base/clock.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { TextError } from '../../../base/text/decode.ts';
 import { characterName, safeLine } from '../../../base/text/escape.ts';
 import { isJson, JsonError } from '../../../base/text/json-reader.ts';
 import { jsonTree, TooDeepError, type Tree } from '../../../base/text/tree.ts';
+import { inTurns, Pace } from '../../../base/waiting/steps.ts';
 import { jsonMistake } from './json-mistake.ts';
 import { atPlace, INVISIBLE, seedError, startOf, type Warnings } from './place.ts';
 
@@ -27,7 +29,7 @@ async function yamlTree(text: string, file: string | undefined, onTree: (tree: T
   if (text.length > MAX_YAML_LENGTH) throw new TextError(name, 'too large', 'has more than 4 MiB of YAML');
   const error = ({ line }: Tree, problem: string): KafkaError => seedError({ file, line, field: '' }, problem);
   const { yamlTrees } = await import('../../../base/text/yaml-reader.ts');
-  const trees = yamlTrees(text, name, (tree) => {
+  const steps = yamlTrees(text, name, (tree) => {
     const allowed = tree.kind === 'map' ? ['!!map'] : tree.kind === 'list' ? ['!!seq'] : ['!!str', '!!binary'];
     if (tree.tag !== undefined && !allowed.includes(tree.tag))
       throw error(
@@ -38,6 +40,7 @@ async function yamlTree(text: string, file: string | undefined, onTree: (tree: T
     if (secondMerge) throw error(secondMerge.key, ': the key "<<" is there twice');
     onTree(tree);
   });
+  const trees = await inTurns(steps, systemClock);
   const [first, second] = trees.filter((tree) => tree.kind !== 'plain' || tree.text !== '');
   if (second !== undefined) throw error(second, 'must be one YAML document');
   return first ?? { kind: 'plain', line: 1, text: '' };
@@ -53,8 +56,10 @@ async function withMissingQuotes(text: string, file: string): Promise<Tree | und
     hasGap ||= part.written?.some(({ value }) => value.kind === 'plain' && value.text === '') === true;
   }).catch(() => undefined);
   if (tree === undefined || hasGap) return undefined;
-  const { yamlTokens } = await import('../../../base/text/yaml-syntax.ts');
+  const { TOKENS_A_STEP, yamlTokens } = await import('../../../base/text/yaml-syntax.ts');
+  const pace = new Pace(TOKENS_A_STEP);
   for (const { type, source } of yamlTokens(text)) {
+    if (pace.isDue()) await sleep(systemClock, 0);
     if (type === 'flow-map-start') maps--;
     if (type === 'text' && NO_TEXT.some((pattern) => pattern.test(source.trim()))) return undefined;
     if (type === 'double-quoted-scalar' && !isJson(source.replaceAll('\t', ' '))) return undefined;
@@ -72,7 +77,7 @@ async function treeOf(text: string, file: string | undefined, warnings: Warnings
   };
   const isJsonFile = file !== undefined && /\.jsonc?$/i.test(file);
   try {
-    return jsonTree(text, file ?? 'the seed');
+    return await inTurns(jsonTree(text, file ?? 'the seed'), systemClock);
   } catch (error) {
     if (!(error instanceof JsonError)) throw error;
     if (!isJsonFile) return yamlTree(text, file, warnOfSpace);

@@ -57,12 +57,15 @@ export class Field {
     );
   }
 
-  items(expected = 'a list'): Field[] {
+  items(expected?: string): Field[] {
+    return [...this.eachItem(expected)];
+  }
+
+  *eachItem(expected = 'a list'): Generator<Field, void> {
     if (this.#tree.kind !== 'list') throw this.mustBe(expected);
     const { file, field, topic } = this.place;
-    return this.#tree.items.map(
-      (item, i) => new Field(item, { file, line: item.line, field: `${field}[${i}]`, topic }),
-    );
+    for (const [i, item] of this.#tree.items.entries())
+      yield new Field(item, { file, line: item.line, field: `${field}[${i}]`, topic });
   }
 
   /** The members of an object with any names. */

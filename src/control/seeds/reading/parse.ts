@@ -2,9 +2,11 @@
 
 import { dirname, isAbsolute, join } from 'node:path';
 import * as v from 'valibot';
+import { systemClock } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/errors.ts';
 import { INTERNAL_TOPICS, SCHEMAS_TOPIC } from '../../../base/internal-topics.ts';
 import { counted } from '../../../base/text/counts.ts';
+import { inTurns, Pace, type Steps } from '../../../base/waiting/steps.ts';
 import { readConfig } from '../../../configs/config-definition.ts';
 import { TOPIC_TABLE } from '../../../configs/topic-configs.ts';
 import { plainConfigs } from '../../../configs/topic-spec.ts';
@@ -24,6 +26,9 @@ import { earlierTypeOf, isBareName, schemaTypeOf } from './schema-type.ts';
 const MAX_REPLICAS = 0x7fff;
 /** The least that a record in the text of a seed needs while it is read. */
 const RECORD_HEAP_BYTES = 900;
+/** A step reads this many records, topics, schemas or groups. Long records count as several. */
+const PARTS_A_STEP = 250;
+const BYTES_A_PART = 512;
 const TOPIC_NAME = /^(?!\.\.?$)[a-zA-Z0-9._-]{1,249}$/;
 const OFFSET_FORMS = 'earliest, latest, or the number of records that the group has read';
 const OFFSET = v.pipe(v.number(OFFSET_FORMS), v.minValue(0, OFFSET_FORMS), v.maxValue(0x7fffffff, OFFSET_FORMS));
@@ -141,16 +146,20 @@ async function checkRoom(topics: readonly Field[]): Promise<void> {
   }
 }
 
-function readTopic(topic: Field, files: NamedFiles, warnings: Warnings): ParsedTopic {
+function* readTopic(topic: Field, files: NamedFiles, warnings: Warnings, pace: Pace): Steps<ParsedTopic> {
   const name = topicName(topic.kind === 'map' ? topic.needs('name', topic.fields(TOPIC).name) : topic);
   const fields = topic.kind === 'map' ? topic.inTopic(name).fields(TOPIC) : {};
   const needsSchema = fields.schema?.as(TOPIC.entries.schema) ?? false;
   const partitions = countOf(fields.partitions);
   const field = fields.recordsFile;
   const file = field && { ...fileOf(field, files.records), field, needsSchema };
-  const inline = fields.records?.items('a list (recordsFile names a file)') ?? [];
-  const records = inline.map((record) => readRecord(record, needsSchema));
-  if (partitions !== undefined) for (const record of records) checkPartition(name, record, partitions);
+  const records: ParsedRecord[] = [];
+  for (const item of fields.records?.eachItem('a list (recordsFile names a file)') ?? []) {
+    const record = readRecord(item, needsSchema);
+    if (partitions !== undefined) checkPartition(name, record, partitions);
+    records.push(record);
+    if (pace.isDue(1 + record.headers.length + (record.value?.length ?? 0) / BYTES_A_PART)) yield;
+  }
   return {
     ...{ place: topic.place, name, partitions, file, records },
     replicationFactor: countOf(fields.replicationFactor, MAX_REPLICAS),
@@ -259,7 +268,35 @@ export function checkCollisions(topics: readonly ParsedTopic[], others: readonly
   }
 }
 
-/** Throws KafkaError with the file, the line and the field. */
+function* readParts(
+  topicFields: readonly Field[],
+  fields: { readonly schemas?: Field; readonly groups?: Field },
+  files: NamedFiles,
+  warnings: Warnings,
+): Steps<ParsedSeed> {
+  const pace = new Pace(PARTS_A_STEP);
+  const [topics, schemas, groups]: [ParsedTopic[], ParsedSchema[], ParsedGroup[]] = [[], [], []];
+  for (const topic of topicFields) {
+    topics.push(yield* readTopic(topic, files, warnings, pace));
+    if (pace.isDue()) yield;
+  }
+  for (const field of fields.schemas?.eachItem() ?? []) {
+    const schema = readSchema(field, files, warnings);
+    schemas.push(schema);
+    if (pace.isDue(1 + schema.text.length / BYTES_A_PART)) yield;
+  }
+  for (const field of fields.groups?.eachItem() ?? []) {
+    const group = readGroup(field);
+    groups.push(group);
+    if (pace.isDue(group.offsets.length)) yield;
+  }
+  checkUnique(topics, ({ name }) => name);
+  checkUnique(groups, ({ id }) => id);
+  checkCollisions(topics);
+  return { topics, schemas, groups, warnings: warnings.all };
+}
+
+/** Throws KafkaError with the file, the line and the field. A large seed takes many turns of the event loop. */
 export async function parseSeed({ text, name: file }: SeedSource, files: NamedFiles): Promise<ParsedSeed> {
   const warnings = new Warnings();
   const lines = text.replaceAll(/\r\n?/g, '\n');
@@ -269,13 +306,7 @@ export async function parseSeed({ text, name: file }: SeedSource, files: NamedFi
     const fields = new Field(tree, { file, line: tree.line, field: '' }).fields(SEED, (name) => name.startsWith('x-'));
     const topicFields = fields.topics?.items() ?? [];
     await checkRoom(topicFields);
-    const topics = topicFields.map((topic) => readTopic(topic, files, warnings));
-    const schemas = (fields.schemas?.items() ?? []).map((schema) => readSchema(schema, files, warnings));
-    const groups = (fields.groups?.items() ?? []).map(readGroup);
-    checkUnique(topics, ({ name }) => name);
-    checkUnique(groups, ({ id }) => id);
-    checkCollisions(topics);
-    return { topics, schemas, groups, warnings: warnings.all };
+    return await inTurns(readParts(topicFields, fields, files, warnings), systemClock);
   } catch (error) {
     throw withInvisibleCause(error, lines);
   }

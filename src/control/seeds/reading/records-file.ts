@@ -1,5 +1,7 @@
 /** Reads the records of a topic piece by piece. Its file is read with the code of `ottla produce --input json`. */
+
 import { isUtf8 } from 'node:buffer';
+import { sleep, systemClock } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/errors.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { TextError } from '../../../base/text/decode.ts';
@@ -22,7 +24,7 @@ import { type Time, timeOf } from './times.ts';
 
 const CHUNK_BYTES = 64 * 1024;
 const MAX_LINE_BYTES = 64 * 1024 * 1024;
-const RECORDS_A_PIECE = 2000;
+export const RECORDS_A_PIECE = 2000;
 
 export interface RecordsFile {
   /** The name for errors. */
@@ -168,6 +170,9 @@ export async function* recordsOf(
   pass: Pass = {},
 ): AsyncGenerator<readonly ParsedRecord[], void> {
   if (file !== undefined) yield* recordsOfFile(file, name, pass);
-  for (let start = 0; start < records.length; start += RECORDS_A_PIECE)
+  for (let start = 0; start < records.length; start += RECORDS_A_PIECE) {
+    // The broker in this process serves its clients here, as it does between the chunks of a file.
+    if (start > 0) await sleep(systemClock, 0);
     yield records.slice(start, start + RECORDS_A_PIECE);
+  }
 }

@@ -4,6 +4,7 @@ import { isObject, parseObject } from '../../../base/json-object.ts';
 import { TextError } from '../../../base/text/decode.ts';
 import { JsonError } from '../../../base/text/json-reader.ts';
 import { jsonTree, type Tree } from '../../../base/text/tree.ts';
+import { atOnce } from '../../../base/waiting/steps.ts';
 
 /** `either` is valid as Avro and as JSON Schema. `unclear` shows no sign of a type, and is no Avro. */
 type Finding = 'AVRO' | 'JSON' | 'PROTOBUF' | 'either' | 'unclear';
@@ -56,7 +57,7 @@ export function schemaTypeOf(fileName: string, text: string): Finding {
   if (/\.proto$/i.test(fileName)) return 'PROTOBUF';
   if (/\.avsc$/i.test(fileName) || isBareName(text)) return 'AVRO';
   try {
-    const tree = jsonTree(text, fileName);
+    const tree = atOnce(jsonTree(text, fileName));
     return tree.kind === 'list' ? 'AVRO' : findingOf(tree);
   } catch (error) {
     if (!(error instanceof JsonError || error instanceof TextError)) throw error;

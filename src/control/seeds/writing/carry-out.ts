@@ -12,6 +12,9 @@ import { needsRegistry, registerSchemas, withRegistryIf } from './schemas.ts';
 import { createShapes } from './topics.ts';
 import { Traces } from './traces.ts';
 
+/** Thousands of commits at once would keep the broker from its other clients. */
+const GROUPS_AT_ONCE = 50;
+
 /** The error of a seed that could not be taken back completely. Its message says what stays. */
 export class PartialSeedError extends KafkaError {}
 
@@ -53,9 +56,12 @@ export async function carryOut(session: Session, client: KafkaClient, planned: P
       target,
       commits.flatMap(({ offsets }) => offsets.map(({ topic }) => topic)),
     );
-    traces.commits.push(...commits);
-    for (const result of await Promise.allSettled(commits.map((commit) => commitOffsets(client, commit))))
-      if (result.status === 'rejected') throw result.reason;
+    for (let start = 0; start < commits.length; start += GROUPS_AT_ONCE) {
+      const some = commits.slice(start, start + GROUPS_AT_ONCE);
+      traces.commits.push(...some);
+      for (const result of await Promise.allSettled(some.map((commit) => commitOffsets(client, commit))))
+        if (result.status === 'rejected') throw result.reason;
+    }
     return [...traces.records.values()].reduce((sum, count) => sum + count, 0);
   } catch (error) {
     if (session.isEnded) throw error;

@@ -1,4 +1,6 @@
 /** A seed is written in two steps. The plan checks all of it and changes nothing; `carry-out.ts` has the second step. */
+import { sleep } from '../../../base/clock.ts';
+import { Pace } from '../../../base/waiting/steps.ts';
 import { listOffsetsAt, OffsetSpec } from '../../../client/admin/topics/offsets.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { allSucceeded } from '../../../client/results.ts';
@@ -10,6 +12,7 @@ import { notWithRealKafka } from '../../use/refusal.ts';
 import type { Progress, SeedParts } from '../keeping/memory.ts';
 import type { ParsedSeed, ParsedTopic } from '../reading/parse.ts';
 import { Warnings } from '../reading/place.ts';
+import { RECORDS_A_PIECE } from '../reading/records-file.ts';
 import { checkNoMembers, type GroupCommit, type OffsetRange, resolveOffsets } from './groups.ts';
 import { checkRecords, type TopicWrite } from './records.ts';
 import { needsRegistry, type RecordSource, registerSchemas, withRegistryIf } from './schemas.ts';
@@ -92,7 +95,9 @@ export async function checkContent(
   warnings = new Warnings(),
 ): Promise<Counts> {
   const counts = new Map<string, number[]>();
+  const pace = new Pace(RECORDS_A_PIECE);
   for (const parsed of topics) {
+    if (pace.isDue(1 + parsed.records.length)) await sleep(clock, 0);
     const topic = known.get(parsed.name);
     if (topic) counts.set(topic.name, await checkRecords(source, parsed, topic, clock.nowMs(), warnings));
   }

@@ -1,7 +1,9 @@
 /** The two passes over the records of a topic. The first checks them as the broker will, and the second writes them. */
 
+import { sleep, systemClock } from '../../../base/clock.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { otherUnitOf, unitDoubt, unitHint } from '../../../base/text/time-units.ts';
+import { Pace } from '../../../base/waiting/steps.ts';
 import { partitionOfKey } from '../../../client/producer/partitioner.ts';
 import type { BatchResult, Producer } from '../../../client/producer/producer.ts';
 import { partitionName } from '../../../client/types.ts';
@@ -12,6 +14,7 @@ import type { Session } from '../../session.ts';
 import { checkPartition, type ParsedTopic } from '../reading/parse.ts';
 import { atPlace, type Place, seedError, type Warnings } from '../reading/place.ts';
 import type { ParsedRecord } from '../reading/records.ts';
+import { RECORDS_A_PIECE } from '../reading/records-file.ts';
 import type { RecordSource } from './schemas.ts';
 import type { KnownTopic } from './topics.ts';
 
@@ -185,7 +188,11 @@ class Sender {
     const connect = (name: string) =>
       producer.connectTopic(name).catch((error: unknown) => this.#failAt(name, undefined, error));
     await Promise.all(Array.from(this.#writes.keys(), connect));
-    for (const write of this.#writes.values()) await this.#send(producer, source, write, nowMs);
+    const pace = new Pace(RECORDS_A_PIECE);
+    for (const write of this.#writes.values()) {
+      if (pace.isDue(write.parsed.records.length)) await sleep(systemClock, 0);
+      await this.#send(producer, source, write, nowMs);
+    }
     await this.#flush(producer);
   }
 

@@ -1,5 +1,6 @@
 /** Registers the schemas of a seed, and encodes its records. Both are tried on a draft of the registry before anything is written. */
 
+import { sleep } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/errors.ts';
 import { parseObject } from '../../../base/json-object.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
@@ -32,10 +33,16 @@ export async function withRegistry<T>(
 }
 
 /** Returns the ids of the schemas, in the order of the seed. */
-async function register(registry: SchemaRegistry, schemas: readonly ParsedSchema[]): Promise<number[]> {
+async function register(
+  { clock }: Session,
+  registry: SchemaRegistry,
+  schemas: readonly ParsedSchema[],
+): Promise<number[]> {
   const versions = new Map<string, unknown>();
   const ids: number[] = [];
   for (const { place, subject, type, earlierType, text, references, compatibility } of schemas) {
+    // A draft of the registry does no I/O, so nothing else would let the broker serve its clients.
+    if (ids.length > 0) await sleep(clock, 0);
     const send = async (method: string, path: string, body?: object) => {
       const request = { method, path, query: new URLSearchParams(), body: Buffer.from(JSON.stringify(body ?? {})) };
       const response = await registry.handle({ ...request, isForwarded: false });
@@ -108,7 +115,7 @@ export async function registerSchemas(
   registry: SchemaRegistry | undefined,
   schemas: readonly ParsedSchema[],
 ): Promise<RecordSource> {
-  const ids = registry === undefined ? [] : await register(registry, schemas);
+  const ids = registry === undefined ? [] : await register(session, registry, schemas);
   return async function* (topic, pass) {
     const ownId = ids[schemas.findLastIndex(({ subject }) => subject === `${topic.name}-value`)];
     const encode = registry && hasEncoded(topic) ? await encoderOf(registry, topic, ownId) : undefined;

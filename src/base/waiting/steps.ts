@@ -1,0 +1,38 @@
+/** Long work without I/O, written as a generator that yields after each short step. The caller decides whether others run in between. */
+import { type Clock, sleep } from '../clock.ts';
+
+export type Steps<Result = void> = Generator<void, Result, void>;
+
+/** Counts pieces of work, and ends a step after so many of them. Small work is a single step. */
+export class Pace {
+  readonly #countOfStep: number;
+  #count = 0;
+
+  constructor(countOfStep: number) {
+    this.#countOfStep = countOfStep;
+  }
+
+  /** True when the step is over, and the work should yield. */
+  isDue(count = 1): boolean {
+    this.#count += count;
+    if (this.#count < this.#countOfStep) return false;
+    this.#count = 0;
+    return true;
+  }
+}
+
+export function atOnce<Result>(steps: Steps<Result>): Result {
+  for (;;) {
+    const step = steps.next();
+    if (step.done === true) return step.value;
+  }
+}
+
+/** Gives each step its own turn of the event loop, so a broker in this process serves its clients. Unlike `Slices`, it keeps the process alive. */
+export async function inTurns<Result>(steps: Steps<Result>, clock: Clock): Promise<Result> {
+  for (;;) {
+    const step = steps.next();
+    if (step.done === true) return step.value;
+    await sleep(clock, 0);
+  }
+}
