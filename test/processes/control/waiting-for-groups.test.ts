@@ -147,9 +147,9 @@ test('the lag is unknown, and not 0, when the client is closed before a leader h
   await alterConsumerGroupOffsets(client, 'idle', [{ topic: 'orders', partition: 0, offset: 0 }]);
   expect(await readGroupStatus(client, 'idle', { lag: 0 })).toMatchObject({ lag: 1 });
   const assign = client.assign.bind(client);
-  vi.spyOn(client, 'assign').mockImplementation((choice, deadlineMs, callName, lastError) => {
+  vi.spyOn(client, 'assign').mockImplementation((choice, deadlineMs, callName, ...rest) => {
     if (callName.startsWith('listOffsets')) client.close();
-    return assign(choice, deadlineMs, callName, lastError);
+    return assign(choice, deadlineMs, callName, ...rest);
   });
   expect(await readGroupStatus(client, 'idle', { lag: 0 })).toEqual({ state: 'Empty', members: 0, lag: undefined });
 });
