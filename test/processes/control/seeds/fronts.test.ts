@@ -119,6 +119,6 @@ test('each broker of a cluster reseeds, and so does the library right after a ki
   await cluster.clear({ reseed: true });
   await expectSeeded(5);
   await expect(cluster.seed({ topics: [{ name: 'strict', records: ['a'] }] })).rejects.toThrow(
-    /records\[0\]: .* by min.insync.replicas, a write needs 3 replicas in sync \(topic strict\)/,
+    /records\[0\]: .* strict-0 has 2 of 3 replicas in sync .* but min.insync.replicas is 3 \(topic strict\)/,
   );
 });
