@@ -84,7 +84,7 @@ export function momentHint(text: string): string {
 }
 
 /** A time with its zone, in a form that {@link readMoment} reads: `2026-12-17 06:00:00 +09:00`, `2026-12-17 06:00:00.250 UTC`. */
-export function momentText(timeMs: number, zone: DefaultZone = 'local'): string {
+function momentText(timeMs: number, zone: DefaultZone = 'local'): string {
   const minutes = zone === 'utc' ? 0 : -Math.round(new Date(timeMs).getTimezoneOffset());
   const shownMs = timeMs + minutes * 60_000;
   if (!(Math.abs(shownMs) <= MAX_TIME_MS)) return `${timeMs} ms since 1970`;

@@ -132,14 +132,14 @@ topics: [{ name: orders, recordsFile: r.jsonl }]`;
 });
 
 test('a folder of 0.3.0 starts with its seed, although that would be refused today', async () => {
-  const text = 'topics: [{ name: orders, records: [{ value: a, timestamp: 2026-02-30 }] }]';
-  const path = seedFile(text);
+  const text = '{"topics": [{"name": "orders", "records": [True]}]}';
+  const path = join(folderWith({ 'seed.json': text }), 'seed.json');
   const dataDir = await folderOf030({ text, path, files: {} });
   const said = warnings();
   await (await started({ dataDir, seed: path })).close();
-  expect(said).toEqual([expect.stringMatching(/^an earlier release has written this seed.*2026-02-30/)]);
+  expect(said).toEqual([expect.stringMatching(/^an earlier release has written this seed.*not valid JSON/)]);
   writeFileSync(path, `${text}\n`);
-  await expect(startBroker({ dataDir, seed: path })).rejects.toThrow('2026-02-30');
+  await expect(startBroker({ dataDir, seed: path })).rejects.toThrow('not valid JSON');
 });
 
 test('a wrong seed stops the start, and the mended one is written whole', async () => {

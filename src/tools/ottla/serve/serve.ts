@@ -2,7 +2,6 @@ import { KafkaError } from '../../../base/kafka-error.ts';
 import type { Logger } from '../../../base/logger.ts';
 import { acceptStopRequests, stopWithParent } from '../../../base/system/processes/signals.ts';
 import { safeLine } from '../../../base/text/escape.ts';
-import type { BrokerView } from '../../../broker/broker-view.ts';
 import { listOf } from '../../../configs/properties.ts';
 import { hasPending } from '../../../control/seeds/keeping/pending.ts';
 import type { StartOptions } from '../../../node/options/table.ts';
@@ -134,7 +133,7 @@ async function runBroker(
   // A file as stdin only ends, and a broken pipe only closes.
   const watchStdin = (): void => void io.stdin.once('end', stop).once('close', stop).resume();
   const stdinTimer = options.untilStdinEnds === true ? io.clock.schedule(USUAL_START_MS, watchStdin) : undefined;
-  const needsSeeding = ({ node }: BrokerView): boolean => seed !== undefined || hasPending(node.logDirs[0]);
+  const needsSeeding = ({ node }: StartedNode['broker']): boolean => seed !== undefined || hasPending(node.logDirs[0]);
   const prepare: NodeOptions['prepare'] = async (view, target) => {
     if (needsSeeding(view)) await writeStartSeed('ottla', await target(), { seed, startedMs, stopped: finished }, io);
     endSeeding();
