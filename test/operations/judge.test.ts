@@ -175,7 +175,8 @@ test('all fronts plan and do the same, and return when every broker knows it', a
     for (const { front, change, names } of twins.flat()) {
       plans.push(change.verb === 'reset' ? await front.preview?.(change.place, names[0] ?? '') : undefined);
       told.push(await front.run(change, names));
-      expect(new Set(knowledgeOf(names[0] ?? '')).size, `${front.name}: ${change.verb}`).toBe(1);
+      const known = knowledgeOf(names[0] ?? '');
+      expect(known, JSON.stringify([front.name, change, told.at(-1)])).toEqual(known.map(() => known[0]));
     }
     return told;
   });
