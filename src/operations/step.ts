@@ -95,7 +95,8 @@ async function untilKnown(site: Site, step: Step, keys: readonly string[]): Prom
     if ((await look?.silent)?.has(node)) return undefined;
     let delay: KafkaError | undefined;
     await pollUntil(polling(site, defaultApiTimeoutMs), async () => {
-      delay = await ifAnswered(findDelay(keys, { node, timeoutMs }));
+      // The delay is an error too, so it needs a wrapper that tells it from a failed question.
+      delay = (await ifAnswered(findDelay(keys, { node, timeoutMs }).then((found) => ({ found }))))?.found;
       return delay === undefined;
     });
     if (delay === undefined) return undefined;

@@ -33,8 +33,13 @@ const LAG_MS = 20;
 const PATIENT = { timeoutMs: 60_000 };
 
 /** Delays all that a node gets from its peers, so that it learns each change after the others. */
-const lateConnector: Connector = (host, port, receive) =>
-  tcpConnector(host, port, receive && ((chunk) => void setTimeout(receive, LAG_MS, Buffer.from(chunk))));
+const lateConnector: Connector = (host, port) => {
+  const socket = tcpConnector(host, port);
+  const emit = socket.emit.bind(socket);
+  socket.emit = (name: string, ...values: unknown[]) =>
+    name === 'data' ? Boolean(setTimeout(emit, LAG_MS, name, ...values)) : emit(name, ...values);
+  return socket;
+};
 
 export class World {
   readonly nodes = new Map<number, BrokerServer>();
