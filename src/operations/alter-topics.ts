@@ -40,7 +40,7 @@ export interface Alteration extends PlanItem {
   readonly moves: readonly ReplicaMove[];
 }
 
-export type AlterationPart = 'configs' | 'partitions' | 'replicas';
+type AlterationPart = 'configs' | 'partitions' | 'replicas';
 
 export interface AlterationReport extends Report {
   readonly item: Alteration;
