@@ -1,10 +1,24 @@
 /** The operations as the test calls use them: a change returns when it is done and every broker knows it, and throws otherwise. */
+import { causesOf } from '../base/errors.ts';
+import { KafkaError } from '../base/kafka-error.ts';
 import type { KafkaClient } from '../client/index.ts';
 import { addPartitions, type ConfigChanges, type PartitionCounts, setConfigs } from '../operations/alter-steps.ts';
 import { planDeletionOfGroups } from '../operations/delete-groups.ts';
 import { planDeletionOf } from '../operations/delete-topics.ts';
 import { topicsAt } from '../operations/facts.ts';
 import { type ChangeFailure, type Ending, reportOf, throwUnlessDone } from '../operations/outcome.ts';
+import type { Session } from './session.ts';
+
+/** Runs a call that changes one topic, and gives its error an `outcome`. An error from outside the operation comes from a check. */
+export function withOutcome<T>(session: Session, work: (client: KafkaClient) => Promise<T>): Promise<T> {
+  return session.withClient(work).catch((error: unknown) => {
+    if (!(error instanceof KafkaError)) throw error;
+    const [outcome] = causesOf(error).flatMap((cause) =>
+      cause instanceof KafkaError && 'outcome' in cause ? cause.outcome : [],
+    );
+    throw Object.assign(error, { outcome: outcome ?? (session.isEnded ? 'unknown' : 'refused') });
+  });
+}
 
 /** The ids of topics, by name. */
 export type TopicIds = ReadonlyMap<string, string>;

@@ -67,8 +67,9 @@ export function accountsOf(brokers: readonly Pick<BrokerHandle, 'operations'>[])
 
 /** The error in an answer of `/ottla/v1` or of an operation. */
 export function errorIn(body: string): KafkaError {
-  const { errorName = 'UNKNOWN_SERVER_ERROR', message, error } = parseObject(body) ?? {};
-  return new KafkaError(String(errorName), String(message ?? error ?? body.trim()));
+  const { errorName = 'UNKNOWN_SERVER_ERROR', message, error, outcome } = parseObject(body) ?? {};
+  const failure = new KafkaError(String(errorName), String(message ?? error ?? body.trim()));
+  return outcome === undefined ? failure : Object.assign(failure, { outcome });
 }
 
 /** The process that an operation goes to. */

@@ -11,6 +11,7 @@ import { plainConfigs } from '../configs/topic-spec.ts';
 import { isExisting } from '../operations/create-topics.ts';
 import { throwUnlessDone } from '../operations/outcome.ts';
 import { defineCall, type InputOf } from './call.ts';
+import { withOutcome } from './changes.ts';
 import { flag, mapOf, name, WARNINGS, wholeNumber } from './fields.ts';
 import type { Target } from './target.ts';
 import { withShortForm } from './topic-form.ts';
@@ -103,7 +104,9 @@ export const TOPIC_CALLS = {
       const warnings: string[] = [];
       const topic = withShortForm(given);
       const configs = plainConfigs(topic.configs ?? {}, (warning) => warnings.push(warning));
-      const created = await session.withClient((client) => createTopic(client, session.target, { ...topic, configs }));
+      const created = await withOutcome(session, (client) =>
+        createTopic(client, session.target, { ...topic, configs }),
+      );
       return { created, outcome: 'done' as const, ...(warnings.length > 0 && { warnings }) };
     },
   }),
@@ -126,7 +129,7 @@ export const TOPIC_CALLS = {
     fields: { topic: TOPIC_FIELDS.name },
     output: v.object({ deleted: flag('False when the topic did not exist.'), outcome: DONE }),
     run: (session, { topic }) =>
-      session.withClient(async (client) => ({
+      withOutcome(session, async (client) => ({
         deleted: await deleteTopic(client, session.target, topic),
         outcome: 'done' as const,
       })),

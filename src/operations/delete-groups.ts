@@ -24,14 +24,19 @@ export function isMissingGroup(described: DescribedGroup | KafkaError | undefine
   return described instanceof KafkaError ? isOtherType(described) : described?.state === 'Dead';
 }
 
+interface GroupDeletion extends PlanItem {
+  /** True for a group that does not exist, and so gets no request. */
+  readonly isMissing?: true;
+}
+
 /** Plans the deletion of groups that the caller has checked. */
 export function planDeletionOfGroups(
   site: Site,
-  items: readonly PlanItem[],
+  items: readonly GroupDeletion[],
   ifExists: boolean,
-): Plan<PlanItem, DeletionReport> {
+): Plan<GroupDeletion, DeletionReport> {
   const { client } = site;
-  const keys = items.map(({ name }) => name);
+  const keys = items.flatMap(({ name, isMissing }) => (isMissing ? [] : name));
   const apply = async (): Promise<DeletionReport[]> => {
     const endings =
       refusedByCheck(items) ??
@@ -43,8 +48,11 @@ export function planDeletionOfGroups(
           return ids.filter((id) => isMissingGroup(described.get(id)));
         },
       }));
-    return Array.from(endings, ([name, ending]) => {
-      const wasMissing = ifExists && ending.outcome !== 'done' && ending.cause.errorName === 'GROUP_ID_NOT_FOUND';
+    return items.map(({ name }) => {
+      const ending = endings.get(name);
+      const wasMissing =
+        ending === undefined ||
+        (ifExists && ending.outcome !== 'done' && ending.cause.errorName === 'GROUP_ID_NOT_FOUND');
       return { ...reportOf(site, 'group', name, 'deleted', wasMissing ? { outcome: 'done' } : ending), wasMissing };
     });
   };
@@ -59,11 +67,11 @@ export async function planGroupDeletion(
   site: Site,
   ids: readonly string[],
   ifExists = false,
-): Promise<Plan<PlanItem, DeletionReport>> {
+): Promise<Plan<GroupDeletion, DeletionReport>> {
   const described = await describeGroups(site.client, ids, { includeAuthorizedOperations: ids.length > 1 });
-  const items = Array.from(described, ([name, group]): PlanItem => {
+  const items = Array.from(described, ([name, group]): GroupDeletion => {
     if (isMissingGroup(group)) {
-      if (ifExists) return { name };
+      if (ifExists) return { name, isMissing: true };
       throw new KafkaError('GROUP_ID_NOT_FOUND', `there is no group ${nameText(name)}`);
     }
     if (group instanceof KafkaError) {

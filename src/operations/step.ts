@@ -100,11 +100,8 @@ async function untilKnown(site: Site, step: Step, keys: readonly string[]): Prom
       return delay === undefined;
     });
     if (delay === undefined) return undefined;
-    const why = await causeOf(client, delay);
-    return new KafkaError(
-      'REQUEST_TIMED_OUT',
-      `the change is made, but broker ${node} does not work with it yet: ${why}`,
-    );
+    const text = `the change is made, but broker ${node} does not work with it yet: ${await causeOf(client, delay)}`;
+    return Object.assign(timeoutError(text), { outcome: 'done' });
   };
   const delays = await ifAnswered(askEveryBroker(client, waitFor));
   return [...(delays?.values() ?? [])].find((delay) => delay !== undefined);

@@ -131,8 +131,7 @@ export function testCalls(address: string, settings: Settings): Front {
               configs: { 'retention.ms': change.retentionMs },
             })
           : runCall(session, 'deleteTopic', { topic: name });
-      // An error without an outcome comes from a check.
-      const failed = ({ outcome = 'refused', message }: KafkaError & Partial<Entry>): Told => ({
+      const failed = ({ outcome, message }: KafkaError & Entry): Told => ({
         outcome,
         text: message,
       });

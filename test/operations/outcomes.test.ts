@@ -1,5 +1,6 @@
 /** Goal: a verb looks at the truth after a lost response, never applies a relative change twice, and checks all items before the first. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { errorIn } from '../../src/control/remote.ts';
 import { runNamed } from '../../src/tools/main.ts';
 import { tool as groups } from '../../src/tools/ottla/groups/command.ts';
 import { tool as topics } from '../../src/tools/ottla/topics/command.ts';
@@ -11,7 +12,7 @@ import { TestIo } from '../support/tool-io.ts';
 
 let bench: ToolBench;
 beforeAll(async () => {
-  bench = await ToolBench.start([]);
+  bench = await ToolBench.start([], true);
 });
 afterAll(() => bench.close());
 
@@ -66,6 +67,21 @@ test.each(CHANGES)('%s is unknown after Ctrl-C, and claims nothing', async (temp
   const command = `ottla ${line.split(' ')[0]} describe -b ${bench.broker.bootstrapServers} ${name}`;
   expect(stderr).toMatch(/it is unknown whether/);
   expect(stderr).toContain(command);
+});
+
+test('a missing group is not called deleted after a lost response', async () => {
+  const [line] = await withItem('groups delete nobody NAME --if-exists');
+  await bench.broker.fault({ api: 'DeleteGroups', when: 'after', disconnect: true, times: 1 });
+  expect(await ottla(line)).toMatchObject({ code: 0, answer: { group: 'nobody', deleted: false, outcome: 'done' } });
+});
+
+test('the error of a test call has its outcome, in the library and over HTTP', async () => {
+  const [, name] = await withItem('');
+  const refused = { errorName: 'TOPIC_ALREADY_EXISTS', outcome: 'refused' };
+  await expect(bench.broker.createTopic({ name, partitions: 7 })).rejects.toMatchObject(refused);
+  const body = JSON.stringify({ name, partitions: 7 });
+  const answer = await (await fetch(`${bench.broker.url}/ottla/v1/topics`, { method: 'POST', body })).text();
+  expect([JSON.parse(answer), errorIn(answer)]).toMatchObject([refused, refused]);
 });
 
 const guarded = (tool: Tool): Tool => ({ ...tool, run: (argv, io) => runGuarded(tool, argv, io) });
