@@ -25,7 +25,12 @@ export type Ending =
       /** Names the brokers that answer, but have not learned of the change in time. */
       readonly delay?: KafkaError | undefined;
     }
-  | { readonly outcome: 'refused' | 'unknown'; readonly cause: KafkaError };
+  | {
+      readonly outcome: 'refused' | 'unknown';
+      readonly cause: KafkaError;
+      /** True for an item that is changed in part, and whose other parts were refused. */
+      readonly isFinal?: boolean;
+    };
 
 export interface Report {
   readonly name: string;
@@ -96,13 +101,14 @@ export function failureOf(
   noun: Noun,
   name: string,
   what: string,
-  { outcome, cause }: Exclude<Ending, { outcome: 'done' }>,
+  { outcome, cause, isFinal }: Exclude<Ending, { outcome: 'done' }>,
 ): ChangeFailure {
   const text = `${what}. ${asSentence(cause.message || `the broker has answered ${cause.errorName}`)}`;
   if (outcome === 'refused') return new ChangeFailure(outcome, text, cause);
   const terminal = { command: 'ottla', bootstrapServers: site.client.config.bootstrapServers.join(',') };
   const command = site.showCommand?.(noun, name) ?? verbLine(terminal, noun, 'describe', name);
-  return new ChangeFailure(outcome, `${text} Look before you try again: ${command}`, cause);
+  const advice = isFinal ? 'To see it' : 'It can still happen later, so look again before you repeat it';
+  return new ChangeFailure(outcome, `${text} ${advice}: ${command}`, cause);
 }
 
 /** @param participle the change as it continues "the topic was", such as `deleted` */

@@ -64,6 +64,8 @@ function explainer({ client }: Site): (error: KafkaError) => Promise<KafkaError>
   const causes = new Map<string, Promise<KafkaError>>();
   return async (error) => {
     if (!INCONCLUSIVE.has(error.errorName)) return error;
+    if (client.isClosed)
+      return new KafkaError(error.errorName, 'the wait for the answer was interrupted', { cause: error });
     if (causes.size >= MAX_SEARCHES && !causes.has(error.message)) return error;
     return getOrInsert(causes, error.message, async () => {
       const cause = await withCause(error);
@@ -148,7 +150,9 @@ export function joinEndings(endings: readonly Ending[]): Ending {
   const worst = failed.find(({ outcome }) => outcome === 'unknown') ?? failed[0];
   if (worst === undefined)
     return endings.find((ending) => ending.outcome === 'done' && ending.delay) ?? { outcome: 'done' };
-  return failed.length === endings.length ? worst : { outcome: 'unknown', cause: worst.cause };
+  return failed.length === endings.length
+    ? worst
+    : { outcome: 'unknown', cause: worst.cause, isFinal: worst.outcome === 'refused' };
 }
 
 /** The refusals of a request that only validates. Without an answer, every item is refused. */

@@ -63,9 +63,9 @@ test.each(CHANGES)('%s is unknown after Ctrl-C, and claims nothing', async (temp
   await fault.waitForHits(1, { timeoutMs: 60_000 });
   io.interrupt('SIGINT');
   const { code, answer, stderr } = await running;
-  expect([code, answer.outcome, Object.values(answer).includes(false)]).toEqual([1, 'unknown', false]);
+  expect([code, answer.outcome, Object.values(answer).includes(false)]).toEqual([130, 'unknown', false]);
   const command = `ottla ${line.split(' ')[0]} describe -b ${bench.broker.bootstrapServers} ${name}`;
-  expect(stderr).toMatch(/it is unknown whether/);
+  expect(stderr).toMatch(/it is unknown whether .* was interrupted\. It can still happen/);
   expect(stderr).toContain(command);
 });
 

@@ -24,6 +24,8 @@ export class ProducerBatch {
   reservedBytes = 0;
   /** Number of times that the batch was sent. */
   attempts = 0;
+  /** True after an attempt that the broker may have stored although it has not confirmed it. */
+  isInDoubt = false;
   /** Wall time before which the batch is not sent again. */
   retryAtMs = 0;
   /** Sequence number of the first record; -1 until the batch is first sent. */

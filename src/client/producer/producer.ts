@@ -24,6 +24,8 @@ export interface BatchResult {
   readonly recordCount: number;
   /** undefined when the broker acknowledged the batch. */
   readonly error: KafkaError | undefined;
+  /** True for a failed batch that may be in the log all the same. */
+  readonly isInDoubt: boolean;
   /** Offset of the first record; -1 when not known (acks=0, errors). */
   readonly baseOffset: number;
   /** In ms; -1 unless the topic uses the log append time. */
@@ -364,6 +366,7 @@ export class Producer {
       partition: queue.partition,
       recordCount,
       error: delivery.error,
+      isInDoubt: delivery.error !== undefined && batch.isInDoubt,
       baseOffset: delivery.baseOffset,
       logAppendTimeMs: delivery.logAppendTimeMs,
       sizeBytes: batch.payloadBytes,

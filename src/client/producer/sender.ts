@@ -248,6 +248,7 @@ export class ProducerSender {
   #handleFailure(batch: ProducerBatch, error: KafkaError): void {
     const { queue } = batch;
     removeFrom(queue.inFlight, batch);
+    batch.isInDoubt ||= MAY_BE_STORED.has(error.errorName);
     // Later batches are only out of sequence because of the first one.
     if (!SEQUENCE_ERRORS.has(error.errorName) || queue.isFirst(batch)) queue.setbacks = queue.waitOf(batch).note(error);
     if (isStaleMetadata(error) || error.errorName === 'NETWORK_EXCEPTION') this.#refreshMetadata();
@@ -411,6 +412,14 @@ export function closedForcefully(): KafkaError {
   return new KafkaError('NETWORK_EXCEPTION', 'Producer is closed forcefully.');
 }
 
+/** The errors that also come after the leader has appended a batch. */
+const MAY_BE_STORED = new Set([
+  'NETWORK_EXCEPTION',
+  'REQUEST_TIMED_OUT',
+  'NOT_ENOUGH_REPLICAS_AFTER_APPEND',
+  'NOT_LEADER_OR_FOLLOWER',
+  'UNKNOWN_SERVER_ERROR',
+]);
 const SEQUENCE_ERRORS = new Set(['OUT_OF_ORDER_SEQUENCE_NUMBER', 'UNKNOWN_PRODUCER_ID', 'INVALID_PRODUCER_EPOCH']);
 
 function removeFrom(batches: ProducerBatch[], batch: ProducerBatch): void {

@@ -64,16 +64,10 @@ function action(io: ToolIo, work: Work, isChange = false) {
     await withOttlaAdmin(COMMAND, open, io, async (admin) => {
       if (isChange && options.dryRun !== true) refuseReadOnly(admin, 'change groups');
       const look = await firstLook(admin);
-      await work({
-        admin,
-        target: open.target,
-        io,
-        options,
-        names,
-        look,
-        program: verb.parent ?? verb,
-        ...(await visibleGroups(admin, look)),
-      });
+      const groups = await visibleGroups(admin, look);
+      const run = { admin, target: open.target, io, options, names, look, program: verb.parent ?? verb, ...groups };
+      if (isChange) await (await import('../../shared/daily/outcomes.ts')).runChange(COMMAND, run, () => work(run));
+      else await work(run);
     });
   };
 }

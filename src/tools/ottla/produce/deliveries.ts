@@ -18,13 +18,16 @@ export class Deliveries {
   #places = new Map<string, Place>();
   delivered = 0;
   lost = 0;
+  /** The lost records that were sent without an answer, and so may have arrived. */
+  inDoubt = 0;
   /** The error of the first lost record. */
   #error: Error | undefined;
   #reason: Promise<string> | undefined;
 
-  take({ topic, partition, recordCount, baseOffset, error }: BatchResult): void {
+  take({ topic, partition, recordCount, baseOffset, error, isInDoubt }: BatchResult): void {
     if (error !== undefined) {
       this.lost += recordCount;
+      if (isInDoubt) this.inDoubt += recordCount;
       this.#error ??= error;
       return;
     }

@@ -130,7 +130,7 @@ export async function produce(given: string | undefined, options: ProduceOptions
     const waited = waitNews.lastReason === undefined ? '' : `, because ${waitNews.lastReason}`;
     await report(
       deliveries,
-      interrupted === undefined ? undefined : `the broker did not accept them in time${waited}`,
+      interrupted === undefined ? undefined : `the broker did not confirm them in time${waited}`,
       io,
     );
   }
@@ -145,8 +145,13 @@ async function report(deliveries: Deliveries, interruption: string | undefined, 
   if (deliveries.lost === 0) return;
   const all = deliveries.lost + deliveries.delivered;
   const reason = interruption ?? (await deliveries.reason());
-  const lost = `${deliveries.lost} of ${counted(all, 'record', String)} ${plural(all, 'was', 'were')}`;
-  sayError(io, COMMAND, `${lost} not delivered: ${reason}`);
+  const { lost, inDoubt } = deliveries;
+  const some = (count: number): string => `${count} of ${counted(all, 'record', String)} ${plural(all, 'was', 'were')}`;
+  const clauses = [
+    ...(lost > inDoubt ? [`${some(lost - inDoubt)} not delivered`] : []),
+    ...(inDoubt > 0 ? [`it is unknown whether ${some(inDoubt)} delivered`] : []),
+  ];
+  sayError(io, COMMAND, `${clauses.join(', and ')}: ${reason}`);
 }
 
 function hadSchema({ keyNotes, valueNotes }: RecordFromJson): boolean {
@@ -316,7 +321,7 @@ class Sending {
     const typed = new TypedLines(this.#io, '> ');
     this.#typed = typed;
     for await (const lines of typed.read()) {
-      const lostBefore = this.#deliveries.lost;
+      const { lost: lostBefore, inDoubt: doubtBefore } = this.#deliveries;
       for (const line of lines) {
         try {
           this.#lineNumber++;
@@ -331,7 +336,8 @@ class Sending {
       const text = this.#deliveries.news();
       if (text !== '') typed.print(chalk.dim(text));
       if (this.#deliveries.lost > lostBefore && !this.#io.stdin.destroyed) {
-        typed.print(chalk.yellow(`not delivered: ${await this.#deliveries.reason()}`));
+        const fate = this.#deliveries.inDoubt > doubtBefore ? 'perhaps not delivered' : 'not delivered';
+        typed.print(chalk.yellow(`${fate}: ${await this.#deliveries.reason()}`));
       }
     }
   }

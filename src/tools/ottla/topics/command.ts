@@ -115,12 +115,11 @@ function changing(work: Work, mayRepeat = false): Work {
     if (!mayRepeat) refuseWatch(COMMAND, run.io);
     refuseReadOnly(run.admin, 'change topics');
     refusePatterns(run.names, run.io);
-    await work(run).catch(async (error: unknown) => {
-      throw (await import('../../shared/daily/outcomes.ts')).withRemedy(COMMAND, error, {
-        'fewer-partitions': '-p takes the new total.',
-        'too-many-replicas': `Use -r ${run.admin.metadata.brokers.size}, or start more brokers.`,
-        'no-leader': 'ottla doctor tells more.',
-      });
+    const { runChange } = await import('../../shared/daily/outcomes.ts');
+    await runChange(COMMAND, { ...run, names: run.names.filter((word) => !word.includes('=')) }, () => work(run), {
+      'fewer-partitions': '-p takes the new total.',
+      'too-many-replicas': `Use -r ${run.admin.metadata.brokers.size}, or start more brokers.`,
+      'no-leader': 'ottla doctor tells more.',
     });
   };
 }

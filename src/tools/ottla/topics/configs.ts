@@ -25,14 +25,10 @@ export function withConfigWords(run: TopicsRun): ConfigsRun {
   return { ...run, names: run.names.filter((word) => !isConfig(word)), configs, typedConfigs };
 }
 
-/**
- * The configs as they are set, and a duration or a size also as it was understood.
- * @param isOnlyUnderstood true to leave out the configs that are set as they were typed
- */
-export function configsText({ configs, typedConfigs }: ConfigsRun, isOnlyUnderstood = false): string {
-  const texts = Array.from(typedConfigs).flatMap(([name, typed]) => {
+/** The configs as they are set, and a duration or a size also as it was understood. */
+export function configsText({ configs, typedConfigs }: ConfigsRun): string {
+  const texts = Array.from(typedConfigs, ([name, typed]) => {
     const { understood } = configRemarks(name, typed);
-    if (isOnlyUnderstood && typed === configs.get(name)) return [];
     return `${name}=${configs.get(name)}${understood === undefined ? '' : ` (${understood})`}`;
   });
   return safeLine(texts.join(', '));

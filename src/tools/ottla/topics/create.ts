@@ -27,10 +27,10 @@ function told(run: ConfigsRun, report: CreationReport): Told {
     count > 0 ? count : null,
   );
   const copies = replicas && replicas > 1 ? ` and ${replicas} replicas of each` : '';
-  const understood = configsText(run, true);
+  const hasUnit = [...run.typedConfigs].some(([name, typed]) => typed !== run.configs.get(name));
   const text = `Created topic ${topic}${partitions ? ` with ${counted(partitions, 'partition')}` : ''}${copies}.`;
   const json = { topic, created: true, topicId: created.topicId, partitions, replicationFactor: replicas };
-  return { report, json, text: understood === '' ? text : `${text} It has ${understood}.` };
+  return { report, json, text: hasUnit ? `${text} It has ${configsText(run)}.` : text };
 }
 
 export async function createNamedTopics(typed: TopicsRun): Promise<void> {

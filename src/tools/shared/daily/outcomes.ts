@@ -1,13 +1,18 @@
 /** Connects a verb with an operation, and reports what it has done with each topic or group. */
+
+import { KafkaError } from '../../../base/kafka-error.ts';
 import { safeText } from '../../../base/text/escape.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import type { FirstLook } from '../../../inspect/silent-brokers.ts';
 import { LeftAlone, type Mistake, PlanError, type Report, type Site } from '../../../operations/outcome.ts';
+import { failWith } from '../connection/failure.ts';
 import { printJson } from '../json-output.ts';
 import { withFullStop } from '../own-error.ts';
 import { offeredOnTarget } from '../targeting/offered.ts';
-import { ToolExit, type ToolIo } from '../tool.ts';
+import { EXIT_CODE_OF, type Interrupt, ToolExit, type ToolIo } from '../tool.ts';
 import { type DailyOptions, failure } from './verbs.ts';
+
+type Remedies = Partial<Record<Mistake, string>>;
 
 interface VerbRun {
   readonly admin: KafkaClient;
@@ -21,11 +26,39 @@ export function siteOf({ admin, io, look }: VerbRun): Site {
   return { client: admin, look, showCommand };
 }
 
+/** The clients that have begun their change, each with the signal that has interrupted it. */
+const BEGUN = new WeakMap<KafkaClient, Interrupt | undefined>();
+
 /** Makes a planned change. Ctrl-C ends the wait for its answer, and the reports then say what is unknown. */
 export async function applying<T>({ admin, io }: Pick<VerbRun, 'admin' | 'io'>, apply: () => Promise<T>): Promise<T> {
   io.setFailureFields?.({ outcome: 'unknown' });
-  const stopListening = io.onInterrupt(() => admin.close());
+  BEGUN.set(admin, undefined);
+  const stopListening = io.onInterrupt((signal) => {
+    BEGUN.set(admin, signal);
+    admin.close();
+  });
   return apply().finally(stopListening);
+}
+
+/** Runs a verb that changes something. A refusal that names one of several items also says that the others are unchanged. */
+export async function runChange(
+  command: string,
+  { admin, names }: { readonly admin: KafkaClient; readonly names: readonly string[] },
+  work: () => Promise<void>,
+  remedies: Remedies = {},
+): Promise<void> {
+  try {
+    await work();
+  } catch (error) {
+    const exit: ToolExit = await failWith(command, withRemedy(command, error, remedies)).catch((thrown) => thrown);
+    const { exitCode, stderr, reason } = exit;
+    const signal = BEGUN.get(admin);
+    const saysSo = error instanceof KafkaError && ['LEADER_NOT_AVAILABLE', 'NON_EMPTY_GROUP'].includes(error.errorName);
+    const end = names.length > 1 && !BEGUN.has(admin) && !saysSo ? '\nNothing was changed.' : '';
+    if (end === '' && signal === undefined) throw exit;
+    const texts = { stderr: `${stderr.trimEnd()}${end}\n`, reason: reason && `${reason}${end}` };
+    throw new ToolExit(signal === undefined ? exitCode : EXIT_CODE_OF[signal], texts);
+  }
 }
 
 /** The value of a field such as `deleted`. It is null when the outcome is unknown, because false would be a claim. */
@@ -34,7 +67,7 @@ export function unlessUnknown<T>({ outcome }: Report, value: T): T | null {
 }
 
 /** Gives a mistake in the request its remedy in the words of the command line. Returns any other error as it is. */
-export function withRemedy(command: string, error: unknown, remedies: Partial<Record<Mistake, string>>): unknown {
+export function withRemedy(command: string, error: unknown, remedies: Remedies): unknown {
   const remedy = error instanceof PlanError ? remedies[error.mistake] : undefined;
   return error instanceof PlanError && remedy !== undefined ? failure(command, `${error.message}. ${remedy}`) : error;
 }

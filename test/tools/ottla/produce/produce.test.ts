@@ -94,7 +94,22 @@ test('typed lines that wait for a lost broker are counted when the person gives 
   io.interrupt('SIGINT');
   const { code, stderr } = await running;
   expect(code).toBe(130);
-  expect(stderr).toContain('2 of 3 records were not delivered');
+  // A line may have gone into the old connection before its end was noticed.
+  const counts = Array.from(stderr.matchAll(/(\d) of 3 records were (?:not )?delivered/g), ([, count]) =>
+    Number(count),
+  );
+  expect(counts.reduce((sum, count) => sum + count, 0)).toBe(2);
+});
+
+test('records without an answer are not called undelivered', async () => {
+  await bench.broker.createTopic('unanswered');
+  await bench.broker.fault({ api: 'Produce', topic: 'unanswered', when: 'after', disconnect: true });
+  const { code, stderr } = await bench.run(tool, ['unanswered', '-X', 'retries=1'], { stdin: 'a\n' });
+  expect([code, stderr]).toEqual([
+    1,
+    expect.stringContaining('produce: it is unknown whether 1 of 1 record was delivered: '),
+  ]);
+  expect(await bench.broker.records('unanswered')).toHaveLength(1);
 });
 
 test('JSON input names the topic of each record', async () => {

@@ -41,7 +41,7 @@ test('a duration or a size is repeated as it was understood, and a doubtful one 
   expect(await ottla('topics create kept -c retention.ms=6M -c segment.bytes=1GiB -c retention.bytes=5')).toMatchObject(
     {
       stdout:
-        'Created topic kept with 1 partition. It has retention.ms=360000 (6 minutes), segment.bytes=1073741824 (1 GiB).\n',
+        'Created topic kept with 1 partition. It has retention.ms=360000 (6 minutes), segment.bytes=1073741824 (1 GiB), retention.bytes=5 (5 bytes).\n',
       stderr: expect.stringMatching(/^ottla topics: retention.ms=6M .*month/),
     },
   );
@@ -57,7 +57,7 @@ test.each(['alter __consumer_offsets -p 60', 'add-partitions __consumer_offsets 
   '%s is refused',
   async (line) => {
     await ottla('groups reset any --create -t orders --to start -y');
-  await ottla('groups delete any');
+    await ottla('groups delete any');
     const before = await everything();
     expect(await json(`topics ${line}`)).toEqual({
       error: expect.stringMatching(/the internal topic __consumer_offsets gets no more partitions\. Kafka finds/),
@@ -135,6 +135,13 @@ test.each([
   expect(stderr).toContain(reason);
   expect(await everything()).toBe(before);
 });
+
+test.each(['delete orders nope', 'create x a/b', 'alter orders nope -p 5'])(
+  '%s says that no topic was changed',
+  async (line) => {
+    expect((await ottla(`topics ${line}`)).stderr).toMatch(/^ottla topics: .*\nNothing was changed\.\n$/);
+  },
+);
 
 test('a word that is like no verb gets no verb as a hint', async () => {
   expect((await ottla('topics jobs')).stderr).toBe('ottla topics: there is no topic jobs\n');
