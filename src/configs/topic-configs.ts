@@ -117,8 +117,10 @@ export const DEFAULT_LOG_CONFIG = Object.fromEntries(
 export function isSameTopicConfig(name: string, wanted: string, found: string | null | undefined): boolean {
   const type = TOPIC_TABLE.get(name)?.type;
   if (wanted === found || type === undefined || found === null || found === undefined) return wanted === found;
+  // Kafka drops the repeats in a list.
+  const textOf = (text: string): string => String([...new Set([parseConfig(name, text, type)].flat())]);
   try {
-    return String(parseConfig(name, wanted, type)) === String(parseConfig(name, found, type));
+    return textOf(wanted) === textOf(found);
   } catch {
     return false;
   }

@@ -7,6 +7,7 @@ import { waitUntilTopicsKnown } from '../client/admin/topics/known-topics.ts';
 import { listTopics } from '../client/admin/topics/list-topics.ts';
 import type { KafkaClient } from '../client/index.ts';
 import { allSucceeded } from '../client/results.ts';
+import { isSameTopicConfig } from '../configs/topic-configs.ts';
 import { plainConfigs } from '../configs/topic-spec.ts';
 import { isExisting } from '../operations/create-topics.ts';
 import { throwUnlessDone } from '../operations/outcome.ts';
@@ -68,7 +69,9 @@ async function differences(client: KafkaClient, topic: Topic, configs: ReadonlyM
     ...Array.from(configs, ([config, value]) => [config, present(config), value] as const),
   ] as const;
   return compared.flatMap(([what, found, wanted]) =>
-    wanted === -1 || found === wanted ? [] : `${what} ${found ?? 'not set'}, asked for ${wanted}`,
+    wanted === -1 || isSameTopicConfig(what, String(wanted), found?.toString())
+      ? []
+      : `${what} ${found ?? 'not set'}, asked for ${wanted}`,
   );
 }
 

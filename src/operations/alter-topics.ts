@@ -18,7 +18,7 @@ import {
   reportOf,
   type Site,
 } from './outcome.ts';
-import { replicasFor } from './replicas.ts';
+import { planReplicas } from './replicas.ts';
 import { joinEndings, refusalsOf } from './step.ts';
 
 /** The change that each of the topics gets. */
@@ -38,6 +38,8 @@ export interface Alteration extends PlanItem {
   readonly oldPartitions: number;
   readonly newPartitions: number;
   readonly moves: readonly ReplicaMove[];
+  /** True when an earlier reassignment has not ended. */
+  readonly isMoving: boolean;
 }
 
 type AlterationPart = 'configs' | 'partitions' | 'replicas';
@@ -46,16 +48,6 @@ export interface AlterationReport extends Report {
   readonly item: Alteration;
   /** The parts that are as wanted for certain, also those that needed no change. */
   readonly doneParts: readonly AlterationPart[];
-}
-
-const NO_REPLICAS = { leader: -1, replicas: [], isr: [] };
-
-/** Refuses more copies than there are brokers. */
-export function checkReplicationFactor({ client }: Site, replicationFactor = 1): void {
-  const { size } = client.metadata.brokers;
-  if (replicationFactor <= size) return;
-  const problem = `${replicationFactor} replicas need ${replicationFactor} brokers, and the cluster has ${size} running`;
-  throw new PlanError('INVALID_REPLICATION_FACTOR', 'too-many-replicas', problem);
 }
 
 /** A broker accepts the reset of a misspelt config without any effect. Other Kafkas have more configs than ottla knows. */
@@ -80,20 +72,6 @@ function partitionCountOf({ name, partitions, isInternal }: TopicFacts, change: 
     throw new KafkaError('INVALID_PARTITIONS', `the internal topic ${name} gets no more partitions. ${why}.`);
   }
   return count;
-}
-
-function movesOf(
-  { client }: Site,
-  { name: topic, partitions }: TopicFacts,
-  count: number,
-  factor: number | undefined,
-): ReplicaMove[] {
-  if (factor === undefined) return [];
-  // Added partitions have no records yet, so their replicas may be chosen anew.
-  const all = [...partitions, ...Array.from({ length: count - partitions.length }, () => NO_REPLICAS)];
-  return replicasFor(all, factor, [...client.metadata.brokers.keys()])
-    .map((replicas, partition) => ({ topic, partition, replicas }))
-    .filter(({ partition }) => (all[partition]?.replicas.length || partitions[0]?.replicas.length) !== factor);
 }
 
 const configsOf = (items: readonly Alteration[]) =>
@@ -175,11 +153,11 @@ export async function planAlteration(
     ...Array.from(configs, ([name, value]) => ({ name, value, op: AlterConfigOpType.SET })),
     ...Array.from(new Set(resetConfigs), (name) => ({ name, value: null, op: AlterConfigOpType.DELETE })),
   ];
-  const wanted = topics.map((topic): Alteration => {
-    const newPartitions = partitionCountOf(topic, change);
-    checkReplicationFactor(site, replicationFactor);
-    const moves = movesOf(site, topic, newPartitions, replicationFactor);
-    return { name: topic.name, ops, oldPartitions: topic.partitions.length, newPartitions, moves };
+  const grown = topics.map((topic) => ({ topic, newPartitions: partitionCountOf(topic, change) }));
+  const replicas = replicationFactor === undefined ? undefined : await planReplicas(site, grown, replicationFactor);
+  const wanted = grown.map(({ topic: { name, partitions }, newPartitions }): Alteration => {
+    const { moves = [], isMoving = false } = replicas?.get(name) ?? {};
+    return { name, ops, oldPartitions: partitions.length, newPartitions, moves, isMoving };
   });
   await checkConfigNames(site, names[0] ?? '', resetConfigs);
   const items = await withRefusals(site, wanted);

@@ -5,8 +5,17 @@ import { findUnservedTopic } from '../client/admin/topics/known-topics.ts';
 import { type CreatedTopic, createTopics, type NewTopic } from '../client/admin/topics/topic-changes.ts';
 import { succeeded } from '../client/results.ts';
 import type { TopicFacts } from '../inspect/topics.ts';
-import { topicsAt, topicsBefore, withConfigsApplied } from './facts.ts';
-import { type Ending, type Plan, type PlanItem, type Report, refusedByCheck, reportOf, type Site } from './outcome.ts';
+import { topicsAt, withConfigsApplied } from './facts.ts';
+import {
+  type Ending,
+  LeftAlone,
+  type Plan,
+  type PlanItem,
+  type Report,
+  refusedByCheck,
+  reportOf,
+  type Site,
+} from './outcome.ts';
 import { carryOut, refusalsOf, type Step } from './step.ts';
 
 export interface CreationReport extends Report {
@@ -88,15 +97,18 @@ export async function planCreation(
   { ifNotExists = false, isEachAlone = false }: CreationOptions = {},
 ): Promise<Plan<NewTopic & PlanItem, CreationReport>> {
   const names = topics.map(({ name }) => name);
-  const before = await topicsBefore(site, names);
+  const before = site.look?.topics ?? (await topicsAt(site.client, names));
   // A single request is its own check.
   const isValidated = !isEachAlone && names.filter((name) => !before.has(name)).length > 1;
   const refusals = isValidated
     ? await refusalsOf(site, names, createTopics(site.client, topics, { validateOnly: true }))
     : new Map<string, KafkaError>();
+  // A broker checks the permission before it looks for the topic.
+  const tellsExistence = (name: string, { errorName }: KafkaError): boolean =>
+    errorName === EXISTS || (errorName === 'TOPIC_AUTHORIZATION_FAILED' && before.has(name));
   const items = topics.map((topic) => {
     const refusal = refusals.get(topic.name);
-    return { ...topic, refusal: refusal?.errorName === EXISTS ? undefined : refusal };
+    return { ...topic, refusal: refusal && tellsExistence(topic.name, refusal) ? undefined : refusal };
   });
   const apply = async (): Promise<CreationReport[]> => {
     const created = new Map<string, CreatedTopic>();
@@ -104,7 +116,8 @@ export async function planCreation(
     return Array.from(endings, ([name, found]) => {
       const hasExisted =
         found.outcome !== 'done' &&
-        found.cause.errorName === EXISTS &&
+        !(found.cause instanceof LeftAlone) &&
+        tellsExistence(name, found.cause) &&
         (found.outcome === 'refused' || before.has(name));
       const ending: Ending = !hasExisted ? found : ifNotExists ? { outcome: 'done' } : { ...found, outcome: 'refused' };
       return { ...reportOf(site, 'topic', name, 'created', ending), created: created.get(name) };

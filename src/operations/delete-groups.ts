@@ -74,18 +74,15 @@ export async function planGroupDeletion(
       if (ifExists) return { name, isMissing: true };
       throw new KafkaError('GROUP_ID_NOT_FOUND', `there is no group ${nameText(name)}`);
     }
+    const denied = { name, refusal: denial('GROUP_AUTHORIZATION_FAILED', 'Delete', `group ${nameText(name)}`) };
     if (group instanceof KafkaError) {
-      // The broker refuses the deletion of a hidden group by itself.
-      if (group.errorName === 'GROUP_AUTHORIZATION_FAILED') return { name };
+      // Delete includes Describe.
+      if (group.errorName === 'GROUP_AUTHORIZATION_FAILED') return denied;
       throw group;
     }
     const error = activeGroupError(group);
     if (error !== undefined) throw error;
-    const isAllowed = includesOperation(group.authorizedOperations ?? -1, 'DELETE');
-    return {
-      name,
-      refusal: isAllowed ? undefined : denial('GROUP_AUTHORIZATION_FAILED', 'Delete', `group ${nameText(name)}`),
-    };
+    return includesOperation(group.authorizedOperations ?? -1, 'DELETE') ? { name } : denied;
   });
   return planDeletionOfGroups(site, items, ifExists);
 }

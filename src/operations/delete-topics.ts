@@ -1,5 +1,7 @@
 /** Deletes topics. */
+import { KafkaError } from '../base/kafka-error.ts';
 import { ZERO_UUID } from '../base/uuid.ts';
+import { describeTopics } from '../client/admin/topics/describe-topics.ts';
 import { deleteTopics } from '../client/admin/topics/topic-changes.ts';
 import { denial, existingTopics, permissionsFor, topicsAt, topicsBefore } from './facts.ts';
 import { type Plan, type PlanItem, type Report, refusedByCheck, reportOf, type Site } from './outcome.ts';
@@ -67,9 +69,13 @@ export async function planTopicDeletion(
     ? await topicsBefore(site, names)
     : new Map((await existingTopics(site, names)).map((topic) => [topic.name, topic]));
   const allowed = await permissionsFor(site, names.length);
+  const unseen = allowed.isLimited ? names.filter((name) => !topics.has(name)) : [];
+  const described = await describeTopics(site.client, unseen);
+  const isHidden = (result: unknown): boolean =>
+    result instanceof KafkaError && result.errorName === 'TOPIC_AUTHORIZATION_FAILED';
   const items = names.map((name) => {
     const id = topics.get(name)?.id;
-    const isDenied = id !== undefined && !allowed.onTopic('DELETE', name);
+    const isDenied = id === undefined ? isHidden(described.get(name)) : !allowed.onTopic('DELETE', name);
     return {
       name,
       id,

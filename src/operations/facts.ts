@@ -1,5 +1,6 @@
 /** The facts that operations check before a change, and look at after it. */
 import { KafkaError } from '../base/kafka-error.ts';
+import { pollUntil } from '../base/waiting/deadline.ts';
 import {
   type AlterConfigOp,
   AlterConfigOpType,
@@ -10,6 +11,7 @@ import {
 import { type KafkaClient, partitionName, type TopicPartition } from '../client/index.ts';
 import { FIRST_VERSION_WITH_AUTO_TOPIC_CREATION } from '../client/metadata.ts';
 import { ALL_ALLOWED, type Allowed, allowedTo } from '../client/refusals/allowed.ts';
+import { ifAnswered } from '../client/results.ts';
 import { isSameTopicConfig } from '../configs/topic-configs.ts';
 import { unledPartitions } from '../inspect/silent-brokers.ts';
 import { missingTopics } from '../inspect/topic-overview.ts';
@@ -41,12 +43,44 @@ export async function topicsAt(
   return topicFactsOf(response);
 }
 
-/** The topics before a change. The map has at least the named ones that exist. */
+/** The time that brokers get to agree on a topic. */
+const AGREEMENT_MS = 500;
+const PAUSE_MS = 20;
+
+const versionOf = (topic: TopicFacts | undefined): string => `${topic?.id} ${topic?.partitions.length}`;
+
+/**
+ * The topics before a change. The map has at least the named ones that exist. A broker that is cut off tells an old state, so a topic
+ * counts as most of the brokers see it. With equal numbers, the first look decides.
+ */
 export async function topicsBefore(
   { client, look }: Site,
   names: readonly string[],
 ): Promise<ReadonlyMap<string, TopicFacts>> {
-  return look?.topics ?? topicsAt(client, names);
+  if (look === undefined) return topicsAt(client, names);
+  const [silent, { timeoutMs }] = [await look.silent, look];
+  const ids = [...client.metadata.brokers.keys()].filter((id) => !silent.has(id));
+  if (ids.length < 2) return look.topics;
+  let views: ReadonlyMap<string, TopicFacts>[] = [];
+  await pollUntil({ clock: client.environment.clock, timeoutMs: AGREEMENT_MS, pauseMs: PAUSE_MS }, async () => {
+    views = (await Promise.all(ids.map((node) => ifAnswered(topicsAt(client, names, { node, timeoutMs }))))).flatMap(
+      (view) => view ?? [],
+    );
+    return names.every((name) => new Set(views.map((view) => versionOf(view.get(name)))).size < 2);
+  });
+  const topics = new Map(look.topics);
+  for (const name of names) {
+    const seen = views.map((view) => view.get(name));
+    const votesFor = (topic: TopicFacts | undefined): number =>
+      seen.filter((other) => versionOf(other) === versionOf(topic)).length;
+    const chosen = seen.reduce(
+      (best, topic) => (votesFor(topic) > votesFor(best) ? topic : best),
+      look.topics.get(name),
+    );
+    if (chosen === undefined) topics.delete(name);
+    else topics.set(name, chosen);
+  }
+  return topics;
 }
 
 /** The named topics. Throws KafkaError UNKNOWN_TOPIC_OR_PARTITION when one is missing. */

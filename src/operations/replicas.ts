@@ -1,27 +1,80 @@
-import type { PartitionFacts } from '../inspect/topics.ts';
+/** Chooses the replicas of topics for a new replication factor. */
+import { listPartitionReassignments } from '../client/admin/topics/partitions.ts';
+import { ifAnswered } from '../client/results.ts';
+import type { PartitionFacts, TopicFacts } from '../inspect/topics.ts';
+import type { ReplicaMove } from './alter-steps.ts';
+import { requireLeaders } from './facts.ts';
+import { PlanError, type Site } from './outcome.ts';
+
+const NO_REPLICAS = { leader: -1, replicas: [], isr: [] };
 
 /**
- * The replicas of each partition of a topic for a new replication factor. Leaders stay, and as few copies move as possible. A new
- * copy goes to the broker that has the fewest. A copy that is out of sync goes first, and then one of the broker that has the most.
+ * The replicas of each partition. Leaders stay, and as few copies move as possible. A new copy goes to the broker that has the fewest.
+ * A copy on a missing broker goes first, then one that is out of sync, and then one of the broker that has the most.
+ * @param brokerIds the brokers that answer
  */
 export function replicasFor(
   partitions: readonly PartitionFacts[],
   factor: number,
   brokerIds: readonly number[],
 ): number[][] {
-  const counts = new Map<number, number>();
-  const countOf = (id: number): number => counts.get(id) ?? 0;
-  const add = (ids: readonly number[], step: number): void => {
-    for (const id of ids) counts.set(id, countOf(id) + step);
+  const [counts, firstCounts] = [new Map<number, number>(), new Map<number, number>()];
+  const countOf = (id: number, among = counts): number => among.get(id) ?? 0;
+  const add = (ids: readonly number[], step: number, among = counts): void => {
+    for (const id of ids) among.set(id, countOf(id, among) + step);
   };
-  for (const { replicas } of partitions) add(replicas, 1);
+  for (const { replicas } of partitions) {
+    add(replicas, 1);
+    add(replicas.slice(0, 1), 1, firstCounts);
+  }
   return partitions.map(({ leader, replicas, isr }) => {
-    const worth = (id: number): number => Number(id === leader) + Number(isr.includes(id));
+    const worth = (id: number): number =>
+      brokerIds.includes(id) ? Number(id === leader) + Number(isr.includes(id)) : -1;
     const dropped = replicas.toSorted((a, b) => worth(b) - worth(a) || countOf(a) - countOf(b)).slice(factor);
     const free = brokerIds.filter((id) => !replicas.includes(id)).sort((a, b) => countOf(a) - countOf(b));
     const added = free.slice(0, Math.max(0, factor - replicas.length));
+    if (replicas.length === 0) {
+      // The first replica is the preferred leader.
+      added.sort((a, b) => countOf(a, firstCounts) - countOf(b, firstCounts));
+      add(added.slice(0, 1), 1, firstCounts);
+    }
     add(dropped, -1);
     add(added, 1);
     return [...replicas.filter((id) => !dropped.includes(id)), ...added];
   });
+}
+
+/** The brokers that answer. Throws when they are fewer than the copies. */
+export async function brokersFor({ client, look }: Site, factor = 1): Promise<number[]> {
+  const silent = await look?.silent;
+  const ids = [...client.metadata.brokers.keys()].filter((id) => !silent?.has(id));
+  if (factor <= ids.length) return ids;
+  const problem = `${factor} replicas need ${factor} brokers, and the cluster has ${ids.length} running`;
+  throw new PlanError('INVALID_REPLICATION_FACTOR', 'too-many-replicas', problem);
+}
+
+/** The moves for each topic. Throws when one of them has no leader, whose records the other replicas would need. */
+export async function planReplicas(
+  site: Site,
+  grown: readonly { readonly topic: TopicFacts; readonly newPartitions: number }[],
+  factor: number,
+): Promise<Map<string, { moves: ReplicaMove[]; isMoving: boolean }>> {
+  const brokerIds = await brokersFor(site, factor);
+  const moves = grown.map(({ topic: { name: topic, partitions }, newPartitions }) => {
+    // Added partitions have no records yet, so their replicas may be chosen anew.
+    const all = [...partitions, ...Array.from({ length: newPartitions - partitions.length }, () => NO_REPLICAS)];
+    return replicasFor(all, factor, brokerIds)
+      .map((replicas, partition) => ({ topic, partition, replicas }))
+      .filter(({ partition }) => (all[partition]?.replicas.length || partitions[0]?.replicas.length) !== factor);
+  });
+  const topics = grown.map(({ topic }) => topic);
+  await requireLeaders(site, topics, 'changed', moves.flat());
+  // The metadata list a replica before it has its records.
+  const mayBeMoving = topics.flatMap(({ name: topic, partitions }) =>
+    partitions.flatMap(({ replicas, isr }, partition) => (isr.length < replicas.length ? { topic, partition } : [])),
+  );
+  const ongoing =
+    mayBeMoving.length === 0 ? [] : await ifAnswered(listPartitionReassignments(site.client, mayBeMoving));
+  const moving = new Set(ongoing?.map(({ topic }) => topic));
+  return new Map(topics.map(({ name }, i) => [name, { moves: moves[i] ?? [], isMoving: moving.has(name) }]));
 }

@@ -1,5 +1,6 @@
 /** Goal: a verb looks at the truth after a lost response, never applies a relative change twice, and checks all items before the first. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { isSameTopicConfig } from '../../src/configs/topic-configs.ts';
 import { errorIn } from '../../src/control/remote.ts';
 import { runNamed } from '../../src/tools/main.ts';
 import { tool as groups } from '../../src/tools/ottla/groups/command.ts';
@@ -75,6 +76,13 @@ test('a missing group is not called deleted after a lost response', async () => 
   expect(await ottla(line)).toMatchObject({ code: 0, answer: { group: 'nobody', deleted: false, outcome: 'done' } });
 });
 
+test('a topic can be created again with configs that the broker writes in another way', async () => {
+  const topic = { name: 'again', configs: { 'min.cleanable.dirty.ratio': 1, 'cleanup.policy': 'compact, delete' } };
+  await bench.broker.createTopic(topic);
+  await expect(bench.broker.createTopic(topic)).resolves.toBeUndefined();
+  expect(isSameTopicConfig('cleanup.policy', 'delete,delete', 'delete')).toBe(true);
+});
+
 test('the error of a test call has its outcome, in the library and over HTTP', async () => {
   const [, name] = await withItem('');
   const refused = { errorName: 'TOPIC_ALREADY_EXISTS', outcome: 'refused' };
@@ -117,11 +125,17 @@ describe('a missing permission for the second item', () => {
     [topics, 'delete mine theirs'],
     [groups, 'reset mine --to end -y'],
     [groups, 'delete mine theirs'],
+    [topics, 'delete mine theirs-hidden --if-exists'],
+    [groups, 'delete mine theirs-hidden --if-exists'],
   ])('leaves the first one alone: %#', async (tool, line) => {
     const before = await everything();
     const { code, stdout, stderr } = await broker.run(guarded(tool), 'alice', `${line} --output json`);
     const outcomes = [JSON.parse(stdout)].flat().map(({ outcome }) => outcome);
     expect([code, new Set(outcomes), stderr]).toEqual([1, new Set(['refused']), expect.stringContaining('theirs')]);
     expect(await everything()).toEqual(before);
+  });
+
+  test('does not matter when that topic exists, and may', async () => {
+    expect((await broker.run(topics, 'alice', 'create mine3 mine4 theirs --if-not-exists')).code).toBe(0);
   });
 });

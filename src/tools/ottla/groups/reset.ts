@@ -122,7 +122,10 @@ export async function resetGroup(run: GroupsRun): Promise<void> {
     place.kind === 'to-time'
       ? [`The group continues with the records since ${place.understood}.`, place.warning ?? []]
       : [];
-  const notes = [...time.flat(), ...remarks].map((remark) => paragraph(remark, io)).join('');
+  const isDenied = refusal !== undefined && refusal.errorName !== 'NON_EMPTY_GROUP';
+  const notes = [...time.flat(), ...remarks, ...(isDenied ? [`This reset would be refused: ${refusal.message}.`] : [])]
+    .map((remark) => paragraph(remark, io))
+    .join('');
   if (!options.dryRun && !options.yes && !canAsk(io)) {
     if (!isJson) printNotes(io, notes);
     throw failure(COMMAND, 'nothing was changed. Add -y to set the offsets, or --dry-run.');

@@ -54,7 +54,7 @@ function told(run: ConfigsRun, report: AlterationReport): Told {
     const replicas = `${counted(replicationFactor, 'replica')} of each partition`;
     add(
       { replicationFactor },
-      item.moves.length > 0 ? `gets ${replicas}, in the background` : `already has ${replicas}`,
+      item.moves.length > 0 || item.isMoving ? `gets ${replicas}, in the background` : `already has ${replicas}`,
     );
   }
   return { report, json, text: sentences.join('\n'), error: configFailure(run, report) };

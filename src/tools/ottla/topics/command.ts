@@ -118,7 +118,7 @@ function changing(work: Work, mayRepeat = false): Work {
     const { runChange } = await import('../../shared/daily/outcomes.ts');
     await runChange(COMMAND, { ...run, names: run.names.filter((word) => !word.includes('=')) }, () => work(run), {
       'fewer-partitions': '-p takes the new total.',
-      'too-many-replicas': `Use -r ${run.admin.metadata.brokers.size}, or start more brokers.`,
+      'too-many-replicas': 'Use a smaller -r, or start more brokers.',
       'no-leader': 'ottla doctor tells more.',
     });
   };

@@ -1,7 +1,7 @@
 import { counted } from '../../../base/text/counts.ts';
 import { nameText } from '../../../inspect/words.ts';
-import { checkReplicationFactor } from '../../../operations/alter-topics.ts';
 import { type CreationReport, isExisting, planCreation } from '../../../operations/create-topics.ts';
+import { brokersFor } from '../../../operations/replicas.ts';
 import { applying, printOutcomes, siteOf, type Told, unlessUnknown } from '../../shared/daily/outcomes.ts';
 import { failure } from '../../shared/daily/verbs.ts';
 import { withProgress } from '../../shared/terminal/progress.ts';
@@ -54,7 +54,7 @@ export async function createNamedTopics(typed: TopicsRun): Promise<void> {
       (report) => report.outcome === 'refused' && report.failure?.errorName === 'INVALID_REPLICATION_FACTOR',
     )
   )
-    checkReplicationFactor(site, replicationFactor);
+    await brokersFor(site, replicationFactor);
   const number = names.slice(1).find((name) => /^\d+$/.test(name));
   if (number !== undefined && numPartitions === undefined)
     io.stderr.write(

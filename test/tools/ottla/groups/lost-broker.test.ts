@@ -38,6 +38,10 @@ test.each([
       code: 1,
       stderr: expect.stringContaining('no leader answers for orders-1, so nothing'),
     });
+  await ottla('topics create copies -r 1');
+  expect((await ottla('topics alter copies -r 2')).stderr).toContain(
+    '2 replicas need 2 brokers, and the cluster has 1',
+  );
   const [topics, groups] = await Promise.all([ottla('topics'), ottla('groups')]);
   expect(topics.stdout).toMatch(/^orders +2 +- .* billing \(2 or more behind\)$/m);
   expect(topics.stderr).toContain(remark);

@@ -186,6 +186,13 @@ describe('a topic that is named like a verb', () => {
 test('a new replication factor keeps leaders and copies in sync, and spreads new copies', () => {
   const single = [1, 1, 1, 1].map((id) => ({ leader: id, replicas: [id], isr: [id] }));
   expect(replicasFor(single, 2, [1, 2, 3]).map(String)).toEqual(['1,2', '1,3', '1,2', '1,3']);
+  const added = Array(6).fill({ leader: -1, replicas: [], isr: [] });
+  expect(
+    replicasFor(added, 3, [1, 2, 3])
+      .map(([first]) => first)
+      .sort(),
+  ).toEqual([1, 1, 2, 2, 3, 3]);
+  expect(replicasFor([{ leader: 1, replicas: [1, 3, 2], isr: [1, 2, 3] }], 2, [1, 2])).toEqual([[1, 2]]);
   const triple = { leader: 3, replicas: [1, 2, 3], isr: [2, 3] };
   expect([1, 2, 3].flatMap((factor) => replicasFor([triple], factor, [1, 2, 3]).map(String))).toEqual([
     '3',

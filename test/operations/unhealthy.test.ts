@@ -1,0 +1,62 @@
+/** Goal: a plan does not trust a broker that has just died, or one that is cut off from the metadata. */
+import { expect, test } from 'vitest';
+import { type Connector, tcpConnector } from '../../src/network/connector.ts';
+import { runNamed } from '../../src/tools/main.ts';
+import { clusters, settle } from '../broker/cluster-harness.ts';
+import { TestIo } from '../support/tool-io.ts';
+import { NEVER_MS } from '../support/wait.ts';
+
+const { startAll } = clusters();
+
+async function threeBrokers(connector: Connector = tcpConnector) {
+  const properties = { 'controlled.shutdown.enable': 'false', 'broker.session.timeout.ms': String(NEVER_MS) };
+  const nodes = await startAll([
+    { id: 1, roles: 'broker,controller', properties },
+    { id: 2, roles: 'broker', properties },
+    { id: 3, roles: 'broker', properties, environment: { connector } },
+  ]);
+  const ottla = async (id: number, line: string, input = '') => {
+    const io = new TestIo(input);
+    const code = await runNamed('ottla', [...line.split(' '), '-b', nodes.get(id)?.bootstrapServers ?? ''], io);
+    return { code, stdout: io.stdout.text, stderr: io.stderr.text };
+  };
+  const settled = (...ids: number[]) => settle(ids.flatMap((id) => nodes.get(id) ?? []));
+  return { nodes, ottla, settled, metadata: nodes.get(1)?.view.metadata };
+}
+
+test('a smaller replication factor never leaves a partition to a dead broker', async () => {
+  const { nodes, ottla, settled, metadata } = await threeBrokers();
+  await ottla(1, 'topics --create --topic led --replica-assignment 3:1:2');
+  await ottla(1, 'topics --create --topic followed --replica-assignment 1:3:2');
+  await settled(1, 2, 3);
+  await nodes.get(3)?.close();
+  const [led, followed] = await Promise.all([
+    ottla(1, 'topics alter led -r 1'),
+    ottla(1, 'topics alter followed -r 2'),
+  ]);
+  expect([led.code, led.stderr, followed.code]).toEqual([1, expect.stringContaining('no leader answers for led-0'), 0]);
+  const replicasOf = (name: string) => metadata?.topic(name)?.partitions[0]?.replicas;
+  expect([replicasOf('led'), replicasOf('followed')]).toEqual([
+    [3, 1, 2],
+    [1, 2],
+  ]);
+});
+
+test('a change through a broker with old metadata reaches the topic as it is now', async () => {
+  let isCut = false;
+  const { ottla, settled, metadata } = await threeBrokers((host, port) => {
+    const socket = tcpConnector(host, port);
+    const emit = socket.emit.bind(socket);
+    socket.emit = (name: string, ...values: unknown[]) => (isCut && name === 'data') || emit(name, ...values);
+    return socket;
+  });
+  await ottla(1, 'topics --create --topic grown --replica-assignment 1');
+  await settled(1, 2, 3);
+  isCut = true;
+  await ottla(1, 'topics --alter --topic grown --partitions 2 --replica-assignment 1,2');
+  await settled(1, 2);
+  expect(metadata?.topic('grown')?.partitions).toHaveLength(2);
+  for (const partition of [0, 1]) await ottla(1, `produce grown -p ${partition} -X enable.idempotence=false`, 'a\n');
+  const { code, stdout } = await ottla(3, 'topics empty grown');
+  expect([code, stdout]).toEqual([0, 'grown: 2 records deleted\n']);
+});
