@@ -1,14 +1,16 @@
 /** Deletes groups of any type, with their offsets. */
+import { OFFSETS_TOPIC } from '../base/internal-topics.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { counted, plural } from '../base/text/counts.ts';
 import { deleteGroups } from '../client/admin/groups/group-changes.ts';
+import type { KafkaClient } from '../client/index.ts';
 import { includesOperation } from '../client/refusals/allowed.ts';
 import { type DescribedGroup, describeGroups, isOtherType } from '../inspect/groups.ts';
 import { listed, nameText } from '../inspect/words.ts';
 import type { DeletionReport } from './delete-topics.ts';
-import { denial } from './facts.ts';
+import { denial, topicsAt, withAnsweringReplicas } from './facts.ts';
 import { type Plan, type PlanItem, refusedByCheck, reportOf, type Site } from './outcome.ts';
-import { carryOut } from './step.ts';
+import { carryOut, type Question } from './step.ts';
 
 /** The error for a change of a group that has members: they would overwrite its offsets. Undefined for a group without members. */
 export function activeGroupError({ groupId, members }: DescribedGroup): KafkaError | undefined {
@@ -22,6 +24,13 @@ export function activeGroupError({ groupId, members }: DescribedGroup): KafkaErr
 /** True for the description of a group that does not exist. Brokers before Kafka 4.0 call such a group dead. */
 export function isMissingGroup(described: DescribedGroup | KafkaError | undefined): boolean {
   return described instanceof KafkaError ? isOtherType(described) : described?.state === 'Dead';
+}
+
+/** True when every replica that must have a change of a group answers. ACLs may hide them. */
+async function canKeepGroups(client: KafkaClient, question: Question): Promise<boolean> {
+  const { partitions = [] } = (await topicsAt(client, [OFFSETS_TOPIC], question)).get(OFFSETS_TOPIC) ?? {};
+  const all = partitions.map((_, partition) => ({ topic: OFFSETS_TOPIC, partition }));
+  return (await withAnsweringReplicas(client, all, question)).length === all.length;
 }
 
 interface GroupDeletion extends PlanItem {
@@ -45,7 +54,8 @@ export function planDeletionOfGroups(
         send: (options) => deleteGroups(client, keys, options),
         async findChanged(ids, question) {
           const described = await describeGroups(client, ids, question);
-          return ids.filter((id) => isMissingGroup(described.get(id)));
+          const missing = ids.filter((id) => isMissingGroup(described.get(id)));
+          return missing.length > 0 && (await canKeepGroups(client, question)) ? missing : [];
         },
       }));
     return items.map(({ name }) => {

@@ -3,12 +3,18 @@ import { INTERNAL_TOPICS } from '../base/internal-topics.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { ConfigResourceType, describeConfigs } from '../client/admin/configs.ts';
 import { deleteRecords, listOffsetsAt, OffsetSpec } from '../client/admin/topics/offsets.ts';
-import type { KafkaClient, TopicPartition } from '../client/index.ts';
+import type { TopicPartition } from '../client/index.ts';
 import { allSucceeded, succeeded } from '../client/results.ts';
-import { silentAmong } from '../inspect/silent-brokers.ts';
 import { type LogOffsets, readLogOffsets } from '../inspect/topics.ts';
 import { listed } from '../inspect/words.ts';
-import { denial, existingTopics, nameOfPartition, permissionsFor, requireLeaders, topicsAt } from './facts.ts';
+import {
+  denial,
+  existingTopics,
+  nameOfPartition,
+  permissionsFor,
+  requireLeaders,
+  withAnsweringReplicas,
+} from './facts.ts';
 import {
   type Ending,
   failureOf,
@@ -19,7 +25,7 @@ import {
   reportOf,
   type Site,
 } from './outcome.ts';
-import { carryOut, joinEndings, type Question } from './step.ts';
+import { carryOut, joinEndings } from './step.ts';
 
 export interface Emptying extends PlanItem {
   /** The partitions that have records. Records that arrive after the plan stay. */
@@ -29,22 +35,6 @@ export interface Emptying extends PlanItem {
 export interface EmptyingReport extends Report {
   /** The partitions of the plan that are known to be emptied. */
   readonly logs: Emptying['logs'];
-}
-
-/** A replica that counts as in sync but does not answer still has the records, and they return if it becomes the leader. */
-async function withAnsweringReplicas(
-  client: KafkaClient,
-  partitions: readonly TopicPartition[],
-  { timeoutMs }: Question,
-): Promise<TopicPartition[]> {
-  const topics = await topicsAt(
-    client,
-    partitions.map(({ topic }) => topic),
-    { timeoutMs },
-  );
-  const isrOf = ({ topic, partition }: TopicPartition) => topics.get(topic)?.partitions[partition]?.isr ?? [];
-  const silent = await silentAmong(client, [...new Set(partitions.flatMap(isrOf))], timeoutMs);
-  return partitions.filter((partition) => !isrOf(partition).some((id) => silent.has(id)));
 }
 
 /** Deletes the records before `endOffset`. The keys of the endings are `topic-partition`. */

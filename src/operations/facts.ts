@@ -13,7 +13,7 @@ import { FIRST_VERSION_WITH_AUTO_TOPIC_CREATION } from '../client/metadata.ts';
 import { ALL_ALLOWED, type Allowed, allowedTo } from '../client/refusals/allowed.ts';
 import { ifAnswered } from '../client/results.ts';
 import { isSameTopicConfig } from '../configs/topic-configs.ts';
-import { unledPartitions } from '../inspect/silent-brokers.ts';
+import { silentAmong, unledPartitions } from '../inspect/silent-brokers.ts';
 import { missingTopics } from '../inspect/topic-overview.ts';
 import { type TopicFacts, topicFactsOf } from '../inspect/topics.ts';
 import { listed } from '../inspect/words.ts';
@@ -103,6 +103,25 @@ export async function requireLeaders(
   if (unled.length === 0) return;
   const problem = `no leader answers for ${listed(unled)}, so nothing was ${participle}`;
   throw new PlanError('LEADER_NOT_AVAILABLE', 'no-leader', problem);
+}
+
+/**
+ * The partitions among some whose replicas in sync all answer. A leader shows a change before the others have it, and the old state
+ * returns if one of them takes over.
+ */
+export async function withAnsweringReplicas(
+  client: KafkaClient,
+  partitions: readonly TopicPartition[],
+  { timeoutMs }: Question,
+): Promise<TopicPartition[]> {
+  const topics = await topicsAt(
+    client,
+    partitions.map(({ topic }) => topic),
+    { timeoutMs },
+  );
+  const isrOf = ({ topic, partition }: TopicPartition) => topics.get(topic)?.partitions[partition]?.isr ?? [];
+  const silent = await silentAmong(client, [...new Set(partitions.flatMap(isrOf))], timeoutMs);
+  return partitions.filter((partition) => !isrOf(partition).some((id) => silent.has(id)));
 }
 
 /** The user's permissions. A single request is its own check, so they are not read for it. */

@@ -60,3 +60,18 @@ test('a change through a broker with old metadata reaches the topic as it is now
   const { code, stdout } = await ottla(3, 'topics empty grown');
   expect([code, stdout]).toEqual([0, 'grown: 2 records deleted\n']);
 });
+
+test.each(['delete billing', 'reset billing --to end -y'])(
+  'groups %s is not done while its coordinator waits for a dead replica',
+  async (line) => {
+    const { nodes, ottla, settled } = await threeBrokers();
+    await ottla(1, 'topics --create --topic __consumer_offsets --replica-assignment 1:3');
+    await ottla(1, 'topics --create --topic orders --replica-assignment 1');
+    await settled(1, 2, 3);
+    await ottla(1, 'produce orders', 'a\n');
+    await ottla(1, 'groups reset billing --create -t orders --to start -y');
+    await nodes.get(3)?.close();
+    const { stdout } = await ottla(1, `groups ${line} -X default.api.timeout.ms=1500 --output json`);
+    expect([JSON.parse(stdout)].flat()).toMatchObject([{ outcome: 'unknown' }]);
+  },
+);

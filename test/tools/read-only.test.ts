@@ -128,7 +128,8 @@ test.each(READINGS)('%s works', async (line) => {
 test('the refusal is the error of the JSON answer', async () => {
   for (const line of ['topics delete orders', 'kafka-topics --delete --topic orders']) {
     const { stdout } = await ottla(`${line} --output json`);
-    expect(JSON.parse(stdout)).toEqual({ error: expect.stringContaining('"staging" is read-only') });
+    const outcome = line.startsWith('topics') && { outcome: 'refused' };
+    expect(JSON.parse(stdout)).toEqual({ error: expect.stringContaining('"staging" is read-only'), ...outcome });
   }
 });
 

@@ -151,7 +151,7 @@ async function firstNodeOf(
 
 /** These options act after the first node has started. `control/seeds/fronts.test.ts` and the tests of each command run them. */
 const LATER: Partial<Record<Starter, OptionName[]>> = {
-  serve: ['untilStdinEnds'],
+  serve: ['seed', 'untilStdinEnds'],
   cluster: ['seed'],
   exec: ['topics', 'seed', 'untilStdinEnds'],
   startBroker: ['seed'],
