@@ -9,6 +9,10 @@ import { partitionName } from './types.ts';
 export interface WaitSubject {
   /** The one broker that must answer. */
   readonly node?: number | undefined;
+  /** The brokers that the work has found to be missing. */
+  readonly brokers?: readonly number[];
+  /** True when the work waits until `node` has taken up a change. */
+  readonly awaitsChange?: boolean;
   readonly topic?: string | undefined;
   readonly partition?: number | undefined;
   /** The topics of work that needs several, of which some may not exist yet. */
@@ -64,6 +68,7 @@ export class Wait {
     const { refusal, loss, subjectText } = this;
     const about = subjectText === undefined ? '' : ` for ${subjectText}`;
     if (loss !== undefined) return loss instanceof PeerError ? `the broker at ${loss.message}` : clauseOf(loss);
+    if (this.subject.awaitsChange === true) return `broker ${this.subject.node} does not work with the change yet`;
     if (refusal !== undefined) return `the broker answers ${refusal.errorName}${about}: ${clauseOf(refusal)}`;
     return `${this.subject.node === undefined ? 'the broker' : `broker ${this.subject.node}`} has not answered${about}`;
   }

@@ -3,10 +3,12 @@ import { messageOf } from '../base/errors.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { isSecretProperty } from '../base/text/secret-names.ts';
 import { describeCluster } from '../client/admin/cluster/cluster.ts';
+import { describeLogDirsOver } from '../client/admin/cluster/log-dirs.ts';
 import { describeMetadataQuorum, type QuorumInfo } from '../client/admin/cluster/quorum.ts';
 import { describeTopics } from '../client/admin/topics/describe-topics.ts';
 import { listTopics } from '../client/admin/topics/list-topics.ts';
 import type { KafkaClient } from '../client/index.ts';
+import { diskTrouble, logDirFacts } from '../inspect/trouble/facts.ts';
 import type { Cluster } from './cluster.ts';
 import { clientOf } from './cluster-client.ts';
 import { countControllers } from './faults/unavailable-nodes.ts';
@@ -28,6 +30,8 @@ export interface NodeStatus {
   readonly pid: number | undefined;
   /** True when the cluster considers the broker dead; undefined when no broker answered, or the node is no broker. */
   readonly isFenced: boolean | undefined;
+  /** Set when the broker has told that one of its disks cannot store records. */
+  readonly diskTrouble?: 'full' | 'failed' | undefined;
   readonly isActiveController: boolean;
   readonly partitionsLed: number;
   readonly partitionsFollowed: number;
@@ -66,17 +70,22 @@ interface Answer {
   readonly node: NodeSpec;
   readonly unfenced: ReadonlySet<number> | undefined;
   readonly quorum: QuorumInfo | undefined;
+  readonly diskTrouble?: NodeStatus['diskTrouble'];
   /** The reason why one of them is missing. */
   readonly problem: string | undefined;
 }
 
 async function askNode(client: KafkaClient, node: NodeSpec): Promise<Answer> {
   let unfenced: ReadonlySet<number> | undefined;
+  let disk: Pick<Answer, 'diskTrouble'> = {};
   try {
+    // The client knows only this node so far.
+    const dirs = await client.call({ name: 'describeLogDirs', node: 'any', attempt: describeLogDirsOver });
+    disk = { diskTrouble: diskTrouble(dirs.map((dir) => logDirFacts(node.id, dir))) };
     unfenced = new Set((await describeCluster(client)).nodes.map(({ id }) => id));
-    return { node, unfenced, quorum: await describeMetadataQuorum(client), problem: undefined };
+    return { node, ...disk, unfenced, quorum: await describeMetadataQuorum(client), problem: undefined };
   } catch (error) {
-    return { node, unfenced, quorum: undefined, problem: problemOf(error) };
+    return { node, ...disk, unfenced, quorum: undefined, problem: problemOf(error) };
   }
 }
 
@@ -140,6 +149,7 @@ async function replicasFrom(cluster: Cluster, { node, unfenced }: Answer, timeou
 }
 
 interface Knowledge extends Replicas {
+  readonly answers: readonly Answer[];
   readonly best: Answer | undefined;
   readonly problem: string | undefined;
   readonly unaware: readonly number[];
@@ -149,7 +159,7 @@ async function askBrokers(cluster: Cluster, alive: readonly NodeSpec[], patience
   const answers = (await askAll(cluster, alive, patienceMs)).sort(byKnowledge);
   const newestEpoch = answers[0]?.quorum?.leaderEpoch ?? -1;
   const others = answers.filter(({ quorum }) => quorum === undefined || quorum.leaderEpoch < newestEpoch);
-  const known = { best: answers[0], unaware: others.map(({ node }) => node.id).sort((a, b) => a - b) };
+  const known = { answers, best: answers[0], unaware: others.map(({ node }) => node.id).sort((a, b) => a - b) };
   let problem = answers.length === 0 ? 'no broker runs' : undefined;
   for (const answer of answers) {
     try {
@@ -174,7 +184,7 @@ export async function clusterStatus(cluster: Cluster, patienceMs = PATIENCE_MS):
   );
   // Without a majority there is no election to wait for.
   const limitMs = 2 * present > all ? patienceMs : Math.min(patienceMs, GRACE_MS);
-  const { best, counts, totals, problem, unaware } = await askBrokers(cluster, alive, limitMs);
+  const { answers, best, counts, totals, problem, unaware } = await askBrokers(cluster, alive, limitMs);
   const { unfenced, quorum } = best ?? { unfenced: undefined, quorum: undefined };
   const ends = new Map(
     [...(quorum?.voters ?? []), ...(quorum?.observers ?? [])].map((r) => [r.replicaId, r.logEndOffset]),
@@ -187,6 +197,7 @@ export async function clusterStatus(cluster: Cluster, patienceMs = PATIENCE_MS):
       node: withoutSecrets(node),
       ...processStatus(cluster, node.id),
       isFenced: node.port === undefined || unfenced === undefined ? undefined : !unfenced.has(node.id),
+      diskTrouble: answers.find((answer) => answer.node.id === node.id)?.diskTrouble,
       isActiveController: quorum?.leaderId === node.id,
       partitionsLed: found?.led ?? 0,
       partitionsFollowed: found?.followed ?? 0,

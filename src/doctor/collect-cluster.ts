@@ -7,6 +7,7 @@ import { ALL_ALLOWED, type Allowed, allowedTo } from '../client/refusals/allowed
 import { ifAnswered } from '../client/results.ts';
 import { readAllTopics, type TopicFacts } from '../inspect/topics.ts';
 import { type LogDirFacts, logDirFacts, readNodes } from '../inspect/trouble/facts.ts';
+import { askFenced } from '../inspect/trouble/fenced.ts';
 import { PeerError } from '../network/errors.ts';
 import { metadataRequest, metadataResponse } from '../protocol/messages/03-metadata.ts';
 import type { ClusterFacts, InsideFacts, QuorumFacts } from './facts.ts';
@@ -129,10 +130,11 @@ export async function collectCluster(client: KafkaClient, inside?: InsideFacts):
   const alive = [...nodes.values()].filter(({ isFenced }) => !isFenced).map(({ id }) => id);
   const allowed = inside === undefined ? await allowedTo(client, { timeoutMs: QUESTION_MS }) : ALL_ALLOWED;
   const isHidden = !allowed.onCluster('DESCRIBE');
-  const [{ logDirs, silent }, firstLook, configs] = await Promise.all([
+  const [{ logDirs, silent }, firstLook, configs, fenced] = await Promise.all([
     isHidden ? collectSilent(client, alive) : collectLogDirs(client, alive),
     collectQuorum(client, isHidden ? [] : alive),
     collectMinInsync(client, topics.values(), allowed),
+    askFenced(client, nodes, !isHidden),
   ]);
   // A controller that has just lost the others still believes for some seconds that it leads.
   const isDoubtful = silent.size > 0 && firstLook.quorum !== undefined;
@@ -140,5 +142,14 @@ export async function collectCluster(client: KafkaClient, inside?: InsideFacts):
   const { quorum, keptBy } = isDoubtful ? await collectQuorum(client, answering, SECOND_LOOK_MS) : firstLook;
   // A frozen broker takes any question and does not answer, so it tells nothing about the controllers.
   const hasNoLeader = quorum === undefined && keptBy.some((id) => !silent.has(id));
-  return { nodes, topics, isHidden, logDirs, silent, quorum: hasNoLeader ? { leader: undefined } : quorum, ...configs };
+  return {
+    nodes,
+    topics,
+    isHidden,
+    logDirs,
+    silent,
+    fenced,
+    quorum: hasNoLeader ? { leader: undefined } : quorum,
+    ...configs,
+  };
 }

@@ -3,6 +3,7 @@ import type { FaultState } from '../broker/faults/types.ts';
 import type { GroupFacts } from '../inspect/groups.ts';
 import type { TopicFacts } from '../inspect/topics.ts';
 import type { LogDirFacts, NodeFacts } from '../inspect/trouble/facts.ts';
+import type { FencedBrokers } from '../inspect/trouble/fenced.ts';
 import type { GroupEvidence, Verdict } from '../inspect/verdict/types.ts';
 import type { Terminal } from '../inspect/words.ts';
 import type { PartitionDeliveries } from './types.ts';
@@ -37,6 +38,8 @@ export interface ClusterFacts {
   readonly logDirs: readonly LogDirFacts[] | undefined;
   /** The brokers that count as alive, but did not answer. */
   readonly silent: ReadonlySet<number>;
+  /** The fenced brokers that answer. */
+  readonly fenced?: FencedBrokers;
   readonly quorum: QuorumFacts | undefined;
 }
 

@@ -27,6 +27,11 @@ export async function troubleOf(client: KafkaClient, wait: Wait): Promise<Reason
   return reasonFor(wait, survey, await client.environment.localControllers?.(clusterId));
 }
 
+/** Says why these brokers take no part, and whether the controllers have lost their majority. It never rejects. */
+export async function absenceOf(client: KafkaClient, brokers: readonly number[]): Promise<string | undefined> {
+  return (await troubleOf(client, new Wait({ brokers }, 0)))?.text;
+}
+
 /** False for a failure that has told its cause: a port with another protocol, or a TLS handshake that fails. */
 function isVague(error: KafkaError): boolean {
   const peer = [error, error.cause].find((it) => it instanceof PeerError);
@@ -59,7 +64,8 @@ export async function withCause<E>(error: E): Promise<E | KafkaError> {
   const reason = await troubleOf(client, wait);
   const isWrapper = ended.error !== error && !(ended.error instanceof PeerError);
   if (isWrapper && reason === undefined) return error;
-  const text = (isWrapper ? `${error.message}: ` : '') + (reason?.text ?? wait.lastNews);
+  const hasOwnNews = isWrapper && !hasReason(error, 'no-leader');
+  const text = (hasOwnNews ? `${error.message}: ` : '') + (reason?.text ?? wait.lastNews);
   const isFull = reason?.kind === 'full disk' && wait.refusal?.errorName === 'KAFKA_STORAGE_ERROR';
   const named = new KafkaError(isFull ? 'KAFKA_STORAGE_ERROR' : error.errorName, text, { cause: error });
   explained.add(named);

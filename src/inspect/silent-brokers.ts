@@ -3,7 +3,7 @@ import { plural } from '../base/text/counts.ts';
 import { type KafkaClient, partitionName, type TopicPartition } from '../client/index.ts';
 import { ifAnswered } from '../client/results.ts';
 import { metadataRequest, metadataResponse } from '../protocol/messages/03-metadata.ts';
-import { readAllTopics, type TopicFacts } from './topics.ts';
+import { type PartitionFacts, readAllTopics, type TopicFacts } from './topics.ts';
 import { listed } from './words.ts';
 
 const LEAST_PATIENCE_MS = 2000;
@@ -62,6 +62,11 @@ export function unledPartitions(topics: readonly TopicFacts[], silent: ReadonlyS
       leader < 0 || silent.has(leader) ? partitionName(name, partition) : [],
     ),
   );
+}
+
+/** The brokers that these partitions wait for: a silent leader, or all replicas when none leads. */
+export function awaitedBrokers(partitions: readonly PartitionFacts[], silent: ReadonlySet<number>): number[] {
+  return partitions.flatMap(({ leader, replicas }) => (leader < 0 ? replicas : silent.has(leader) ? leader : []));
 }
 
 /** `Broker 2 does not answer`; undefined when all do. */

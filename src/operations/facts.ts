@@ -13,7 +13,8 @@ import { FIRST_VERSION_WITH_AUTO_TOPIC_CREATION } from '../client/metadata.ts';
 import { ALL_ALLOWED, type Allowed, allowedTo } from '../client/refusals/allowed.ts';
 import { ifAnswered } from '../client/results.ts';
 import { isSameTopicConfig } from '../configs/topic-configs.ts';
-import { silentAmong, unledPartitions } from '../inspect/silent-brokers.ts';
+import { absenceOf } from '../inspect/cause.ts';
+import { awaitedBrokers, silentAmong, unledPartitions } from '../inspect/silent-brokers.ts';
 import { missingTopics } from '../inspect/topic-overview.ts';
 import { type TopicFacts, topicFactsOf } from '../inspect/topics.ts';
 import { listed } from '../inspect/words.ts';
@@ -93,15 +94,20 @@ export async function existingTopics(site: Site, names: readonly string[]): Prom
 
 /** Throws for partitions whose leader does not answer, so that a change is not made in part. */
 export async function requireLeaders(
-  { look }: Site,
+  { client, look }: Site,
   topics: readonly TopicFacts[],
   participle: string,
   chosen?: readonly TopicPartition[],
 ): Promise<void> {
   const names = chosen && new Set(chosen.map(nameOfPartition));
-  const unled = unledPartitions(topics, (await look?.silent) ?? new Set()).filter((name) => names?.has(name) !== false);
+  const silent = (await look?.silent) ?? new Set<number>();
+  const unled = unledPartitions(topics, silent).filter((name) => names?.has(name) !== false);
   if (unled.length === 0) return;
-  const problem = `no leader answers for ${listed(unled)}, so nothing was ${participle}`;
+  const needed = topics.flatMap(({ name, partitions }) =>
+    partitions.filter((_, partition) => names?.has(partitionName(name, partition)) !== false),
+  );
+  const cause = await absenceOf(client, awaitedBrokers(needed, silent));
+  const problem = `no leader answers for ${listed(unled)}, so nothing was ${participle}${cause ? `: ${cause}` : ''}`;
   throw new PlanError('LEADER_NOT_AVAILABLE', 'no-leader', problem);
 }
 

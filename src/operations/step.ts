@@ -5,7 +5,8 @@ import { pollUntil } from '../base/waiting/deadline.ts';
 import { askEveryBroker } from '../client/admin/every-broker.ts';
 import { ifAnswered, resultOf, resultsFor } from '../client/results.ts';
 import type { ChangeOptions, Results } from '../client/types.ts';
-import { causeOf, withCause } from '../inspect/cause.ts';
+import type { Wait } from '../client/waits.ts';
+import { causeOf, troubleOf, withCause } from '../inspect/cause.ts';
 import { namedError, timeoutError } from '../network/errors.ts';
 import type { Ending, Site } from './outcome.ts';
 
@@ -22,6 +23,11 @@ const INCONCLUSIVE: ReadonlySet<string> = new Set([
   'NOT_LEADER_OR_FOLLOWER',
   'NOT_ENOUGH_REPLICAS_AFTER_APPEND',
 ]);
+/** The meaning of an error from a broker that does not work with a change yet. */
+const DELAYS: Readonly<Record<string, string>> = {
+  NOT_LEADER_OR_FOLLOWER: 'it has not opened the new partitions',
+  UNKNOWN_TOPIC_OR_PARTITION: 'its metadata are behind',
+};
 /** The time in which a change without an answer may show. */
 const LOOK_MS = 1000;
 const QUESTION_MS = 2000;
@@ -93,8 +99,7 @@ async function untilKnown(site: Site, step: Step, keys: readonly string[]): Prom
   if (findDelay === undefined || keys.length === 0) return undefined;
   const { defaultApiTimeoutMs } = client.config;
   const timeoutMs = look?.timeoutMs ?? defaultApiTimeoutMs;
-  const waitFor = async (node: number): Promise<KafkaError | undefined> => {
-    if ((await look?.silent)?.has(node)) return undefined;
+  const waitFor = async (node: number, wait: Wait): Promise<KafkaError | undefined> => {
     let delay: KafkaError | undefined;
     await pollUntil(polling(site, defaultApiTimeoutMs), async () => {
       // The delay is an error too, so it needs a wrapper that tells it from a failed question.
@@ -102,10 +107,15 @@ async function untilKnown(site: Site, step: Step, keys: readonly string[]): Prom
       return delay === undefined;
     });
     if (delay === undefined) return undefined;
-    const text = `the change is made, but broker ${node} does not work with it yet: ${await causeOf(client, delay)}`;
+    const cause = (await troubleOf(client, wait))?.text ?? DELAYS[delay.errorName] ?? delay.message.replace(/\.$/, '');
+    const text = `the change is made, but broker ${node} does not work with it yet: ${cause}`;
     return Object.assign(timeoutError(text), { outcome: 'done' });
   };
-  const delays = await ifAnswered(askEveryBroker(client, waitFor));
+  const ask = async (node: number): Promise<KafkaError | undefined> =>
+    (await look?.silent)?.has(node)
+      ? undefined
+      : client.waits.during({ node, isWrite: true, awaitsChange: true }, (wait) => waitFor(node, wait));
+  const delays = await ifAnswered(askEveryBroker(client, ask));
   return [...(delays?.values() ?? [])].find((delay) => delay !== undefined);
 }
 

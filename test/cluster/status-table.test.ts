@@ -80,3 +80,10 @@ test.each([60, 80, 100, 124, 200])('each node has one line of at most %i columns
 test('one topic is no plural', async () => {
   expect(await statusTable(STATUS, new Window(200))).toContain('1 topic, 3 partitions');
 });
+
+test('a full disk is named, also when its broker is not fenced', async () => {
+  const nodes = STATUS.nodes.map((it) => ({ ...it, isFenced: it.node.id === 2, diskTrouble: 'full' as const }));
+  const text = await statusTable({ ...STATUS, nodes }, new TestIo());
+  expect(text).toMatch(/running, disk full .*\n.*fenced, disk full /);
+  expect(text).toContain('the disk of broker 2 is full');
+});

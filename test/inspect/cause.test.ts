@@ -10,6 +10,8 @@ import type { ErrorName } from '../../src/protocol/error-codes.ts';
 interface Scene {
   readonly frozen?: readonly number[];
   readonly fenced?: readonly number[];
+  /** The fenced brokers that answer. */
+  readonly running?: readonly number[];
   readonly leader?: number;
   readonly isr?: readonly number[];
   readonly topic?: string;
@@ -37,22 +39,24 @@ function surveyOf(scene: Scene): Survey {
     lastFetchTimestamp: 1,
     lastCaughtUpTimestamp: 1,
   }));
+  const diskOf = (node: number) => {
+    return {
+      node,
+      path: '/data',
+      isOffline: false,
+      totalBytes: 1e11,
+      usableBytes: node === scene.fullDiskOf ? 0 : 1e10,
+    };
+  };
   return {
     silent: new Map(frozen.map((id) => [nodeOf(id), undefined])),
     answering: new Map(answering.map((id) => [id, configs])),
-    logDirs: answering.map((node) => {
-      return {
-        node,
-        path: '/data',
-        isOffline: false,
-        totalBytes: 1e11,
-        usableBytes: node === scene.fullDiskOf ? 0 : 1e10,
-      };
-    }),
+    logDirs: answering.map(diskOf),
+    fenced: new Map(scene.running?.map((id) => [id, [diskOf(id)]])),
     minInsyncReplicas: new Map([[topic, 2]]),
     topics: new Map([[topic, { name: topic, id: '', partitions: [{ leader, replicas: IDS, isr }] }]]),
     ...(answering.length > 0 && {
-      nodes: new Map(IDS.map((id) => [id, { id, address: '', isFenced: fenced.includes(id) }])),
+      nodes: new Map(IDS.map((id) => [id, { id, address: `kafka:${9000 + id}`, isFenced: fenced.includes(id) }])),
     }),
     ...(scene.hasNoController
       ? { keepsQuorumQuestion: true }
@@ -90,6 +94,22 @@ test.each<[WaitSubject, ErrorName | undefined, Scene, string | undefined]>([
   [READ, undefined, { frozen: [2] }, undefined],
   [READ, undefined, { frozen: [1] }, 'broker 1, which leads orders-0, does not answer'],
   [READ, 'LEADER_NOT_AVAILABLE', { leader: -1, fenced: [1] }, 'orders-0 has no leader (broker 1 does not answer)'],
+  [READ, undefined, { leader: -1, fenced: [1], running: [1] }, 'orders-0 has no leader (broker 1 runs but is fenced)'],
+  [
+    READ,
+    undefined,
+    { leader: -1, fenced: [1, 2], running: [2], fullDiskOf: 2 },
+    'orders-0 has no leader (broker 1 does not answer, and the disk of broker 2 is full)',
+  ],
+  [
+    WRITE,
+    undefined,
+    { fullDiskOf: 2 },
+    'a write to orders-0 needs its 3 replicas in sync, but the disk of broker 2 is full',
+  ],
+  [READ, 'NOT_LEADER_OR_FOLLOWER', { fullDiskOf: 1 }, 'the disk of broker 1 is full (/data)'],
+  [{ node: 3 }, undefined, { fenced: [3], running: [3], fullDiskOf: 3 }, 'the disk of broker 3 is full'],
+  [{ brokers: [2, 3] }, undefined, { frozen: [2, 3], isr: [1] }, `brokers 2 and 3 do not answer, and ${ONE_OF_THREE}`],
   [{ topic: 'ordres' }, 'UNKNOWN_TOPIC_OR_PARTITION', {}, 'no topic is named "ordres"'],
   [{ ...READ, partition: 7 }, 'LEADER_NOT_AVAILABLE', {}, 'orders has no partition 7'],
   [{ node: 3 }, undefined, { fenced: [3] }, 'broker 3 does not answer'],
@@ -125,4 +145,9 @@ test.each<[WaitSubject, ErrorName | undefined, Scene, string | undefined]>([
 test('the silence of a last short attempt does not hide the answer before it', () => {
   const wait = new Wait(READ, 0).note(namedError('OFFSET_NOT_AVAILABLE', 'Not yet.')).note(silentPeer(nodeOf(1)));
   expect(wait.lastNews).toBe('the broker answers OFFSET_NOT_AVAILABLE for orders-0: Not yet');
+});
+
+test('a broker that keeps one request is not called silent', () => {
+  const wait = new Wait(WRITE, 0).note(silentPeer(nodeOf(1)));
+  expect(reasonFor(wait, surveyOf({}), undefined)?.text).toContain('broker 1 answers other requests, but not this one');
 });

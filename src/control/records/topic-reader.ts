@@ -7,7 +7,7 @@ import { checkBatch, wholeBatches } from '../../client/consumer/fetch-partition.
 import { KafkaClient } from '../../client/index.ts';
 import { topicsDenied } from '../../client/refusals/denials.ts';
 import { partitionName } from '../../client/types.ts';
-import { errorOf, isRetriable, throwIfError, timeoutError } from '../../network/errors.ts';
+import { errorOf, isRetriable, throwIfError, timeoutError, withReason } from '../../network/errors.ts';
 import { type FetchResponse, fetchRequest, fetchResponse } from '../../protocol/messages/01-fetch.ts';
 import * as batch from '../../records/record-batch.ts';
 import type { TopicDecoder } from '../../registry/index.ts';
@@ -88,7 +88,9 @@ export class TopicReader {
       this.hindrance = text;
     }).catch((error: unknown) => {
       const isLate = error instanceof KafkaError && error.errorName === 'REQUEST_TIMED_OUT';
-      throw isLate && this.hindrance !== undefined ? timeoutError(this.hindrance, error) : error;
+      throw isLate && this.hindrance !== undefined
+        ? withReason(timeoutError(this.hindrance, error), 'no-leader')
+        : error;
     });
     if (present.topicId !== this.#outline.topicId) this.heldBack.clear();
     this.#outline = present;

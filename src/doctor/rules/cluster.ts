@@ -3,7 +3,14 @@ import { internalLast } from '../../base/internal-topics.ts';
 import { counted, plural } from '../../base/text/counts.ts';
 import { durationText } from '../../base/text/durations.ts';
 import type { PartitionFacts, TopicFacts } from '../../inspect/topics.ts';
-import { brokersText, diskState, freeSpaceText, majorityOf, quorumText } from '../../inspect/trouble/facts.ts';
+import {
+  brokersText,
+  diskState,
+  diskTrouble,
+  freeSpaceText,
+  majorityOf,
+  quorumText,
+} from '../../inspect/trouble/facts.ts';
 import { commandLine, listed, nameText, verbLine } from '../../inspect/words.ts';
 import type { ClusterFacts, Facts } from '../facts.ts';
 import type { Finding } from '../types.ts';
@@ -70,6 +77,23 @@ export function* missingLeader({ cluster, inside }: Facts): Generator<Finding> {
   };
 }
 
+/** The state of a fenced broker, as the end of a sentence. */
+function fencedText({ fenced }: ClusterFacts, id: number): string {
+  const dirs = fenced?.get(id);
+  if (dirs === undefined) return 'is not there';
+  return diskTrouble(dirs) === 'full' ? 'is fenced because its disk is full' : 'runs but is fenced';
+}
+
+/** True when some partition has no leader, or refuses producers with acks=all for lack of a copy. */
+function isStopping({ topics, minInsyncReplicas }: ClusterFacts): boolean {
+  return [...topics.values()].some(({ name, partitions }) =>
+    partitions.some(
+      ({ leader, isr, replicas }) =>
+        leader < 0 || isr.length < Math.min(minInsyncReplicas.get(name) ?? 1, replicas.length),
+    ),
+  );
+}
+
 /** Brokers that have stopped or do not answer, and the partitions that lack a copy because of that. */
 export function* missingBrokers({ cluster, inside }: Facts): Generator<Finding> {
   const { nodes, silent } = cluster;
@@ -77,12 +101,12 @@ export function* missingBrokers({ cluster, inside }: Facts): Generator<Finding> 
   if (missing.length === 0) return;
   const processes = inside?.processes();
   const thin = outOfSync(cluster);
-  const isEnough = silent.size === 0 && !hasNoLeader(cluster) ? ' Clients go on working.' : '';
+  const isEnough = silent.size === 0 && !hasNoLeader(cluster) && !isStopping(cluster) ? ' Clients go on working.' : '';
   for (const { id, address, isFenced } of missing) {
     const led = isFenced ? [] : partitionsWith(cluster, ({ leader }) => leader === id);
     const copies = thin.get(id) ?? [];
     const has = plural(copies.length, 'has', 'have');
-    const [rule, state] = isFenced ? ['broker-missing', 'is not there'] : ['broker-silent', 'does not answer'];
+    const [rule, state] = isFenced ? ['broker-missing', fencedText(cluster, id)] : ['broker-silent', 'does not answer'];
     const effect =
       led.length > 0
         ? `so ${counted(led.length, 'partition')} cannot be written or read`
@@ -183,7 +207,7 @@ export function* tooFewInSync({ cluster, terminal }: Facts): Generator<Finding> 
 }
 
 export function* disks({ cluster }: Facts): Generator<Finding> {
-  for (const dir of cluster.logDirs ?? []) {
+  for (const dir of [...(cluster.logDirs ?? []), ...[...(cluster.fenced?.values() ?? [])].flat()]) {
     const { node, path } = dir;
     const state = diskState(dir);
     if (state === undefined) continue;

@@ -57,6 +57,16 @@ export function diskState({ isOffline, totalBytes, usableBytes }: LogDirFacts) {
   return usableBytes < NO_SPACE_BYTES ? 'full' : 'almost full';
 }
 
+/** The reason why a broker with these disks cannot store records; undefined when it can. */
+export function diskTrouble(dirs: readonly LogDirFacts[]): 'full' | 'failed' | undefined {
+  const states = dirs.map(diskState);
+  return (['failed', 'full'] as const).find((state) => states.includes(state));
+}
+
+export function diskTroubleText(node: number, trouble: 'full' | 'failed'): string {
+  return `the disk of broker ${node} ${trouble === 'full' ? 'is full' : 'has failed'}`;
+}
+
 export function freeSpaceText({ totalBytes, usableBytes }: LogDirFacts): string {
   return `${sizeText(usableBytes)} of ${sizeText(totalBytes)} are free`;
 }

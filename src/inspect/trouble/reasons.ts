@@ -10,7 +10,7 @@ import type { Wait, WaitSubject } from '../../client/waits.ts';
 import { PeerError } from '../../network/errors.ts';
 import type { PartitionFacts } from '../topics.ts';
 import { listed } from '../words.ts';
-import { brokersText, diskState, majorityOf, quorumText } from './facts.ts';
+import { brokersText, diskState, diskTrouble, diskTroubleText, majorityOf, quorumText } from './facts.ts';
 import type { Survey } from './survey.ts';
 
 export interface Reason {
@@ -77,11 +77,21 @@ export function reasonFor(wait: Wait, survey: Survey, local: ControllerCount | u
   const text = near === undefined || quorum === undefined ? (near ?? quorum) : `${near}, and ${quorum}`;
   const isLeaderless = survey.topics?.get(subject.topic ?? '')?.partitions[subject.partition ?? -1]?.leader === -1;
   if (text !== undefined) return isLeaderless && quorum === undefined ? { text, kind: 'no leader' } : { text };
-  if (disk !== undefined && (subject.isWrite === true || subject.coordinated !== undefined)) return disk;
+  // A leader cannot open a new partition on a full disk.
+  const isUnopened = subject.partition !== undefined && refusal?.errorName === 'NOT_LEADER_OR_FOLLOWER';
+  if (disk !== undefined && (subject.isWrite === true || subject.coordinated !== undefined || isUnopened)) return disk;
   // A broker that the work does not need is no reason for an answer of another one.
   const silent = refusal === undefined || refusal.errorName === 'REQUEST_TIMED_OUT' ? silentIds(survey) : [];
   const isElsewhere = subject.node !== undefined || subject.partition !== undefined;
-  return silent.length === 0 || isElsewhere ? undefined : { text: silenceText(silent) };
+  return silent.length === 0 || isElsewhere ? keptRequestReason(wait, survey) : { text: silenceText(silent) };
+}
+
+/** The reason for a request without an answer from a broker that has answered the survey. */
+function keptRequestReason({ loss }: Wait, { nodes, answering }: Survey): Reason | undefined {
+  if (!(loss instanceof PeerError) || loss.kind !== 'silent') return undefined;
+  const node = [...(nodes?.values() ?? [])].find(({ id, address }) => address === loss.address && answering.has(id));
+  const advice = 'on ottla, a fault rule can do that; see "ottla fault list"';
+  return node && { text: `broker ${node.id} answers other requests, but not this one (${advice})` };
 }
 
 function nobodyText({ silent }: Survey): string {
@@ -104,8 +114,21 @@ function silenceText(ids: readonly number[]): string {
 
 function isMissing(survey: Survey, id: number): boolean {
   const { answering, nodes } = survey;
-  if (answering.has(id)) return false;
+  if (answering.has(id) || survey.fenced?.has(id) === true) return false;
   return silentIds(survey).includes(id) || (nodes !== undefined && nodes.get(id)?.isFenced !== false);
+}
+
+/** Says why some of these brokers cannot hold replicas; undefined when all can. */
+function absenceText(survey: Survey, brokers: readonly number[]): string | undefined {
+  const ids = [...new Set(brokers)].sort((a, b) => a - b);
+  const missing = ids.filter((id) => isMissing(survey, id));
+  const others = ids.flatMap((id) => {
+    const fencedDirs = survey.fenced?.get(id);
+    const trouble = diskTrouble(fencedDirs ?? survey.logDirs.filter(({ node }) => node === id));
+    if (trouble !== undefined) return diskTroubleText(id, trouble);
+    return fencedDirs === undefined ? [] : `broker ${id} runs but is fenced`;
+  });
+  return [...(missing.length === 0 ? [] : [silenceText(missing)]), ...others].join(', and ') || undefined;
 }
 
 function diskReason(
@@ -114,7 +137,9 @@ function diskReason(
   isRefused: boolean,
 ): Reason | undefined {
   const brokerId = survey.topics?.get(topic)?.partitions[partition]?.leader ?? node ?? -1;
-  for (const dir of survey.logDirs.filter(({ node: id }) => brokerId < 0 || id === brokerId)) {
+  // A broker that has refused records may have fenced itself since.
+  const dirs = [...survey.logDirs, ...(isRefused ? [...(survey.fenced?.values() ?? [])].flat() : [])];
+  for (const dir of dirs.filter(({ node: id }) => brokerId < 0 || id === brokerId)) {
     const state = diskState(dir);
     const path = safeLine(dir.path);
     if (state === 'failed')
@@ -127,7 +152,8 @@ function diskReason(
 
 /** The trouble of the broker, the partitions or the coordinator that the work needs. */
 function subjectText(wait: Wait, survey: Survey): string | undefined {
-  const { node, topic, partition, coordinated } = wait.subject;
+  const { node, topic, partition, coordinated, brokers } = wait.subject;
+  if (brokers !== undefined) return absenceText(survey, brokers);
   if (coordinated !== undefined) return coordinatorText(wait, COORDINATORS[coordinated.kind], survey);
   const isWrite = wait.subject.isWrite === true || isAboutReplicas(wait);
   const partitions = topic === undefined ? undefined : survey.topics?.get(topic)?.partitions;
@@ -136,7 +162,7 @@ function subjectText(wait: Wait, survey: Survey): string | undefined {
   if (partitions !== undefined && partition !== undefined && partition >= partitions.length)
     return `${topic} has no partition ${partition}`;
   const own = partitionsText(survey, isWrite, partition);
-  return own ?? (node !== undefined && isMissing(survey, node) ? silenceText([node]) : undefined);
+  return own ?? (node === undefined || survey.answering.has(node) ? undefined : absenceText(survey, [node]));
 }
 
 /** The trouble of the first partition in the survey that has some. */
@@ -155,18 +181,22 @@ function partitionsText(survey: Survey, isWrite: boolean, only?: number): string
 /** @param minInsync the value of `min.insync.replicas` for a write; undefined for anything else */
 function partitionText(name: string, facts: PartitionFacts, minInsync: number | undefined, survey: Survey) {
   const { leader, replicas, isr } = facts;
-  const missing = replicas.filter((id) => isMissing(survey, id)).sort((a, b) => a - b);
-  if (leader < 0) return `${name} has no leader${missing.length === 0 ? '' : ` (${silenceText(missing)})`}`;
-  if (missing.includes(leader)) return `broker ${leader}, which leads ${name}, does not answer`;
+  const why = (ids: readonly number[]): string => {
+    const text = absenceText(survey, ids);
+    return text === undefined ? '' : ` (${text})`;
+  };
+  if (leader < 0 || survey.fenced?.has(leader) === true) return `${name} has no leader${why(replicas)}`;
+  if (isMissing(survey, leader)) return `broker ${leader}, which leads ${name}, does not answer`;
   if (minInsync === undefined) return undefined;
+  const followers = replicas.filter((id) => id !== leader);
   // Apache Kafka 4 and ottla ask for no more replicas than a partition has.
-  if (isr.length < Math.min(minInsync, replicas.length)) {
-    const why = missing.length === 0 ? '' : ` (${silenceText(missing)})`;
-    return `${name} has ${isr.length} of ${replicas.length} replicas in sync${why}, but min.insync.replicas is ${minInsync}`;
-  }
-  const awaited = missing.filter((id) => isr.includes(id));
-  if (awaited.length === 0) return undefined;
-  return `a write to ${name} needs its ${isr.length} replicas in sync, but ${silenceText(awaited)}`;
+  if (isr.length < Math.min(minInsync, replicas.length))
+    return `${name} has ${isr.length} of ${replicas.length} replicas in sync${why(followers)}, but min.insync.replicas is ${minInsync}`;
+  const awaited = absenceText(
+    survey,
+    followers.filter((id) => isr.includes(id)),
+  );
+  return awaited && `a write to ${name} needs its ${isr.length} replicas in sync, but ${awaited}`;
 }
 
 function coordinatorText(wait: Wait, { topic, factorConfig }: { topic: string; factorConfig: string }, survey: Survey) {
@@ -205,6 +235,7 @@ function countControllers(survey: Survey): { all: number; present?: number } {
     const absent = quorum.voters.filter(
       ({ replicaId: id, lastCaughtUpTimestamp }) =>
         id !== quorum.leaderId &&
+        survey.fenced?.has(id) !== true &&
         (silent.includes(id) || (nodes?.get(id)?.isFenced === true && newestMs - lastCaughtUpTimestamp > FOLLOWING_MS)),
     );
     return { all: quorum.voters.length, present: quorum.voters.length - absent.length };

@@ -11,6 +11,7 @@ import type { Node } from '../../network/connection.ts';
 import { metadataRequest, metadataResponse } from '../../protocol/messages/03-metadata.ts';
 import { readAllTopics, readTopics, type TopicFacts } from '../topics.ts';
 import { type LogDirFacts, logDirFacts, type NodeFacts, readNodes } from './facts.ts';
+import { askFenced, type FencedBrokers } from './fenced.ts';
 
 const SURVEY_MS = 1800;
 /** The questions outlast the survey, so only its end cuts them off. */
@@ -37,6 +38,8 @@ export interface Survey {
   readonly minInsyncReplicas: Map<string, number>;
   clusterId?: string | null;
   nodes?: ReadonlyMap<number, NodeFacts>;
+  /** These are neither in `silent` nor in `answering`. */
+  fenced?: FencedBrokers;
   topics?: ReadonlyMap<string, TopicFacts>;
   quorum?: QuorumInfo;
   /** True when a broker that answers has kept the question for the quorum, as it does while it knows no leader. */
@@ -86,7 +89,7 @@ class Surveyor {
     await Promise.allSettled([
       ...brokers.map((broker) => this.#askBroker(broker, allowed)),
       allowed.then((rights) => this.#askForTopics(topics, rights)),
-      readNodes(client, QUESTION).then((nodes) => Object.assign(this.#survey, { nodes })),
+      this.#askForNodes(allowed),
     ]);
   }
 
@@ -126,6 +129,12 @@ class Surveyor {
     if (node.id >= 0) answering.set(node.id, new Map());
     this.#client.takeMetadata(response);
     return true;
+  }
+
+  async #askForNodes(allowed: Promise<Allowed>): Promise<void> {
+    const nodes = await readNodes(this.#client, QUESTION);
+    this.#survey.nodes = nodes;
+    this.#survey.fenced = await askFenced(this.#client, nodes, (await allowed).onCluster('DESCRIBE'));
   }
 
   async #askBroker(broker: Node, allowed: Promise<Allowed>): Promise<void> {

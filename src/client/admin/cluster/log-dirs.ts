@@ -1,4 +1,5 @@
 import type { KafkaError } from '../../../base/kafka-error.ts';
+import type { Connection } from '../../../network/connection.ts';
 import { errorOf, namedError } from '../../../network/errors.ts';
 import {
   alterReplicaLogDirsRequest,
@@ -59,6 +60,17 @@ async function describeAt(
   // Up to version 2 a broker refuses the request with an empty response.
   if (response.results.length > 0) return response.results.map(logDirDescription);
   throw errorOf(response.errorCode) ?? namedError('CLUSTER_AUTHORIZATION_FAILED');
+}
+
+/** The log directories, without their replicas, of a broker that may be missing in the metadata. Empty when it refuses to tell. */
+export async function describeLogDirsOver(connection: Connection, timeoutMs: number): Promise<LogDirDescription[]> {
+  const { results } = await connection.send(
+    describeLogDirsRequest,
+    describeLogDirsResponse,
+    { topics: [] },
+    { timeoutMs },
+  );
+  return results.map(logDirDescription);
 }
 
 function logDirDescription(dir: DescribeLogDirsResponse['results'][number]): LogDirDescription {

@@ -6,7 +6,7 @@ import { countControllers } from '../../../cluster/faults/unavailable-nodes.ts';
 import { isBroker, type NodeSpec, pageUrlOf } from '../../../cluster/layout.ts';
 import { userAccess } from '../../../cluster/security/access.ts';
 import { type ClusterStatus, NO_ANSWER, type NodeStatus } from '../../../cluster/status.ts';
-import { majorityOf, quorumText } from '../../../inspect/trouble/facts.ts';
+import { diskTroubleText, majorityOf, quorumText } from '../../../inspect/trouble/facts.ts';
 import { clusterCommand } from '../../shared/local-nodes/absent-nodes.ts';
 import {
   type ClientAccess,
@@ -110,8 +110,9 @@ function address(node: NodeSpec): string {
 
 function stateOf(status: NodeStatus): string {
   const cut = status.cutOffFrom.length > 0 ? `, cut off from ${status.cutOffFrom.join(',')}` : '';
-  if (status.state === 'running' && status.isFenced === true) return `fenced${cut}`;
-  return `${status.state}${cut}`;
+  if (status.state !== 'running') return `${status.state}${cut}`;
+  const disk = status.diskTrouble === undefined ? '' : `, disk ${status.diskTrouble}`;
+  return `${status.isFenced === true ? 'fenced' : 'running'}${disk}${cut}`;
 }
 
 function row(status: NodeStatus): string[] {
@@ -131,6 +132,14 @@ function row(status: NodeStatus): string[] {
     isBroker(node) ? String(status.partitionsOutOfSync) : '-',
     status.metadataLag === undefined ? '-' : String(status.metadataLag),
   ];
+}
+
+/** A line for each running broker whose disk cannot store records. */
+function diskLines({ nodes }: ClusterStatus): string {
+  const troubles = nodes.flatMap(({ node: { id }, state, diskTrouble }) =>
+    state === 'running' && diskTrouble !== undefined ? diskTroubleText(id, diskTrouble) : [],
+  );
+  return troubles.map((text) => `${text}; "ottla doctor" tells more\n`).join('');
 }
 
 function summary(status: ClusterStatus): string {
@@ -160,20 +169,21 @@ const COLUMNS: readonly (string | TableColumn)[] = [
 /** The status as a table: coloured and fitted to the window at a terminal, in plain columns for a pipe. */
 export async function statusTable(status: ClusterStatus, io: ToolIo): Promise<string> {
   const rows = status.nodes.map(row);
-  if (!io.terminal.stdout) return plainTable([HEADINGS, ...rows]) + summary(status);
+  if (!io.terminal.stdout) return plainTable([HEADINGS, ...rows]) + summary(status) + diskLines(status);
   const chalk = await loadChalk();
   const coloured = status.nodes.map((node, i) => {
-    const isSlow = node.state === 'paused' || node.isFenced === true;
+    const isSlow = node.state === 'paused' || node.isFenced === true || node.diskTrouble !== undefined;
     const colour = node.state === 'stopped' ? 'red' : isSlow ? 'yellow' : 'green';
     return (rows[i] ?? []).map((text, column): Cell => (HEADINGS[column] === 'STATE' ? { text, colour } : text));
   });
   const isBad =
     problemOf(status) !== undefined ||
+    diskLines(status) !== '' ||
     status.unaware.length > 0 ||
     status.underReplicated > 0 ||
     status.withoutLeader > 0;
   const table = await terminalTable(COLUMNS, coloured, io.columns);
-  const below = wrapped(safeText(summary(status)), io.columns);
+  const below = wrapped(safeText(summary(status) + diskLines(status)), io.columns);
   return `${table}\n${isBad ? chalk.yellow(below) : below}`;
 }
 

@@ -1,6 +1,9 @@
 /** Finds the groups that a verb works on. */
+import { OFFSETS_TOPIC } from '../../../base/internal-topics.ts';
 import { similarName } from '../../../base/text/closest.ts';
 import type { GroupListing } from '../../../client/admin/groups/list-groups.ts';
+import { absenceOf } from '../../../inspect/cause.ts';
+import { awaitedBrokers } from '../../../inspect/silent-brokers.ts';
 import { nameText } from '../../../inspect/words.ts';
 import { failure } from '../../shared/daily/verbs.ts';
 import { orHidden } from '../../shared/refusals/hidden-topics.ts';
@@ -16,8 +19,13 @@ export async function requireGroups(
   const byName = new Map(run.listings.map((listing) => [listing.groupId, listing]));
   const missing = names.find((name) => !byName.has(name));
   if (missing === undefined) return names.flatMap((name) => byName.get(name) ?? []);
-  if (run.gap !== undefined)
-    throw failure(COMMAND, `group ${nameText(missing)} cannot be found now. ${run.gap}; ottla doctor tells more.`);
+  if (run.gap !== undefined) {
+    const silent = await run.look.silent;
+    const awaited = awaitedBrokers(run.look.topics.get(OFFSETS_TOPIC)?.partitions ?? [], silent);
+    const cause = await absenceOf(run.admin, [...silent, ...awaited]);
+    const why = cause === undefined ? `. ${run.gap}` : `, because ${cause}`;
+    throw failure(COMMAND, `group ${nameText(missing)} cannot be found now${why}; ottla doctor tells more.`);
+  }
   const similar = similarName(missing, byName.keys());
   const hint = similar === undefined ? advice || ` ${COMMAND} lists them.` : ` Did you mean ${nameText(similar)}?`;
   throw failure(COMMAND, `there is no group ${nameText(missing)}${await orHidden(run.admin)}.${hint}`);

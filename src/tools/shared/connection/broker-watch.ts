@@ -1,7 +1,7 @@
 import type { Timer } from '../../../base/clock.ts';
 import type { KafkaError } from '../../../base/kafka-error.ts';
 import type { NodeNews } from '../../../client/environment.ts';
-import { hasReason } from '../../../network/errors.ts';
+import { hasReason, PeerError } from '../../../network/errors.ts';
 import { absentNodeAt, noBrokerAt } from '../local-nodes/absent-nodes.ts';
 import { LOCAL_HOST } from '../local-nodes/local-broker.ts';
 import { nodeOnPort } from '../local-nodes/running-nodes.ts';
@@ -78,7 +78,7 @@ export class BrokerWatch {
   }
 
   #failedLater(name: string, news: NodeNews): void {
-    if (news.state !== 'failed') return;
+    if (news.state !== 'failed' || keepsRequest(news)) return;
     this.#tellLoss(name, news);
     // A node closes its port before its process ends, so this may be known only at a later attempt.
     if (!this.#lostBrokers.has(name) || this.#namedNodes.has(name)) return;
@@ -165,6 +165,14 @@ export class BrokerWatch {
   }
 }
 
+/**
+ * True when a broker has answered the handshake and kept the next request, as it does while no controller leads. A broker that has frozen
+ * since fails the next handshake.
+ */
+export function keepsRequest({ isBroker, error }: NodeNews): boolean {
+  return isBroker === true && error instanceof PeerError && error.kind === 'silent';
+}
+
 /** The code of the system error that caused a failed connection. */
 function codeOf(error: KafkaError | undefined): unknown {
   const cause = error?.cause;
@@ -212,7 +220,7 @@ function textOf(address: Address, { env }: ToolIo): Finding {
       'put security.protocol=SSL (or SASL_SSL) into a file and name it with --command-config or OTTLA_COMMAND_CONFIG';
     return { text: `${name} speaks TLS: ${advice}`, hope: 'none', lacksSettings: true };
   }
-  if (isBroker) {
+  if (isBroker && !keepsRequest(address)) {
     const advice = 'it may require a login: security.protocol=SASL_PLAINTEXT, sasl.mechanism and sasl.jaas.config';
     return { text: `the broker at ${name} closes the connection; ${advice}`, hope: 'little', lacksSettings: true };
   }

@@ -2,6 +2,7 @@ import { silentLogger } from '../../../base/logger.ts';
 import type { ClientLogger, NodeNews } from '../../../client/environment.ts';
 import { isRetriable } from '../../../network/errors.ts';
 import type { ToolIo } from '../tool.ts';
+import { keepsRequest } from './broker-watch.ts';
 import { clientLogger } from './client-logger.ts';
 
 /** While a broker is away there is a warning every second. After a longer pause the broker was back in between. */
@@ -14,8 +15,9 @@ const NEWS_PAUSE_MS = 5000;
 export function connectionNews(command: string, io: ToolIo): ClientLogger {
   if (io.terminal.stderr) return clientLogger(io);
   const lastFailureMs = new Map<string, number>();
-  const nodeNews = ({ state, host, port, error }: NodeNews): void => {
-    if (state !== 'failed' || !isRetriable(error)) return;
+  const nodeNews = (news: NodeNews): void => {
+    const { state, host, port, error } = news;
+    if (state !== 'failed' || !isRetriable(error) || keepsRequest(news)) return;
     const address = `${host}:${port}`;
     const nowMs = io.clock.monotonicMs();
     const isNews = nowMs - (lastFailureMs.get(address) ?? Number.NEGATIVE_INFINITY) > NEWS_PAUSE_MS;

@@ -36,7 +36,7 @@ test.each([
   for (const refusal of refusals)
     expect(refusal).toMatchObject({
       code: 1,
-      stderr: expect.stringContaining('no leader answers for orders-1, so nothing'),
+      stderr: expect.stringMatching(/no leader answers for orders-1, so nothing was \w+: broker 2 does not answer/),
     });
   await ottla('topics create copies -r 1');
   expect((await ottla('topics alter copies -r 2')).stderr).toContain(

@@ -3,9 +3,10 @@
 import { createServer } from 'node:http';
 import { describe, expect, test } from 'vitest';
 import type { NodeNews } from '../../../../src/client/environment.ts';
-import { wrongProtocol } from '../../../../src/network/connection.ts';
+import { silentPeer, wrongProtocol } from '../../../../src/network/connection.ts';
 import { disconnectError } from '../../../../src/network/errors.ts';
 import { BrokerWatch } from '../../../../src/tools/shared/connection/broker-watch.ts';
+import { connectionNews } from '../../../../src/tools/shared/connection/connection-news.ts';
 import type { TerminalFlags } from '../../../../src/tools/shared/tool.ts';
 import { ManualClock } from '../../../support/clock.ts';
 import { TestIo } from '../../../support/tool-io.ts';
@@ -148,4 +149,15 @@ test('a broker with an unknown host name is reported with the reason', () => {
   hear('serving');
   hear('failed', { host: 'kafka', isBootstrap: false, error: disconnectError('?', systemError('ENOTFOUND')) });
   expect(io.stderr.text).toBe('the broker at kafka:9092 cannot be reached: no host has that name; waiting for it\n');
+});
+
+test('a broker that has answered the handshake and keeps a request is not called lost', () => {
+  const { io, hear } = watching();
+  const node = { id: 1, host: 'localhost', port: 9092, rack: null };
+  const news = { ...node, isTls: false, isBootstrap: false, isBroker: true, error: silentPeer(node) };
+  hear('serving');
+  hear('failed', news);
+  const piped = new TestIo();
+  connectionNews('ottla produce', piped).nodeNews?.({ ...news, state: 'failed' });
+  expect(io.stderr.text + piped.stderr.text).toBe('');
 });

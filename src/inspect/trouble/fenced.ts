@@ -1,0 +1,46 @@
+/** A fenced broker is left out of the metadata, but it may still run: one with a full disk fences itself. */
+import { within } from '../../base/waiting/deadline.ts';
+import { describeLogDirsOver } from '../../client/admin/cluster/log-dirs.ts';
+import type { KafkaClient } from '../../client/index.ts';
+import { metadataRequest, metadataResponse } from '../../protocol/messages/03-metadata.ts';
+import { type LogDirFacts, logDirFacts, type NodeFacts } from './facts.ts';
+
+/** A frozen broker holds the caller up for this long. */
+const PATIENCE_MS = 1000;
+/** More brokers than this are not asked, because a cluster may keep the registrations of many that are long gone. */
+const MAX_ASKED = 10;
+
+/** The fenced brokers that answer, each with the disks that it has told. */
+export type FencedBrokers = ReadonlyMap<number, readonly LogDirFacts[]>;
+
+/** @param mayDescribe false when the user may not ask for disks */
+export async function askFenced(
+  client: KafkaClient,
+  nodes: ReadonlyMap<number, NodeFacts>,
+  mayDescribe: boolean,
+): Promise<FencedBrokers> {
+  const found = new Map<number, readonly LogDirFacts[]>();
+  const fenced = [...nodes.values()].filter(({ isFenced }) => isFenced).slice(0, MAX_ASKED);
+  if (fenced.length === 0) return found;
+  const own = client.another();
+  const ask = async ({ id, address }: NodeFacts): Promise<void> => {
+    const colon = address.lastIndexOf(':');
+    const [host, port] = [address.slice(0, colon), Number(address.slice(colon + 1))];
+    const connection = await own.network.connect({ id, host, port, rack: null });
+    const question = { timeoutMs: PATIENCE_MS };
+    const { clusterId, brokers } = await connection.send(metadataRequest, metadataResponse, { topics: [] }, question);
+    // Another broker may have taken over the address.
+    const isTaken = brokers.some((it) => it.nodeId !== id && it.host === host && it.port === port);
+    if (isTaken || clusterId !== (client.metadata.clusterId ?? clusterId)) return;
+    found.set(id, []);
+    if (!mayDescribe) return;
+    const dirs = await describeLogDirsOver(connection, PATIENCE_MS);
+    found.set(
+      id,
+      dirs.map((dir) => logDirFacts(id, dir)),
+    );
+  };
+  await within(client.environment.clock, PATIENCE_MS, Promise.allSettled(fenced.map(ask)));
+  own.close();
+  return found;
+}
