@@ -186,7 +186,7 @@ export class BrokerServer {
     this.gateway = httpGateway(this.#context, this.#parts);
     const dispatcher = buildDispatcher(this.#context, this.#parts, options.handlers ?? ALL_HANDLERS);
     this.#faults = new Faults(this.#context, dispatcher, this.#parts.replicaManager.purgatory, options.faults ?? {});
-    this.operations = brokerOperations(this.#context, this.#parts, this.#faults);
+    this.operations = brokerOperations(this.#context, this.#parts, this.#faults, () => this.#isClosing !== undefined);
     listeners.handleFrame = dispatcher.handleFrame;
   }
 

@@ -19,10 +19,19 @@ export type * from './account/account-view.ts';
 export type { CleanedPartition, LogStart, PartitionView, TopicView } from './force/log-operations.ts';
 export type * from './state-view.ts';
 
+interface BrokerCondition {
+  /** A data dir whose disk is full. */
+  readonly fullFolder: string | null;
+  /** True when the cluster has no other broker, not even a stopped one. */
+  readonly isAlone: boolean;
+  readonly isStopping: boolean;
+}
+
 export interface BrokerOperations extends CoordinatorOperations, LogOperations, FaultOperations {
   /** Forgets what earlier tests have left in this broker's memory. Then it has only these fault rules. */
   forget(rules?: readonly SavedRule[]): void;
   viewState(): StateView;
+  condition(): BrokerCondition;
   /** Tells what this broker has seen of some groups and of the readers of some topics. */
   account(question: AccountQuestion): BrokerAccount;
   /** Expires members as soon as another one joins their group. This operation is for the coordinator. */
@@ -31,7 +40,12 @@ export interface BrokerOperations extends CoordinatorOperations, LogOperations, 
   clientProblems(): { readonly kind: ClientProblemKind; readonly sentence: string }[];
 }
 
-export function brokerOperations(context: NodeContext, parts: NodeParts, faults: Faults): BrokerOperations {
+export function brokerOperations(
+  context: NodeContext,
+  parts: NodeParts,
+  faults: Faults,
+  isStopping: () => boolean,
+): BrokerOperations {
   const { clock } = context;
   const { listeners } = parts;
   let forgottenMs = 0;
@@ -47,6 +61,11 @@ export function brokerOperations(context: NodeContext, parts: NodeParts, faults:
     ...logOperations(context, parts.replicaManager, parts.logManager, parts.coordinatorPartitions),
     ...faultOperations(context, faults),
     viewState: () => viewState(context, parts, faults, yielding),
+    condition: () => ({
+      fullFolder: context.reserves.shortDirectory ?? null,
+      isAlone: context.image.brokers.size === 1,
+      isStopping: isStopping(),
+    }),
     account: (question) => viewAccount(context, parts, faults, question),
     letMembersYield: (input) => yielding.note(input),
     forget(rules = []) {

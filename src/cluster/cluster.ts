@@ -14,7 +14,7 @@ import { writePermission } from './control-permission.ts';
 import { Cuts } from './faults/cuts.ts';
 import { type FirstRule, writeFirstRules } from './faults/first-rules.ts';
 import { recoveryAdvice, unavailableNodes } from './faults/unavailable-nodes.ts';
-import { ClusterError, ClusterLayout, type ClusterSpec, type NodeSpec, portsOf } from './layout.ts';
+import { ClusterError, ClusterLayout, type ClusterSpec, lastWriteMs, type NodeSpec, portsOf } from './layout.ts';
 import { NodeProcess, type NodeStart, type OttlaCommand } from './processes/node-process.ts';
 import { waitUntilReady } from './readiness.ts';
 import { checkRemovable, moveReplicasAway } from './removal.ts';
@@ -59,6 +59,8 @@ export class Cluster {
   allowsControl = false;
   /** The fault rules that the next {@link start} adds. */
   readonly firstRules: FirstRule[] = [];
+  /** The time of the last write before the last start; undefined unless that started all nodes. */
+  idleSinceMs: number | undefined;
 
   private constructor(layout: ClusterLayout, spec: ClusterSpec, environment: ClusterEnvironment) {
     this.layout = layout;
@@ -162,6 +164,7 @@ export class Cluster {
    */
   async start(isCancelled: () => boolean = () => false, fileUsers?: UserChanges): Promise<string[]> {
     const stopped = this.nodes.filter((node) => this.process(node.id).state() === 'stopped');
+    this.#noteIdleness(stopped.length);
     // A user who starts a stopped cluster does not expect old cuts, so they are removed.
     if (stopped.length === this.nodes.length) this.cuts.forget(this.#ids);
     writeFirstRules(this.layout, this.nodes, this.firstRules.splice(0), stopped.length < this.nodes.length);
@@ -185,6 +188,11 @@ export class Cluster {
       await settleAll(stopped.map((node) => this.stopNode(node.id))).catch(() => {});
       throw error;
     }
+  }
+
+  #noteIdleness(startedCount: number): void {
+    const isCold = startedCount === this.nodes.length && this.runningIds().length === 0;
+    this.idleSinceMs = isCold ? lastWriteMs(this.#ids.map((id) => this.layout.dataDir(id))) : undefined;
   }
 
   /** The changes of users that the metadata log may lack. A node makes them before it serves clients. */
@@ -294,6 +302,7 @@ export class Cluster {
   /** Starts one node. Resolves when it is ready; a node that is cut off from the controllers is not waited for. */
   async startNode(id: number): Promise<void> {
     const node = this.node(id);
+    this.#noteIdleness(1);
     if (this.process(id).state() === 'stopped') await claimPorts(portsOf(node));
     const start = await this.#startNode(node, this.#userChanges());
     if (unavailableNodes(this).has(id)) return;

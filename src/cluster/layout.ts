@@ -1,3 +1,4 @@
+import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { type JsonObject, parseObject } from '../base/json-object.ts';
 import { type ErrorCause, KafkaError } from '../base/kafka-error.ts';
@@ -348,4 +349,19 @@ function isClusterSpec(value: unknown): value is ClusterSpec {
     typeof spec.replicationFactor === 'number' &&
     typeof spec.overrides === 'object'
   );
+}
+
+/**
+ * The time of the last change of any log in some data dirs. Records, offsets, topics and configs are all stored in logs. Undefined
+ * when a folder cannot be read.
+ */
+export function lastWriteMs(dataDirs: readonly string[]): number | undefined {
+  try {
+    return dataDirs
+      .flatMap((folder) => readdirSync(folder, { recursive: true, encoding: 'utf8' }).map((name) => join(folder, name)))
+      .filter((path) => path.endsWith('.log'))
+      .reduce((last, path) => Math.max(last, statSync(path).mtimeMs), 0);
+  } catch {
+    return undefined;
+  }
 }

@@ -6,6 +6,7 @@ import type { KafkaClient } from '../client/index.ts';
 import { transactionalIds } from '../inspect/transactions.ts';
 import { deleteEmptyGroups, deleteEverywhere } from './changes.ts';
 import { checkOptions, shown } from './options.ts';
+import { FullDiskError, fullDisks, makeRoom } from './records/full-disks.ts';
 import { removeOwnRecords, removeRecords } from './records/removal.ts';
 import { dropPending } from './seeds/keeping/pending.ts';
 import type { Session } from './session.ts';
@@ -67,12 +68,22 @@ export async function clearWith(
     return;
   }
   // A broker that cannot be reached by HTTP has no faults: it has just stopped, or it never got any.
-  if (!keepsFaults) await Promise.allSettled(target.brokers().map(({ operations }) => operations.forget()));
-  // This asks every broker, so it also waits until the cluster has noticed a killed one.
-  await abortTransactions(client);
-  // A registry notices that its topic is a new one, and starts again without schemas.
-  const clearSchemas = deleteEverywhere(client, schemas ? [SCHEMAS_TOPIC] : []);
-  await Promise.all([removeRecords(session, client), clearGroups(client), clearSchemas]);
+  const forgotten = Promise.allSettled(
+    keepsFaults ? [] : target.brokers().map(({ operations }) => operations.forget()),
+  );
+  const [disks] = await Promise.all([fullDisks(session), forgotten]);
+  await makeRoom(session, disks);
+  try {
+    // This asks every broker, so it also waits until the cluster has noticed a killed one.
+    await abortTransactions(client);
+    // A registry notices that its topic is a new one, and starts again without schemas.
+    const clearSchemas = deleteEverywhere(client, schemas ? [SCHEMAS_TOPIC] : []);
+    await Promise.all([removeRecords(session, client), clearGroups(client), clearSchemas]);
+  } catch (error) {
+    const stillFull = await fullDisks(session, disks);
+    if (!(error instanceof KafkaError) || stillFull.length === 0) throw error;
+    throw new FullDiskError('not everything is cleared', stillFull, error);
+  }
 }
 
 /** A transaction that a test has left open would hide all records of the next test from read_committed consumers. Returns the ids. */

@@ -31,6 +31,7 @@ export function clusterTarget(cluster: Cluster, nodes: NodeControl): Target {
     kind: 'cluster',
     nodes,
     cuts: cluster.cuts,
+    idleSinceMs: cluster.idleSinceMs,
     forClients: () => ({ bootstrapServers: cluster.bootstrapServers, access: userAccess(cluster) }),
     clientProperties: properties,
     folder: () => cluster.layout.directory,

@@ -37,6 +37,8 @@ export const OPERATIONS: Readonly<Record<keyof BrokerOperations, 'open' | 'guard
   applyRetention: 'guarded',
   followLogStart: 'guarded',
   startLogsAt: 'guarded',
+  emptyReplicas: 'guarded',
+  condition: 'guarded',
   groupType: 'guarded',
   rebalance: 'guarded',
   expireMember: 'guarded',

@@ -54,6 +54,8 @@ export interface Target {
   readonly use?: RealKafka | undefined;
   /** The processes of a local cluster; undefined for anything else. */
   readonly nodes?: NodeControl | undefined;
+  /** The time of the last write of the {@link nodes} before their start; undefined unless all of them were stopped. */
+  readonly idleSinceMs?: number | undefined;
   /** The cuts in the network between the {@link nodes}. */
   readonly cuts?: Pick<Cuts, 'of' | 'set'> | undefined;
 }

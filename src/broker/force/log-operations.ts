@@ -1,4 +1,5 @@
 /** The operations that compact a topic and apply its retention on this broker. */
+import { INTERNAL_TOPICS, SCHEMAS_TOPIC } from '../../base/internal-topics.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { countRecords, firstRetainedOffset } from '../../log/cleaning/record-limits.ts';
 import type { LogManager } from '../../log/log-manager.ts';
@@ -70,6 +71,8 @@ export interface LogOperations {
    * to the disk. A replica in the ISR answers OFFSET_NOT_AVAILABLE while its high watermark is lower.
    */
   startLogsAt(starts: readonly LogStart[]): void;
+  /** Deletes the committed records of all replicas on this broker, except internal ones and the schemas. It needs no leaders. */
+  emptyReplicas(): void;
 }
 
 export function logOperations(
@@ -123,6 +126,13 @@ export function logOperations(
     },
     followLogStart(input) {
       for (const replica of caughtUpReplicas(input)) moveLogStart(replica, input.offsets[replica.partition] ?? 0);
+      logManager.checkpoint();
+    },
+    emptyReplicas() {
+      for (const { name } of image.topics()) {
+        if (INTERNAL_TOPICS.has(name) || name === SCHEMAS_TOPIC) continue;
+        for (const replica of replicasOf(name)) moveLogStart(replica, replica.log.highWatermark);
+      }
       logManager.checkpoint();
     },
     startLogsAt(starts) {

@@ -8,9 +8,11 @@ import { listOffsetsAt } from '../../client/admin/topics/offsets.ts';
 import { allSucceeded } from '../../client/results.ts';
 import type { Session } from '../session.ts';
 import { finishRestore } from '../states/restore.ts';
+import { Visit } from '../states/visit.ts';
 import { inTurn } from '../turns.ts';
+import { contentOf } from './keeping/content.ts';
 import { readMemory } from './keeping/memory.ts';
-import { type Pending, readPending, unfinishedText, type Work } from './keeping/pending.ts';
+import { noteFailure, noteOutlived, type Pending, readPending, unfinishedText, type Work } from './keeping/pending.ts';
 import { reseed } from './reseed.ts';
 import { finishSeeds } from './writing/remembered.ts';
 
@@ -27,7 +29,23 @@ async function abandoned({ target, clock }: Session): Promise<Pending | undefine
   return readPending(target);
 }
 
-/** Names a topic that has got records between two times. Going on would remove them, or count them as the seed's. */
+/**
+ * A reseed or a restore removes whatever it finds. So it is repeated only when it is certain that nothing came after the break.
+ * Returns the doubt about that; undefined when there is none.
+ */
+async function doubtOf(session: Session, { left, untilMs }: Pending): Promise<string | undefined> {
+  const { kind, nodes, idleSinceMs = Infinity, brokers } = session.target;
+  const doubt = `the ${kind} has run on since, and later changes would be lost`;
+  if (nodes !== undefined) return left === undefined && idleSinceMs <= untilMs ? undefined : doubt;
+  if (!(await brokers()[0]?.operations.condition())?.isAlone) return 'other brokers may have run on since';
+  // The work runs in the process of a single broker, so both have ended together.
+  if (left === undefined) return undefined;
+  if (left === null) return doubt;
+  const [only] = (await Visit.during(session, (visit) => visit.look())).brokers;
+  return only !== undefined && contentOf(only.view) === left ? undefined : doubt;
+}
+
+/** Names a topic that has got records between two times. A seed would count them as its own, and other work would remove them. */
 function topicWrittenBetween(session: Session, work: Work, fromMs: number, toMs: number): Promise<string | undefined> {
   const seeded = readMemory(session.target).seeds.flatMap(({ unfinished }) => unfinished?.topics ?? []);
   return session.withClient(async (client) => {
@@ -53,9 +71,13 @@ export function finishAtStart(session: Session, startedMs: number): Promise<stri
     if (pending === undefined) return [];
     const { work, untilMs } = pending;
     if (work === undefined) return [unfinishedText(pending, 'its note is damaged')];
+    let isHarmless = false;
     try {
       const topic = await topicWrittenBetween(session, work, untilMs, startedMs);
       if (topic !== undefined) return [unfinishedText(pending, `the topic ${topic} has got other records since`)];
+      const doubt = work.kind === 'seed' ? undefined : await doubtOf(session, pending);
+      if (doubt !== undefined) return [unfinishedText(pending, doubt)];
+      isHarmless = true;
       if (work.kind === 'seed') await finishSeeds(session);
       else if (work.kind === 'reseed') await reseed(session, { schemas: work.schemas }, { keepsFaults: true });
       else await finishRestore(session, work);
@@ -63,6 +85,10 @@ export function finishAtStart(session: Session, startedMs: number): Promise<stri
     } catch (error) {
       session.checkOpen();
       return [unfinishedText(pending, messageOf(error))];
+    } finally {
+      // A note that is still there must not look like that of a kill to the next start.
+      if (isHarmless) await noteFailure(session.target);
+      else if (pending.left === undefined && !session.isEnded) noteOutlived(session.target, null);
     }
   });
 }

@@ -160,7 +160,7 @@ export async function reseed(session: Session, options: ClearOptions, { keepsFau
     const { seeds, shapes, counts } = await rehearse(session, client, memory, options).catch(
       withOutcome(session, 'the reseed cannot succeed, so nothing was cleared'),
     );
-    const failed = (outcome: string) => withOutcome(session, outcome, '. Reseed again, or the next start does');
+    const failed = (outcome: string) => withOutcome(session, outcome, '. Reseed again');
     await withPending(session, { kind: 'reseed', schemas: options.schemas === true }, async () => {
       await clearWith(session, client, { ...options, keepsFaults });
       await restoreShapes(client, target, shapes).catch(failed('the records are cleared, but no seed is written'));

@@ -8,7 +8,7 @@ export function nodesOf({ nodes, cuts }: Target): State['nodes'] {
 }
 
 /** Brings back the nodes and the network, so that the cluster can be changed. A node that the state has stopped stays so if it can. */
-export async function repairNodes(visit: Visit, state: State): Promise<void> {
+export async function repairNodes(visit: Visit, state: State, fullDiskMs?: number): Promise<void> {
   const { nodes: control, cuts } = visit.session.target;
   const nodes = control?.nodes ?? [];
   if (nodes.some(({ id }) => cuts?.of(id).length)) await control?.heal();
@@ -26,7 +26,7 @@ export async function repairNodes(visit: Visit, state: State): Promise<void> {
   await visit.look((view) => {
     const absent = brokerIds.find((id) => !view.activeIds.includes(id));
     return absent === undefined ? outOfSync(view, false) : `broker ${absent} has not come back into the cluster`;
-  });
+  }, fullDiskMs);
 }
 
 /** Names a replica on an active broker that is not in sync. */

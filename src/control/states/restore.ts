@@ -6,6 +6,8 @@
 import { KafkaError } from '../../base/kafka-error.ts';
 import { safeLine } from '../../base/text/escape.ts';
 import { abortTransactions } from '../clear.ts';
+import { answerOf } from '../force/brokers.ts';
+import { FullDiskError, fullDisks, makeRoom } from '../records/full-disks.ts';
 import { type PendingRestore, readPending, withPending } from '../seeds/keeping/pending.ts';
 import type { Session } from '../session.ts';
 import { inTurn } from '../turns.ts';
@@ -21,6 +23,9 @@ import { empty, filledIn, restoreTopics } from './topics.ts';
 import type { Restored, RestoreOptions } from './types.ts';
 import { type ClusterView, Visit } from './visit.ts';
 
+/** A restore frees a full disk when a broker has not served for this long. */
+const FULL_DISK_MS = 500;
+
 export function restore(session: Session, id: string, options: RestoreOptions): Promise<Restored> {
   const state = loadState(session.target, id);
   return inTurn(session, () =>
@@ -33,8 +38,31 @@ export function restore(session: Session, id: string, options: RestoreOptions): 
 }
 
 async function restoreCluster(visit: Visit, id: string, state: State, options: RestoreOptions): Promise<void> {
+  try {
+    await repairNodes(visit, state, options.keepRecords ? undefined : FULL_DISK_MS);
+  } catch (error) {
+    if (!(error instanceof FullDiskError) || options.keepRecords) throw error;
+    return restoreFullCluster(visit, id, state, options);
+  }
+  await restoreRepaired(visit, id, state, options);
+}
+
+/** The records on a full disk must go first, so the note of the restore covers all of its steps. */
+async function restoreFullCluster(visit: Visit, id: string, state: State, options: RestoreOptions): Promise<void> {
+  const { session } = visit;
+  const disks = await fullDisks(session);
+  const view = await answerOf(session, async () => disks[0]?.operations.viewState());
+  const present = view?.topics.map(({ name }) => name) ?? [];
+  const steps = async (): Promise<void> => {
+    await makeRoom(session, disks);
+    await repairNodes(visit, state);
+    await restoreRepaired(visit, id, state, options);
+  };
+  await withPending(session, { kind: 'restore', state: id, present, only: undefined }, steps, state.seeds.size > 0);
+}
+
+async function restoreRepaired(visit: Visit, id: string, state: State, options: RestoreOptions): Promise<void> {
   const { keepMembers = false, keepRecords = false, timeoutMs } = options;
-  await repairNodes(visit, state);
   // The work in flight ends without faults, but with the ACLs and configs under which it began.
   const rules = visit.view.brokers.flatMap(({ view }) => view.faults);
   if (rules.length > 0) await setFaults(visit.view, []);

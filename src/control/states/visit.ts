@@ -4,6 +4,7 @@ import type { GroupView, LogRange, MetadataView, StateView } from '../../broker/
 import { describeMetadataQuorum } from '../../client/admin/cluster/quorum.ts';
 import { KafkaClient } from '../../client/index.ts';
 import { askActiveBrokers, patiently } from '../force/brokers.ts';
+import { FullDiskError, fullDisks, NOTICE_ROOM_MS } from '../records/full-disks.ts';
 import type { Session } from '../session.ts';
 import type { AsyncOperations } from '../target.ts';
 
@@ -50,9 +51,14 @@ export class Visit {
     return this.#view;
   }
 
-  /** Gets a view that has all changes so far, as soon as nothing is in its way. Throws KafkaError with the last obstacle. */
-  async look(obstacle: Obstacle = () => undefined): Promise<ClusterView> {
+  /**
+   * Gets a view that has all changes so far, as soon as nothing is in its way. Throws KafkaError with the last obstacle.
+   * @param fullDiskMs the time after which it gives up with FullDiskError, when a disk is full
+   */
+  async look(obstacle: Obstacle = () => undefined, fullDiskMs = NOTICE_ROOM_MS): Promise<ClusterView> {
+    const { clock } = this.session;
     const committedOffset = await this.#committedOffset();
+    const startMs = clock.monotonicMs();
     const attempt = async (): Promise<ClusterView> => {
       const { newest, brokers } = await askActiveBrokers(this.session, (operations) => operations.viewState());
       const all = <Item>(of: (view: StateView) => readonly Item[]): Item[] => brokers.flatMap(({ view }) => of(view));
@@ -64,7 +70,8 @@ export class Visit {
       const problem =
         late === undefined ? obstacle(view) : `broker ${late.view.nodeId} does not serve its partitions yet`;
       if (problem === undefined) return view;
-      throw new KafkaError('BROKER_NOT_AVAILABLE', problem);
+      const disks = clock.monotonicMs() - startMs < fullDiskMs ? [] : await fullDisks(this.session);
+      throw disks.length > 0 ? new FullDiskError(problem, disks) : new KafkaError('BROKER_NOT_AVAILABLE', problem);
     };
     this.#view = await patiently(this.session, attempt, TIMEOUT_MS);
     return this.#view;

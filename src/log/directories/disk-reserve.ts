@@ -198,6 +198,11 @@ export class DiskReserves {
     return this.#reserves.some(({ isSpent }) => isSpent);
   }
 
+  /** A data dir whose disk may refuse records. */
+  get shortDirectory(): string | undefined {
+    return this.#reserves.find(({ isShort }) => isShort)?.directory;
+  }
+
   get #isShort(): boolean {
     return this.#reserves.some(({ isShort }) => isShort);
   }

@@ -3,7 +3,7 @@
  * start finds it after a kill. The time of the file's last change is kept a little ahead, and tells until when the work may have gone on.
  */
 
-import { existsSync, statSync, utimesSync } from 'node:fs';
+import { existsSync, statSync, truncateSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Timer } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/errors.ts';
@@ -18,6 +18,8 @@ import type { Target } from '../../target.ts';
 const FILE_NAME = `${STATE_FILE_PREFIX}pending.json`;
 const TOUCH_MS = 100;
 const AHEAD_MS = 500;
+/** The note has room for {@link Pending.left}, because a full disk may give it no more. */
+const SPARE = ' '.repeat(40);
 
 export interface PendingRestore {
   readonly kind: 'restore';
@@ -38,6 +40,8 @@ export interface Pending {
   readonly pid: number;
   /** The work has written nothing after this time. */
   readonly untilMs: number;
+  /** Set when a broker has outlived the work: the digest of the content that the work has left, or null when that is unknown. */
+  readonly left?: string | null | undefined;
 }
 
 /** Each start asks this, and loads the code of seeds only for a yes. */
@@ -54,8 +58,8 @@ export function readPending(target: Target): Pending | undefined {
   const path = pathOf(target);
   const stats = path === undefined ? undefined : statSync(path, { throwIfNoEntry: false });
   if (path === undefined || stats === undefined) return undefined;
-  const { work, pid = 0 }: Partial<Pending> = parseObject(nodeFileSystem.readFile(path).toString()) ?? {};
-  return { work, pid, untilMs: stats.mtimeMs };
+  const { work, pid = 0, left }: Partial<Pending> = parseObject(nodeFileSystem.readFile(path).toString()) ?? {};
+  return { work, pid, left, untilMs: stats.mtimeMs };
 }
 
 /** The sentence about work that stays broken off. */
@@ -70,6 +74,28 @@ export function unfinishedText({ work }: Pending, cause?: string): string {
 export function dropPending(target: Target): void {
   const path = pathOf(target);
   if (path !== undefined && existsSync(path)) nodeFileSystem.remove(path);
+}
+
+/** Notes that clients are served while a reseed or restore stays unfinished. A later start must not undo what they do. */
+export function noteOutlived(target: Target, left: string | null): void {
+  const [path, pending] = [pathOf(target), readPending(target)];
+  if (path === undefined || pending?.work === undefined || pending.work.kind === 'seed') return;
+  const text = JSON.stringify({ work: pending.work, pid: pending.pid, left });
+  try {
+    writeFileSync(path, text.padEnd(statSync(path).size), { flag: 'r+' });
+  } catch {
+    // No start acts on a damaged note.
+    truncateSync(path);
+  }
+}
+
+/** Does the same after a failure. A single broker that is stopping serves nobody any more, so that counts like a kill. */
+export async function noteFailure(target: Target): Promise<void> {
+  const [broker] = target.kind === 'broker' ? target.brokers() : [];
+  if ((await broker?.operations.condition().catch(() => undefined))?.isStopping) return;
+  const view = await broker?.operations.viewState().catch(() => undefined);
+  noteOutlived(target, null);
+  if (view !== undefined) noteOutlived(target, (await import('./content.ts')).contentOf(view) ?? null);
 }
 
 /**
@@ -87,7 +113,7 @@ export async function withPending<T>(
   // Suites restore after each test, and their states are not synced either.
   const fileSystem = work.kind === 'reseed' ? nodeFileSystem : ephemeralFileSystem;
   try {
-    fileSystem.writeFileAtomically(path, JSON.stringify({ work, pid: process.pid }), OWNER_ONLY);
+    fileSystem.writeFileAtomically(path, JSON.stringify({ work, pid: process.pid }) + SPARE, OWNER_ONLY);
   } catch (error) {
     if (!needsNote) return steps();
     const problem = `the ${work.kind} has changed no records, because ${path} cannot be written: ${messageOf(error)}`;
@@ -112,6 +138,9 @@ export async function withPending<T>(
     dropPending(target);
     return result;
   } catch (error) {
+    timer?.cancel();
+    // The error of the work is the one that the caller must see.
+    await noteFailure(target).catch(() => {});
     touch(0);
     throw error;
   } finally {

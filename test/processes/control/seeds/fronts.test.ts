@@ -1,5 +1,5 @@
 /** Goal: the commands that start brokers take a seed, and a cluster clears and reseeds at any broker, also right after a kill. */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { listOffsetsAt, OffsetSpec } from '../../../../src/client/admin/topics/offsets.ts';
@@ -100,6 +100,27 @@ test('cluster start seeds once, and purge removes all of its folder', async () =
     await cluster('purge', '--yes');
   }
   expect(existsSync(folder[1] ?? '')).toBe(false);
+});
+
+test('a cluster finishes a reseed at its start, unless it has run on after the break', async () => {
+  const dataDir = join(folderWith(), 'cluster');
+  const note = join(dataDir, 'ottla-state-pending.json');
+  const breakOff = (): void => {
+    writeFileSync(note, JSON.stringify({ work: { kind: 'reseed', schemas: false }, pid: process.pid }));
+    utimesSync(note, new Date(), new Date(Date.now() + 1));
+  };
+  let cluster = await startCluster({ brokers: 1, dataDir, seed: seedFile(SEED) });
+  onTestFinished(() => cluster.close());
+  await cluster.clear();
+  breakOff();
+  await cluster.produce('orders', [{ value: 'imported', timestamp: Date.now() - 3_600_000 }]);
+  await cluster.close();
+  cluster = await startCluster({ brokers: 1, dataDir });
+  expect(await valuesOf(cluster, 'orders')).toEqual(['imported']);
+  await cluster.close();
+  breakOff();
+  cluster = await startCluster({ brokers: 1, dataDir });
+  expect(await valuesOf(cluster, 'orders')).toEqual(['a', 'b', 'c']);
 });
 
 test('each broker of a cluster reseeds, and so does the library right after a kill; a seed names missing replicas', async () => {

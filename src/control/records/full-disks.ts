@@ -1,0 +1,54 @@
+/** A full disk can keep a broker from serving, and then no leader tells which records there are to remove. */
+import { KafkaError } from '../../base/kafka-error.ts';
+import { safeLine } from '../../base/text/escape.ts';
+import { pollUntil } from '../../base/waiting/deadline.ts';
+import { answerOf } from '../force/brokers.ts';
+import type { Session } from '../session.ts';
+import type { BrokerHandle } from '../target.ts';
+
+/** A frozen broker does not answer. */
+const ANSWER_MS = 2500;
+/** A broker notices within this time that its disk has room again. */
+export const NOTICE_ROOM_MS = 5000;
+const RETURN_MS = 30_000;
+const POLL_MS = 50;
+
+export interface FullDisk extends BrokerHandle {
+  readonly folder: string;
+}
+
+/** Also finds the disks of fenced brokers, which no client can ask. */
+export async function fullDisks(session: Session, brokers = session.target.brokers()): Promise<FullDisk[]> {
+  const found = brokers.map(async (broker) => {
+    const condition = await answerOf(session, () => broker.operations.condition(), ANSWER_MS).catch(() => undefined);
+    return condition?.fullFolder ? [{ ...broker, folder: condition.fullFolder }] : [];
+  });
+  return (await Promise.all(found)).flat();
+}
+
+export class FullDiskError extends KafkaError {
+  constructor(problem: string, disks: readonly FullDisk[], cause?: Error) {
+    const causes = disks.map(({ id, folder }) => `the disk of broker ${id} is full (${safeLine(folder)})`);
+    super('KAFKA_STORAGE_ERROR', `${problem.replace(/\.$/, '')}; ${causes.join(', and ')}`, { cause });
+  }
+}
+
+/**
+ * Removes the records of the tests' topics from these disks, and waits until their brokers serve again. It does not wait for a disk
+ * that stays full. The caller must go on to empty all topics, because the other replicas still have the records.
+ */
+export async function makeRoom(session: Session, disks: readonly FullDisk[]): Promise<void> {
+  const { clock } = session;
+  const noticedMs = clock.monotonicMs() + NOTICE_ROOM_MS;
+  const free = async (disk: FullDisk): Promise<void> => {
+    const { id, operations } = disk;
+    await answerOf(session, () => operations.emptyReplicas());
+    await pollUntil({ clock, timeoutMs: RETURN_MS, pauseMs: POLL_MS }, async () => {
+      const { isReady, activeIds } = await answerOf(session, () => operations.viewState(), ANSWER_MS);
+      if (isReady && activeIds.includes(id)) return true;
+      return clock.monotonicMs() > noticedMs && (await fullDisks(session, [disk])).length > 0;
+    });
+  };
+  // The steps of the caller report a broker that does not work.
+  await Promise.allSettled(disks.map(free));
+}
