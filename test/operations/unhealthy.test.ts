@@ -53,7 +53,8 @@ test('a change through a broker with old metadata reaches the topic as it is now
   await ottla(1, 'topics --create --topic grown --replica-assignment 1');
   await settled(1, 2, 3);
   isCut = true;
-  await ottla(1, 'topics --alter --topic grown --partitions 2 --replica-assignment 1,2');
+  // The tool may choose broker 3 to forward its request, and must then try another one.
+  await ottla(1, 'topics --alter --topic grown --partitions 2 --replica-assignment 1,2 -X request.timeout.ms=1000');
   await settled(1, 2);
   expect(metadata?.topic('grown')?.partitions).toHaveLength(2);
   for (const partition of [0, 1]) await ottla(1, `produce grown -p ${partition} -X enable.idempotence=false`, 'a\n');
