@@ -69,6 +69,24 @@ describe.skipIf(findChromium() === undefined && !isRequired)('the screen Records
     await page.getByText('Character 1: this "(" has no ")"').waitFor();
   });
 
+  test('a key that is pressed just as the search starts is kept', async () => {
+    const page = await open('/');
+    await page.getByRole('searchbox').waitFor();
+    const shown = await page.evaluate(`new Promise((resolve) => {
+      const input = document.querySelector('[data-search]');
+      const type = (text) => Object.assign(input, { value: text }).dispatchEvent(new Event('input', { bubbles: true }));
+      const replaceState = history.replaceState;
+      history.replaceState = (...values) => {
+        history.replaceState = replaceState;
+        history.replaceState(...values);
+        setTimeout(() => type('va'));
+        requestAnimationFrame(() => requestAnimationFrame(() => setTimeout(() => resolve(input.value), 1)));
+      };
+      type('v');
+    })`);
+    expect(shown).toBe('va');
+  });
+
   test('a record shows its exact value, and what looks like a script is text', async () => {
     const value =
       '{"id": 1152921504606846976, "note": "<script>document.title = 1</script><img src=x onerror=alert(1)>"}';

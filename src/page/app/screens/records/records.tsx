@@ -134,9 +134,11 @@ function Rows({ list, current, isUsed, empty }: RowsProps): JSX.Element {
 function SearchLine({ text, problem }: { readonly text: string; readonly problem: string | undefined }): JSX.Element {
   const typed = useSignal(text);
   const timer = useRef(0);
-  // The text also changes with links and the back button.
+  const searched = useRef(text);
+  // The text also changes with links and the back button. Its own search must not take back the keys that came since.
   useEffect(() => {
-    typed.value = text;
+    if (text !== searched.current) typed.value = text;
+    searched.current = text;
   }, [text]);
   useEffect(() => () => clearTimeout(timer.current), []);
   return (
@@ -147,7 +149,10 @@ function SearchLine({ text, problem }: { readonly text: string; readonly problem
       onInput={(input) => {
         typed.value = input;
         clearTimeout(timer.current);
-        timer.current = window.setTimeout(() => setQuery('q', input.trim() === '' ? '' : input), TYPING_MS);
+        timer.current = window.setTimeout(() => {
+          searched.current = input.trim() === '' ? '' : input;
+          setQuery('q', searched.current);
+        }, TYPING_MS);
       }}
     />
   );
