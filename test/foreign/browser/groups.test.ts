@@ -74,7 +74,7 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
 
       const press = (name: string): Promise<void> => page.getByRole('button', { name, exact: true }).click();
       await press('Set offsets');
-      await see(page, /^Group invoices has \d active member/);
+      await see(page, /^group invoices has \d members? \(.*Stop (it|them) first/);
       // Nothing can be set before its effect is shown. The open dialog notices that the members are gone.
       const set = page.getByRole('dialog').getByRole('button', { name: 'Set offsets' });
       expect(await set.isDisabled()).toBe(true);

@@ -84,7 +84,8 @@ describe.skipIf(isMissing('go'))('franz-go', () => {
   describe('on three brokers', () => {
     let cluster: TestCluster;
     beforeAll(async () => {
-      cluster = await TestCluster.start();
+      // The chain of share groups releases records and kills consumers, and expects every record. Five deliveries are not always enough.
+      cluster = await TestCluster.start(['--override', 'group.share.delivery.count.limit=10']);
     });
     afterAll(async () => {
       await cluster.purge();

@@ -227,7 +227,7 @@ describe.skipIf(isMissing(apacheKafka, 'kcat'))(
         findings: expect.not.arrayContaining([expect.objectContaining({ severity: 'problem' })]),
       });
 
-      expect(await json(`topics empty ${topic}`)).toEqual([{ topic, deleted: 4 }]);
+      expect(await json(`topics empty ${topic}`)).toEqual([{ topic, deleted: 4, outcome: 'done' }]);
       await ottla(`topics alter ${topic} -p 4 -c retention.ms=1d`);
       const altered = [
         { records: 0, partitions: [{}, {}, {}, {}], configs: { 'retention.ms': '86400000', 'flush.ms': '5' } },
