@@ -52,8 +52,11 @@ test(`seeds after crashes, seed ${SEED}`, { timeout: 60_000 + ROUNDS * 20_000 },
   const file = seedFile(JSON.stringify(seedOf('orders')));
   const start = async (round: number): Promise<ServedBroker> => {
     const kind = round % 7 === 6 ? { kind: 'error', code: 'ENOSPC', changes: 1e6, forMs: 1e6 } : { kind: 'kill' };
-    const match = kind.kind === 'kill' ? undefined : 'orders-0.*\\.log';
-    const at = 1 + random.int(match === undefined ? 24 : 2);
+    // The first full disk keeps a new log from opening.
+    const isAtOpening = round === 6;
+    const match = kind.kind === 'kill' ? undefined : isAtOpening ? 'orders-0/0{20}\\.log$' : 'orders-0.*\\.log';
+    const later = random.int(match === undefined ? 24 : 2);
+    const at = isAtOpening ? 1 : 1 + later;
     const fault = { ...kind, from: 'work', at, match, moment: ['before', 'half-way through', 'after'][random.int(3)] };
     const env = {
       NODE_OPTIONS: `--require ${JSON.stringify(FAULTY_DISK)}`,
