@@ -15,9 +15,9 @@ const MOST_VERDICTS = 5;
 
 /** `--watch` runs a command again in this process, and then only the new records are read. */
 const counter = new RecordCounter();
-let observer: GroupObserver | undefined;
+let last: { readonly clusterId: unknown; readonly observer: GroupObserver } | undefined;
 
-/** The counter of records and the observer of groups. Both go on from the last look. */
+/** The counter of records and the observer of groups. Both go on from the last look at this cluster. */
 export function nextLook(
   admin: KafkaClient,
   target: Target,
@@ -25,7 +25,10 @@ export function nextLook(
 ): { counter: RecordCounter; observer: GroupObserver } {
   const options = loginOptionsOf(target);
   const terminal = { command: 'ottla', bootstrapServers: admin.config.bootstrapServers.join(','), options };
-  observer = new GroupObserver(localAccounts(admin, io), terminal, observer);
+  const { clusterId } = admin.metadata;
+  const earlier = last?.clusterId === clusterId ? last?.observer : undefined;
+  const observer = new GroupObserver(localAccounts(admin, io), terminal, earlier);
+  last = { clusterId, observer };
   return { counter, observer };
 }
 

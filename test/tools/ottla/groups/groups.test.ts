@@ -41,6 +41,15 @@ test('the overview has members, lag, topics and the verdict', async () => {
   expect(stderr).toMatch(/^Group billing has no members/);
 });
 
+test('a group of the same name in another cluster is no earlier look', async () => {
+  const other = await ToolBench.start([{ name: 'orders', partitions: 2, records: ['a', 'b'] }]);
+  onTestFinished(() => other.close());
+  const address = `-b ${other.broker.bootstrapServers}`;
+  await ottla(`groups reset billing --create -t orders --to start -y ${address}`);
+  await ottla(`groups ${address}`);
+  expect((await ottla('groups')).stdout).toMatch(/^billing .* stopped$/m);
+});
+
 test('--watch shows a change', async () => {
   const io = new TypingIo();
   const watching = ottla('groups billing -w', io);
