@@ -174,7 +174,12 @@ describe(`with the seed ${SEED}`, () => {
       // The options stand before a subcommand of Kafka's tools, except in kafka-cluster.
       const hasOptionsFirst = /^usage: /m.test(HELPS.get(name) ?? '') && name !== 'kafka-cluster';
       const argv = [...before, name, ...(hasOptionsFirst ? [...after, ...line] : [...line, ...after])];
-      const { reached, stdout, stderr } = await run(argv, { env, isWatched: true, stdin: 'a\n', mayBeEndless: true });
+      const call = { env, isWatched: true, stdin: 'a\n', mayBeEndless: true };
+      const first = await run(argv, call);
+      // A consumer's perf test may use up its millisecond before it has connected. Only then is a longer run worth its time.
+      const patient = argv.map((word, i) => (argv[i - 1] === '--timeout' ? '5000' : word));
+      const isCutShort = first.reached.length === 0 && argv.includes('--timeout');
+      const { reached, stdout, stderr } = isCutShort ? await run(patient, call) : first;
       const right = expected(name, uses);
       const isTold =
         uses[0]?.way === '--bootstrap-server' || right.every((side) => (stdout + stderr).includes(addressOf(side)));
