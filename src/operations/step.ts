@@ -60,11 +60,6 @@ export function unlessShown(findChanged: Step['findChanged']): NonNullable<Step[
     (await findChanged(keys, question)).length === keys.length ? undefined : timeoutError('its metadata are behind');
 }
 
-function polling({ client }: Site, timeoutMs: number) {
-  const sleep = (delayMs: number): Promise<void> => client.sleep(delayMs);
-  return { clock: client.environment.clock, timeoutMs, pauseMs: PAUSE_MS, sleep };
-}
-
 /** Replaces the text of a timeout by its cause. Items with the same error share one search. */
 function explainer({ client }: Site): (error: KafkaError) => Promise<KafkaError> {
   const causes = new Map<string, Promise<KafkaError>>();
@@ -88,7 +83,7 @@ async function lookFor(site: Site, step: Step, keys: readonly string[]): Promise
     for (const key of (await ifAnswered(step.findChanged(open, { timeoutMs: QUESTION_MS }))) ?? []) changed.add(key);
     return changed.size === keys.length;
   };
-  if (keys.length > 0) await ifAnswered(pollUntil({ ...polling(site, LOOK_MS), pauseMs: 10 * PAUSE_MS }, look));
+  if (keys.length > 0) await ifAnswered(pollUntil(site.client.polling(LOOK_MS, 10 * PAUSE_MS), look));
   return changed;
 }
 
@@ -101,7 +96,7 @@ async function untilKnown(site: Site, step: Step, keys: readonly string[]): Prom
   const timeoutMs = look?.timeoutMs ?? defaultApiTimeoutMs;
   const waitFor = async (node: number, wait: Wait): Promise<KafkaError | undefined> => {
     let delay: KafkaError | undefined;
-    await pollUntil(polling(site, defaultApiTimeoutMs), async () => {
+    await pollUntil(client.polling(defaultApiTimeoutMs, PAUSE_MS), async () => {
       // The delay is an error too, so it needs a wrapper that tells it from a failed question.
       delay = (await ifAnswered(findDelay(keys, { node, timeoutMs }).then((found) => ({ found }))))?.found;
       return delay === undefined;

@@ -113,13 +113,7 @@ async function retried(
   work: () => Promise<void>,
   isPassing = (_error: unknown): boolean => false,
 ): Promise<void> {
-  const { clock } = client.environment;
-  const polling = {
-    clock,
-    timeoutMs: client.config.defaultApiTimeoutMs,
-    pauseMs: RETRY_MS,
-    sleep: (delayMs: number) => client.sleep(delayMs),
-  };
+  const polling = client.polling(client.config.defaultApiTimeoutMs, RETRY_MS);
   let lastError: unknown;
   const isDone = await pollUntil(polling, () =>
     work().then(
