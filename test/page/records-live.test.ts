@@ -2,10 +2,10 @@
 import { expect, test } from 'vitest';
 import { KafkaError } from '../../src/base/kafka-error.ts';
 import type { EventStream } from '../../src/http/answer.ts';
+import { parseQuery } from '../../src/inspect/search/query.ts';
 import type { RecordsEvent } from '../../src/page/api.ts';
 import { LiveRecords } from '../../src/page/records/live.ts';
 import type { ReadableLog } from '../../src/page/records/logs.ts';
-import { parseQuery } from '../../src/page/records/query.ts';
 import { Decoding } from '../../src/page/records/schema-decoding.ts';
 import { BatchBuilder } from '../../src/records/batch-builder.ts';
 import { ManualClock } from '../support/clock.ts';

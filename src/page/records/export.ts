@@ -2,11 +2,11 @@ import type { Clock } from '../../base/clock.ts';
 import { Slices } from '../../base/waiting/slices.ts';
 import { recordToJson } from '../../client/record-json.ts';
 import type { Download } from '../../http/answer.ts';
+import type { Query } from '../../inspect/search/query.ts';
 import * as batch from '../../records/record-batch.ts';
 import { RecordCursor } from '../../records/record-cursor.ts';
 import { LogRecord } from './log-record.ts';
 import type { LogRange } from './newest-first.ts';
-import type { Query } from './query.ts';
 import type { Decoding } from './schema-decoding.ts';
 
 const READ_BYTES = 256 * 1024;

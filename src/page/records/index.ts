@@ -1,5 +1,6 @@
 import { Slices } from '../../base/waiting/slices.ts';
 import { type Answer, HttpError, type Route, type RouteRequest } from '../../http/answer.ts';
+import { parseQuery, type Query, QueryError } from '../../inspect/search/query.ts';
 import { transactionalIds } from '../../inspect/transactions.ts';
 import { connectOptions } from '../../inspect/words.ts';
 import * as batch from '../../records/record-batch.ts';
@@ -13,7 +14,6 @@ import type { LiveOptions } from './live.ts';
 import { LiveRecords } from './live.ts';
 import { ClusterLogs, isInternalTopic, type ReadableLog } from './logs.ts';
 import { NewestFirst } from './newest-first.ts';
-import { parseQuery, type Query, QueryError } from './query.ts';
 import { rangesOf } from './ranges.ts';
 import { Decoding } from './schema-decoding.ts';
 import { KeptSearches, search } from './search.ts';

@@ -2,10 +2,10 @@ import type { Clock, Timer } from '../../base/clock.ts';
 import { Slices } from '../../base/waiting/slices.ts';
 import { isRetriable } from '../../client/index.ts';
 import type { EventStream } from '../../http/answer.ts';
+import type { Query } from '../../inspect/search/query.ts';
 import type { LiveStatus, RecordSummary, RecordsEvent, RecordsHistory } from '../api.ts';
 import type { ClusterLogs, ReadableLog } from './logs.ts';
 import { type LogRange, NewestFirst } from './newest-first.ts';
-import type { Query } from './query.ts';
 import { isAskedFor, rangesOf } from './ranges.ts';
 import type { Decoding } from './schema-decoding.ts';
 

@@ -1,8 +1,8 @@
 import { isUtf8 } from 'node:buffer';
+import type { QueriedRecord } from '../../inspect/search/conditions.ts';
 import type { RecordCursor, RecordHeader } from '../../records/record-cursor.ts';
 import type { DecodedRecord } from '../../registry/index.ts';
 import type { ContentFormat, RecordSummary, TransactionState } from '../api.ts';
-import type { QueriedRecord } from './query-conditions.ts';
 import { type Decoding, formatOf } from './schema-decoding.ts';
 
 /** The length of a key or value in a list. */

@@ -1,10 +1,10 @@
 import type { Slices } from '../../base/waiting/slices.ts';
+import type { Query } from '../../inspect/search/query.ts';
 import * as batch from '../../records/record-batch.ts';
 import { RecordCursor } from '../../records/record-cursor.ts';
 import type { RecordSummary } from '../api.ts';
 import { LogRecord } from './log-record.ts';
 import type { ReadableLog } from './logs.ts';
-import type { Query } from './query.ts';
 import type { Decoding } from './schema-decoding.ts';
 import { summariesOf } from './transaction-states.ts';
 

@@ -1,6 +1,6 @@
+import type { Query } from '../../inspect/search/query.ts';
 import { isInternalTopic, type ReadableLog } from './logs.ts';
 import type { LogRange } from './newest-first.ts';
-import type { Query } from './query.ts';
 
 /** True when a partition may have records that a query asks for. Internal topics must be asked for by name. */
 export function isAskedFor(query: Query, log: ReadableLog): boolean {

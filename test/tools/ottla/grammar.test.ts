@@ -6,7 +6,7 @@ import { afterEach, expect, test, vi } from 'vitest';
 import { seededRandom } from '../../../src/base/random.ts';
 import { plainConfigs } from '../../../src/configs/topic-spec.ts';
 import { parseSeed } from '../../../src/control/seeds/reading/parse.ts';
-import { parseQuery } from '../../../src/page/records/query.ts';
+import { parseQuery } from '../../../src/inspect/search/query.ts';
 import { readHelp } from '../../../src/tools/ottla/completion/help-reader.ts';
 import { tool as consume } from '../../../src/tools/ottla/consume/command.ts';
 import { readStartValues } from '../../../src/tools/shared/options/start-values.ts';

@@ -20,6 +20,10 @@ const EXAMPLES: readonly Example[] = [
     does: 'show the records of one customer since yesterday',
     line: 'ottla consume orders -k customer-7 --since 1d -e',
   },
+  {
+    does: 'search in the fields of JSON and in headers',
+    line: "ottla consume orders --where 'header:trace=abc and value.total > 10' -e",
+  },
   { does: 'share the partitions with other readers', line: 'ottla consume orders -g billing' },
   { does: 'choose what is printed, as in kcat', line: "ottla consume orders -f '%p:%o %k %s\\n'" },
   { does: 'back up a topic as JSON', line: 'ottla consume orders --exit --output json > orders.jsonl' },
@@ -48,9 +52,15 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
     .option('--partition <n>', 'read only this partition; repeatable', partitionNumbers, [])
     .option('--key <key>', 'show records with exactly this key')
     .option('--grep <text>', 'show records with this text in the value or key', notEmpty)
+    .option(
+      '--where <search>',
+      'show records that match a search as on the web page: key:a*, header:trace=abc, value.total > 10, and, or, not; repeatable',
+      (search: string, earlier: readonly string[] = []) => [...earlier, notEmpty(search)],
+    )
     .option('--exit', 'end after the last existing record')
     .option('--max <n>', 'end after n records', wholeNumber(1, MOST))
     .option('--raw', 'show records of a schema registry as their bytes, not as JSON')
+    .option('--full', 'show all of a large record, which a terminal otherwise gets only the start of')
     .option('--uncommitted', 'show records of aborted and open transactions, too')
     .option('--group <name>', 'join this group, which divides the partitions and remembers positions', notEmpty)
     .option(

@@ -20,7 +20,6 @@ import {
   partitionCounts,
 } from '../../shared/records/topic-client.ts';
 import type { Purpose } from '../../shared/targeting/announce.ts';
-import { loadChalk } from '../../shared/terminal/terminal.ts';
 import { EXIT_CODE_OF, type ToolIo } from '../../shared/tool.ts';
 import { SchemaDecoding } from './decoding.ts';
 import { formatPrinter } from './format.ts';
@@ -30,10 +29,11 @@ import { watchLeaders } from './leader-watch.ts';
 import { newestRecords } from './newest.ts';
 import { type ConsumeOptions, contradiction, startOf } from './options.ts';
 import { otherKindText } from './other-kind.ts';
-import { jsonPrinter, type RecordPrinter, TerminalPrinter, valuePrinter } from './printers.ts';
+import { jsonPrinter, type RecordPrinter, valuePrinter } from './printers.ts';
 import { Reading } from './reading.ts';
 import { type Plan, planOf, withGroupOfSetting } from './settings.ts';
 import { GroupSource, RangeSource, type ShownRecord, type Source, withinTimes } from './sources.ts';
+import type { Where } from './where.ts';
 
 const COMMAND = 'ottla consume';
 
@@ -41,17 +41,12 @@ async function printerOf(options: ConsumeOptions, topics: readonly string[], io:
   if (options.output === 'json' || options.format === 'json') return jsonPrinter;
   if (options.format !== undefined) return formatPrinter(options.format, io.terminal.stdout);
   if (!io.terminal.stdout) return valuePrinter;
-  const { columns } = io;
-  return new TerminalPrinter({
-    chalk: await loadChalk(),
-    columns,
-    nowMs: io.clock.nowMs(),
-    hasManyTopics: topics.length > 1,
-  });
+  const { terminalPrinter } = await import('./terminal-printer.ts');
+  return terminalPrinter(options, topics.length > 1, io);
 }
 
-/** Returns a filter for the records that `--key` and `--grep` select. */
-function filterOf({ key, grep }: ConsumeOptions): (record: ShownRecord) => boolean {
+/** Returns a filter for the records that `--key`, `--grep` and `--where` select. */
+function filterOf({ key, grep }: ConsumeOptions, where: Where | undefined): (record: ShownRecord) => boolean {
   const keyToFind = key === undefined ? undefined : Buffer.from(key);
   // A text that was written with a schema is JSON here.
   const decodedKey = Buffer.from(JSON.stringify(key ?? null));
@@ -60,8 +55,9 @@ function filterOf({ key, grep }: ConsumeOptions): (record: ShownRecord) => boole
     const isDecoded = record.encoded?.key !== undefined;
     const hasKey = (wanted: Buffer): boolean => record.key?.equals(wanted) === true;
     if (keyToFind !== undefined && !hasKey(keyToFind) && !(isDecoded && hasKey(decodedKey))) return false;
-    if (textToFind === undefined) return true;
-    return record.value?.includes(textToFind) === true || record.key?.includes(textToFind) === true;
+    if (textToFind !== undefined && !record.value?.includes(textToFind) && !record.key?.includes(textToFind))
+      return false;
+    return where === undefined || where.matches(record);
   };
 }
 
@@ -80,12 +76,13 @@ async function plan(options: ConsumeOptions, io: ToolIo): Promise<Plan> {
 export async function consume(topics: readonly string[], given: ConsumeOptions, io: ToolIo): Promise<number> {
   const problem = contradiction(given);
   if (problem !== undefined) throw refusal(COMMAND, problem);
+  const where = given.where && (await (await import('./where.ts')).whereOf(given.where, io));
   const { options, properties } = await plan(withGroupOfSetting(given, io), io);
   if (options.group !== undefined) checkWritable(COMMAND, properties, 'join a group');
   const topicsToRead = topics.length > 0 ? [...new Set(topics)] : [await chooseTopic(COMMAND, properties, io)];
   const printer = await printerOf(options, topicsToRead, io);
   const reading = new Reading(io, printer, {
-    matches: filterOf(options),
+    matches: filterOf(options, where),
     maxRecords: options.max ?? Number.POSITIVE_INFINITY,
     commits: options.group !== undefined,
   });
@@ -97,7 +94,7 @@ export async function consume(topics: readonly string[], given: ConsumeOptions, 
     reading.stop();
   });
   try {
-    await new Consumption(topicsToRead, options, io, reading).run(properties);
+    await new Consumption(topicsToRead, options, io, reading, where).run(properties);
   } catch (error) {
     if (!reading.isStopped) await failWith(COMMAND, error);
   } finally {
@@ -105,6 +102,7 @@ export async function consume(topics: readonly string[], given: ConsumeOptions, 
     unhook();
   }
   if (reading.failure !== undefined) await failWith(COMMAND, reading.failure);
+  where?.remarkAtEnd();
   if (io.terminal.stderr) io.stderr.write(`${counted(reading.count, 'record', String)}\n`);
   return exitCode;
 }
@@ -114,16 +112,24 @@ class Consumption {
   readonly #options: ConsumeOptions;
   readonly #io: ToolIo;
   readonly #reading: Reading;
+  readonly #where: Where | undefined;
   /** Undefined when records are shown as they are. */
   #decoding: SchemaDecoding | undefined;
   /** True when the topics existed and no check is running whether they still do. */
   #mayHaveGone = false;
 
-  constructor(topics: readonly string[], options: ConsumeOptions, io: ToolIo, reading: Reading) {
+  constructor(
+    topics: readonly string[],
+    options: ConsumeOptions,
+    io: ToolIo,
+    reading: Reading,
+    where: Where | undefined,
+  ) {
     this.#topics = topics;
     this.#options = options;
     this.#io = io;
     this.#reading = reading;
+    this.#where = where;
   }
 
   async run(properties: Properties): Promise<void> {
@@ -147,6 +153,7 @@ class Consumption {
       const fullRanges = await this.#reading.unlessStopped(this.#rangesOf(fetcher));
       if (fullRanges === undefined) return;
       this.#mayHaveGone = true;
+      this.#where?.remarkOn(fullRanges);
       await this.#reading.unlessStopped(this.#introduce(fetcher, fullRanges));
       if (this.#reading.isStopped) return;
       if (options.group === undefined) await this.#readPartitions(fetcher, fullRanges);
@@ -226,7 +233,7 @@ class Consumption {
     let next: readonly OffsetRange[] = ranges;
     if (options.tail !== undefined) {
       const count = Math.min(options.tail, options.max ?? options.tail);
-      const records = await newestRecords(fetcher, ranges, count, filterOf(options), (source, visit) =>
+      const records = await newestRecords(fetcher, ranges, count, filterOf(options, this.#where), (source, visit) =>
         reading.readToEnd(this.#decoded(source), visit),
       );
       if (reading.isStopped) return;

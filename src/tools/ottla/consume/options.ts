@@ -15,6 +15,10 @@ export interface ConsumeOptions extends TargetOptions {
   readonly partition: readonly number[];
   readonly key?: string;
   readonly grep?: string;
+  /** Searches in the language of the web page; a record must match all of them. */
+  readonly where?: readonly string[];
+  /** True to show large records whole at a terminal. */
+  readonly full?: boolean;
   readonly exit?: boolean;
   readonly max?: number;
   /** True to show the bytes of records that were written with a schema. */

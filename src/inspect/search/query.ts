@@ -2,9 +2,9 @@ import { compareNumbers } from '../../base/text/decimal.ts';
 import { jsonAt } from '../../base/text/json-members.ts';
 import { momentHint, readMoment } from '../../base/text/moments.ts';
 import { parseSize, sizeWarning } from '../../base/text/sizes.ts';
-import { wildcard } from '../../inspect/wildcard.ts';
-import type { Condition, QueriedRecord } from './query-conditions.ts';
-import { allOf, anyOf, anyText, none, not, onPlace, onRecord } from './query-conditions.ts';
+import { wildcard } from '../wildcard.ts';
+import type { Condition, QueriedRecord } from './conditions.ts';
+import { allOf, anyOf, anyText, none, not, onPlace, onRecord } from './conditions.ts';
 
 /** The search line, ready to be applied to records. */
 export interface Query extends Condition {

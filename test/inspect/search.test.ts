@@ -1,7 +1,7 @@
 /** Goal: the search line finds what its words say, keeps all digits of numbers, and explains an error at its place. */
 import { describe, expect, test } from 'vitest';
-import { parseQuery, QueryError } from '../../src/page/records/query.ts';
-import type { QueriedRecord } from '../../src/page/records/query-conditions.ts';
+import type { QueriedRecord } from '../../src/inspect/search/conditions.ts';
+import { parseQuery, QueryError } from '../../src/inspect/search/query.ts';
 
 const NOW_MS = Date.parse('2026-12-24T12:00');
 
