@@ -5,12 +5,13 @@
  *     npm run bench                        everything, three runs each
  *     npm run bench -- --only start,tools  some groups (an unknown name prints the list)
  *     npm run bench -- --runs 5
+ *     npm run bench -- --no-java           without Apache Kafka
  */
 import { cpus } from 'node:os';
 import { parseArgs } from 'node:util';
 import { clientThroughput, cpuPerGigabyte } from './broker-load.ts';
 import { clusterOfThree } from './cluster.ts';
-import { consoleTools } from './console-tools.ts';
+import { readingMemory, readingTimes, sendingMemory, sendingTimes } from './console-tools.ts';
 import { largeReads } from './control/reads.ts';
 import { costOfSeeds } from './control/seeds.ts';
 import { largeRebalances, rebalances } from './coordinators/rebalances.ts';
@@ -51,7 +52,10 @@ const groups: Record<string, (runs: number) => Promise<Row[]>> = {
   acls: costOfAcls,
   faults: costOfFaults,
   throughput: clientThroughput,
-  console: consoleTools,
+  produce: sendingTimes,
+  'produce-memory': sendingMemory,
+  consume: readingTimes,
+  'consume-memory': readingMemory,
   latency: endToEndLatency,
   partitions: manyPartitions,
   idle: idleBroker,
@@ -82,17 +86,23 @@ const groups: Record<string, (runs: number) => Promise<Row[]>> = {
   log: () => import('./log.ts').then(() => []),
 };
 
-const usage = `usage: npm run bench -- [--runs N] [--only ${Object.keys(groups).join(',')}]
+const usage = `usage: npm run bench -- [--runs N] [--no-java] [--only ${Object.keys(groups).join(',')}]
 
   npm run bench                                everything; takes hours if Java is installed
   npm run bench -- --only start,tools --runs 5 some groups, medians of five runs (default 3)
+  npm run bench -- --only produce --no-java    without Apache Kafka
 `;
 
 /** Parses the arguments. Throws an Error that names the invalid one. */
 function parseChoice(args: string[]): { only: string[]; runs: number; help: boolean } {
   const { values } = parseArgs({
     args,
-    options: { only: { type: 'string' }, runs: { type: 'string' }, help: { type: 'boolean', short: 'h' } },
+    options: {
+      only: { type: 'string' },
+      runs: { type: 'string' },
+      'no-java': { type: 'boolean' },
+      help: { type: 'boolean', short: 'h' },
+    },
   });
   const only = values.only?.split(',') ?? Object.keys(groups);
   const unknown = only.find((name) => !(name in groups));
@@ -119,7 +129,7 @@ async function measureAll(only: readonly string[], runs: number): Promise<void> 
   }
   const machine = `${cpus().length} cores ${cpus()[0]?.model.trim()}, Node ${process.version}`;
   process.stdout.write(`${new Date().toISOString().slice(0, 10)}, ${machine}, medians of ${runs} runs`);
-  process.stdout.write(`${hasApacheKafka ? '' : ', without Apache Kafka (Java is not installed)'}\n\n${table(rows)}\n`);
+  process.stdout.write(`${hasApacheKafka ? '' : ', without Apache Kafka'}\n\n${table(rows)}\n`);
 }
 
 // When this process exits, it also ends the brokers.

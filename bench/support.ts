@@ -40,7 +40,7 @@ export interface Broker {
   stop(options?: { signal?: NodeJS.Signals; keepFolder?: boolean }): Promise<void>;
 }
 
-export const hasApacheKafka = isInstalled(apacheKafka);
+export const hasApacheKafka = isInstalled(apacheKafka) && !process.argv.includes('--no-java');
 
 /** The systems to measure, ottla first. */
 export const systems: readonly System[] = hasApacheKafka ? ['ottla', 'kafka'] : ['ottla'];
