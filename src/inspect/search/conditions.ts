@@ -1,4 +1,5 @@
 import type { RecordHeader } from '../../records/record-cursor.ts';
+import { sizeOfVarint } from '../../records/varint.ts';
 
 /** The fields of a record that queries look at. */
 export interface QueriedRecord {
@@ -11,6 +12,17 @@ export interface QueriedRecord {
   readonly keyText: string | null;
   readonly valueText: string | null;
   readonly headers: readonly RecordHeader[];
+  /** True when a text is the JSON of a key or value that was written with a schema. */
+  isDecoded(part: 'key' | 'value'): boolean;
+}
+
+/** The bytes that headers take in a record, with their lengths. */
+export function sizeOfHeaders(headers: readonly RecordHeader[]): number {
+  const stored = (length: number): number => sizeOfVarint(length) + Math.max(length, 0);
+  let size = 0;
+  for (const { key, keyBytes, value } of headers)
+    size += stored(Buffer.byteLength(keyBytes ?? key)) + stored(value?.length ?? -1);
+  return size;
 }
 
 export type Place = Pick<QueriedRecord, 'topic' | 'partition'>;
@@ -40,11 +52,12 @@ export function onPlace(matches: (place: Place) => boolean): Condition {
 
 /** A condition on any of the texts of a record: key, value, names and values of headers. */
 export function anyText(isFound: (text: string) => boolean): Condition {
+  const isIn = (text: string | null): boolean => text !== null && isFound(text);
   return onRecord(
-    ({ keyText, valueText, headers }) =>
-      (valueText !== null && isFound(valueText)) ||
-      (keyText !== null && isFound(keyText)) ||
-      headers.some(({ key, value }) => isFound(key) || (value !== null && isFound(value.toString()))),
+    (record) =>
+      isIn(record.valueText) ||
+      isIn(record.keyText) ||
+      record.headers.some(({ key, value }) => isFound(key) || isIn(value?.toString() ?? null)),
   );
 }
 

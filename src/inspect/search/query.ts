@@ -1,10 +1,22 @@
-import { compareNumbers } from '../../base/text/decimal.ts';
-import { jsonAt } from '../../base/text/json-members.ts';
+import { isNumber } from '../../base/text/decimal.ts';
 import { momentHint, readMoment } from '../../base/text/moments.ts';
 import { parseSize, sizeWarning } from '../../base/text/sizes.ts';
 import { wildcard } from '../wildcard.ts';
-import type { Condition, QueriedRecord } from './conditions.ts';
+import type { Condition } from './conditions.ts';
 import { allOf, anyOf, anyText, none, not, onPlace, onRecord } from './conditions.ts';
+import { adviceOnValue, adviceOnWord } from './doubts.ts';
+import {
+  comparisonTest,
+  foundPart,
+  isOperator,
+  type Literal,
+  patternTest,
+  STEP,
+  stepsOf,
+  type Test,
+  testPath,
+  withoutEscapes,
+} from './fields.ts';
 
 /** The search line, ready to be applied to records. */
 export interface Query extends Condition {
@@ -12,8 +24,10 @@ export interface Query extends Condition {
   readonly isEmpty: boolean;
   /** True when the query names an internal topic. Otherwise internal topics are left out. */
   readonly hasInternalTopics: boolean;
-  /** Repeats its times as they were understood, and warns of doubtful times and sizes. */
+  /** Repeats its times as they were understood, and warns of doubtful times, sizes and words. */
   readonly remarks: readonly string[];
+  /** Names the paths that led to no plain value in any record that `matches` has looked at. They may be misspelled. */
+  readonly missedPaths: () => string[];
 }
 
 /** An error in a query, with the position of the character where it was found. */
@@ -29,15 +43,18 @@ export class QueryError extends Error {
 const MAX_LENGTH = 2000;
 /** Parentheses within each other. */
 const MAX_DEPTH = 50;
-/**
- * Limits the steps of a regular expression on one text: the length of the text times the size of the pattern. What is longer is
- * not searched.
- */
+/** The steps of a regular expression on one text that a broker can afford: the length of the text times the size of the pattern. */
 const MAX_REGEX_WORK = 2_000_000;
-const FIELDS = /(topic|partition|offset|key|value|header|after|before):/y;
-const COMPARISON = /(value|key|offset|size)((?:\.[\p{L}\p{N}_$-]+|\[\d{1,9}\])*)\s*(<=|>=|!=|=|<|>)\s*/uy;
+const FIELDS = /(topic|partition|offset|header|after|before):/y;
+const PART = new RegExp(String.raw`(?<part>key|value)(?<path>(?:${STEP})*)(?::|(?=\s*(?:[<>=]|!=)))`, 'uy');
+/** Logs are full of texts such as `topic=orders`, so these stay words. */
+const PLACE = /(offset|size|(?:topic|partition)(?!=[^\s=]))(?=\s*(?:[<>=]|!=))/y;
+const OPERATOR = /\s*(<>|=[<>~]|[<>=!]=*)\s*/y;
+const HEADER_NAME = /[^\s()"'=<>!]+(?=\s+(?:[<>=]|!=)|[<>]|[!=]=|=["'])/y;
+const SIZE = /[\d.]+\s+(?:[kmgt]i?b|bytes?)(?=[\s)]|$)/iy;
 const REGEX = /\/((?:[^/\\]|\\.)+)\/(i?)(?=[\s)]|$)/y;
 const QUOTED = /"((?:[^"\\]|\\.)*)"/y;
+const SINGLE_QUOTED = /'([^']*)'(?=[\s)]|$)/y;
 const WORD = /[^\s()]+/y;
 const KEYWORD = /(and|or|not)(?=[\s()]|$)/iy;
 
@@ -47,26 +64,50 @@ type Re2js = typeof import('re2js');
  * Reads a query: words (text in key, value or headers), "phrases", `topic:orders`, `partition:3`, `offset:12`, `key:abc`, `value:abc`,
  * `header:name=value`, `after:10m`, `before:2026-12-24`, `value.items[0].price > 10`, `/regular expression/`, `and`, `or`, `not`,
  * parentheses. `*` stands for any text after a colon. A query is data: nothing of it is ever run as code. Throws {@link QueryError}.
+ * @param maxRegexWork limits the steps of a regular expression on one text; the rest of a longer text is not searched
  */
-export async function parseQuery(text: string, nowMs: number): Promise<Query> {
+export async function parseQuery(text: string, nowMs: number, maxRegexWork = MAX_REGEX_WORK): Promise<Query> {
   if (text.length > MAX_LENGTH) throw new QueryError(`a search has at most ${MAX_LENGTH} characters`, MAX_LENGTH);
   const re2js = text.includes('/') ? await import('re2js') : undefined;
-  return new Parser(text, nowMs, re2js).parse();
+  return new Parser(text, nowMs, re2js, maxRegexWork).parse();
+}
+
+/** A path of a query, and the most that it has led to. */
+interface PathUse {
+  readonly name: string;
+  readonly at: number;
+  reached: 'no record' | 'nothing' | 'array' | 'object' | 'value';
+}
+
+const NESTED: Readonly<Record<string, 'array' | 'object'>> = { '[': 'array', '{': 'object' };
+
+function missText({ name, at, reached }: PathUse): string[] {
+  const place = `${name} (character ${at + 1})`;
+  if (reached === 'nothing') return [`no record that was searched has ${place}`];
+  if (reached === 'array') return [`${place} is an array; ${name}[*] means any of its elements`];
+  return reached === 'object' ? [`${place} is an object; name one of its fields`] : [];
 }
 
 class Parser {
   readonly #text: string;
   readonly #nowMs: number;
   readonly #re2js: Re2js | undefined;
+  readonly #maxRegexWork: number;
+  readonly #paths: PathUse[] = [];
+  /** The start of a word that would continue the value before it, had the two been in quotes. */
+  #afterValue = -1;
+  /** The end of the last doubtful word. One mistake gets one remark, even if it has several words. */
+  #afterDoubt = -1;
   #at = 0;
   #depth = 0;
   readonly #remarks: (string | undefined)[] = [];
   #hasInternalTopics = false;
 
-  constructor(text: string, nowMs: number, re2js: Re2js | undefined) {
+  constructor(text: string, nowMs: number, re2js: Re2js | undefined, maxRegexWork: number) {
     this.#text = text;
     this.#nowMs = nowMs;
     this.#re2js = re2js;
+    this.#maxRegexWork = maxRegexWork;
   }
 
   parse(): Query {
@@ -79,6 +120,7 @@ class Parser {
       isEmpty,
       hasInternalTopics: this.#hasInternalTopics,
       remarks: this.#remarks.filter((remark) => remark !== undefined),
+      missedPaths: () => this.#paths.flatMap(missText),
     };
   }
 
@@ -151,23 +193,68 @@ class Parser {
     }
     const regex = this.#take(REGEX);
     if (regex !== undefined) return this.#regex(regex[1] ?? '', regex[2] === 'i', start);
-    const comparison = this.#take(COMPARISON);
-    if (comparison !== undefined) return this.#comparison(comparison);
+    const { part, path = '' } = this.#take(PART)?.groups ?? {};
+    if (part === 'key' || part === 'value') return this.#part(part, path, start);
+    const place = this.#take(PLACE)?.[1];
+    if (place !== undefined) return this.#place(place);
     const field = this.#take(FIELDS)?.[1];
-    if (field !== undefined) return this.#field(field, this.#literal(`${field}:`));
-    const text = this.#literal('').toLowerCase();
-    return anyText((found) => found.toLowerCase().includes(text));
+    if (field === 'header') return this.#header();
+    return field === undefined ? this.#words() : this.#field(field);
   }
 
-  /** A text in quotes, or a word. */
-  #literal(before: string): string {
+  #words(): Condition {
+    const start = this.#at;
+    const { text, isQuoted } = this.#literal('');
+    if (!isQuoted) {
+      const loose = start === this.#afterValue ? 'a value with blanks needs quotes' : undefined;
+      const advice = adviceOnWord(text, this.#text.slice(this.#at)) ?? loose;
+      if (advice !== undefined) {
+        if (start !== this.#afterDoubt) this.#doubt(text, start, 'is searched as text', advice);
+        this.#afterDoubt = this.#nextWord();
+      }
+    }
+    const lowerCase = text.toLowerCase();
+    return anyText((found) => found.toLowerCase().includes(lowerCase));
+  }
+
+  #nextWord(): number {
+    return this.#text.length - this.#text.slice(this.#at).trimStart().length;
+  }
+
+  #doubt(text: string, at: number, meaning: string, advice: string | undefined): void {
+    if (advice !== undefined) this.#remarks.push(`"${text}" (character ${at + 1}) ${meaning}: ${advice}`);
+  }
+
+  /** A text in quotes, or a word. Single quotes count only in a condition, because texts have them too. */
+  #literal(before: string): Literal {
     const start = this.#at;
     const quoted = this.#take(QUOTED)?.[1];
-    if (quoted !== undefined) return quoted.replaceAll(/\\(.)/g, '$1');
+    if (quoted !== undefined) return { text: withoutEscapes(quoted), isQuoted: true };
     if (this.#text[start] === '"') throw new QueryError('this quote has no end', start);
+    const single = before === '' ? undefined : this.#take(SINGLE_QUOTED)?.[1];
+    if (single !== undefined) return { text: single, isQuoted: true };
     const word = this.#take(WORD)?.[0];
     if (word === undefined) throw new QueryError(`after "${before}" a value is missing`, start);
-    return word;
+    return { text: word, isQuoted: false };
+  }
+
+  /** The text that a field is compared with. In a pattern, `*` stands for any text. */
+  #value(before: string, isPattern = before.endsWith(':')): Literal {
+    const start = this.#at;
+    const literal = this.#literal(before);
+    if (literal.isQuoted) return literal;
+    const operator = isPattern ? ':' : before;
+    this.#doubt(literal.text, start, 'is compared as text', adviceOnValue(operator, literal.text));
+    if (!before.endsWith(':') && !/^(?:true|false|null)$/.test(literal.text) && !isNumber(literal.text))
+      this.#afterValue = this.#nextWord();
+    return literal;
+  }
+
+  #operator(): string {
+    const start = this.#nextWord();
+    const signs = this.#take(OPERATOR)?.[1] ?? '';
+    if (isOperator(signs)) return signs;
+    throw new QueryError(`"${signs}" is no operator; there are =, !=, <, <=, > and >=`, start);
   }
 
   #regex(pattern: string, ignoresCase: boolean, at: number): Condition {
@@ -177,7 +264,7 @@ class Parser {
     try {
       const compiled = RE2JS.compile(pattern, ignoresCase ? RE2JS.CASE_INSENSITIVE : 0);
       // The time of a match grows with the size of the pattern, too: 900 repetitions and a text of a megabyte took seconds.
-      const maxLength = Math.floor(MAX_REGEX_WORK / compiled.programSize());
+      const maxLength = Math.floor(this.#maxRegexWork / compiled.programSize());
       return anyText((text) => compiled.matcher(text.slice(0, maxLength)).find());
     } catch (error) {
       if (!(error instanceof RE2JSException)) throw error;
@@ -185,46 +272,95 @@ class Parser {
     }
   }
 
-  #comparison([, field = '', pathText = '', operator = '']: RegExpExecArray): Condition {
-    const literal = this.#literal(operator);
-    const expected = field === 'size' ? String(parseSize(literal) ?? literal) : literal;
-    if (field === 'size') this.#remarks.push(sizeWarning(literal));
-    const path = [...pathText.matchAll(/\.([^.[]+)|\[(\d+)\]/g)].map(([, name, index]) => name ?? Number(index));
-    const compare = COMPARERS[operator] ?? (() => false);
+  /** A condition on the key or the value, or on a field of their JSON. */
+  #part(part: 'key' | 'value', path: string, at: number): Condition {
+    const operator = this.#text[this.#at - 1] === ':' ? undefined : this.#operator();
+    const literal = this.#value(operator ?? `${part}${path}:`);
+    const test = operator === undefined ? patternTest(literal) : comparisonTest(operator, literal);
+    if (path === '') return onRecord((record) => test(foundPart(record, part, literal)));
+    const steps = stepsOf(path);
+    const use: PathUse = { name: part + path, at, reached: 'no record' };
+    this.#paths.push(use);
+    const notingTest: Test = (found) => {
+      const isMatch = test(found);
+      const nested = found.kind === 'word' && !isMatch ? NESTED[found.text.charAt(0)] : undefined;
+      if (use.reached !== 'value') use.reached = nested ?? 'value';
+      return isMatch;
+    };
     return onRecord((record) => {
-      const actual = valueAt(record, field, path);
-      return actual !== undefined && compare(order(actual, expected));
+      if (use.reached === 'no record') use.reached = 'nothing';
+      const json = part === 'key' ? record.keyText : record.valueText;
+      return json !== null && testPath(json, steps, notingTest);
     });
   }
 
-  #field(field: string, text: string): Condition {
-    const at = this.#at - text.length;
-    switch (field) {
-      case 'topic': {
-        if (text.startsWith('_')) this.#hasInternalTopics = true;
-        const isTopic = wildcard(text);
-        return onPlace(({ topic }) => isTopic(topic));
-      }
-      case 'partition':
-      case 'offset': {
-        if (!/^\d{1,15}$/.test(text)) throw new QueryError(`"${field}:" needs a number, received "${text}"`, at);
-        const number = Number(text);
-        if (field === 'partition') return onPlace(({ partition }) => partition === number);
-        return { ...onRecord(({ offset }) => offset === number), offset: number };
-      }
-      case 'after':
-      case 'before': {
-        const timeMs = this.#time(field, text, at);
-        if (field === 'before') return onRecord(({ timestampMs }) => timestampMs < timeMs);
-        return { ...onRecord(({ timestampMs }) => timestampMs >= timeMs), afterMs: timeMs };
-      }
-      case 'header':
-        return header(text);
-      default: {
-        const isText = wildcard(text);
-        return onRecord((record) => isText((field === 'key' ? record.keyText : record.valueText) ?? ''));
-      }
+  /** A comparison of the topic, the partition, the offset or the size. */
+  #place(field: string): Condition {
+    const operator = this.#operator();
+    const at = this.#at;
+    if (field === 'topic') {
+      const name = this.#value(operator);
+      if (name.text.startsWith('_') && operator.startsWith('=')) this.#hasInternalTopics = true;
+      const test = comparisonTest(operator, name);
+      return onPlace(({ topic }) => test({ text: topic, kind: 'text' }));
     }
+    const typed = (field === 'size' ? this.#take(SIZE)?.[0] : undefined) ?? this.#literal(operator).text;
+    const text = field === 'size' ? String(parseSize(typed) ?? typed) : typed;
+    if (!isNumber(text)) throw new QueryError(`"${field}" needs a number, received "${typed}"`, at);
+    if (field === 'size') this.#remarks.push(sizeWarning(typed));
+    const test = comparisonTest(operator, { text, isQuoted: false });
+    const passes = (number: number): boolean => test({ text: String(number), kind: 'text' });
+    if (field === 'partition') return onPlace(({ partition }) => passes(partition));
+    return onRecord((record) => passes(field === 'size' ? record.sizeBytes : record.offset));
+  }
+
+  #header(): Condition {
+    const name = this.#take(HEADER_NAME)?.[0];
+    if (name !== undefined) return header(name, this.#headerTest());
+    const at = this.#at;
+    const { text, isQuoted } = this.#literal('header:');
+    const equalsAt = text.indexOf('=');
+    if (equalsAt < 0) {
+      if (isQuoted && /^\s*(?:[<>=]|!=)/.test(this.#text.slice(this.#at))) return header(text, this.#headerTest());
+      if (!isQuoted && text.includes(':'))
+        this.#doubt(text, at, 'is the name of a header', 'its value follows after =');
+      return header(text, () => true);
+    }
+    const value = { text: text.slice(equalsAt + 1), isQuoted };
+    if (!isQuoted) this.#doubt(value.text, at + equalsAt + 1, 'is compared as text', adviceOnValue(':', value.text));
+    if (!isQuoted && value.text === '') this.#afterValue = this.#nextWord();
+    return header(text.slice(0, equalsAt), patternTest(value));
+  }
+
+  #headerTest(): Test {
+    const operator = this.#operator();
+    if (/^[<>]/.test(operator)) return comparisonTest(operator, this.#value(operator));
+    const start = this.#at;
+    const literal = this.#value(operator, true);
+    // Spring writes the texts of headers as JSON, so the quotes may be a part of the value.
+    const tests = [literal, { ...literal, text: this.#text.slice(start, this.#at) }].map(patternTest);
+    const isEqual: Test = (found) => tests.some((test) => test(found));
+    return operator === '!=' ? (found) => found.kind !== 'missing' && !isEqual(found) : isEqual;
+  }
+
+  #field(field: string): Condition {
+    const at = this.#at;
+    const { text, isQuoted } = field === 'topic' ? this.#value('topic:') : this.#literal(`${field}:`);
+    if (field === 'topic') {
+      if (text.startsWith('_')) this.#hasInternalTopics = true;
+      const isTopic = wildcard(text);
+      return onPlace(({ topic }) => isTopic(topic));
+    }
+    if (field === 'after' || field === 'before') {
+      const timeMs = this.#time(field, text, at);
+      if (!isQuoted && /^\s+(?:\d\d?:\d\d|ago\b)/.test(this.#text.slice(this.#at))) this.#afterValue = this.#nextWord();
+      if (field === 'before') return onRecord(({ timestampMs }) => timestampMs < timeMs);
+      return { ...onRecord(({ timestampMs }) => timestampMs >= timeMs), afterMs: timeMs };
+    }
+    if (!/^\d{1,15}$/.test(text)) throw new QueryError(`"${field}:" needs a number, received "${text}"`, at);
+    const number = Number(text);
+    if (field === 'partition') return onPlace(({ partition }) => partition === number);
+    return { ...onRecord(({ offset }) => offset === number), offset: number };
   }
 
   #time(field: string, text: string, at: number): number {
@@ -240,38 +376,12 @@ class Parser {
   }
 }
 
-function header(text: string): Condition {
-  const equalsAt = text.indexOf('=');
-  const isName = wildcard(equalsAt < 0 ? text : text.slice(0, equalsAt));
-  const isValue = equalsAt < 0 ? () => true : wildcard(text.slice(equalsAt + 1));
-  return onRecord(({ headers }) => headers.some(({ key, value }) => isName(key) && isValue(value?.toString() ?? '')));
-}
-
-const COMPARERS: Readonly<Record<string, (order: number) => boolean>> = {
-  '=': (order) => order === 0,
-  '!=': (order) => order !== 0,
-  '<': (order) => order < 0,
-  '<=': (order) => order <= 0,
-  '>': (order) => order > 0,
-  '>=': (order) => order >= 0,
-};
-
-/** Compares as numbers when both are numbers, else as texts. */
-function order(actual: string, expected: string): number {
-  return compareNumbers(actual, expected) ?? (actual === expected ? 0 : actual < expected ? -1 : 1);
-}
-
-/** The value that a comparison means; undefined when the record has none. */
-function valueAt(record: QueriedRecord, field: string, path: readonly (string | number)[]): string | undefined {
-  if (field === 'offset') return String(record.offset);
-  if (field === 'size') return String(record.sizeBytes);
-  const text = field === 'key' ? record.keyText : record.valueText;
-  if (text === null || path.length === 0) return text ?? undefined;
-  const found = jsonAt(text, path);
-  if (found?.startsWith('"') !== true) return found;
-  try {
-    return String(JSON.parse(found));
-  } catch {
-    return undefined;
-  }
+function header(name: string, test: Test): Condition {
+  const isName = wildcard(name);
+  return onRecord(({ headers }) =>
+    headers.some(
+      ({ key, value }) =>
+        isName(key) && test({ text: value?.toString() ?? '', kind: value === null ? 'missing' : 'text' }),
+    ),
+  );
 }

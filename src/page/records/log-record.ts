@@ -47,6 +47,10 @@ export class LogRecord implements QueriedRecord {
     return this.decodedValue?.json ?? this.value?.toString() ?? null;
   }
 
+  isDecoded(part: 'key' | 'value'): boolean {
+    return (part === 'key' ? this.decodedKey : this.decodedValue)?.json !== undefined;
+  }
+
   /** Decodes key and value if they were written with a schema. Returns undefined when there is nothing to wait for. */
   decode(decoding: Decoding): Promise<void> | undefined {
     const key = decoding.decode(this, 'key');

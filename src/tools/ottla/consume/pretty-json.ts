@@ -1,5 +1,5 @@
 import { safeLine } from '../../../base/text/escape.ts';
-import { isJson, jsonTokens } from '../../../base/text/json-reader.ts';
+import { compactJson, isJson, jsonTokens } from '../../../base/text/json-reader.ts';
 
 const INDENT = '  ';
 /** Values below this depth are printed on one line. */
@@ -9,10 +9,18 @@ const MAX_DEPTH = 30;
  * Formats a JSON object or array for reading. A value that fits stays on one line; others are indented. Texts and numbers are
  * copied unchanged, because parsing would round large numbers. Undefined when the text is not a JSON object or array.
  * @param paintName adds colour to the names of members
+ * @param maxLength only so many characters are formatted; the end of such a result is not meant to be shown
  */
-export function prettyJson(text: string, columns: number, paintName: (name: string) => string): string | undefined {
+export function prettyJson(
+  text: string,
+  columns: number,
+  paintName: (name: string) => string,
+  maxLength = text.length,
+): string | undefined {
   if (!/^\s*[[{]/.test(text) || !isJson(text)) return undefined;
-  const tokens = jsonTokens(text).map((token) => safeLine(token));
+  const tokens = jsonTokens(text.length > maxLength ? compactJson(text).slice(0, maxLength) : text).map((token) =>
+    safeLine(token),
+  );
   return new Layout(tokens, columns, paintName).value(0, 0, 0);
 }
 
@@ -35,6 +43,7 @@ class Layout {
       if (token === '{' || token === '[') open.push(i);
       else if (token === '}' || token === ']') this.#ends.set(open.pop() ?? 0, i);
     });
+    for (const start of open) this.#ends.set(start, tokens.length - 1);
   }
 
   /** Formats the value that begins at a token. `used` is the number of columns already taken in its line. */

@@ -1,22 +1,61 @@
+import { isUtf8 } from 'node:buffer';
 import type { ChalkInstance } from 'chalk';
 import { logDate } from '../../../base/java/log-date.ts';
-import { safeLine } from '../../../base/text/escape.ts';
+import { counted } from '../../../base/text/counts.ts';
+import { safeLine, safeText } from '../../../base/text/escape.ts';
+import { sizeText } from '../../../base/text/sizes.ts';
 import type { OutputBuffer } from '../../shared/records/output-buffer.ts';
+import { offeredOnTarget } from '../../shared/targeting/offered.ts';
+import { mergedOptions } from '../../shared/targeting/words.ts';
+import { startOfLines } from '../../shared/terminal/table-width.ts';
 import { loadChalk } from '../../shared/terminal/terminal.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import type { ConsumeOptions } from './options.ts';
 import { prettyJson } from './pretty-json.ts';
 import type { RecordPrinter } from './printers.ts';
-import { safeBytes } from './safe-text.ts';
+import { binaryText } from './safe-text.ts';
 import type { ShownRecord } from './sources.ts';
+
+/** A value is cut after so many lines of the window. */
+const MAX_VALUE_LINES = 100;
+/** A wider window does not get more of a value. */
+const MAX_COLUMNS = 200;
+/** The characters of a key, and of the name or the value of a header. */
+const MAX_FIELD_LENGTH = 1000;
+/** Further headers are left out after so many characters. */
+const MAX_HEADERS_LENGTH = 4000;
+const MAX_BINARY_BYTES = 512;
+/** A character has at most so many bytes in UTF-8. */
+const CHARACTER_BYTES = 4;
 
 /** The printer for a person at a terminal. */
 export async function terminalPrinter(
-  _options: ConsumeOptions,
+  options: ConsumeOptions,
   hasManyTopics: boolean,
   io: ToolIo,
 ): Promise<RecordPrinter> {
-  return new TerminalPrinter({ chalk: await loadChalk(), columns: io.columns, nowMs: io.clock.nowMs(), hasManyTopics });
+  const offer = options.full === true ? undefined : (record: ShownRecord) => offerOf(record, options, io);
+  return new TerminalPrinter({
+    chalk: await loadChalk(),
+    columns: io.columns,
+    nowMs: io.clock.nowMs(),
+    hasManyTopics,
+    offer,
+  });
+}
+
+/** The end of the note on a cut record, with the command that shows it whole. */
+function offerOf({ topic, partition, offset }: ShownRecord, options: ConsumeOptions, io: ToolIo): string {
+  const words = [
+    ...(topic.startsWith('-') ? ['--topic', topic] : [topic]),
+    ...['-p', String(partition), '-o', String(offset), '-n', '1', '-e', '--full'],
+    ...(options.raw === true ? ['--raw'] : []),
+    ...(options.uncommitted === true ? ['--uncommitted'] : []),
+  ];
+  // The settings of -X may be secrets, and a group among them would move its offsets.
+  const names = Object.keys(mergedOptions(io.targetOptions, options).commandProperty ?? {});
+  const hasSettings = names.some((name) => !/^(?:bootstrap\.servers|brokers|group\.id)$/.test(name));
+  return `This shows all of it${hasSettings ? ', if you add your -X settings' : ''}:\n  ${offeredOnTarget(io, 'ottla consume', words)}`;
 }
 
 interface TerminalSettings {
@@ -25,6 +64,8 @@ interface TerminalSettings {
   readonly nowMs: number;
   /** True when records come from several topics; each record is then printed with its topic. */
   readonly hasManyTopics: boolean;
+  /** Tells how to see all of a record that was cut. Without it, nothing is cut. */
+  readonly offer: ((record: ShownRecord) => string) | undefined;
 }
 
 /** Formats a time in the local time zone; today's times have no date. */
@@ -46,26 +87,80 @@ class TerminalPrinter implements RecordPrinter {
   }
 
   print(record: ShownRecord, output: OutputBuffer): void {
-    const { chalk, nowMs, hasManyTopics } = this.#settings;
-    const { timestampMs, topic, partition, offset, headers, key } = record;
+    const { chalk, nowMs, hasManyTopics, offer } = this.#settings;
+    const { timestampMs, topic, partition, offset, headers, key, value } = record;
     const time = timestampMs === undefined ? 'no time' : timeText(timestampMs, nowMs);
     const place = `${hasManyTopics ? `${topic} ` : ''}${partition}:${offset}`;
     const parts = [chalk.dim(`${time}  ${place}`)];
-    for (const header of headers) {
-      const value = header.value === null ? 'null' : safeBytes(header.value, safeLine);
-      parts.push(chalk.dim(`${safeLine(header.key)}=${value}`));
+    const cuts: string[] = [];
+    if (headers.length > 0) {
+      const { text, isCut } = this.#headersText(headers);
+      parts.push(chalk.dim(text));
+      if (isCut) cuts.push(`${counted(headers.length, 'header')} of ${sizeText(sizeOf(headers))}`);
     }
-    if (key !== null) parts.push(chalk.cyan(key.length === 0 ? '""' : safeBytes(key, safeLine)));
+    if (key !== null) {
+      const { text, isCut } = this.#fieldText(key);
+      parts.push(chalk.cyan(text || '""'));
+      if (isCut) cuts.push(`a key of ${sizeText(key.length)}`);
+    }
     const message = record.encoded?.value?.schema.message;
     if (message !== undefined) parts.push(chalk.dim(safeLine(message)));
-    const value = this.#valueText(record.value);
-    output.text(`${parts.join('  ')}${value.includes('\n') ? '\n' : '  '}${value}\n`);
+    const { text, isCut } = this.#valueText(value);
+    if (isCut) cuts.push(`a value of ${sizeText(value?.length ?? 0)}${record.encoded?.value ? ' as JSON' : ''}`);
+    output.text(`${parts.join('  ')}${text.includes('\n') ? '\n' : '  '}${text}\n`);
+    if (cuts.length > 0) output.text(`${chalk.yellow(`Cut: ${cuts.join(', ')}.`)} ${offer?.(record)}\n`);
   }
 
-  #valueText(value: Buffer | null): string {
-    const { chalk, columns } = this.#settings;
-    if (value === null) return chalk.dim('null');
-    if (value.length === 0) return chalk.dim('""');
-    return prettyJson(value.toString(), columns, (name) => chalk.blue(name)) ?? safeBytes(value);
+  #headersText(headers: ShownRecord['headers']): Piece {
+    let [text, isCut] = ['', false];
+    for (const { key, keyBytes, value } of headers) {
+      if (text.length > MAX_HEADERS_LENGTH && this.#settings.offer !== undefined)
+        return { text: `${text}  …`, isCut: true };
+      const name = this.#fieldText(keyBytes ?? Buffer.from(key));
+      const content = value === null ? whole('null') : this.#fieldText(value);
+      text += `${text === '' ? '' : '  '}${name.text}=${content.text}`;
+      isCut ||= name.isCut || content.isCut;
+    }
+    return { text, isCut };
   }
+
+  #fieldText(bytes: Buffer): Piece {
+    if (!isUtf8(bytes)) return this.#binaryText(bytes);
+    if (this.#settings.offer === undefined) return whole(safeLine(bytes.toString()));
+    return cut(safeLine(bytes.toString('utf8', 0, (MAX_FIELD_LENGTH + 2) * CHARACTER_BYTES)), 1, MAX_FIELD_LENGTH);
+  }
+
+  #binaryText(bytes: Buffer): Piece {
+    if (bytes.length <= MAX_BINARY_BYTES || this.#settings.offer === undefined) return whole(binaryText(bytes));
+    return { text: `${binaryText(bytes.subarray(0, MAX_BINARY_BYTES))}…`, isCut: true };
+  }
+
+  #valueText(value: Buffer | null): Piece {
+    const { chalk, columns, offer } = this.#settings;
+    if (value === null) return whole(chalk.dim('null'));
+    if (value.length === 0) return whole(chalk.dim('""'));
+    if (!isUtf8(value)) return this.#binaryText(value);
+    const text = value.toString();
+    const width = Math.min(columns, MAX_COLUMNS);
+    // Only the start is formatted. It is far longer than the part that is shown.
+    const length = offer === undefined ? text.length : 4 * MAX_VALUE_LINES * (width + 1);
+    const shown = prettyJson(text, columns, (name) => chalk.blue(name), length) ?? safeText(text.slice(0, length));
+    return offer === undefined ? whole(shown) : cut(shown, MAX_VALUE_LINES, width);
+  }
+}
+
+interface Piece {
+  readonly text: string;
+  readonly isCut: boolean;
+}
+
+const whole = (text: string): Piece => ({ text, isCut: false });
+
+function cut(text: string, lineCount: number, width: number): Piece {
+  const start = startOfLines(text, lineCount, width);
+  return start === undefined ? whole(text) : { text: `${start}…`, isCut: true };
+}
+
+function sizeOf(headers: ShownRecord['headers']): number {
+  return headers.reduce((sum, { key, value }) => sum + Buffer.byteLength(key) + (value?.length ?? 0), 0);
 }

@@ -1,7 +1,9 @@
 /** `--where`: the search language of the web page, applied to the records of `ottla consume`. */
-import type { Place } from '../../../inspect/search/conditions.ts';
-import { parseQuery, QueryError } from '../../../inspect/search/query.ts';
+import { safeLine } from '../../../base/text/escape.ts';
+import { type Place, type QueriedRecord, sizeOfHeaders } from '../../../inspect/search/conditions.ts';
+import { parseQuery, type Query, QueryError } from '../../../inspect/search/query.ts';
 import { refusal } from '../../shared/connection/failure.ts';
+import { shownWidth } from '../../shared/terminal/table-width.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import type { ShownRecord } from './sources.ts';
 
@@ -11,29 +13,95 @@ export interface Where {
   readonly matches: (record: ShownRecord) => boolean;
   /** Tells the user when the search can match nothing in the partitions that are read. */
   remarkOn(partitions: readonly Place[]): void;
-  /** Tells the user about a likely reason when no record has matched. */
+  /** Tells the user about fields that no record had. */
   remarkAtEnd(): void;
 }
 
-/** Reads the searches; a record must match all of them. */
+/** A record as a search sees it, during one call of `matches`. It touches only the fields that the search asks for. */
+class Searched implements QueriedRecord {
+  readonly #record: ShownRecord;
+  #valueText: string | null | undefined;
+
+  constructor(record: ShownRecord) {
+    this.#record = record;
+  }
+
+  get topic(): string {
+    return this.#record.topic;
+  }
+
+  get partition(): number {
+    return this.#record.partition;
+  }
+
+  get offset(): number {
+    return this.#record.offset;
+  }
+
+  get timestampMs(): number {
+    return this.#record.timestampMs ?? -1;
+  }
+
+  get headers(): ShownRecord['headers'] {
+    return this.#record.headers;
+  }
+
+  get keyText(): string | null {
+    return this.#record.key?.toString() ?? null;
+  }
+
+  get valueText(): string | null {
+    this.#valueText ??= this.#record.value?.toString() ?? null;
+    return this.#valueText;
+  }
+
+  /** The stored bytes of key, value and headers, as the page counts them. */
+  get sizeBytes(): number {
+    const { key, value, headers, encoded } = this.#record;
+    const [storedKey, storedValue] = [encoded?.key?.bytes ?? key, encoded?.value?.bytes ?? value];
+    return (storedKey?.length ?? 0) + (storedValue?.length ?? 0) + sizeOfHeaders(headers);
+  }
+
+  isDecoded(part: 'key' | 'value'): boolean {
+    return this.#record.encoded?.[part] !== undefined;
+  }
+}
+
+async function queryOf(search: string, io: ToolIo): Promise<Query> {
+  try {
+    // The page limits regular expressions, because it shares its process with a broker.
+    const query = await parseQuery(search, io.clock.nowMs(), Number.POSITIVE_INFINITY);
+    if (query.isEmpty) throw new QueryError('something to search for is missing here', 0);
+    return query;
+  } catch (error) {
+    if (!(error instanceof QueryError)) throw error;
+    const pointer = `${' '.repeat(shownWidth(safeLine(search.slice(0, error.at))))}^`;
+    throw refusal(COMMAND, `--where, character ${error.at + 1}: ${error.message}\n  ${safeLine(search)}\n  ${pointer}`);
+  }
+}
+
+/** Reads the searches, and prints their remarks. A record must match all of them. */
 export async function whereOf(searches: readonly string[], io: ToolIo): Promise<Where> {
-  const queries = await Promise.all(searches.map((text) => parseQuery(text, io.clock.nowMs()))).catch(
-    (error: unknown) => {
-      throw error instanceof QueryError ? refusal(COMMAND, `--where: ${error.message}`) : error;
-    },
-  );
+  const queries: Query[] = [];
+  for (const search of searches) queries.push(await queryOf(search, io));
+  const remark = (textsOf: (query: Query) => readonly string[]): void => {
+    for (const [i, query] of queries.entries()) {
+      const option = queries.length > 1 ? `--where number ${i + 1}` : '--where';
+      for (const text of textsOf(query)) io.stderr.write(`${COMMAND}: ${option}: ${safeLine(text)}\n`);
+    }
+  };
+  remark(({ remarks }) => remarks);
   return {
-    matches: ({ topic, partition, offset, timestampMs = -1, key, value, headers }) => {
-      const texts = { keyText: key?.toString() ?? null, valueText: value?.toString() ?? null };
-      const sizeBytes = (key?.length ?? 0) + (value?.length ?? 0);
-      return queries.every(({ matches }) =>
-        matches({ topic, partition, offset, timestampMs, sizeBytes, headers, ...texts }),
-      );
+    matches: (record) => {
+      const searched = new Searched(record);
+      return queries.every(({ matches }) => matches(searched));
     },
     remarkOn: (partitions) => {
-      if (!partitions.some((place) => queries.every(({ covers }) => covers(place) !== false)))
-        io.stderr.write(`${COMMAND}: --where leaves out all partitions that are read\n`);
+      if (partitions.length === 0 || partitions.some((place) => queries.every(({ covers }) => covers(place) !== false)))
+        return;
+      const text = '--where leaves out all partitions that are read; only the topics in the arguments are searched';
+      io.stderr.write(`${COMMAND}: ${text}\n`);
     },
-    remarkAtEnd: () => {},
+    remarkAtEnd: () => remark(({ missedPaths }) => missedPaths()),
   };
 }

@@ -54,6 +54,33 @@ export function shortenTo(text: string, width: number, where: 'middle' | 'end'):
   return `${opening}${startOf(characters, width - 1 - tailWidth)}…${tail}${closing}`;
 }
 
+const ESCAPE = String.fromCharCode(27);
+const TAB_WIDTH = 8;
+
+/**
+ * The start of a text that fills so many lines of a window; undefined when all of the text fits. Its only control characters are line
+ * feeds, tabs and colour codes. A colour that is open at the cut is closed.
+ */
+export function startOfLines(text: string, lineCount: number, columns: number): string | undefined {
+  let [lines, used, colours] = [1, 0, 0];
+  for (let at = 0; at < text.length; ) {
+    if (text[at] === ESCAPE) {
+      at = text.indexOf('m', at) + 1 || text.length;
+      colours++;
+      continue;
+    }
+    const code = text.codePointAt(at) ?? 0;
+    const width = code === 0x09 ? TAB_WIDTH : code > 0xff && WIDE.test(String.fromCodePoint(code)) ? 2 : 1;
+    used += width;
+    if (code === 0x0a || used > columns) {
+      if (++lines > lineCount) return text.slice(0, at) + (colours % 2 === 1 ? `${ESCAPE}[0m` : '');
+      used = code === 0x0a ? 0 : width;
+    }
+    at += code > 0xffff ? 2 : 1;
+  }
+  return undefined;
+}
+
 /** Wraps lines between words at the width of the window; a longer word stays whole. */
 export function wrapped(text: string, columns: number): string {
   return text.replaceAll(new RegExp(`(?=.{${columns + 1}})(.{1,${columns}}) +`, 'g'), '$1\n');

@@ -21,9 +21,9 @@ describe('safe text', () => {
     expect(safeLine('a\nb\tc')).toBe('a\\nb\\tc');
   });
 
-  test('escapes binary data and cuts it when it is long', () => {
+  test('escapes binary data, however long it is', () => {
     expect(safeBytes(Buffer.from([0, 0x41, 0xff, 0x1b]))).toBe('\\x00A\\xff\\x1b');
-    expect(safeBytes(Buffer.alloc(5000, 0xff))).toMatch(/^(?:\\xff){512}… \(5000 bytes\)$/);
+    expect(safeBytes(Buffer.alloc(5000, 0xff))).toBe('\\xff'.repeat(5000));
   });
 });
 
