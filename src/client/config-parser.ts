@@ -57,7 +57,7 @@ export class ConfigValues {
 
   list(name: string): string[] {
     const text = this.#text(name) ?? '';
-    return text === '' ? [] : text.split(/\s*,\s*/);
+    return text === '' ? [] : text.split(',').map((item) => item.trim());
   }
 }
 

@@ -107,7 +107,7 @@ const RANGES: Readonly<Record<'INT' | 'SHORT' | 'LONG', readonly [bigint, bigint
   LONG: [-(2n ** 63n), 2n ** 63n - 1n],
 };
 // The syntax of Java's Double.parseDouble, without hexadecimal floats.
-const DOUBLE = /^[+-]?(NaN|Infinity|((\d+\.?\d*|\.\d+)([eE][+-]?\d+)?)[fFdD]?)$/;
+const DOUBLE = /^[+-]?(NaN|Infinity|((\d+(?:\.\d*)?|\.\d+)([eE][+-]?\d+)?)[fFdD]?)$/;
 
 /**
  * Parses a value like Kafka's ConfigDef.parseType. Spaces at both ends are removed; a LIST is split at commas, and an
@@ -130,7 +130,7 @@ export function parseConfig(name: string, text: string, type: ConfigType): Confi
       if (!DOUBLE.test(trimmed)) throw invalidConfig(name, text, 'Not a number of type DOUBLE');
       return Number(trimmed.replace(/(?<=[\d.])[fFdD]$/, ''));
     case 'LIST':
-      return trimmed === '' ? [] : trimmed.split(/\s*,\s*/);
+      return trimmed === '' ? [] : trimmed.split(',').map((item) => item.trim());
     case 'CLASS':
       // This plugin is on by default here, unlike in Kafka, so there must be a way to name none.
       if (trimmed === '' && name === 'group.streams.topology.description.plugin.class') return trimmed;

@@ -15,8 +15,8 @@ export function usualContainerPort(port: number): number {
   return port + PORT_DISTANCE <= 65_535 ? port + PORT_DISTANCE : port - PORT_DISTANCE;
 }
 
-const nameOf = (entry: string): string => entry.replace(/\s*:.*/s, '').toUpperCase();
-const lastPartOf = (entry: string): string => entry.replace(/.*:\s*/s, '');
+const nameOf = (entry: string): string => entry.replace(/(?<!\s)\s*:.*/s, '').toUpperCase();
+const lastPartOf = (entry: string): string => entry.replace(/^.*:\s*/s, '');
 
 export interface NamedPort {
   readonly name: string;

@@ -12,7 +12,7 @@ const RESOURCE_LABELS: ReadonlyMap<string, ResourceType> = new Map([
   ['group_id', 'GROUP'],
   ['transactional_id', 'TRANSACTIONAL_ID'],
 ]);
-const LABEL = /(\w+)="((?:[^"\\]|\\.)*)"/g;
+const LABEL = /\b(\w+)="((?:[^"\\]|\\.)*)"/g;
 const LINES_PER_CHECK = 256;
 
 export async function visibleMetrics(content: Buffer, permissions: Permissions, slices: Slices): Promise<string> {

@@ -196,7 +196,7 @@ export class SchemaRegistry {
     if (this.#topic.leaderId === undefined || sent.isForwarded || route.pin !== undefined)
       await this.#catchUpOrCreate();
     const pinned = route.pin?.(this.#call(sent, sentTarget));
-    const request = pinned === undefined ? sent : { ...sent, path: sent.path.replace(/[^/]+\/?$/, pinned) };
+    const request = pinned === undefined ? sent : { ...sent, path: sent.path.replace(/(?<![^/])[^/]+\/?$/, pinned) };
     const target = pinned === undefined ? sentTarget : findRoute(request);
     const results = new Map<string, unknown>();
     let isDecidedHere = true;

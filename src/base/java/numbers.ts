@@ -34,7 +34,7 @@ function javaDecimal(value: number, magnitudeText: string): string {
   const leadingZeros = `${whole}${fraction}`.length - digits.length;
   // The value is 0.digits * 10^pointAt.
   const pointAt = whole.length + Number(exponentText) - leadingZeros;
-  const significant = digits.replace(/0+$/, '');
+  const significant = digits.replace(/(?<!0)0+$/, '');
   if (pointAt > 7 || pointAt < -2) {
     return `${sign}${significant[0]}.${significant.slice(1) || '0'}E${pointAt - 1}`;
   }

@@ -124,7 +124,10 @@ function checkNetworkConstraints(config: BrokerConfig): void {
 function checkConnectionsPerIp(config: BrokerConfig): void {
   const name = 'max.connections.per.ip.overrides';
   const text = config.stringOrNull(name) ?? '';
-  const overrides = text.split(/\s*,\s*/).filter((override) => override !== '');
+  const overrides = text
+    .split(',')
+    .map((item) => item.trim())
+    .filter((override) => override !== '');
   const addresses = overrides.map((override) => {
     const colon = override.lastIndexOf(':');
     if (colon < 0) {

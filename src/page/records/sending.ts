@@ -132,7 +132,7 @@ function bytesOf(name: string, content: unknown, unchanged: Buffer | null | unde
     const { text, base64, isUnchanged } = content;
     // Node would replace half a surrogate pair, and pass over characters that are not base64.
     if (typeof text === 'string' && !/\p{Surrogate}/u.test(text)) return Buffer.from(text);
-    if (typeof base64 === 'string' && /^[\w+/\s-]*={0,2}\s*$/.test(base64)) return Buffer.from(base64, 'base64');
+    if (typeof base64 === 'string' && /^[\w+/\s-]*(?:==?\s*)?$/.test(base64)) return Buffer.from(base64, 'base64');
     if (isUnchanged === true && unchanged !== undefined) return unchanged;
   }
   throw wrong(name, 'null, { "text" }, { "base64" }, or { "isUnchanged": true } with an original record', content);

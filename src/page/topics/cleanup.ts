@@ -19,7 +19,10 @@ export interface CleanupFacts {
 
 /** Sentences that say when retention and compaction act next. */
 export function cleanupSentences(facts: CleanupFacts): string[] {
-  const policies = facts.config('cleanup.policy').split(/\s*,\s*/);
+  const policies = facts
+    .config('cleanup.policy')
+    .split(',')
+    .map((item) => item.trim());
   return [
     ...(policies.includes('delete') ? retentionSentences(facts) : []),
     ...(policies.includes('compact') ? compactionSentences(facts) : []),

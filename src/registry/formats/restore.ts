@@ -118,7 +118,7 @@ class Restorer {
     if (isFromHere && (isInPlace || sources.size === 1)) return this.#kept.has(original.text) ? value : original;
     // A short number in another place was typed there, even if a long one is rounded to it.
     const [first = value.text, second] = sources.values();
-    if (!isFromHere && own.replace(/^-|e.*$/g, '').length < 10 && Math.abs(Number(value.text)) < 2 ** 53) return value;
+    if (!isFromHere && own.replace(/^-|e.*/g, '').length < 10 && Math.abs(Number(value.text)) < 2 ** 53) return value;
     if (second === undefined) return sources.has(own) ? value : new JsonNumber(first);
     throw new Error(
       `${pathOf(place)}: ${value.text} was rounded from ${first} or ${second}; edit with a program that keeps long numbers, such as jq 1.7`,

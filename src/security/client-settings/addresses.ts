@@ -14,7 +14,7 @@ const DEFAULT_PORT = 9092;
 
 /** Adds the port that librdkafka and rpk take for a bare host. A bare number stays, so that it is refused. */
 function withPort(address: string): string {
-  const isBareHost = /^(?:\w+:\/\/)?(?:\[[^\]]+\]|[\w.%-]*[a-z.][\w.%-]*)$/i.test(address);
+  const isBareHost = /^(?:\w+:\/\/)?(?:\[[^\]]+\]|[\d_%-]*[a-z.][\w.%-]*)$/i.test(address);
   return isBareHost ? `${address}:${DEFAULT_PORT}` : address;
 }
 

@@ -79,7 +79,9 @@ function openKey(setting: Setting, password: Setting | undefined, cwd: string): 
   const text = pemOf(setting, cwd);
   if (!text.includes('PRIVATE KEY-----')) throw invalid(setting, 'has no private key in PEM');
   // A properties file joins the lines of a value.
-  const key = text.includes('\n') ? text : text.replaceAll(/\s*(-----(?:BEGIN|END)[^-]+-----)\s*/g, '\n$1\n');
+  const key = text.includes('\n')
+    ? text
+    : text.replaceAll(/(?:(?<!\s)\s+)?(-----(?:BEGIN|END)[^-]+-----)\s*/g, '\n$1\n');
   try {
     const opened = createPrivateKey({ key, passphrase: password?.value ?? '' });
     return opened.export({ type: 'pkcs8', format: 'pem' }).toString();

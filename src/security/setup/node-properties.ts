@@ -22,7 +22,7 @@ const nameOf = (listener: string): string => (listener.split('://')[0] ?? '').to
 /** The hosts under which clients may reach a node with these properties. */
 export function hostsOf(properties: Properties): string[] {
   const listeners = [...listOf(properties.get('listeners')), ...listOf(properties.get('advertised.listeners'))];
-  const hosts = listeners.map((listener) => /:\/\/\[?(.*?)\]?:\d+$/.exec(listener)?.[1] ?? '');
+  const hosts = listeners.map((listener) => /:\/\/\[?([^/]*?)\]?:\d+$/.exec(listener)?.[1] ?? '');
   if (!hosts.some((host) => ['', '0.0.0.0', '::'].includes(host))) return hosts;
   const interfaces = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
   return [...hosts, ...interfaces.flatMap(({ address, scopeid }) => (scopeid ? [] : address))];
@@ -99,7 +99,7 @@ function protectListeners(properties: Map<string, string>, { users, tls }: Secur
   const controllers = listOf(properties.get('controller.listener.names') ?? 'CONTROLLER').map(nameOf);
   const given = listOf(properties.get('listeners')).map(nameOf);
   const pairs = listOf(properties.get('listener.security.protocol.map')?.toUpperCase());
-  const before = new Map(pairs.map((pair) => pair.split(/\s*:\s*/, 2) as [string, string]));
+  const before = new Map(pairs.map((pair) => pair.split(':', 2).map((part) => part.trim()) as [string, string]));
   const protocolOf = (name: string): string => {
     const protocol = before.get(name) ?? name;
     return protocolName(users.length > 0 || protocol.startsWith('SASL_'), tls || protocol.endsWith('SSL'));

@@ -54,7 +54,7 @@ export class Container {
     this.hasMountedProperties = mounted.size > 0;
     const keepsAll = !hasQuorumOfVariables || protects(mounted);
     this.properties = new Map([...[...mounted].filter(([name]) => keepsAll || !QUORUM_PROPERTY.test(name)), ...own]);
-    const exported = service.command.join(' ').match(/(?<=\bexport\s+)KAFKA_\w+(?==)/g);
+    const exported = service.command.join(' ').match(/KAFKA_(?<=\bexport\s+KAFKA_)\w+(?==)/g);
     if (exported !== null)
       this.warn(`the command sets ${exported.join(', ')}, which ottla takes only from environment`);
   }

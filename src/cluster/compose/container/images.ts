@@ -23,7 +23,7 @@ const RUNS_TOOL =
 
 /** Returns the image's name without tag and digest. */
 export function imageName(image: string): string {
-  return image.replace(/@.*$/, '').replace(/:[^/]*$/, '');
+  return image.replace(/@.*/, '').replace(/:[^/]*$/, '');
 }
 
 export function kindOf(service: ComposeService): ServiceKind {

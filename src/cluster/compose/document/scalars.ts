@@ -51,6 +51,6 @@ function timestampText(text: string): string | undefined {
   const [date, time] = [`${year}-${two(month)}-${two(day)}`, `${two(hour)}:${two(minute)}:${two(second)}`];
   if (new Date(`${date}T${time}Z`).toJSON()?.slice(0, 19) !== `${date}T${time}`) return undefined;
   const offset = zone === undefined || /^(?:Z|.00:00)$/.test(zone) ? undefined : zone.replace(':', '');
-  const part = `.${fraction.slice(0, 9)}`.replace(/\.?0*$/, '');
+  const part = `.${fraction.slice(0, 9)}`.replace(/\.?(?<!0)0*$/, '');
   return `${date} ${time}${part} ${offset ?? '+0000'} ${offset ?? 'UTC'}`;
 }

@@ -92,7 +92,7 @@ function checkListeners(container: Container, listeners: readonly ClientListener
   const protocols = properties.get('listener.security.protocol.map') ?? '';
   for (const property of ['listeners', 'advertised.listeners']) {
     for (const entry of (properties.get(property) ?? '').split(',')) {
-      const name = /([\w.-]+):\/\//.exec(entry)?.[1]?.toUpperCase();
+      const name = /(?<![\w.-])([\w.-]+):\/\//.exec(entry)?.[1]?.toUpperCase();
       const isKnown = listeners.some((listener) => listener.name === name);
       // The start script fills in `_{PORT_COMMAND}` or `$(...)`.
       if (entry.trim() === '' || endpointsOf(entry).size > 0 || (isKnown && /_\{|\$/.test(entry))) continue;

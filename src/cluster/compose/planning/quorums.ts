@@ -22,11 +22,7 @@ class Union {
   }
 }
 
-const hostOf = (address: string): string =>
-  address
-    .trim()
-    .replace(/^.*@/, '')
-    .replace(/:\d+.*$/, '');
+const hostOf = (address: string): string => address.trim().replace(/^.*@/, '').replace(/:\d.*/, '');
 
 /**
  * Groups brokers into clusters. Brokers of one cluster have the same quorum of controllers, or the same ZooKeeper and the same
@@ -42,7 +38,7 @@ export function clustersOf(
   for (const zookeeper of services.filter((service) => kindOf(service) === 'zookeeper')) {
     const { ZOO_SERVERS = '', ZOOKEEPER_SERVERS = '' } = zookeeper.environment;
     for (const server of `${ZOO_SERVERS} ${ZOOKEEPER_SERVERS}`.split(/[\s;,]+/)) {
-      const host = server.replace(/^server\.\d+=/, '').replace(/:.*$/, '');
+      const host = server.replace(/^server\.\d+=/, '').replace(/:.*/, '');
       if (host !== '' && host !== '0.0.0.0') union.join(`zk ${host}`, `zk ${zookeeper.name}`);
     }
   }

@@ -47,7 +47,7 @@ export function clusterOfRegistry<C>(
   clusters: readonly C[],
   hostNamesOf: (cluster: C) => readonly string[],
 ): C | undefined {
-  const named = new Set(Object.values(environment).flatMap((value) => value.match(/[\w.-]+(?=:\d)/g) ?? []));
+  const named = new Set(Object.values(environment).flatMap((value) => value.match(/(?<![\w.-])[\w.-]+(?=:\d)/g) ?? []));
   return clusters.find((cluster) => hostNamesOf(cluster).some((name) => named.has(name))) ?? clusters[0];
 }
 

@@ -185,7 +185,7 @@ function configsOf(words: readonly string[]): WantedConfigs[] {
 
 /** Reads the value of `--add-config`. Values with commas are in brackets: `a=[b,c],d=e`. */
 function addedConfigs(text: string): [string, string][] {
-  const pairs = [...text.matchAll(/([^=,]+)=(?:\[([^\]]*)\]|([^,]*))/g)];
+  const pairs = [...text.matchAll(/(?<![^=,])([^=,]+)=(?:\[([^\]]*)\]|([^,]*))/g)];
   return pairs.map(([, name = '', list, value = '']) => [name.trim(), list ?? value]);
 }
 

@@ -76,7 +76,7 @@ export function separatorOf(ifs: string | undefined): RegExp {
 }
 
 export function splitFields(text: string, separator: RegExp): string[] {
-  const fields = text.split(separator).map((field) => field.replace(/\n+$/, ''));
+  const fields = text.split(separator).map((field) => field.replace(/(?<!\n)\n+$/, ''));
   return fields.filter((field) => field !== '');
 }
 
@@ -137,8 +137,8 @@ function endOfPart(text: string, at: number): number {
 
 function valuesOf(part: string, scope: Scope): readonly string[] {
   if (part.startsWith('$((')) return [arithmetic(part.slice(3, -2), scope)];
-  if (part.startsWith('$(')) return [scope.outputOf(part.slice(2, -1)).replace(/\n+$/, '')];
-  if (part.startsWith('`')) return [scope.outputOf(part.slice(1, -1)).replace(/\n+$/, '')];
+  if (part.startsWith('$(')) return [scope.outputOf(part.slice(2, -1)).replace(/(?<!\n)\n+$/, '')];
+  if (part.startsWith('`')) return [scope.outputOf(part.slice(1, -1)).replace(/(?<!\n)\n+$/, '')];
   return part.startsWith('${') ? parameter(part.slice(2, -1), scope) : scope.valuesOf(part.slice(1));
 }
 

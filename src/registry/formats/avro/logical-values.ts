@@ -37,7 +37,7 @@ export function printLogical(type: LogicalType, value: bigint | Buffer): string 
 }
 
 function printTime(name: string, value: bigint): string | undefined {
-  if (name === 'date') return printDate(value * DAY_MS)?.replace(/T.*$/, '"');
+  if (name === 'date') return printDate(value * DAY_MS)?.replace(/T.*/, '"');
   const digits = UNIT_DIGITS[name.slice(name.lastIndexOf('-') + 1)];
   if (digits === undefined) return undefined;
   const unitsPerMs = 10n ** BigInt(digits - 3);

@@ -30,9 +30,9 @@ const OUTSIDE_BRACKETS = '(?=[^\\]]*(?:\\[|$))';
 function parseAddedConfigs(text: string): Map<string, string> {
   const configs = new Map<string, string>();
   // Java's split drops empty strings at the end.
-  const parts = text.replace(/,+$/, '').split(new RegExp(`,${OUTSIDE_BRACKETS}`));
+  const parts = text.replace(/(?<!,),+$/, '').split(new RegExp(`,${OUTSIDE_BRACKETS}`));
   for (const part of parts) {
-    const [name, value, ...more] = part.split(new RegExp(`\\s*=\\s*${OUTSIDE_BRACKETS}`));
+    const [name, value, ...more] = part.split(new RegExp(`(?:(?<!\\s)\\s+)?=\\s*${OUTSIDE_BRACKETS}`));
     if (name === undefined || value === undefined || more.length > 0) {
       throw illegalArgument(
         'Invalid entity config: all configs to be added must be in the format "key=val" or  "key=[val1,val2]" ' +

@@ -57,7 +57,8 @@ function decodeHmac(text: string): Buffer {
   const wrong = /[^A-Za-z0-9+/=]/.exec(text)?.[0];
   if (wrong !== undefined) throw illegalArgument(`Illegal base64 character ${wrong.charCodeAt(0).toString(16)}`);
   if (text.length === 1) throw illegalArgument('Input byte[] should at least have 2 bytes for base64 bytes');
-  if (text.replace(/=+$/, '').length % 4 === 1) throw illegalArgument('Last unit does not have enough valid bits');
+  if (text.replace(/(?<!=)=+$/, '').length % 4 === 1)
+    throw illegalArgument('Last unit does not have enough valid bits');
   return Buffer.from(text, 'base64');
 }
 

@@ -33,7 +33,7 @@ function randomSalt(random: Random): Buffer {
 }
 
 function decodeBase64(text: string, what: string): Buffer {
-  const isBase64 = /^[A-Za-z0-9+/]*={0,2}$/.test(text) && text.replace(/=+$/, '').length % 4 !== 1;
+  const isBase64 = /^[A-Za-z0-9+/]*={0,2}$/.test(text) && text.replace(/(?<!=)=+$/, '').length % 4 !== 1;
   if (!isBase64) throw terse(`Failed to decode given ${what}: ${what === 'salt' ? text : '[hidden]'}`);
   return Buffer.from(text, 'base64');
 }

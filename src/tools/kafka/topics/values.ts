@@ -27,7 +27,7 @@ export function parseTopicConfigs(texts: readonly string[]): Map<string, string>
   const configs = new Map<string, string>();
   for (const text of texts) {
     // Java's split drops empty parts at the end, so `a=` and `a==` are one part.
-    const parts = text.replace(/(\s*=\s*)+$/, '').split(/\s*=\s*/);
+    const parts = text.replace(/(?<![\s=])\s*=[\s=]*$/, '').split(/(?:(?<!\s)\s+)?=\s*/);
     const [name, value] = parts;
     if (parts.length !== 2 || name === undefined || value === undefined) {
       throw illegalArgument(

@@ -36,7 +36,9 @@ export function composeContainers(
   const addresses = {
     ...common,
     registryUrl: registry ? registryUrl(registry).replace('localhost', CONTAINER_HOST) : common.registryUrl,
-    extraHosts: [...new Set([...common.extraHosts, ...kept.map((address) => address.replace(/\d+$/, 'host-gateway'))])],
+    extraHosts: [
+      ...new Set([...common.extraHosts, ...kept.map((address) => address.replace(/(?<!\d)\d+$/, 'host-gateway'))]),
+    ],
   };
   const lines = [
     kept.length > 0 && `with these extra_hosts, a container may also keep ${kept.join(', ')}`,

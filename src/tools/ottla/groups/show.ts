@@ -28,7 +28,7 @@ const GROUP_COLUMNS = [
   { title: 'Type', leaveOut: 1 },
   'Members',
   'Lag',
-  { title: 'Topics', leaveOut: 2, shorten: 'end' },
+  { title: 'Topics', leaveOut: 2, shorten: 'middle' },
   'Verdict',
 ] as const;
 const PARTITION_COLUMNS = [

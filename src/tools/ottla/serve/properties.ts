@@ -141,7 +141,7 @@ function lostListeners(
 
 /** Replaces the broker listeners by one at an address. It keeps the name of a first listener with TLS or a login, and so its protection. */
 function withBrokerAddress(properties: ReadonlyMap<string, string>, address: string): string {
-  const nameOf = (listener: string): string => listener.replace(/\s*:.*/s, '').toUpperCase();
+  const nameOf = (listener: string): string => listener.replace(/(?<!\s)\s*:.*/s, '').toUpperCase();
   const controllers = new Set(listOf(properties.get('controller.listener.names')).map(nameOf));
   const others = listOf(properties.get('listeners')).filter((text) => controllers.has(nameOf(text)));
   const first =
@@ -151,6 +151,6 @@ function withBrokerAddress(properties: ReadonlyMap<string, string>, address: str
   const protocol =
     listOf(properties.get('listener.security.protocol.map'))
       .find((pair) => nameOf(pair) === first)
-      ?.replace(/.*:/, '') ?? first;
+      ?.replace(/^.*:/, '') ?? first;
   return [`${/SASL|SSL/i.test(protocol) ? first : 'PLAINTEXT'}://${address}`, ...others].join(',');
 }

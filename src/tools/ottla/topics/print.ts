@@ -57,9 +57,9 @@ const COLUMNS = [
   'Topic',
   'Partitions',
   'Records',
-  { title: 'Size', leaveOut: 2 },
-  { title: 'Kept', leaveOut: 1 },
-  { title: 'Read by', leaveOut: 3, shorten: 'end' },
+  { title: 'Size', leaveOut: 3 },
+  { title: 'Kept', leaveOut: 2 },
+  { title: 'Read by', leaveOut: 1, shorten: 'end' },
 ] as const;
 
 /** Formats the topics as a table with at most `columns` columns; the width is unlimited without it. */

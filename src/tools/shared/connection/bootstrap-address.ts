@@ -9,7 +9,7 @@ export function bootstrapAddressProblem(addresses: string): string | undefined {
   // Java's String.split drops empty strings at the end.
   if (
     addresses
-      .replace(/,+$/, '')
+      .replace(/(?<!,),+$/, '')
       .split(',')
       .every((address) => parseHostPort(address) !== undefined)
   )

@@ -11,11 +11,11 @@ export function uuidFromJavaText(text: string): Uuid {
       `Input string with prefix \`${text.slice(0, LONGEST)}\` is too long to be decoded as a base64 UUID`,
     );
   }
-  const illegal = /[^A-Za-z0-9_-]/.exec(text.replace(/=+$/, ''));
+  const illegal = /[^A-Za-z0-9_-]/.exec(text.replace(/(?<!=)=+$/, ''));
   if (illegal !== null) {
     throw illegalArgument(`Illegal base64 character ${illegal[0].charCodeAt(0).toString(16)}`);
   }
-  const plain = text.replace(/=+$/, '');
+  const plain = text.replace(/(?<!=)=+$/, '');
   if (plain.length % 4 === 1) throw illegalArgument('Last unit does not have enough valid bits');
   const bytes = Buffer.from(plain, 'base64url');
   if (bytes.length !== UUID_BYTES) {

@@ -69,7 +69,7 @@ function asName(text: string): string {
     .replaceAll(/[^\w-]+/g, '-')
     .replace(/^[_-]+/, '')
     .slice(0, 40)
-    .replace(/-+$/, '');
+    .replace(/(?<!-)-+$/, '');
 }
 
 /** The name of a folder's broker or cluster that the user has not named, such as `shop-3f2a` for `shop/.kafka`. */

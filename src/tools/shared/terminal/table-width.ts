@@ -5,7 +5,7 @@ export interface TableColumn {
   readonly title: string;
   /** The column may be left out; the column with the lowest number is left out first. */
   readonly leaveOut?: number;
-  /** The cells may be cut: in the middle if both ends matter, or at the end. Columns are left out first, see {@link leaveOut}. */
+  /** The cells may be cut: in the middle if both ends matter, or at the end. See {@link fitColumns} for the order. */
   readonly shorten?: 'middle' | 'end';
 }
 
@@ -13,6 +13,8 @@ export interface TableColumn {
 export const COLUMN_GAP = 2;
 /** Cells are not cut below this width as long as there is another way to save space. */
 const SHORTENED_WIDTH = 14;
+/** A column that is cut in any case claims this width before other columns are left out for it. */
+const CLAIMED_WIDTH = 28;
 /** The smallest width for the last step, which cuts names in the middle. */
 const LEAST_WIDTH = 6;
 
@@ -52,6 +54,39 @@ export function shortenTo(text: string, width: number, where: 'middle' | 'end'):
   const tailWidth = where === 'end' ? 0 : Math.floor((width - 1) / 2);
   const tail = [...startOf([...characters].reverse(), tailWidth)].reverse().join('');
   return `${opening}${startOf(characters, width - 1 - tailWidth)}…${tail}${closing}`;
+}
+
+/** A cut cell shows so many characters before the first one in which it differs from another. */
+const CONTEXT_LENGTH = 3;
+
+/** Cuts the texts of a column. If different texts would look the same, they are cut so that the place of their difference shows. */
+export function shortenApart(texts: readonly string[], width: number, where: 'middle' | 'end'): string[] {
+  const shown = texts.map((text) => shortenTo(text, width, where));
+  const alike = new Map<string, number[]>();
+  for (const [row, text] of shown.entries()) {
+    if (text === texts[row]) continue;
+    if (!alike.has(text)) alike.set(text, []);
+    alike.get(text)?.push(row);
+  }
+  const startWidth = Math.floor(width / 4);
+  for (const rows of alike.values()) {
+    const own = rows.map((row) => texts[row] ?? '');
+    const [first = ''] = own;
+    if (width < LEAST_WIDTH || own.every((text) => text === first)) continue;
+    let from = 0;
+    while (own.every((text) => text[from] === first[from])) from++;
+    from = Math.max(0, from - Math.min(CONTEXT_LENGTH, startWidth));
+    // Half of a surrogate pair is no character.
+    if ((first.codePointAt(from - 1) ?? 0) > 0xffff) from--;
+    const start = `${startOf([...first.slice(0, Math.min(from, width))], startWidth)}…`;
+    const rests = shortenApart(
+      own.map((text) => text.slice(from)),
+      width - shownWidth(start),
+      'end',
+    );
+    for (const [i, row] of rows.entries()) shown[row] = start + rests[i];
+  }
+  return shown;
 }
 
 const ESCAPE = String.fromCharCode(27);
@@ -112,35 +147,41 @@ export interface MeasuredColumn extends TableColumn {
 const total = (columns: readonly MeasuredColumn[]) => columns.reduce((sum, { width }) => sum + width, 0);
 
 /**
- * Chooses the columns of a table and their widths, so that a row fits into one line of the window. There are four steps, each
- * only if needed: leave out columns that cannot be cut; cut cells; leave out columns that can be cut; cut names.
+ * Chooses the columns of a table and their widths, so that a row fits into one line of the window. The optional columns give way in
+ * their order: each is first cut, if it may be, and then left out. Then the other cells that may be cut are cut, and at last the names.
  */
-export function fitColumns(columns: readonly MeasuredColumn[], windowWidth: number): readonly MeasuredColumn[] {
+export function fitColumns<Column extends MeasuredColumn>(
+  columns: readonly Column[],
+  windowWidth: number,
+): readonly Column[] {
   let shown = columns;
   const room = () => windowWidth - COLUMN_GAP * (shown.length - 1);
-  const narrowed = (leastWidth: number, mayCut: (column: MeasuredColumn) => boolean) => {
-    const minWidths = shown.map((column) =>
-      mayCut(column) ? Math.min(column.width, Math.max(leastWidth, column.title.length)) : column.width,
-    );
+  const leastWidth = ({ width, title }: Column, least: number) => Math.min(width, Math.max(least, title.length));
+  const narrowed = (minWidthOf: (column: Column) => number) => {
     const widths = narrow(
       shown.map(({ width }) => width),
-      minWidths,
+      shown.map(minWidthOf),
       room(),
     );
     return shown.map((column, i) => ({ ...column, width: widths[i] ?? column.width }));
   };
-  const shortened = () => narrowed(SHORTENED_WIDTH, ({ shorten }) => shorten !== undefined);
-  const optional = columns
-    .filter(({ leaveOut }) => leaveOut !== undefined)
-    .sort((a, b) => (a.leaveOut ?? 0) - (b.leaveOut ?? 0));
-  const leaveOut = (column: MeasuredColumn) => {
-    shown = shown.filter(({ index }) => index !== column.index);
+  const rankOf = ({ leaveOut }: Column) => leaveOut ?? Number.MAX_SAFE_INTEGER;
+  const isCutAnyway = (column: Column) => {
+    const kept = columns.filter((other) => other.index === column.index || rankOf(other) >= rankOf(column));
+    return total(kept) + COLUMN_GAP * (kept.length - 1) > windowWidth;
   };
-
-  for (const column of optional) if (column.shorten === undefined && total(shown) > room()) leaveOut(column);
-  for (const column of optional) if (column.shorten !== undefined && total(shortened()) > room()) leaveOut(column);
-  shown = shortened();
-  return total(shown) > room() ? narrowed(LEAST_WIDTH, ({ isNumeric }) => !isNumeric) : shown;
+  const optional = columns.filter(({ leaveOut }) => leaveOut !== undefined).sort((a, b) => rankOf(a) - rankOf(b));
+  for (const next of optional) {
+    const tried = narrowed((column) => {
+      if (column.shorten === undefined) return column.width;
+      if (column.index === next.index) return leastWidth(column, SHORTENED_WIDTH);
+      return isCutAnyway(column) ? leastWidth(column, CLAIMED_WIDTH) : column.width;
+    });
+    if (total(tried) <= room()) return tried;
+    shown = shown.filter(({ index }) => index !== next.index);
+  }
+  shown = narrowed((column) => (column.shorten === undefined ? column.width : leastWidth(column, SHORTENED_WIDTH)));
+  return narrowed((column) => (column.isNumeric ? column.width : leastWidth(column, LEAST_WIDTH)));
 }
 
 /** Breaks a text into lines of at most `width` characters; a longer word gets its own line. */
@@ -156,7 +197,9 @@ export function wrappedLines(text: string, width: number): string[] {
 
 /** Formats rows for a pipe: each column is as wide as its longest cell. */
 export function plainTable(rows: readonly (readonly string[])[]): string {
-  const widths = (rows[0] ?? []).map((_, i) => Math.max(...rows.map((row) => (row[i] ?? '').length)));
-  const lines = rows.map((row) => row.map((cell, i) => cell.padEnd(widths[i] ?? 0)).join('  '));
+  const widths = (rows[0] ?? []).map((_, i) => rows.reduce((widest, row) => Math.max(widest, row[i]?.length ?? 0), 0));
+  const lines = rows.map((row) =>
+    row.map((cell, i) => (i === row.length - 1 ? cell : cell.padEnd(widths[i] ?? 0))).join('  '),
+  );
   return lines.map((line) => `${line.trimEnd()}\n`).join('');
 }

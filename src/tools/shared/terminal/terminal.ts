@@ -1,8 +1,7 @@
-import { stripVTControlCharacters } from 'node:util';
 import type { ChalkInstance } from 'chalk';
 import { safeColouredText, safeLine, safeText } from '../../../base/text/escape.ts';
 import { ToolExit, type ToolIo } from '../tool.ts';
-import { COLUMN_GAP, fitColumns, shortenTo, shownWidth, type TableColumn } from './table-width.ts';
+import { COLUMN_GAP, fitColumns, shortenApart, shownWidth, type TableColumn } from './table-width.ts';
 
 /** True when questions may be asked: stdin and stdout are a terminal. */
 export function canAsk(io: ToolIo): boolean {
@@ -145,12 +144,14 @@ const NO_LINES = Object.fromEntries(
   ),
 );
 
+/** The time of cli-table3 grows with the square of its rows, so it gets a long table in parts. */
+const ROWS_A_PART = 40;
+
 /** The text of a cell, which may be any name. The colour is separate, because a name must not bring its own. */
 export type Cell = string | { readonly text: string; readonly colour: 'red' | 'yellow' | 'green' };
 
 /** True when a column holds only numbers, or `-` for unknown ones. */
-function isNumeric(cells: readonly string[]): boolean {
-  const texts = cells.map((cell) => stripVTControlCharacters(cell));
+function isNumeric(texts: readonly string[]): boolean {
   return texts.some((text) => /\d/.test(text)) && texts.every((text) => /^[-~]?\d*$/.test(text));
 }
 
@@ -165,25 +166,40 @@ export async function terminalTable(
   columns = Number.POSITIVE_INFINITY,
 ): Promise<string> {
   const [{ default: Table }, chalk] = await Promise.all([import('cli-table3'), loadChalk()]);
-  const shown = (cell: Cell) => (typeof cell === 'string' ? safeLine(cell) : chalk[cell.colour](safeLine(cell.text)));
-  const cells = rows.map((row) => row.map(shown));
   const measured = head.map((column, index) => {
     const declared = typeof column === 'string' ? { title: column } : column;
-    const own = cells.map((row) => row[index] ?? '');
-    const width = own.reduce((widest, cell) => Math.max(widest, shownWidth(cell)), shownWidth(declared.title));
-    return { ...declared, index, width, isNumeric: isNumeric(own) };
+    const texts = rows.map(({ [index]: cell = '' }) => safeLine(typeof cell === 'string' ? cell : cell.text));
+    const width = texts.reduce((widest, text) => Math.max(widest, shownWidth(text)), shownWidth(declared.title));
+    return { ...declared, index, width, texts, isNumeric: isNumeric(texts) };
   });
-  const fitted = fitColumns(measured, columns);
-  const table = new Table({
-    head: fitted.map(({ title }) => chalk.bold(title)),
-    colAligns: fitted.map((column) => (column.isNumeric ? 'right' : 'left')),
-    chars: { ...NO_LINES, middle: ' '.repeat(COLUMN_GAP) },
-    style: { head: [], border: [], 'padding-left': 0, 'padding-right': 0 },
+  const fitted = fitColumns(measured, columns).map(({ title, index, width, texts, isNumeric, shorten = 'middle' }) => {
+    const cells = shortenApart(texts, width, shorten).map((text, row) => {
+      const cell = rows[row]?.[index];
+      return typeof cell === 'object' ? chalk[cell.colour](text) : text;
+    });
+    // Every part gets the heading, which is as wide as the column, so that all parts are aligned.
+    const padding = ' '.repeat(Math.max(0, width - shownWidth(title)));
+    return { cells, isNumeric, heading: isNumeric ? padding + chalk.bold(title) : chalk.bold(title) + padding };
   });
-  for (const row of cells) {
-    table.push(fitted.map(({ index, width, shorten = 'middle' }) => shortenTo(row[index] ?? '', width, shorten)));
+  // The last column needs no padding, which could be far longer than the rest of the table.
+  const last = fitted.length > 1 && fitted.at(-1)?.isNumeric === false ? fitted.pop() : undefined;
+  const gap = ' '.repeat(COLUMN_GAP);
+  let text = '';
+  for (let from = 0; from === 0 || from < rows.length; from += ROWS_A_PART) {
+    const table = new Table({
+      head: fitted.map(({ heading }) => heading),
+      colAligns: fitted.map((column) => (column.isNumeric ? 'right' : 'left')),
+      chars: { ...NO_LINES, middle: gap },
+      style: { head: [], border: [], 'padding-left': 0, 'padding-right': 0 },
+    });
+    for (let row = from; row < Math.min(rows.length, from + ROWS_A_PART); row++)
+      table.push(fitted.map(({ cells }) => cells[row]));
+    for (const [i, line] of table.toString().split('\n').entries()) {
+      const end = i === 0 ? last?.heading : last?.cells[from + i - 1];
+      if (i > 0 || from === 0) text += `${(line + gap + (end ?? '')).trimEnd()}\n`;
+    }
   }
-  return `${table.toString().replaceAll(/ +$/gm, '')}\n`;
+  return text;
 }
 
 /** Prints rows as a table that fits the window, or the sentence `whenEmpty`, if it is given, when there are no rows. */

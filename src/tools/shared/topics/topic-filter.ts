@@ -15,7 +15,7 @@ export class TopicFilter {
       .replaceAll(',', '|')
       .replaceAll(' ', '')
       .replace(/^["']+/, '')
-      .replace(/["']+$/, '');
+      .replace(/(?<!["'])["']+$/, '');
     try {
       this.#expression = javaRegex(this.regex);
     } catch {

@@ -1,6 +1,6 @@
 /** Goal: tables at a terminal are easy to read and to copy. */
 import { afterEach, describe, expect, test, vi } from 'vitest';
-import { shortenTo, wrapped } from '../../../../src/tools/shared/terminal/table-width.ts';
+import { plainTable, shortenTo, wrapped } from '../../../../src/tools/shared/terminal/table-width.ts';
 import { loadChalk, terminalTable } from '../../../../src/tools/shared/terminal/terminal.ts';
 
 const plain = (text: string) => text.replaceAll(new RegExp(`${String.fromCharCode(27)}\\[[\\d;]*m`, 'g'), '');
@@ -68,6 +68,53 @@ describe('in a narrow window', () => {
     const yellow = (text: string) => `${String.fromCharCode(27)}[33m${text}${String.fromCharCode(27)}[39m`;
     expect(shortenTo(yellow('x'.repeat(40)), 20, 'end')).toBe(yellow(`${'x'.repeat(19)}…`));
     expect(plain(await terminalTable(['Group'], [['日本語の長いグループ名']], 10))).toBe('Group\n日本…プ名\n');
+  });
+});
+
+test('a column that may be cut gives way before the columns that matter more, at every width', async () => {
+  const head = [
+    'Topic',
+    { title: 'Size', leaveOut: 3 },
+    { title: 'Kept', leaveOut: 2 },
+    { title: 'Read by', leaveOut: 1, shorten: 'end' },
+  ] as const;
+  for (let columns = 10; columns < 100; columns++) {
+    const table = plain(await terminalTable(head, [['orders', '12 KB', '7 days', 'billing, '.repeat(7)]], columns));
+    const titles = ['Topic', 'Size', 'Kept', 'Read by'].filter((_, i) => columns >= ([0, 13, 21, 37][i] ?? 0));
+    expect(table.split('\n')[0]?.split(/ {2,}/)).toEqual(titles);
+  }
+});
+
+test('one cell that is cut in any case does not push out other columns', async () => {
+  const head = ['Group', { title: 'Type', leaveOut: 1 }, { title: 'Topics', leaveOut: 2, shorten: 'middle' }] as const;
+  expect(plain(await terminalTable(head, [['backup', 'classic', 'orders, '.repeat(99)]], 80))).toContain('classic');
+});
+
+test.each(['middle', 'end'] as const)('names that are cut at the %s stay different', async (shorten) => {
+  const ends = ['created.events.v1', 'changed.events.v1', 'changed.events.v2', 'changed.events.v1.dlq'];
+  const rows = ends.map((end) => [`acme.billing.europe.order-${end}`]);
+  for (let columns = 14; columns < 50; columns++) {
+    const lines = plain(await terminalTable([{ title: 'Topic', shorten }], rows, columns))
+      .split('\n')
+      .slice(1, -1);
+    expect(new Set(lines).size, lines.join('\n')).toBe(rows.length);
+    expect(Math.max(...lines.map((line) => line.length))).toBeLessThanOrEqual(columns);
+  }
+});
+
+// With time that grows with the square of a cell or of the rows, these would take many minutes.
+describe('a large table', () => {
+  test('with one wide cell in the middle', async () => {
+    const rows = Array.from({ length: 50 }, (_, i) => [i === 45 ? 'x'.repeat(300_000) : 'g', 'end']);
+    const lines = plain(await terminalTable(['Group', 'Verdict'], rows)).split('\n');
+    expect(new Set(lines.slice(1, -1).map((line) => line.indexOf('end')))).toEqual(new Set([300_002]));
+  });
+
+  test('with many rows, and one wide cell at the end', async () => {
+    const rows = Array.from({ length: 30_000 }, (_, i) => [String(i), i === 0 ? 'x'.repeat(1_000_000) : 'y']);
+    const lines = plain(await terminalTable(['N', 'Note'], rows)).split('\n');
+    expect([lines.length, lines[2], lines.at(-2)]).toEqual([30_002, '    1  y', '29999  y']);
+    expect(plainTable(rows)).toHaveLength(30_000 * 9 + 999_999);
   });
 });
 

@@ -16,7 +16,7 @@ const LONGEST_PROGRAM_BESIDE_ARGUMENTS = 30;
 
 /** Widens the blanks between the words of a full line until it fills `width`. The odd blanks go to the gaps in the middle. */
 function justify(line: string, width: number, usedWidth: number): string {
-  const text = line.replace(/^ +| +$/g, '');
+  const text = line.replace(/^ +|(?<! ) +$/g, '');
   const gaps = text.match(/ +/g)?.length ?? 0;
   if (gaps === 0) return text;
   const missing = width - (usedWidth - (line.length - text.length));
