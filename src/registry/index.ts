@@ -9,6 +9,7 @@ import * as errors from './errors.ts';
 import { Call, PlainText, type RegistryRequest, type Target } from './rest/call.ts';
 import { findRoute, type ReadingRoute, type WritingRoute } from './rest/routes.ts';
 import { RecordDecoder } from './serde/record-decoder.ts';
+import { TopicSource } from './sources/topic-source.ts';
 import { Steps } from './steps.ts';
 import { contentOf, recordsToReturn } from './store/content.ts';
 import { ParsedSchemas } from './store/parsed-schemas.ts';
@@ -17,10 +18,12 @@ import { DraftTopic, SchemasTopic } from './store/schemas-topic.ts';
 import { InvalidSchemaError } from './types.ts';
 
 export type { RegistryRequest } from './rest/call.ts';
+export type { EncoderOptions } from './serde/content-text.ts';
 export { type OnRemark, remarkOnCopy } from './serde/line-remarks.ts';
 export type { DecodedRecord, RecordHeader } from './serde/record-decoder.ts';
 export { RecordDecoder, TopicDecoder } from './serde/record-decoder.ts';
-export { type EncoderOptions, TopicEncoder } from './serde/topic-encoder.ts';
+export { TopicEncoder } from './serde/topic-encoder.ts';
+export { HttpSource } from './sources/http-source.ts';
 
 export interface RegistryResponse {
   readonly status: number;
@@ -79,7 +82,7 @@ export class SchemaRegistry {
     this.#steps = new Steps(environment.clock);
     this.#topic = new (options.isDraft ? DraftTopic : SchemasTopic)({ properties, environment });
     this.#schemas = new ParsedSchemas(() => this.#topic.state);
-    this.decoder = new RecordDecoder(this.#topic, this.#schemas, () => this.#clock.monotonicMs());
+    this.decoder = new RecordDecoder(new TopicSource(this.#topic, () => this.#clock.monotonicMs(), this.#schemas));
   }
 
   close(): void {

@@ -84,7 +84,25 @@ export interface SchemaFormat {
   parseInSteps(text: string, references: readonly ReferencedSchema[]): Work<ParsedSchema>;
 }
 
-export class InvalidSchemaError extends Error {}
+export class InvalidSchemaError extends Error {
+  /** The declaration or the JSON value that is wrong. The reader of a file knows its line. */
+  culprit: object | undefined;
+
+  constructor(message: string, culprit?: object) {
+    super(message);
+    this.culprit = culprit;
+  }
+}
+
+/** Does some work, and gives its {@link InvalidSchemaError} a culprit unless it has a nearer one. */
+export function blaming<T>(culprit: object, work: () => T): T {
+  try {
+    return work();
+  } catch (error) {
+    if (error instanceof InvalidSchemaError) error.culprit ??= culprit;
+    throw error;
+  }
+}
 
 /** The characters of a schema as it is stored, which can be more than a client has sent. */
 export const MAX_TEXT_LENGTH = 2_000_000;

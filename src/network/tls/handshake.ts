@@ -21,7 +21,7 @@ const NO_PATH =
   'PKIX path building failed: sun.security.provider.certpath.SunCertPathBuilderException: unable to find valid certification path to requested target';
 
 /** Only OpenSSL's text names the alert: Node gives the code EPROTO to all that arrive during a write. */
-const CERTIFICATE_ALERT = /alert.(?:certificate.required|bad.certificate|unknown.ca|certificate.unknown)/i;
+export const CERTIFICATE_ALERT = /alert.(?:certificate.required|bad.certificate|unknown.ca|certificate.unknown)/i;
 
 function certificateReason({ code = '', message }: NodeJS.ErrnoException): FailureReason | undefined {
   if (UNTRUSTED.has(code)) return 'server-certificate-untrusted';

@@ -3,7 +3,7 @@
 import type { PartNotes, RecordHeader } from '../../client/record-json.ts';
 import { restoreUnedited } from '../formats/restore.ts';
 import type { RecordDecoder } from './record-decoder.ts';
-import { hasSchema, type Part, schemaHeader } from './schema-marks.ts';
+import { hasSchema, type Part, schemaHeaderIn } from './schema-marks.ts';
 
 /** Receives a remark about a line. One remark of each `kind` is enough for the user. */
 export type OnRemark = (kind: string, text: string) => void;
@@ -23,7 +23,7 @@ export const DECODED_FIELD = { key: 'decodedKey', value: 'decodedValue' } as con
 
 /** The header that names the schema of a key or value. */
 export function headerOf({ headers }: RecordToEncode, part: Part): Buffer | undefined {
-  return headers.findLast(({ key }) => key === schemaHeader(part))?.value ?? undefined;
+  return schemaHeaderIn(headers, part);
 }
 
 /** True when two texts of JSON differ in more than the rounding and the order that an editing program brings. */
@@ -49,7 +49,7 @@ export async function remarkOnReaders(
   const id = found?.id ?? meant.schemaId ?? meant.guid ?? 'of the line';
   const problem =
     found === undefined
-      ? `schema ${id} is not in _schemas for the readers of ${topic}`
+      ? `schema ${id} is not in ${decoder === 'none' ? '_schemas' : decoder.source.place} for the readers of ${topic}`
       : `readers of ${topic} take schema ${id} for that of ${found.subject}, but the ${part} was written with another one`;
   remark(
     `readers ${topic} ${id}`,
@@ -70,6 +70,11 @@ export async function remarkOnCopy(
     if (notes?.original === undefined || (content === null && notes.decoded !== 'null')) continue;
     const { original, decoded, form, guid } = notes;
     const whole = header && content ? Buffer.concat([header, content]) : content;
+    if (guid === undefined && notes.schemaId === undefined && notes.type !== undefined) {
+      const remedy = `to send an edited "${DECODED_FIELD[part]}", add --${part === 'key' ? 'key-' : ''}schema-file`;
+      remark(`file ${part}`, `its ${part} was read with a schema file, and "${part}" is sent as it is; ${remedy}`);
+      continue;
+    }
     if (form === 'json' || whole === null || !original.equals(whole)) {
       if (form === 'base64' || hasSchema(content)) remarkOnChangedBytes(part, remark);
       else {

@@ -2,13 +2,31 @@ import type { RecordFromJson } from '../../client/record-json.ts';
 
 const SCHEMA_HEADER = /^__(?:key|value)_schema_id$/;
 const HIGHEST_MAGIC = 1;
-const MIN_BYTES = 5;
+/** Serializers write a zero byte and the id of the schema, or a one and its GUID. */
+export const ID_BYTES = 5;
+const GUID_BYTES = 17;
 
 export type Part = 'key' | 'value';
 
 /** The header in which some serializers name the schema of a key or value. */
 export function schemaHeader(part: Part): string {
   return `__${part}_schema_id`;
+}
+
+/** The value of the header that names the schema of a key or value. Readers look at the last one. */
+export function schemaHeaderIn<Bytes extends Uint8Array>(
+  headers: readonly { readonly key: string; readonly value: Bytes | null }[],
+  part: Part,
+): Bytes | undefined {
+  if (headers.length === 0) return undefined;
+  const name = schemaHeader(part);
+  return headers.findLast(({ key }) => key === name)?.value ?? undefined;
+}
+
+/** The number of bytes that name a schema; undefined when the bytes do not begin with a name. */
+export function lengthOfName(bytes: Uint8Array): number | undefined {
+  if (bytes[0] === 0 && bytes.length >= ID_BYTES) return ID_BYTES;
+  return bytes[0] === 1 && bytes.length >= GUID_BYTES ? GUID_BYTES : undefined;
 }
 
 /** Replaces the name of a schema in the header that readers look at, which is the last one. */
@@ -29,7 +47,7 @@ interface WrittenRecord {
 
 /** True for bytes that begin as serializers write them: with 0 or 1 and the name of a schema. */
 export function hasSchema(bytes: Uint8Array | null): boolean {
-  return bytes !== null && bytes.length >= MIN_BYTES && (bytes[0] ?? Number.POSITIVE_INFINITY) <= HIGHEST_MAGIC;
+  return bytes !== null && bytes.length >= ID_BYTES && (bytes[0] ?? Number.POSITIVE_INFINITY) <= HIGHEST_MAGIC;
 }
 
 /** True when a serializer may have written the record with a schema. Only then is it worth loading the decoder. */

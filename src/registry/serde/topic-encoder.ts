@@ -1,44 +1,18 @@
-import { isUtf8 } from 'node:buffer';
 import { messageOf } from '../../base/errors.ts';
-import type { PartNotes } from '../../client/record-json.ts';
-import { parseRecordJson, tryParseJson } from '../formats/json-text.ts';
-import { restoreUnedited } from '../formats/restore.ts';
+import { SourceFailure } from '../sources/source.ts';
 import type { ValueShape } from '../types.ts';
 import {
-  DECODED_FIELD,
-  headerOf,
-  isEdited,
-  type OnRemark,
-  type RecordToEncode,
-  remarkOnChangedBytes,
-  remarkOnReaders,
-} from './line-remarks.ts';
+  type EncoderOptions,
+  type Given,
+  jsonOf,
+  refuseTwoEdits,
+  restoredText,
+  TwoEditsError,
+} from './content-text.ts';
+import { encodeWithFile } from './file-records.ts';
+import { DECODED_FIELD, headerOf, type RecordToEncode, remarkOnChangedBytes, remarkOnReaders } from './line-remarks.ts';
 import type { DecodedRecord, RecordDecoder } from './record-decoder.ts';
 import { hasSchema, type Part, withSchemaHeader } from './schema-marks.ts';
-
-export interface EncoderOptions {
-  /** The subject or id of the schema for the values; the topic's own subject by default. */
-  readonly schema?: string | undefined;
-  /** The names of the Protobuf messages. */
-  readonly message?: string | undefined;
-  readonly keyMessage?: string | undefined;
-  /** True when all text is in the JSON encoding of Avro's specification. */
-  readonly avroJson?: boolean | undefined;
-  /** True when the records come from lines of JSON. Their contents are strings, and they can name their own schemas. */
-  readonly isFromJson?: boolean | undefined;
-  /** False when numbers that look rounded stay as the line has them. */
-  readonly restoreNumbers?: boolean | undefined;
-  readonly onRemark?: OnRemark | undefined;
-}
-
-/** A key or value before it is encoded. */
-interface Given {
-  readonly part: Part;
-  readonly content: Buffer;
-  readonly notes: PartNotes | undefined;
-  /** The header that names its schema. */
-  readonly header: Buffer | undefined;
-}
 
 /** The schema that wrote a key or value, in the terms of this cluster. The id in a line may be that of another cluster or context. */
 interface Origin {
@@ -76,19 +50,23 @@ export class TopicEncoder {
   /** Finds the schemas of a topic. Throws Error when there are none, or when they lack a named message. */
   static async create(decoder: RecordDecoder, topic: string, options: EncoderOptions = {}): Promise<TopicEncoder> {
     const { schema, isFromJson } = options;
-    const ids = { value: await decoder.idsOf(schema ?? `${topic}-value`), key: await decoder.idsOf(`${topic}-key`) };
+    const idsOf = async (part: Part, subject = `${topic}-${part}`) =>
+      usesRegistry(part, options) ? decoder.idsOf(subject) : [];
+    const ids = { value: await idsOf('value', schema), key: await idsOf('key') };
     if (ids.value.length === 0 && schema !== undefined) {
       throw new Error(`there is no schema with the subject or id ${JSON.stringify(schema)}`);
     }
     if (!isFromJson) {
-      if (ids.value.length === 0) throw noSubject(topic, 'value');
-      if (ids.key.length === 0 && options.keyMessage !== undefined) throw noSubject(topic, 'key');
+      if (ids.value.length === 0 && usesRegistry('value', options)) throw noSubject(topic, 'value');
+      if (ids.key.length === 0 && usesRegistry('key', options) && options.keyMessage !== undefined)
+        throw noSubject(topic, 'key');
     }
     return new TopicEncoder(decoder, topic, options, ids);
   }
 
   /** The shapes that the newest schema states for a value. */
   async valueShapes(): Promise<ReadonlySet<ValueShape>> {
+    if (!usesRegistry('value', this.#options)) return this.#options.files?.value?.shapes ?? new Set(['bytes']);
     return this.#decoders.value.shapesOf(this.#ids.value.at(-1) ?? 0);
   }
 
@@ -106,6 +84,9 @@ export class TopicEncoder {
       const content = isNull ? Buffer.from('null') : record[part];
       if (content === null) continue;
       const given = { part, content, notes, header };
+      const file = this.#options.files?.[part];
+      if (file !== undefined) result = { ...result, [part]: encodeWithFile(file, given, this.#options) };
+      if (!usesRegistry(part, this.#options)) continue;
       const origin = await this.#originOf(given);
       const named = await this.#encodePart(given, origin);
       await this.#remarkOn(given, origin, named);
@@ -125,7 +106,7 @@ export class TopicEncoder {
       const schemaId = notes?.schemaId ?? (header && (await own.schemaOf(header))?.id);
       return { decoder: own, schemaId, original: notes?.original, example: notes?.original ?? header };
     }
-    const schema = await own.withGuid(notes.guid);
+    const schema = await own.withGuid(notes.guid, notes.schemaId);
     if (schema === undefined) return { decoder: own, schemaId: undefined, original: undefined, example: undefined };
     const home = own.inContextOf(schema.subject);
     const decoder = this.#ids[part].length === 0 ? home : own;
@@ -173,7 +154,7 @@ export class TopicEncoder {
     // A string beside a named schema is decoded content, whatever it looks like, unless it is the original.
     const mayBeEncoded = !isOriginal && (notes === undefined || notes.form === 'base64');
     const encoded = mayBeEncoded ? await decoder.read(whole) : undefined;
-    const [id, ...fallbacks] = this.#idsFor(part, origin.schemaId);
+    const [id, ...fallbacks] = await this.#idsFor(part, origin.schemaId);
     if (id === undefined && encoded?.json === undefined) {
       if (part === 'key' && notes?.original === undefined && this.#options.keyMessage === undefined) return undefined;
       throw noSubject(this.#topic, part);
@@ -189,37 +170,25 @@ export class TopicEncoder {
       if (mayBeEncoded && hasSchema(content) && !header && !shapes.has('bytes')) {
         throw new Error(encoded?.error ?? 'its bytes begin with the id of a schema that does not exist');
       }
-      let text = isOriginal ? (decoded ?? '') : this.#jsonOf(given, shapes, source?.json ?? decoded);
+      let text = isOriginal ? (decoded ?? '') : jsonOf(given, shapes, source?.json ?? decoded, this.#options);
       if (!isOriginal) refuseTwoEdits(part, text, decoded, source?.json);
-      if (source?.json !== undefined) text = this.#restored(text, source.json, notes?.decoded);
+      if (source?.json !== undefined) text = restoredText(text, source.json, notes?.decoded, this.#options);
       const isSameMessage = (this.#messageFor(part) ?? notes?.message ?? source?.message) === source?.message;
       if (canStay && text === source?.json && isSameMessage) return original?.equals(whole) ? undefined : original;
       return await this.#write([id ?? 0, ...fallbacks], text, given, origin, source);
     } catch (error) {
-      if (error instanceof TwoEditsError) throw error;
+      if (error instanceof TwoEditsError || error instanceof SourceFailure) throw error;
       throw new Error(`the ${part} does not fit its schema: ${messageOf(error)}`);
     }
   }
 
-  #restored(text: string, original: string, witness: string | undefined): string {
-    const { restoreNumbers, onRemark } = this.#options;
-    const onNewValue = (written: string, restored: string): void => {
-      const guess = `${written.slice(0, 100)} is taken for a rounded ${restored.slice(0, 100)}`;
-      onRemark?.(
-        'number',
-        `${guess}. Such numbers are restored, here and in later lines; --no-restore-numbers sends them as they are written`,
-      );
-    };
-    const result = restoreUnedited(text, original, { witness, restoreNumbers, onNewValue });
-    // The restored text would hide a member that is there twice.
-    if (result !== text && result !== original) parseRecordJson(text);
-    return result;
-  }
-
   /** The schema that wrote a record comes first, if it is a version of the subject. An edit may need the newest one. */
-  #idsFor(part: Part, ownId: number | undefined): number[] {
+  async #idsFor(part: Part, ownId: number | undefined): Promise<number[]> {
     const ids = this.#ids[part];
-    const isAllowed = ownId !== undefined && (ids.length === 0 || ids.includes(ownId));
+    const subject = (part === 'value' ? this.#options.schema : undefined) ?? `${this.#topic}-${part}`;
+    const isAllowed =
+      ownId !== undefined &&
+      (ids.length === 0 || ids.includes(ownId) || (await this.#readers.isVersionOf(subject, ownId)));
     return [...new Set([...(isAllowed ? [ownId] : []), ...ids.slice(-1)])];
   }
 
@@ -247,49 +216,14 @@ export class TopicEncoder {
     }
     throw failure;
   }
+}
 
-  /** The content as JSON. A plain text needs no quotes when the schema speaks of strings; broken JSON is never taken for one. */
-  #jsonOf({ content, notes }: Given, shapes: ReadonlySet<ValueShape>, original: string | undefined): string {
-    const form = notes?.form ?? (this.#options.isFromJson ? 'string' : 'text');
-    const isForBytes = shapes.has('bytes') && !shapes.has('string');
-    const isOnlyText = [...shapes].every((shape) => shape === 'string' || shape === 'bytes' || shape === 'null');
-    if (isForBytes && (form === 'base64' || (isOnlyText && !isUtf8(content))))
-      return JSON.stringify(content.toString('latin1'));
-    if (!isUtf8(content)) throw new Error('it is not UTF-8; if it is Latin-1, add --encoding latin1');
-    const text = content.toString();
-    if (form === 'json' || text === original) return text;
-    if (form === 'string' && original?.trimStart().startsWith('"')) return JSON.stringify(text);
-    if (form === 'string' && /^(?:NaN|-?Infinity)$/.test(text)) return JSON.stringify(text);
-    if (!shapes.has('string') && !shapes.has('bytes')) return text;
-    if (form === 'string') {
-      const isString = isOnlyText || (original === undefined ? !/^\s*[[{]/.test(text) : isPlainText(text));
-      return isString ? JSON.stringify(text) : text;
-    }
-    const value = isOnlyText ? tryParseJson(text) : undefined;
-    const isJson = isOnlyText
-      ? typeof value === 'string' || (value === null && shapes.has('null'))
-      : !isPlainText(text);
-    return isJson ? text : JSON.stringify(isForBytes ? content.toString('latin1') : text);
-  }
+function usesRegistry(part: Part, { files, hasOnlyFiles }: EncoderOptions): boolean {
+  return hasOnlyFiles !== true && files?.[part] === undefined;
 }
 
 function wholeOf({ header, content }: Given): Buffer {
   return header ? Buffer.concat([header, content]) : content;
-}
-
-class TwoEditsError extends Error {}
-
-/** Only `text` would be sent, so an edit of the decoded content that it lacks would be lost. */
-function refuseTwoEdits(part: Part, text: string, decoded: string | undefined, original: string | undefined): void {
-  if (decoded === undefined || original === undefined || !isEdited(decoded, original) || !isEdited(text, decoded))
-    return;
-  throw new TwoEditsError(
-    `both "${part}" and "${DECODED_FIELD[part]}" were changed, and they differ; edit only one of them`,
-  );
-}
-
-function isPlainText(text: string): boolean {
-  return !/^\s*[[{"]/.test(text) && tryParseJson(text) === undefined;
 }
 
 function noSubject(topic: string, part: Part): Error {

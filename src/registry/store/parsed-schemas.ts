@@ -20,8 +20,11 @@ export const FORMAT_TYPES: readonly string[] = [...FORMATS.keys()];
 
 /** The texts of the schemas that are kept, with those that they refer to. Parsed schemas need many times as much memory. */
 const MAX_CACHED_CHARACTERS = 5_000_000;
-const MAX_REFERENCED_SCHEMAS = 1000;
+export const MAX_REFERENCED_SCHEMAS = 1000;
 const MAX_LENGTH_WITH_REFERENCES = 5_000_000;
+
+/** The versions that references can name. */
+type Versions = Pick<SchemaState, 'version' | 'versions'>;
 
 interface CachedSchema {
   readonly parsed: ParsedSchema;
@@ -30,11 +33,11 @@ interface CachedSchema {
 
 /** Parses schemas together with those that they refer to, and keeps the last ones. */
 export class ParsedSchemas {
-  readonly #state: () => SchemaState;
+  readonly #state: () => Versions;
   readonly #cache = new Map<StoredSchema, CachedSchema>();
   #cachedCharacters = 0;
 
-  constructor(state: () => SchemaState) {
+  constructor(state: () => Versions) {
     this.#state = state;
   }
 
@@ -70,7 +73,9 @@ export class ParsedSchemas {
 
   /** Parses a version of a subject. */
   of(schema: StoredSchema): ParsedSchema {
-    return finish(this.inSteps(schema));
+    // The order of use matters only when the cache is about to drop a schema.
+    const cached = this.#cachedCharacters < MAX_CACHED_CHARACTERS / 2 ? this.#cache.get(schema) : undefined;
+    return cached?.parsed ?? finish(this.inSteps(schema));
   }
 
   *inSteps(schema: StoredSchema): Work<ParsedSchema> {

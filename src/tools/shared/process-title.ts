@@ -9,6 +9,9 @@ export function withoutSecrets(argv: readonly string[]): string[] {
     const [, joined = '', value = word] = /^(--?[\w-]+=)(.*)$/s.exec(word) ?? [];
     const option = joined === '' ? (argv[i - 1] ?? '') : joined.slice(0, -1);
     if (option === '--user') return joined + value.replace(/:.*/s, ':*');
+    // The password of a malformed URL may have any character.
+    if (option === '--schema-registry' || value.startsWith('schema.registry.url='))
+      return joined + value.replace(/^((?:schema\.registry\.url=)?(?:\w+:\/\/)?[^:]*:).*@/s, '$1*@');
     if (HMAC_OPTION.test(option)) return `${joined}*`;
     return maskSecrets(word, '*');
   });

@@ -46,6 +46,8 @@ export interface GroupConsumerOptions {
   readonly listener?: RebalanceListener;
   /** Returns false when delivered records were lost on their way. Nothing is committed automatically then. */
   readonly mayCommit?: () => boolean;
+  /** Returns the last delivered record while its visitor has not finished it. Commits end before that record. */
+  readonly unfinished?: () => PartitionOffset | undefined;
 }
 
 /**
@@ -63,6 +65,7 @@ export class GroupConsumer {
   readonly #listener: RebalanceListener;
   readonly #autoCommit: boolean;
   readonly #mayCommit: () => boolean;
+  readonly #unfinished: (() => PartitionOffset | undefined) | undefined;
   readonly #autoCommitIntervalMs: number;
   readonly #stateChange: Pause;
   readonly #commitPause: Pause;
@@ -109,6 +112,7 @@ export class GroupConsumer {
     this.#fetcher = fetcher;
     this.#client = fetcher.client;
     this.#listener = options.listener ?? {};
+    this.#unfinished = options.unfinished;
     this.#mayCommit = options.mayCommit ?? (() => true);
     this.#autoCommit = values.boolean('enable.auto.commit');
     this.#autoCommitIntervalMs = values.number('auto.commit.interval.ms');
@@ -235,7 +239,10 @@ export class GroupConsumer {
   }
 
   #positions(partitions: readonly TopicPartition[]): PartitionOffset[] {
-    return partitions.flatMap(({ topic, partition }) => {
+    const unfinished = this.#unfinished?.();
+    return partitions.flatMap(({ topic, partition }): PartitionOffset[] => {
+      if (unfinished?.topic === topic && unfinished.partition === partition)
+        return [{ topic, partition, offset: unfinished.offset }];
       const offset = this.#fetcher.position(topic, partition);
       const leaderEpoch = this.#fetcher.positionEpoch(topic, partition);
       return offset === undefined ? [] : [{ topic, partition, offset, leaderEpoch }];

@@ -1,6 +1,6 @@
 import { type Json, JsonNumber, type JsonObject } from '../../../base/text/json-values.ts';
 import type { Work } from '../../steps.ts';
-import { InvalidSchemaError } from '../../types.ts';
+import { blaming, InvalidSchemaError } from '../../types.ts';
 import { parseJson } from '../json-text.ts';
 import { printAvroJson, printIdentity } from './printer.ts';
 import {
@@ -41,40 +41,75 @@ type Assign = (type: AvroType) => void;
 /** Stands in the place of a type that is defined later. */
 const UNRESOLVED: AvroType = { kind: 'null', properties: new Map() };
 
+/** A name that no schema defines. The culprit is the JSON object or array that has the name as a member. */
+export class UndefinedType extends InvalidSchemaError {
+  readonly fullName: string;
+  readonly writtenName: string;
+
+  constructor(fullName: string, writtenName: string, culprit: object | undefined) {
+    super(`The type ${fullName} is used, but not defined`, culprit);
+    this.fullName = fullName;
+    this.writtenName = writtenName;
+  }
+}
+
 /**
  * Reads schemas with the rules of Apache Avro's Java library 1.12. Names and defaults are checked apart, because registries
  * hold schemas that break those rules. Later schemas can use the names of earlier ones. Throws {@link InvalidSchemaError}.
  */
 export class AvroParser {
   readonly #types = new Map<string, NamedType>();
-  readonly #waiting: { fullName: string; assign: Assign }[] = [];
+  readonly #waiting: { fullName: string; name: string; user: object | undefined; assign: Assign }[] = [];
   readonly #repetitions: NamedType[] = [];
   readonly #unions: UnionType[] = [];
   /** The named types that the last schema defines. */
   #defined: NamedType[] = [];
+  /** The innermost JSON object or array that is being read. */
+  #container: object | undefined;
+  readonly #onDeclaration: ((declaration: object, json: object) => void) | undefined;
+
+  /** @param onDeclaration receives each named type, field and union, with the JSON that it was made from */
+  constructor(onDeclaration?: (declaration: object, json: object) => void) {
+    this.#onDeclaration = onDeclaration;
+  }
 
   *parse(text: string): Work<AvroType> {
     const json = parseJson(text, { comments: true });
     yield;
+    const root = this.parseTogether(json, []);
+    yield;
+    return root;
+  }
+
+  /** Reads a schema and others that define its names. Each of them can use the names of all. */
+  parseTogether(json: Json, others: readonly Json[]): AvroType {
     this.#defined = [];
     let root = UNRESOLVED;
     this.#parse(json, '', (type) => {
       root = type;
     });
-    for (const { fullName, assign } of this.#waiting.splice(0)) {
-      const type = this.#types.get(fullName);
-      if (type === undefined) throw new InvalidSchemaError(`The type ${fullName} is used, but not defined`);
+    for (const other of others) this.#parse(other, '', () => {});
+    for (const { fullName, name, user, assign } of this.#waiting.splice(0)) {
+      const type = this.#types.get(fullName) ?? (others.length > 0 ? this.#types.get(name) : undefined);
+      if (type === undefined) throw new UndefinedType(fullName, name, user);
       assign(type);
     }
-    for (const union of this.#unions.splice(0)) checkUnion(union);
+    for (const union of this.#unions.splice(0)) blaming(union, () => checkUnion(union));
     for (const type of this.#repetitions.splice(0)) {
       const first = this.#types.get(type.fullName);
       if (first !== undefined && printIdentity(first) !== printIdentity(type)) {
-        throw new InvalidSchemaError(`Can't redefine: ${type.fullName}`);
+        throw new InvalidSchemaError(`Can't redefine: ${type.fullName}`, type);
       }
     }
-    yield;
     return root;
+  }
+
+  #within<T>(container: object, read: () => T): T {
+    const outer = this.#container;
+    this.#container = container;
+    const result = blaming(container, read);
+    this.#container = outer;
+    return result;
   }
 
   get defined(): readonly NamedType[] {
@@ -87,14 +122,17 @@ export class AvroParser {
     } else if (Array.isArray(json)) {
       const union: UnionType = { kind: 'union', branches: json.map(() => UNRESOLVED) };
       json.forEach((branch, index) => {
-        this.#parse(branch, namespace, (type) => {
-          union.branches[index] = type;
-        });
+        this.#within(json, () =>
+          this.#parse(branch, namespace, (type) => {
+            union.branches[index] = type;
+          }),
+        );
       });
+      this.#onDeclaration?.(union, json);
       this.#unions.push(union);
       assign(union);
     } else if (json instanceof Map) {
-      this.#parseObject(json, namespace, assign);
+      this.#within(json, () => this.#parseObject(json, namespace, assign));
     } else {
       throw new InvalidSchemaError(`A schema is a name, an object or an array, not ${printAvroJson(json)}`);
     }
@@ -107,7 +145,7 @@ export class AvroParser {
     }
     const fullName = name.includes('.') ? name : fullNameOf({ name, namespace });
     const type = this.#types.get(fullName) ?? this.#types.get(name);
-    if (type === undefined) this.#waiting.push({ fullName, assign });
+    if (type === undefined) this.#waiting.push({ fullName, name, user: this.#container, assign });
     else assign(type);
   }
 
@@ -131,6 +169,7 @@ export class AvroParser {
     } else if (kind === 'record' || kind === 'error' || kind === 'enum' || kind === 'fixed') {
       const type = this.#parseNamed(json, kind, namespace, properties);
       this.#defined.push(type);
+      this.#onDeclaration?.(type, json);
       if (this.#types.has(type.fullName)) this.#repetitions.push(type);
       else this.#types.set(type.fullName, type);
       assign(type);
@@ -159,9 +198,15 @@ export class AvroParser {
     if (kind === 'enum') return { ...named, kind, ...symbolsOf(json) };
     const fieldsJson = json.get('fields');
     if (!Array.isArray(fieldsJson)) throw new InvalidSchemaError(`Record has no fields: ${printAvroJson(json)}`);
-    const fields = fieldsJson.map((field) => this.#parseField(field, name.namespace));
+    const fields = fieldsJson.map((field) =>
+      this.#within(field instanceof Map ? field : fieldsJson, () => this.#parseField(field, name.namespace)),
+    );
     const repeated = repeatedItem(fields.map((field) => field.name));
-    if (repeated !== undefined) throw new InvalidSchemaError(`Duplicate field ${repeated} in record ${fullName}`);
+    if (repeated !== undefined)
+      throw new InvalidSchemaError(
+        `Duplicate field ${repeated} in record ${fullName}`,
+        fields.filter((field) => field.name === repeated)[1],
+      );
     return { ...named, kind: 'record', isError: kind === 'error', fields };
   }
 
@@ -183,6 +228,7 @@ export class AvroParser {
       aliases: aliasesOf(json),
       properties: propertiesOf(json, FIELD_ATTRIBUTES),
     };
+    this.#onDeclaration?.(field, json);
     this.#parse(typeJson, namespace, (type) => {
       field.type = type;
     });

@@ -1,4 +1,4 @@
-import { InvalidSchemaError, type Strictness } from '../../types.ts';
+import { blaming, InvalidSchemaError, type Strictness } from '../../types.ts';
 import { DefaultCheck } from './defaults.ts';
 import type { NamedType } from './types.ts';
 
@@ -19,12 +19,12 @@ export function validateTypes(types: readonly NamedType[], strictness: Strictnes
   const namespaces = new Set<string>();
   const defaults = new DefaultCheck();
   for (const type of types) {
-    checkName(type.name.name);
+    blaming(type, () => checkName(type.name.name));
     if (strictness === 'strict') for (const alias of type.aliases) checkName(alias.name);
     namespaces.add(type.name.namespace);
-    if (type.kind === 'enum') type.symbols.forEach(checkName);
+    if (type.kind === 'enum') blaming(type, () => type.symbols.forEach(checkName));
     for (const field of type.kind === 'record' ? type.fields : []) {
-      checkName(field.name);
+      blaming(field, () => checkName(field.name));
       if (strictness === 'strict') defaults.check(field);
     }
   }

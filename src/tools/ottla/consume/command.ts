@@ -8,6 +8,7 @@ import {
   runAction,
   wholeNumber,
 } from '../../shared/options/ottla-command.ts';
+import { withSchemaOptions } from '../../shared/schemas/options.ts';
 import { withTargetOptions } from '../../shared/targeting/options.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
 import { parseFormat, TOKENS_TEXT } from './format.ts';
@@ -70,7 +71,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
       'text',
     )
     .option('--format <pattern>', `print each record like this: ${TOKENS_TEXT}, \\n a line end`, parseFormat);
-  withTargetOptions(program);
+  withTargetOptions(withSchemaOptions(program));
   return runAction(program, argv, io, async (topics: string[], options: ConsumeOptions) => {
     const { consume } = await import('./consume.ts');
     return consume([...topics, ...options.topic], options, io);

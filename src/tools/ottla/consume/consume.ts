@@ -7,7 +7,6 @@ import type { Properties } from '../../../configs/properties.ts';
 import { transactionalProducers } from '../../../inspect/transactions.ts';
 import { connectionNews } from '../../shared/connection/connection-news.ts';
 import { failWith, refusal } from '../../shared/connection/failure.ts';
-import { reachTarget } from '../../shared/connection/ottla-session.ts';
 import { WaitNews } from '../../shared/connection/wait-news.ts';
 import { CLOSE_MS } from '../../shared/end-request.ts';
 import { cutRanges, type OffsetRange, wholeRanges } from '../../shared/records/offset-ranges.ts';
@@ -19,6 +18,7 @@ import {
   missingTopicText,
   partitionCounts,
 } from '../../shared/records/topic-client.ts';
+import { openDecoder, reachWithSchemas, type SchemaChoice } from '../../shared/schemas/choice.ts';
 import type { Purpose } from '../../shared/targeting/announce.ts';
 import { EXIT_CODE_OF, type ToolIo } from '../../shared/tool.ts';
 import { SchemaDecoding } from './decoding.ts';
@@ -61,12 +61,14 @@ function filterOf({ key, grep }: ConsumeOptions, where: Where | undefined): (rec
   };
 }
 
-async function plan(options: ConsumeOptions, io: ToolIo): Promise<Plan> {
+async function plan(options: ConsumeOptions, io: ToolIo): Promise<Plan & { schemas: SchemaChoice }> {
   const commits = options.group !== undefined;
   const purpose: Purpose = { uses: commits ? ['consumer', 'group'] : ['consumer'], changesData: commits };
-  const opened = await reachTarget(COMMAND, options, io, purpose);
+  const opened = await reachWithSchemas(COMMAND, options, io, purpose);
+  if (options.raw === true && (options.schemaFile ?? options.keySchemaFile ?? options.schemaRegistry) !== undefined)
+    io.stderr.write(`${COMMAND}: --raw shows the bytes, so the options for schemas have no effect\n`);
   try {
-    return planOf(options, opened, io);
+    return { ...planOf(options, opened, io), schemas: opened.schemas };
   } catch (error) {
     return failWith(COMMAND, error);
   }
@@ -77,7 +79,7 @@ export async function consume(topics: readonly string[], given: ConsumeOptions, 
   const problem = contradiction(given);
   if (problem !== undefined) throw refusal(COMMAND, problem);
   const where = given.where && (await (await import('./where.ts')).whereOf(given.where, io));
-  const { options, properties } = await plan(withGroupOfSetting(given, io), io);
+  const { options, properties, schemas } = await plan(withGroupOfSetting(given, io), io);
   if (options.group !== undefined) checkWritable(COMMAND, properties, 'join a group');
   const topicsToRead = topics.length > 0 ? [...new Set(topics)] : [await chooseTopic(COMMAND, properties, io)];
   const printer = await printerOf(options, topicsToRead, io);
@@ -94,7 +96,7 @@ export async function consume(topics: readonly string[], given: ConsumeOptions, 
     reading.stop();
   });
   try {
-    await new Consumption(topicsToRead, options, io, reading, where).run(properties);
+    await new Consumption(topicsToRead, options, io, reading, where).run(properties, schemas);
   } catch (error) {
     if (!reading.isStopped) await failWith(COMMAND, error);
   } finally {
@@ -132,7 +134,7 @@ class Consumption {
     this.#where = where;
   }
 
-  async run(properties: Properties): Promise<void> {
+  async run(properties: Properties, { files, registry }: SchemaChoice): Promise<void> {
     const options = this.#options;
     const news = connectionNews(COMMAND, this.#io);
     const warn = (message: string, event?: LogEvent): void => {
@@ -142,11 +144,11 @@ class Consumption {
     const environment = { ...new WaitNews(COMMAND, this.#io, 'no leader').environment, logger: { ...news, warn } };
     const fetcher = await Fetcher.create(properties, { environment });
     if (options.raw !== true) {
-      const openDecoder = async () => {
-        const { TopicDecoder } = await import('../../../registry/index.ts');
-        return new TopicDecoder({ properties, environment }, () => this.#io.clock.monotonicMs());
-      };
-      this.#decoding = new SchemaDecoding(openDecoder, (text) => this.#io.stderr.write(`${COMMAND}: ${text}\n`));
+      this.#decoding = new SchemaDecoding({
+        files,
+        openDecoder: () => openDecoder(registry, { properties, environment }, this.#io),
+        warn: (text) => this.#io.stderr.write(`${COMMAND}: ${text}\n`),
+      });
     }
     void watchLeaders(COMMAND, fetcher.client.apart, { topics: this.#topics, partitions: options.partition }, this.#io);
     try {
@@ -265,6 +267,7 @@ class Consumption {
       {
         environment,
         mayCommit: () => this.#io.stdout.failure === undefined,
+        unfinished: () => this.#decoding?.waiting,
         listener: { partitionsAssigned, partitionsRevoked: () => wait.begin() },
       },
     );

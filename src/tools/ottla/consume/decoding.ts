@@ -1,113 +1,215 @@
+import { messageOf } from '../../../base/errors.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import type { ReadRecord } from '../../../client/record-json.ts';
-import type { DecodedRecord, TopicDecoder } from '../../../registry/index.ts';
-import { mayHaveSchema, schemaHeader } from '../../../registry/serde/schema-marks.ts';
+import type { DecodedRecord, RecordDecoder } from '../../../registry/index.ts';
+import { lengthOfName, mayHaveSchema, type Part, schemaHeaderIn } from '../../../registry/serde/schema-marks.ts';
+import type { FileSchema } from '../../../registry/sources/source.ts';
+import type { SchemaFiles } from '../../shared/schemas/choice.ts';
 import { copyOf } from './newest.ts';
-import type { ShownRecord, Source, VisitReadRecord } from './sources.ts';
+import type { DecodedPart, ShownRecord, Source, VisitReadRecord } from './sources.ts';
 
-/** The records of one poll. After so many, the output is written. */
-const MAX_RECORDS_A_POLL = 1000;
+/** Binary data can look as if each record had another schema. */
+const MAX_WARNINGS = 20;
+const PARTS = ['key', 'value'] as const;
 
-/**
- * Shows records that were written with a schema registry as JSON. The schemas come from the topic `_schemas` of the cluster, so
- * no address of a registry is needed. All other records stay as they are.
- */
+export interface DecodingOptions {
+  readonly files: SchemaFiles;
+  /** Opens the registry. It is called with the first record that may name a schema. */
+  readonly openDecoder: () => Promise<RecordDecoder>;
+  /** Receives the reason why records are shown as bytes, once for each schema. */
+  readonly warn: (text: string) => void;
+}
+
+/** Shows keys and values as JSON when they have a schema: that of a file, or the one that they name. All others stay as they are. */
 export class SchemaDecoding {
-  readonly #openDecoder: () => Promise<TopicDecoder>;
-  readonly #warn: (text: string) => void;
+  /** The record that was read and not passed on yet, because its schema is being looked up. A group must not commit it. */
+  waiting: ShownRecord | undefined;
+  readonly #options: DecodingOptions;
+  readonly #hasFiles: boolean;
   readonly #warnings = new Set<string>();
   /** The subjects and ids that were compared with other contexts. */
   readonly #compared = new Set<string>();
-  #decoder: Promise<TopicDecoder> | undefined;
+  readonly #misfitCounts = { key: 0, value: 0 };
+  #files: typeof import('../../../registry/files.ts') | undefined;
+  #opening: Promise<RecordDecoder> | undefined;
+  #decoder: RecordDecoder | undefined;
 
-  /**
-   * @param openDecoder is called with the first record that may have a schema
-   * @param warn is called with the reason why records are shown as bytes, once for each schema
-   */
-  constructor(openDecoder: () => Promise<TopicDecoder>, warn: (text: string) => void) {
-    this.#openDecoder = openDecoder;
-    this.#warn = warn;
+  constructor(options: DecodingOptions) {
+    this.#options = options;
+    this.#hasFiles = (options.files.key ?? options.files.value) !== undefined;
   }
 
-  /** A source with the decoded records of another one. */
+  /** A source with the decoded records of another one. Its poll rejects when a registry over HTTP fails. */
   of(source: Source): Source {
     return {
-      isAtEnd: () => source.isAtEnd(),
+      isAtEnd: () => this.waiting === undefined && source.isAtEnd(),
       poll: (timeoutMs, visit) => this.#poll(source, timeoutMs, visit),
     };
   }
 
   close(): void {
-    void this.#decoder?.then(
+    for (const part of PARTS) {
+      const [count, path] = [this.#misfitCounts[part], this.#options.files[part]?.path];
+      if (count > 1) this.#options.warn(safeLine(`${count} ${part}s did not fit ${path}`));
+    }
+    void this.#opening?.then(
       (decoder) => decoder.close(),
       () => {},
     );
   }
 
+  /** A record that had to wait is passed on by the next poll, so that it keeps waiting when the command is stopped meanwhile. */
   async #poll(source: Source, timeoutMs: number, visit: VisitReadRecord): Promise<void> {
-    for (let count = 0; count < MAX_RECORDS_A_POLL; count++) {
-      const encoded: ReadRecord[] = [];
-      await source.poll(count === 0 ? timeoutMs : 0, (record) => {
-        if (!mayHaveSchema(record)) return visit(record);
-        encoded.push(copyOf(record));
-        return false;
-      });
-      const [record] = encoded;
-      if (record === undefined || !visit(await this.#decode(record))) return;
+    if (this.#hasFiles) this.#files ??= await import('../../../registry/files.ts');
+    const ready = this.waiting;
+    if (ready !== undefined) {
+      this.waiting = undefined;
+      visit(ready);
+      return;
     }
+    await source.poll(timeoutMs, (record) => {
+      if (!this.#hasFiles && !mayHaveSchema(record)) return visit(record);
+      const [key, value] = [this.#decodeKnown(record, 'key'), this.#decodeKnown(record, 'value')];
+      if (key !== 'unknown' && value !== 'unknown') return visit(this.#shown(record, key, value));
+      this.waiting = copyOf(record);
+      return false;
+    });
+    if (this.waiting !== undefined) this.waiting = await this.#decodeLater(this.waiting);
   }
 
-  async #decode(record: ReadRecord): Promise<ShownRecord> {
-    const [key, value] = await Promise.all([this.#decodePart(record, 'key'), this.#decodePart(record, 'value')]);
+  #namesSchema(record: ReadRecord, part: Part, bytes: Buffer): boolean {
+    if (this.#options.files[part] !== undefined) return false;
+    return lengthOfName(bytes) !== undefined || schemaHeaderIn(record.headers, part) !== undefined;
+  }
+
+  #decodeKnown(record: ReadRecord, part: Part): DecodedRecord | 'unknown' | undefined {
+    const bytes = record[part];
+    if (bytes === null || !this.#namesSchema(record, part, bytes)) return undefined;
+    return this.#decoder === undefined
+      ? 'unknown'
+      : this.#decoder.decodeKnown(record.topic, part, bytes, record.headers);
+  }
+
+  async #decodeLater(record: ReadRecord): Promise<ShownRecord> {
+    this.#opening ??= this.#options.openDecoder();
+    const decoder = await this.#opening;
+    this.#decoder = decoder;
+    const decode = async (part: Part) =>
+      this.#options.files[part] === undefined
+        ? decoder.decode(record.topic, part, record[part], record.headers)
+        : undefined;
+    const [key, value] = await Promise.all([decode('key'), decode('value')]);
+    return this.#shown(record, key, value);
+  }
+
+  #shown(record: ReadRecord, namedKey: DecodedRecord | undefined, namedValue: DecodedRecord | undefined): ShownRecord {
+    const [key, value] = [this.#partOf(record, 'key', namedKey), this.#partOf(record, 'value', namedValue)];
     if (key === undefined && value === undefined) return record;
-    const encodedOf = (bytes: Buffer | null, schema: DecodedRecord | undefined) =>
-      bytes && schema ? { bytes, schema } : undefined;
+    const { topic, partition, offset, timestampMs, timestampType, headers } = record;
     return {
-      ...record,
-      key: key ? Buffer.from(key.json ?? '') : record.key,
-      value: value ? Buffer.from(value.json ?? '') : record.value,
-      encoded: { key: encodedOf(record.key, key), value: encodedOf(record.value, value) },
+      topic,
+      partition,
+      offset,
+      timestampMs,
+      timestampType,
+      headers,
+      key: key === undefined ? record.key : Buffer.from(key.schema.json ?? ''),
+      value: value === undefined ? record.value : Buffer.from(value.schema.json ?? ''),
+      encoded: { key, value },
     };
   }
 
   /** Undefined when a key or value has no schema, or does not fit it. */
-  async #decodePart(record: ReadRecord, part: 'key' | 'value'): Promise<DecodedRecord | undefined> {
-    this.#decoder ??= this.#openDecoder();
-    const decoder = await this.#decoder;
-    const decoded = await decoder.decode(record.topic, part, record[part], record.headers);
-    if (decoded?.mayBeNumber) {
-      const text = `${part}s of 8 bytes are read with schema ${decoded.schemaId} of ${decoded.subject}; if they are numbers, use --raw`;
-      this.#warnOnce(`number ${decoded.schemaId}`, text);
+  #partOf(
+    record: ReadRecord,
+    part: Part,
+    named: DecodedRecord | undefined,
+  ): { bytes: Buffer; schema: DecodedPart } | undefined {
+    const [bytes, file] = [record[part], this.#options.files[part]];
+    if (bytes === null) return undefined;
+    const schema =
+      file === undefined ? this.#checked(record, part, bytes, named) : this.#readWith(file, record, part, bytes);
+    return schema && { bytes, schema };
+  }
+
+  #readWith(file: FileSchema, record: ReadRecord, part: Part, bytes: Buffer): DecodedPart | undefined {
+    const { type, message, path } = file;
+    const which = (): string => `the ${part} at ${record.topic} ${record.partition}:${record.offset}`;
+    const onUnknownFields = (): void =>
+      this.#warnOnce(
+        `fields ${part}`,
+        () => `${which()} has fields that ${message} of ${path} lacks; such fields are not shown`,
+      );
+    try {
+      const content = this.#files?.readWithFile(file, bytes, onUnknownFields);
+      if (content?.prefixBytes !== 0)
+        this.#warnOnce(
+          `prefix ${part}`,
+          () => `${which()} has a registry's prefix; such ${part}s are read with ${path}, too`,
+        );
+      return { json: content?.json, type, message };
+    } catch (error) {
+      if (this.#misfitCounts[part]++ > 0) return undefined;
+      const problem = `${which()} does not fit ${message ?? 'the schema'} of ${path}: ${messageOf(error)}`;
+      this.#options.warn(safeLine(`${problem}; such ${part}s are shown as bytes`));
+      return undefined;
     }
-    if (decoded !== undefined) this.#warnOfContexts(decoder, record, part, decoded);
-    if (decoded?.json !== undefined) return decoded;
-    const missingId = decoded === undefined ? decoder.missingId(record[part]) : undefined;
-    const why = decoder.isRefused ? 'cannot be looked up: this user may not read _schemas' : 'is not in _schemas';
-    if (missingId !== undefined) this.#warnOfBytes(missingId, why);
-    if (decoded !== undefined) this.#warnOfBytes(decoded.schemaId, `does not fit a ${part}: ${decoded.error}`);
+  }
+
+  #checked(
+    record: ReadRecord,
+    part: Part,
+    bytes: Buffer,
+    decoded: DecodedRecord | undefined,
+  ): DecodedRecord | undefined {
+    const decoder = this.#decoder;
+    if (decoder === undefined) return undefined;
+    if (decoded === undefined) {
+      const name = decoder.missingName(part, bytes, record.headers);
+      if (name === undefined) return undefined;
+      const { isRefused, place } = decoder.source;
+      this.#warnOfBytes(
+        name,
+        isRefused ? `cannot be looked up: this user may not read ${place}` : `is not in ${place}`,
+      );
+      return undefined;
+    }
+    const { schemaId, subject, mayBeNumber, json, error } = decoded;
+    if (mayBeNumber)
+      this.#warnOnce(
+        `number ${schemaId}`,
+        () => `${part}s of 8 bytes are read with schema ${schemaId} of ${subject}; if they are numbers, use --raw`,
+      );
+    this.#warnOfContexts(decoder, record, part, decoded);
+    if (json !== undefined) return decoded;
+    this.#warnOfBytes(schemaId, `does not fit a ${part}: ${error}`);
     return undefined;
   }
 
-  #warnOfContexts(decoder: TopicDecoder, record: ReadRecord, part: 'key' | 'value', decoded: DecodedRecord): void {
+  #warnOfContexts(decoder: RecordDecoder, record: ReadRecord, part: Part, decoded: DecodedRecord): void {
+    const { schemaId: id, guid } = decoded;
     const subject = `${record.topic}-${part}`;
-    const name = record.headers.findLast(({ key }) => key === schemaHeader(part))?.value ?? record[part];
-    const kind = `${subject} ${decoded.schemaId}`;
+    const name = schemaHeaderIn(record.headers, part) ?? record[part];
+    const kind = `${subject} ${id}`;
     // A GUID, which begins with a one, means the same in all contexts.
     if (name?.[0] !== 0 || this.#compared.has(kind)) return;
     this.#compared.add(kind);
-    const rival = decoder.rivalOf(decoded, subject);
+    const rival = decoder.source.rivalOf?.({ id, guid }, subject);
     if (rival === undefined) return;
-    const used = `${part}s of ${record.topic} are read with schema ${decoded.schemaId} of ${decoded.subject}`;
-    this.#warn(safeLine(`${used}, which may be the wrong one: ${rival} has another schema with this id`));
+    const used = `${part}s of ${record.topic} are read with schema ${id} of ${decoded.subject}`;
+    this.#options.warn(safeLine(`${used}, which may be the wrong one: ${rival} has another schema with this id`));
   }
 
-  #warnOfBytes(schemaId: number, problem: string): void {
-    this.#warnOnce(`bytes ${schemaId}`, `schema ${schemaId} ${problem}; its records are shown as bytes`);
+  #warnOfBytes(name: number | string, problem: string): void {
+    this.#warnOnce(`bytes ${name}`, () => `schema ${name} ${problem}; its records are shown as bytes`);
   }
 
-  #warnOnce(kind: string, text: string): void {
-    if (this.#warnings.has(kind)) return;
+  #warnOnce(kind: string, text: () => string): void {
+    if (this.#warnings.size > MAX_WARNINGS || this.#warnings.has(kind)) return;
     this.#warnings.add(kind);
-    this.#warn(safeLine(text));
+    const isLast = this.#warnings.size > MAX_WARNINGS;
+    this.#options.warn(
+      isLast ? 'more records have such problems with their schemas, and get no remark' : safeLine(text()),
+    );
   }
 }

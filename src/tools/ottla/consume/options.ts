@@ -1,11 +1,12 @@
 import { InvalidArgumentError } from 'commander';
 import type { Moment } from '../../../base/text/moments.ts';
 import type { Start } from '../../shared/records/offset-ranges.ts';
+import type { SchemaOptions } from '../../shared/schemas/options.ts';
 import type { TargetOptions } from '../../shared/targeting/words.ts';
 import type { Format } from './format.ts';
 
 /** The options of `ottla consume` as commander returns them. */
-export interface ConsumeOptions extends TargetOptions {
+export interface ConsumeOptions extends TargetOptions, SchemaOptions {
   readonly topic: readonly string[];
   readonly fromBeginning?: boolean;
   readonly tail?: number;
@@ -77,6 +78,11 @@ export function contradiction(options: ConsumeOptions): string | undefined {
   const { fromBeginning, group, partition, tail, since, until } = options;
   if (options.output === 'json' && Array.isArray(options.format))
     return '--format and --output json are different ways to print; use only one';
+  const { schemaFile, keySchemaFile, message, keyMessage } = options;
+  if (message !== undefined && schemaFile === undefined)
+    return "--message needs --schema-file; a record with a registry's prefix names its own message";
+  if (keyMessage !== undefined && (keySchemaFile ?? schemaFile) === undefined)
+    return '--key-message needs --key-schema-file or --schema-file';
   if (since !== undefined && until !== undefined && since.timeMs > until.timeMs)
     return '--since is after --until, so no record can match';
   if (fromBeginning === true && tail !== undefined)

@@ -14,8 +14,12 @@ export interface ShownRecord extends ReadRecord {
 /** A key or value as it is in the topic, and its schema. */
 interface EncodedPart {
   readonly bytes: Buffer;
-  readonly schema: DecodedRecord;
+  readonly schema: DecodedPart;
 }
+
+/** The schema of a file has no id and no GUID. */
+export type DecodedPart = Pick<DecodedRecord, 'json' | 'type' | 'message'> &
+  Partial<Pick<DecodedRecord, 'schemaId' | 'guid'>>;
 
 /** Receives a record. Returns false to stop the current poll. */
 export type VisitReadRecord = (record: ShownRecord) => boolean;

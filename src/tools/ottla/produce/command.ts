@@ -1,6 +1,7 @@
 import { InvalidArgumentError } from 'commander';
 import type { InputEncoding } from '../../../base/text/lines/input.ts';
 import { type Example, notEmpty, ottlaProgram, outputFormat, runAction } from '../../shared/options/ottla-command.ts';
+import { withSchemaOptions } from '../../shared/schemas/options.ts';
 import { withTargetOptions } from '../../shared/targeting/options.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
 import type { ProduceOptions } from './produce.ts';
@@ -44,6 +45,13 @@ function header(given: string, previous: readonly string[]): string[] {
   return [...previous, text];
 }
 
+/** A file or the URL of a registry says that the lines are to be encoded. */
+function withImpliedSchema(options: ProduceOptions): ProduceOptions {
+  const { schema, schemaRegistry, schemaFile, keySchemaFile } = options;
+  if (schema !== undefined || (schemaRegistry ?? schemaFile ?? keySchemaFile) === undefined) return options;
+  return { ...options, schema: true, hasOnlyFiles: schemaRegistry === undefined };
+}
+
 async function run(argv: readonly string[], io: ToolIo): Promise<number> {
   const program = ottlaProgram('ottla produce', 'Sends the lines of its input as records.', EXAMPLES, io);
   program
@@ -65,12 +73,10 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
       "encode lines of JSON with a schema (default: the topic's newest one)",
       notEmpty,
     )
-    .option('--message <name>', 'with --schema: the Protobuf message of the values (default: the first one)', notEmpty)
-    .option('--key-message <name>', 'with --schema: the Protobuf message of the keys', notEmpty)
-    .option('--avro-json', "with --schema: the lines are in Avro's own JSON form, where decimals are bytes")
-    .option('--no-restore-numbers', 'with --schema: send numbers as they are written, also those that look rounded')
+    .option('--avro-json', "with a schema: the lines are in Avro's own JSON form, where decimals are bytes")
+    .option('--no-restore-numbers', 'with a schema: send numbers as they are written, also those that look rounded')
     .option('--create [partitions]', 'create the topic if it is not there', partitionCount);
-  withTargetOptions(program).addHelpText(
+  withTargetOptions(withSchemaOptions(program)).addHelpText(
     'after',
     '\nRecords without a key go to the partitions in turn, those with a key to the\npartition of the key. With --input json, "value": null is a tombstone.\n',
   );
@@ -82,7 +88,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
       if (topic !== undefined && options.topic !== undefined)
         program.error('error: it takes one topic, and has got two');
       const { produce } = await import('./produce.ts');
-      return produce(topic ?? options.topic, options, io);
+      return produce(topic ?? options.topic, withImpliedSchema(options), io);
     },
   );
 }

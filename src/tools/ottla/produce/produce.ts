@@ -12,12 +12,13 @@ import { RecordFormatError, type RecordFromJson } from '../../../client/record-j
 import { mayHaveSchema } from '../../../registry/serde/schema-marks.ts';
 import { connectionNews } from '../../shared/connection/connection-news.ts';
 import { failWith, refusal } from '../../shared/connection/failure.ts';
-import { reachTarget } from '../../shared/connection/ottla-session.ts';
 import { WaitNews } from '../../shared/connection/wait-news.ts';
 import { sayError } from '../../shared/own-error.ts';
 import { allowLargeBatches } from '../../shared/records/large-batches.ts';
 import { checkWritable, chooseTopic } from '../../shared/records/topic-client.ts';
 import { TypedLines } from '../../shared/records/typed-lines.ts';
+import { reachWithSchemas } from '../../shared/schemas/choice.ts';
+import type { SchemaOptions } from '../../shared/schemas/options.ts';
 import type { TargetOptions } from '../../shared/targeting/words.ts';
 import { NO_PROGRESS, startProgress } from '../../shared/terminal/progress.ts';
 import { loadChalk } from '../../shared/terminal/terminal.ts';
@@ -29,13 +30,13 @@ import { Schemas } from './schemas.ts';
 import { abortTransaction, producerSettings } from './transaction.ts';
 
 /** The options of `ottla produce`, as parsed by commander. */
-export interface ProduceOptions extends TargetOptions, LineOptions {
+export interface ProduceOptions extends TargetOptions, LineOptions, SchemaOptions {
   /** `any` lets the producer choose, even when a record names a partition. */
   readonly partition?: number | 'any';
   /** The number of partitions for a topic that does not exist yet; true uses the broker's default. */
   readonly create?: number | true;
-  readonly message?: string;
-  readonly keyMessage?: string;
+  /** True when only schema files were named. A key or value without one is then sent as it is. */
+  readonly hasOnlyFiles?: boolean;
   readonly avroJson?: boolean;
   readonly restoreNumbers?: boolean;
 }
@@ -57,7 +58,11 @@ function contradiction(topic: string | undefined, options: ProduceOptions): stri
     return '--key gives all records one key, --key-separator reads it from each line; give one of them';
   }
   if (schema === undefined && (message ?? keyMessage ?? avroJson) !== undefined)
-    return '--message, --key-message and --avro-json need --schema';
+    return '--message, --key-message and --avro-json need --schema or --schema-file';
+  if (typeof schema === 'string' && options.schemaFile !== undefined)
+    return '--schema and --schema-file both name the schema of the values; give one of them';
+  if (options.hasOnlyFiles && message !== undefined && options.schemaFile === undefined)
+    return '--message needs --schema or --schema-file';
   if (topic === undefined && typeof schema === 'string' && input === 'text') {
     return `name the topic before the options: ${COMMAND} TOPIC --schema`;
   }
@@ -74,7 +79,7 @@ export async function produce(given: string | undefined, options: ProduceOptions
     );
   for (const name of options.header.map((text) => text.slice(0, text.indexOf('='))).filter((it) => it.includes(':')))
     io.stderr.write(`${COMMAND}: a header is named ${safeLine(name)}; to end its name at the colon, write = there\n`);
-  const opened = await reachTarget(COMMAND, options, io, { uses: ['producer'], changesData: true });
+  const opened = await reachWithSchemas(COMMAND, options, io, { uses: ['producer'], changesData: true });
   const properties = opened.settings;
   checkWritable(COMMAND, properties, 'send records');
   const topic = given ?? (options.input === 'json' ? undefined : await chooseTopic(COMMAND, properties, io));
@@ -86,7 +91,7 @@ export async function produce(given: string | undefined, options: ProduceOptions
   let sending: Sending | undefined;
   const logger = connectionNews(COMMAND, io);
   const waitNews = new WaitNews(COMMAND, io);
-  const schemas = new Schemas(properties, io, logger, {
+  const schemas = new Schemas(opened, io, logger, {
     ...options,
     schema: options.schema === true ? undefined : options.schema,
     isFromJson: options.input === 'json',

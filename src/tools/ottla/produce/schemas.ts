@@ -5,30 +5,31 @@ import { describeTopics } from '../../../client/admin/topics/describe-topics.ts'
 import type { KafkaClient } from '../../../client/index.ts';
 import { RecordFormatError, type RecordFromJson } from '../../../client/record-json.ts';
 import { allowedTo } from '../../../client/refusals/allowed.ts';
-import type { Properties } from '../../../configs/properties.ts';
-import type { EncoderOptions, OnRemark, TopicDecoder, TopicEncoder } from '../../../registry/index.ts';
+import type { EncoderOptions, OnRemark, RecordDecoder, TopicEncoder } from '../../../registry/index.ts';
+import { SourceFailure } from '../../../registry/sources/source.ts';
+import { openDecoder, type TargetWithSchemas } from '../../shared/schemas/choice.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 
 const SCHEMAS_TOPIC = '_schemas';
 
 type Access = 'readable' | 'none' | 'hidden';
 
-/** The schemas of the topics that `ottla produce` writes to. They are read from the cluster when they are needed. */
+/** The schemas of the topics that `ottla produce` writes to. Those of a registry are read when they are needed. */
 export class Schemas {
-  readonly #properties: Properties;
+  readonly #target: TargetWithSchemas;
   readonly #io: ToolIo;
   readonly #logger: Logger;
   readonly #options: EncoderOptions;
   readonly #encoders = new Map<string, TopicEncoder>();
   #registry: Promise<typeof import('../../../registry/index.ts')> | undefined;
   #access: Promise<Access> | undefined;
-  #decoder: Promise<TopicDecoder> | undefined;
+  #decoder: Promise<RecordDecoder> | undefined;
 
-  constructor(properties: Properties, io: ToolIo, logger: Logger, options: EncoderOptions) {
-    this.#properties = properties;
+  constructor(target: TargetWithSchemas, io: ToolIo, logger: Logger, options: EncoderOptions) {
+    this.#target = target;
     this.#io = io;
     this.#logger = logger;
-    this.#options = options;
+    this.#options = { ...options, files: target.schemas.files };
   }
 
   /** Finds the schemas of a topic, before its records are encoded. Throws Error when there are none. */
@@ -66,16 +67,24 @@ export class Schemas {
   async checkCopy(topic: string, record: RecordFromJson, client: KafkaClient, remark: OnRemark): Promise<void> {
     const access = await this.#accessOf(client);
     this.#registry ??= import('../../../registry/index.ts');
-    await (await this.#registry).remarkOnCopy(
-      access === 'readable' ? await this.#open() : access,
-      topic,
-      record,
-      remark,
-    );
+    try {
+      await (await this.#registry).remarkOnCopy(
+        access === 'readable' ? await this.#open() : access,
+        topic,
+        record,
+        remark,
+      );
+    } catch (error) {
+      if (!(error instanceof SourceFailure)) throw error;
+      // A copy must not wait for the registry again and again.
+      this.#access = Promise.resolve('hidden');
+      remark('registry', `${error.message}; the records are sent as they are, without a check of their schemas`);
+    }
   }
 
   #accessOf(client: KafkaClient): Promise<Access> {
     this.#access ??= (async () => {
+      if (this.#target.schemas.registry !== undefined) return 'readable';
       if (!(await allowedTo(client)).onTopic('READ', SCHEMAS_TOPIC)) return 'hidden';
       const found = (await describeTopics(client, [SCHEMAS_TOPIC])).get(SCHEMAS_TOPIC);
       return found === undefined || found instanceof Error ? 'none' : 'readable';
@@ -90,12 +99,11 @@ export class Schemas {
     );
   }
 
-  #open(): Promise<TopicDecoder> {
+  #open(): Promise<RecordDecoder> {
     const { clock, random } = this.#io;
-    const options = { properties: this.#properties, environment: { clock, random, logger: this.#logger } };
-    this.#decoder ??= import('../../../registry/index.ts').then(
-      (registry) => new registry.TopicDecoder(options, () => clock.monotonicMs()),
-    );
+    const { settings: properties, schemas } = this.#target;
+    const environment = { clock, random, logger: this.#logger };
+    this.#decoder ??= openDecoder(schemas.registry, { properties, environment }, this.#io);
     return this.#decoder;
   }
 }

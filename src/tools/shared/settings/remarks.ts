@@ -109,6 +109,19 @@ function remarkOnUnknown(setting: Setting): string {
   return `${start}: no client setting has this name${nearest === undefined ? '' : `; did you mean ${nearest}?`}`;
 }
 
+/** True for the settings of Confluent's serializers that reach a schema registry. */
+function isForRegistry(name: string): boolean {
+  if (/^(?:schema\.registry\.)?basic\.auth\.(?:user\.info|credentials\.source)$|^schema\.registry\.url$/.test(name))
+    return true;
+  const tlsName = /^schema\.registry\.(ssl\..+)/.exec(name)?.[1];
+  return tlsName !== undefined && EFFECTIVE_NAMES.includes(PARTS.get(tlsName) ?? tlsName);
+}
+
+function remarkOnRegistry(setting: Setting, readsSchemas: boolean): string | undefined {
+  if (readsSchemas || setting.layer.isShared) return undefined;
+  return `${placeOf(setting)} has no effect on this command: it is for ottla consume, produce and ui`;
+}
+
 function remarkOn(setting: Setting, settings: Settings, uses: readonly ClientUse[]): string | undefined {
   const name = PARTS.get(setting.name) ?? setting.name;
   const { layer } = setting;
@@ -131,11 +144,19 @@ function remarkOn(setting: Setting, settings: Settings, uses: readonly ClientUse
  * of a shared layer on any command.
  * @param layers the lowest first
  */
-export function remarksOn(layers: readonly SettingsLayer[], uses: readonly ClientUse[]): string[] {
+export function remarksOn(
+  layers: readonly SettingsLayer[],
+  uses: readonly ClientUse[],
+  readsSchemas = false,
+): string[] {
   const { settings, outvoted } = mergeLayers(layers);
   const remarks = [
     ...[...outvoted].map(([loser, winner]) => `${placeOf(loser)} has no effect beside ${winner.givenName}`),
-    ...[...settings.values()].flatMap((setting) => remarkOn(setting, settings, uses) ?? []),
+    ...[...settings.values()].flatMap(
+      (setting) =>
+        (isForRegistry(setting.name) ? remarkOnRegistry(setting, readsSchemas) : remarkOn(setting, settings, uses)) ??
+        [],
+    ),
   ];
   return [...new Set(remarks.map(safeLine))];
 }

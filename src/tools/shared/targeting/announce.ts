@@ -13,6 +13,8 @@ export interface Purpose {
   /** The kinds of clients that get the settings; by default an admin client. */
   readonly uses?: readonly ClientUse[];
   readonly changesData?: boolean;
+  /** True when the command uses the settings for a schema registry. */
+  readonly readsSchemas?: boolean;
   /** True when the command's own output has the address. */
   readonly namesItself?: boolean;
   /** True for a Kafka tool. In a pipe it prints what Kafka's prints, unless the user has added options of ottla's. */
@@ -52,7 +54,7 @@ export async function announce(target: Target, purpose: Purpose, io: ToolIo): Pr
   if (empty !== undefined && !isQuiet && target.origin !== '--bootstrap-server')
     remarks.push(`${empty.origin} has no settings, so the command uses ${target.bootstrapServers}`);
   if (target.layers.length > 0 && !isQuiet)
-    remarks.push(...(await import('../settings/remarks.ts')).remarksOn(target.layers, uses));
+    remarks.push(...(await import('../settings/remarks.ts')).remarksOn(target.layers, uses, purpose.readsSchemas));
   const lines = [
     ...(purpose.namesItself !== true && isWorthNaming(target, changesData, io)
       ? [`ottla: using ${target.bootstrapServers}, ${target.source}`]

@@ -6,7 +6,7 @@ import { type LocalInstance, localInstances } from '../local-nodes/instances.ts'
 import { fileLayer } from '../options/command-config.ts';
 import type { ToolIo } from '../tool.ts';
 import { isAmong, isPartOf } from './local-default.ts';
-import { profileNames, readProfileFile, withVariables } from './profile-file.ts';
+import { profileNames, REGISTRY_SETTING, readProfileFile, withVariables } from './profile-file.ts';
 import { AbsentCluster, TargetError } from './words.ts';
 
 export interface NamedCluster {
@@ -16,6 +16,8 @@ export interface NamedCluster {
   readonly bootstrapServers: string;
   readonly layer: SettingsLayer | undefined;
   readonly isReadOnly: boolean;
+  /** Returns the URL of its schema registry. Throws TargetError for a variable without a value. */
+  readonly registryUrl?: (() => string) | undefined;
 }
 
 type Place = Pick<ToolIo, 'env' | 'cwd'>;
@@ -71,7 +73,14 @@ export function namedCluster(name: string, origin: string, io: Place, withLogin 
   const needed = [...file.properties].filter((entry) => withLogin || addressIn(new Map([entry])) !== undefined);
   const properties = withVariables({ ...file, properties: new Map(needed) }, io.env);
   const layer = withLogin ? { origin: description, properties, isShared: true } : undefined;
-  return { name, description, bootstrapServers: addressIn(properties) ?? '', layer, isReadOnly: file.isReadOnly };
+  const { isReadOnly, schemaRegistryUrl: url } = file;
+  const registryUrl =
+    url === undefined
+      ? undefined
+      : () =>
+          withVariables({ ...file, properties: new Map([[REGISTRY_SETTING, url]]) }, io.env).get(REGISTRY_SETTING) ??
+          '';
+  return { name, description, bootstrapServers: addressIn(properties) ?? '', layer, isReadOnly, registryUrl };
 }
 
 /** The cluster of a name, if some of the addresses are its own. It has its login only if that is wanted, and all of them are. */

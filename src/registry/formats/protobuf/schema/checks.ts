@@ -1,6 +1,6 @@
 /** Rules of the language that a schema must keep. */
 
-import { InvalidSchemaError } from '../../../types.ts';
+import { blaming, InvalidSchemaError } from '../../../types.ts';
 import { allFields, join, type LinkedFile } from './linker.ts';
 import {
   type Enum,
@@ -32,8 +32,8 @@ function visit(parent: Message | ProtoFile, scope: string, visitor: Visitor): vo
     ...('fields' in parent ? allFields(parent) : []),
     ...parent.extends.flatMap((extend) => extend.fields),
   ];
-  for (const extend of parent.extends) visitor.extend?.(extend, scope);
-  for (const field of fields) visitor.field(field, scope);
+  for (const extend of parent.extends) blaming(extend, () => visitor.extend?.(extend, scope));
+  for (const field of fields) blaming(field, () => visitor.field(field, scope));
   for (const message of [...parent.messages, ...fields.flatMap(({ group }) => group ?? [])]) {
     visitor.message?.(message, join(scope, message.name));
     visit(message, join(scope, message.name), visitor);
@@ -52,8 +52,9 @@ export function checkTypes(linked: LinkedFile): void {
     },
   });
   for (const { name, methods } of file.services) {
-    for (const { request, response } of methods) {
-      for (const type of [request, response]) linked.getType(type, join(file.package, name));
+    for (const method of methods) {
+      for (const type of [method.request, method.response])
+        blaming(method, () => linked.getType(type, join(file.package, name)));
     }
   }
 }
@@ -79,11 +80,12 @@ export function checkRules(file: ProtoFile): void {
 function checkNumbers(message: Message, fullName: string): void {
   const names = new Set<string>();
   const numbers = new Map<number, string>();
-  for (const { name, number } of allFields(message)) {
-    if (names.has(name)) throw new InvalidSchemaError(`${fullName} has two fields "${name}"`);
+  for (const field of allFields(message)) {
+    const { name, number } = field;
+    if (names.has(name)) throw new InvalidSchemaError(`${fullName} has two fields "${name}"`, field);
     const other = numbers.get(number);
     if (other !== undefined)
-      throw new InvalidSchemaError(`${fullName} uses the number ${number} for "${other}" and "${name}"`);
+      throw new InvalidSchemaError(`${fullName} uses the number ${number} for "${other}" and "${name}"`, field);
     names.add(name);
     numbers.set(number, name);
   }
@@ -91,17 +93,19 @@ function checkNumbers(message: Message, fullName: string): void {
 
 function checkEnum(declaration: Enum, scope: string): void {
   const fullName = join(scope, declaration.name);
-  if (declaration.values.length === 0) throw new InvalidSchemaError(`The enum ${fullName} has no values`);
+  if (declaration.values.length === 0) throw new InvalidSchemaError(`The enum ${fullName} has no values`, declaration);
   const names = new Set<string>();
   const numbers = new Map<number, string>();
   const hasAliases = isOptionTrue(declaration.options, 'allow_alias');
-  for (const { name, number } of declaration.values) {
-    if (names.has(name)) throw new InvalidSchemaError(`The enum ${fullName} has two values "${name}"`);
+  for (const value of declaration.values) {
+    const { name, number } = value;
+    if (names.has(name)) throw new InvalidSchemaError(`The enum ${fullName} has two values "${name}"`, value);
     names.add(name);
     const other = numbers.get(number);
     if (other !== undefined && !hasAliases) {
       throw new InvalidSchemaError(
         `The enum ${fullName} uses the number ${number} for "${other}" and "${name}" without allow_alias`,
+        value,
       );
     }
     numbers.set(number, name);

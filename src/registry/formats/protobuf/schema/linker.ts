@@ -31,7 +31,7 @@ export interface NamedFile {
 
 const wellKnownFiles = new Map<string, ProtoFile>();
 
-function findWellKnownFile(path: string): ProtoFile | undefined {
+export function findWellKnownFile(path: string): ProtoFile | undefined {
   const known = wellKnownFiles.get(path);
   if (known || !Object.hasOwn(WELL_KNOWN_FILES, path)) return known;
   const file = parseProtoFile(WELL_KNOWN_FILES[path] ?? '');
@@ -126,7 +126,8 @@ export class LinkedFile {
         `The full name of a type has more than ${MAX_NAME_LENGTH} characters: ${type.fullName.slice(0, 100)}...`,
       );
     }
-    if (this.#types.has(type.fullName)) throw new InvalidSchemaError(`"${type.fullName}" is declared twice`);
+    if (this.#types.has(type.fullName))
+      throw new InvalidSchemaError(`"${type.fullName}" is declared twice`, type.message ?? type.enum);
     this.#types.set(type.fullName, type);
   }
 }

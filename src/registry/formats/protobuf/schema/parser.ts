@@ -30,8 +30,11 @@ const LAST_OPTIONS: readonly string[] = ['default', 'json_name'];
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] extends readonly (infer E)[] ? E[] : T[K] };
 
-export function parseProtoFile(text: string): ProtoFile {
-  return new Parser(text).parseFile();
+/** Receives an import or a declaration, and the position in the text where it begins. */
+type OnDeclaration = (declaration: object, position: number) => void;
+
+export function parseProtoFile(text: string, onDeclaration?: OnDeclaration): ProtoFile {
+  return new Parser(text, onDeclaration).parseFile();
 }
 
 /** Confluent's registry prints `default` and `json_name` last. */
@@ -43,13 +46,22 @@ function orderFieldOptions(options: readonly ProtoOption[]): ProtoOption[] {
 
 class Parser {
   readonly #tokens: Tokenizer;
+  readonly #onDeclaration: OnDeclaration | undefined;
   #isProto3 = false;
   #hasEdition = false;
   /** True from edition 2024 on, which has `export`, `local` and `import option`. */
   #hasVisibility = false;
 
-  constructor(text: string) {
+  constructor(text: string, onDeclaration: OnDeclaration | undefined) {
     this.#tokens = new Tokenizer(text);
+    this.#onDeclaration = onDeclaration;
+  }
+
+  #placed<T extends object>(parse: () => T): T {
+    const { position } = this.#tokens.next;
+    const declaration = parse();
+    this.#onDeclaration?.(declaration, position);
+    return declaration;
   }
 
   parseFile(): ProtoFile {
@@ -71,7 +83,7 @@ class Parser {
         if (file.package !== '') tokens.refuse('a file has one package', start);
         file.package = tokens.takeFullName('the name of a package');
         tokens.expect(';');
-      } else if (tokens.takeIf('import')) file.imports.push(this.#parseImport());
+      } else if (tokens.takeIf('import')) file.imports.push(this.#placed(() => this.#parseImport()));
       else if (tokens.takeIf('option')) file.options.push(parseOptionStatement(tokens));
       else if (tokens.takeIf('service')) file.services.push(this.#parseService());
       else if (!this.#parseType(file, 0)) tokens.fail('expected a declaration, e.g. "message"');
@@ -114,11 +126,11 @@ class Parser {
     const tokens = this.#tokens;
     const visibility = this.#hasVisibility ? VISIBILITIES.find((word) => tokens.takeIf(word)) : undefined;
     if (tokens.takeIf('message')) {
-      const name = tokens.takeName('the name of a message');
-      parent.messages.push({ ...this.#parseMessageBody(name, depth + 1), visibility });
-    } else if (tokens.takeIf('enum')) parent.enums.push({ ...this.#parseEnum(), visibility });
+      const parse = () => this.#parseMessageBody(tokens.takeName('the name of a message'), depth + 1);
+      parent.messages.push(this.#placed(() => ({ ...parse(), visibility })));
+    } else if (tokens.takeIf('enum')) parent.enums.push(this.#placed(() => ({ ...this.#parseEnum(), visibility })));
     else if (visibility !== undefined) tokens.fail(`expected "message" or "enum" after "${visibility}"`);
-    else if (tokens.takeIf('extend')) parent.extends.push(this.#parseExtend(depth));
+    else if (tokens.takeIf('extend')) parent.extends.push(this.#placed(() => this.#parseExtend(depth)));
     else return false;
     return true;
   }
@@ -145,7 +157,7 @@ class Parser {
       else if (tokens.takeIf('oneof')) message.oneofs.push(this.#parseOneof(depth));
       else if (tokens.takeIf('reserved')) message.reserved.push(this.#parseReserved(MAX_FIELD_NUMBER));
       else if (tokens.takeIf('extensions')) message.extensions.push(this.#parseExtensions());
-      else message.fields.push(this.#parseField(depth, false));
+      else message.fields.push(this.#placed(() => this.#parseField(depth, false)));
     }
     return message;
   }
@@ -159,7 +171,7 @@ class Parser {
     while (!tokens.takeIf('}')) {
       if (tokens.takeIf(';')) continue;
       if (tokens.takeIf('option')) options.push(parseOptionStatement(tokens));
-      else fields.push(this.#parseField(depth, true));
+      else fields.push(this.#placed(() => this.#parseField(depth, true)));
     }
     return { name, options, fields };
   }
@@ -169,7 +181,8 @@ class Parser {
     const type = tokens.takeFullName('the name of a message');
     const fields: Field[] = [];
     tokens.expect('{');
-    while (!tokens.takeIf('}')) if (!tokens.takeIf(';')) fields.push(this.#parseField(depth, false));
+    while (!tokens.takeIf('}'))
+      if (!tokens.takeIf(';')) fields.push(this.#placed(() => this.#parseField(depth, false)));
     return { type, fields };
   }
 
@@ -266,7 +279,7 @@ class Parser {
       if (tokens.takeIf(';')) continue;
       if (tokens.takeIf('option')) result.options.push(parseOptionStatement(tokens));
       else if (tokens.takeIf('reserved')) result.reserved.push(this.#parseReserved(MAX_ENUM_NUMBER));
-      else result.values.push(this.#parseEnumValue());
+      else result.values.push(this.#placed(() => this.#parseEnumValue()));
     }
     return result;
   }
@@ -290,7 +303,7 @@ class Parser {
     while (!tokens.takeIf('}')) {
       if (tokens.takeIf(';')) continue;
       if (tokens.takeIf('option')) service.options.push(parseOptionStatement(tokens));
-      else if (tokens.takeIf('rpc')) service.methods.push(this.#parseMethod());
+      else if (tokens.takeIf('rpc')) service.methods.push(this.#placed(() => this.#parseMethod()));
       else tokens.fail('expected "rpc"');
     }
     return service;

@@ -78,7 +78,7 @@ interface PlacedMessage {
   readonly indexes: readonly number[];
 }
 
-function messagesIn(messages: readonly Message[], scope: string, outer: readonly number[]): PlacedMessage[] {
+export function messagesIn(messages: readonly Message[], scope: string, outer: readonly number[]): PlacedMessage[] {
   return messages.flatMap((message, index) => {
     const placed = { name: join(scope, message.name), indexes: [...outer, index] };
     return isMapEntry(message) ? [] : [placed, ...messagesIn(message.messages, placed.name, placed.indexes)];
@@ -108,7 +108,7 @@ function writeMessageIndexes(indexes: readonly number[]): Buffer {
 }
 
 /** A count and then that many indexes; a count of 0 stands for the first message of the schema. */
-function readMessageIndexes(payload: Buffer): { indexes: number[]; length: number } {
+export function readMessageIndexes(payload: Buffer): { indexes: number[]; length: number } {
   let position = 0;
   const readNumber = (): number => {
     let value = 0;

@@ -1,0 +1,105 @@
+/** Finds the JSON text that a key or value of `ottla produce` stands for, whichever source its schema has. */
+
+import { isUtf8 } from 'node:buffer';
+import type { PartNotes } from '../../client/record-json.ts';
+import { parseRecordJson, tryParseJson } from '../formats/json-text.ts';
+import { restoreUnedited } from '../formats/restore.ts';
+import type { FileSchema } from '../sources/source.ts';
+import type { ValueShape } from '../types.ts';
+import { DECODED_FIELD, isEdited, type OnRemark } from './line-remarks.ts';
+import type { Part } from './schema-marks.ts';
+
+export interface EncoderOptions {
+  /** The subject or id of the schema for the values; the topic's own subject by default. */
+  readonly schema?: string | undefined;
+  /** The names of the Protobuf messages. */
+  readonly message?: string | undefined;
+  readonly keyMessage?: string | undefined;
+  /** True when all text is in the JSON encoding of Avro's specification. */
+  readonly avroJson?: boolean | undefined;
+  /** True when the records come from lines of JSON. Their contents are strings, and they can name their own schemas. */
+  readonly isFromJson?: boolean | undefined;
+  /** False when numbers that look rounded stay as the line has them. */
+  readonly restoreNumbers?: boolean | undefined;
+  /** The schemas of files. A key or value that has one gets no prefix, and needs no registry. */
+  readonly files?: { readonly [part in Part]?: FileSchema | undefined } | undefined;
+  /** True when a key or value without a file stays as it is. */
+  readonly hasOnlyFiles?: boolean | undefined;
+  readonly onRemark?: OnRemark | undefined;
+}
+
+/** A key or value before it is encoded. */
+export interface Given {
+  readonly part: Part;
+  readonly content: Buffer;
+  readonly notes: PartNotes | undefined;
+  /** The header that names its schema. */
+  readonly header: Buffer | undefined;
+}
+
+/** Gives an edited text the digits and the order of members that an editing program has lost. */
+export function restoredText(
+  text: string,
+  original: string,
+  witness: string | undefined,
+  { restoreNumbers, onRemark }: EncoderOptions,
+): string {
+  const onNewValue = (written: string, restored: string): void => {
+    const guess = `${written.slice(0, 100)} is taken for a rounded ${restored.slice(0, 100)}`;
+    onRemark?.(
+      'number',
+      `${guess}. Such numbers are restored, here and in later lines; --no-restore-numbers sends them as they are written`,
+    );
+  };
+  const result = restoreUnedited(text, original, { witness, restoreNumbers, onNewValue });
+  // The restored text would hide a member that is there twice.
+  if (result !== text && result !== original) parseRecordJson(text);
+  return result;
+}
+
+/** The content as JSON. A plain text needs no quotes when the schema speaks of strings; broken JSON is never taken for one. */
+export function jsonOf(
+  { content, notes }: Given,
+  shapes: ReadonlySet<ValueShape>,
+  original: string | undefined,
+  options: EncoderOptions,
+): string {
+  const form = notes?.form ?? (options.isFromJson ? 'string' : 'text');
+  const isForBytes = shapes.has('bytes') && !shapes.has('string');
+  const isOnlyText = [...shapes].every((shape) => shape === 'string' || shape === 'bytes' || shape === 'null');
+  if (isForBytes && (form === 'base64' || (isOnlyText && !isUtf8(content))))
+    return JSON.stringify(content.toString('latin1'));
+  if (!isUtf8(content)) throw new Error('it is not UTF-8; if it is Latin-1, add --encoding latin1');
+  const text = content.toString();
+  if (form === 'json' || text === original) return text;
+  if (form === 'string' && original?.trimStart().startsWith('"')) return JSON.stringify(text);
+  if (form === 'string' && /^(?:NaN|-?Infinity)$/.test(text)) return JSON.stringify(text);
+  if (!shapes.has('string') && !shapes.has('bytes')) return text;
+  if (form === 'string') {
+    const isString = isOnlyText || (original === undefined ? !/^\s*[[{]/.test(text) : isPlainText(text));
+    return isString ? JSON.stringify(text) : text;
+  }
+  const value = isOnlyText ? tryParseJson(text) : undefined;
+  const isJson = isOnlyText ? typeof value === 'string' || (value === null && shapes.has('null')) : !isPlainText(text);
+  return isJson ? text : JSON.stringify(isForBytes ? content.toString('latin1') : text);
+}
+
+export class TwoEditsError extends Error {}
+
+/** Only `text` would be sent, so an edit of the decoded content that it lacks would be lost. */
+export function refuseTwoEdits(
+  part: Part,
+  text: string,
+  decoded: string | undefined,
+  original: string | undefined,
+): void {
+  if (decoded === undefined || original === undefined || !isEdited(decoded, original) || !isEdited(text, decoded))
+    return;
+  throw new TwoEditsError(
+    `both "${part}" and "${DECODED_FIELD[part]}" were changed, and they differ; edit only one of them`,
+  );
+}
+
+function isPlainText(text: string): boolean {
+  return !/^\s*[[{"]/.test(text) && tryParseJson(text) === undefined;
+}

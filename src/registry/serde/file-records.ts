@@ -1,0 +1,83 @@
+/** Reads and writes the keys and values whose schema is in a user's file. They need no prefix that names it. */
+
+import { attempt, messageOf } from '../../base/errors.ts';
+import { tryParseJson } from '../formats/json-text.ts';
+import type { FileSchema } from '../sources/source.ts';
+import {
+  type EncoderOptions,
+  type Given,
+  jsonOf,
+  refuseTwoEdits,
+  restoredText,
+  TwoEditsError,
+} from './content-text.ts';
+import { lengthOfName } from './schema-marks.ts';
+
+export interface FileContent {
+  readonly json: string;
+  /** The length of a registry's prefix before the payload; usually 0. */
+  readonly prefixBytes: number;
+}
+
+/** Bytes that do not fit as they are get a second try without a registry's prefix. Throws Error when both fail. */
+export function readWithFile(schema: FileSchema, bytes: Buffer, onUnknownFields?: () => void): FileContent {
+  try {
+    return { json: schema.toJson(bytes, onUnknownFields), prefixBytes: 0 };
+  } catch (error) {
+    const nameBytes = lengthOfName(bytes);
+    // Registries count ids from 1.
+    if (nameBytes === undefined || bytes.readInt32BE(1) === 0) throw error;
+    try {
+      const prefixBytes = nameBytes + schema.lengthOfIndexes(bytes.subarray(nameBytes));
+      return { json: schema.toJson(bytes.subarray(prefixBytes), onUnknownFields), prefixBytes };
+    } catch (second) {
+      throw new Error(
+        `${messageOf(error)}. It begins like a registry's prefix, and the rest does not fit either: ${messageOf(second)}`,
+      );
+    }
+  }
+}
+
+/** Encodes a key or value. One that was read and not edited keeps its very bytes. Throws Error when it does not fit. */
+export function encodeWithFile(schema: FileSchema, given: Given, options: EncoderOptions): Buffer {
+  try {
+    return encode(schema, given, options);
+  } catch (error) {
+    if (error instanceof TwoEditsError) throw error;
+    throw new Error(
+      `the ${given.part} does not fit ${schema.message ?? 'the schema'} of ${schema.path}: ${messageOf(error)}`,
+    );
+  }
+}
+
+function encode(schema: FileSchema, given: Given, options: EncoderOptions): Buffer {
+  const { part, content, notes, header } = given;
+  const hasHeader = header !== undefined && notes?.original?.subarray(0, header.length).equals(header) === true;
+  const original = hasHeader ? notes?.original?.subarray(header.length) : notes?.original;
+  const source = original && attempt(() => readWithFile(schema, original));
+  const isOriginal = notes?.form !== 'json' && original?.equals(content) === true;
+  const decoded = notes?.decoded ?? source?.json;
+  if (!isOriginal && isEncoded(schema, given, options)) {
+    refuseTwoEdits(part, readWithFile(schema, content).json, decoded, source?.json);
+    return content;
+  }
+  if (isOriginal && decoded === undefined) readWithFile(schema, content);
+  let text = isOriginal ? (decoded ?? '') : jsonOf(given, schema.shapes, source?.json ?? decoded, options);
+  if (!isOriginal) refuseTwoEdits(part, text, decoded, source?.json);
+  if (original === undefined || source === undefined) return schema.fromJson(text, undefined, options.avroJson);
+  text = restoredText(text, source.json, notes?.decoded, options);
+  if (text === source.json) return original;
+  const payload = schema.fromJson(text, original.subarray(source.prefixBytes), options.avroJson);
+  return Buffer.concat([original.subarray(0, source.prefixBytes), payload]);
+}
+
+/** True when a line of JSON has the payload itself. `ottla consume --raw` writes it in base64, or as a string if it is UTF-8. */
+function isEncoded(schema: FileSchema, { content, notes }: Given, { isFromJson }: EncoderOptions): boolean {
+  if (isFromJson !== true || notes?.form === 'json') return false;
+  const fits = (): boolean => attempt(() => readWithFile(schema, content)) !== undefined;
+  if (notes?.form === 'base64') return !schema.shapes.has('bytes') || fits();
+  const isText = schema.shapes.has('string') || schema.shapes.has('bytes');
+  // Typed text has no control characters, and nearly every payload has some.
+  const isBinary = content.length === 0 || content.some((byte) => byte < 0x20);
+  return notes === undefined && !isText && isBinary && tryParseJson(content.toString()) === undefined && fits();
+}

@@ -1,0 +1,197 @@
+/** Reads from a schema registry over HTTP. It sends only GET requests, and its errors never have a password. */
+
+import type { IncomingMessage } from 'node:http';
+import type { ConnectionOptions } from 'node:tls';
+import { type Clock, sleep } from '../../base/clock.ts';
+import { messageOf } from '../../base/errors.ts';
+import { parseObject } from '../../base/json-object.ts';
+import { safeLine } from '../../base/text/escape.ts';
+import { SourceFailure } from './source.ts';
+
+/** One address of a registry, with the login that belongs to it. */
+export interface RegistryEndpoint {
+  /** The URL without a login, a query or a slash at its end. */
+  readonly url: string;
+  readonly login: { readonly user: string; readonly password: string } | undefined;
+  /** Says how to give a login, for the error when there is none. */
+  readonly loginAdvice: string;
+  readonly tls: ConnectionOptions | undefined;
+}
+
+/** The addresses of one registry. */
+export interface RegistryAccess {
+  /** The registry in words, such as `the schema registry at https://example.com`. */
+  readonly place: string;
+  /** Reads the login and the certificates. Rejects with Error when the settings are wrong. */
+  endpoints(): Promise<readonly RegistryEndpoint[]>;
+}
+
+/** An answer of a registry: the JSON that was asked for, or its word that there is no such thing. */
+export interface RegistryAnswer {
+  readonly status: number;
+  readonly body: string;
+}
+
+const ACCEPT =
+  'application/vnd.schemaregistry.v1+json, application/vnd.schemaregistry+json;q=0.9, application/json;q=0.8';
+const TIMEOUT_MS = 10_000;
+const MAX_ANSWER_BYTES = 16 * 1024 * 1024;
+const MAX_REDIRECTS = 5;
+const MAX_SHOWN_LENGTH = 200;
+/** The pauses before further attempts, after a failure that may pass. */
+const RETRY_PAUSES_MS = [100, 400];
+
+/** The failure of one address. The message continues a sentence that begins with the registry. */
+class Refusal extends Error {
+  readonly mayPass: boolean;
+
+  constructor(message: string, mayPass = false) {
+    super(message);
+    this.mayPass = mayPass;
+  }
+}
+
+/** The registry has refused one request, because the user may not read this subject. */
+export class Forbidden extends SourceFailure {}
+
+export class RegistryClient {
+  readonly #access: RegistryAccess;
+  readonly #clock: Clock;
+  readonly #closing = new AbortController();
+  #endpoints: Promise<readonly RegistryEndpoint[]> | undefined;
+  /** The address that has answered last. It is asked first. */
+  #preferred = 0;
+
+  constructor(access: RegistryAccess, clock: Clock) {
+    this.#access = access;
+    this.#clock = clock;
+  }
+
+  close(): void {
+    this.#closing.abort();
+  }
+
+  /** Asks each address until one answers. Rejects with {@link SourceFailure}. */
+  async get(path: string): Promise<RegistryAnswer> {
+    this.#endpoints ??= this.#access.endpoints();
+    const endpoints = await this.#endpoints.catch((error: unknown) => {
+      throw new SourceFailure(messageOf(error));
+    });
+    const refusals = new Map<RegistryEndpoint, Refusal>();
+    for (const pauseMs of [0, ...RETRY_PAUSES_MS]) {
+      const ordered = [...endpoints.slice(this.#preferred), ...endpoints.slice(0, this.#preferred)];
+      const open = ordered.filter((endpoint) => refusals.get(endpoint)?.mayPass !== false);
+      if (open.length === 0 || this.#closing.signal.aborted) break;
+      if (pauseMs > 0) await sleep(this.#clock, pauseMs);
+      for (const endpoint of open) {
+        try {
+          const answer = await this.#ask(endpoint, path);
+          this.#preferred = endpoints.indexOf(endpoint);
+          return answer;
+        } catch (error) {
+          refusals.set(endpoint, error instanceof Refusal ? error : await networkRefusal(error));
+        }
+      }
+    }
+    const texts = [...refusals].map(([{ url }, { message }]) => `at ${url} ${message}`);
+    const text = safeLine(`the schema registry ${texts.join('; that ') || 'is no longer used'}`);
+    throw [...refusals.values()].some(({ cause }) => cause === 403) ? new Forbidden(text) : new SourceFailure(text);
+  }
+
+  async #ask(endpoint: RegistryEndpoint, path: string): Promise<RegistryAnswer> {
+    let url = new URL(endpoint.url + path);
+    for (let redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
+      const { location, ...answer } = await this.#send(endpoint, url);
+      if (answer.status < 300 || answer.status >= 400) return checked(answer, endpoint);
+      if (location === undefined || !URL.canParse(location, url.href)) break;
+      const next = new URL(location, url);
+      // The login and the client's certificate are only for the origin that the user has named.
+      if (next.origin !== url.origin)
+        throw new Refusal(
+          `redirects to ${next.origin}, which is not followed; if the registry is there, name that address`,
+        );
+      url = new URL(`${url.origin}${next.pathname}${next.search}`);
+    }
+    throw new Refusal('redirects without end, or to no address');
+  }
+
+  async #send({ login, tls }: RegistryEndpoint, url: URL): Promise<RegistryAnswer & { location: string | undefined }> {
+    const { request } = url.protocol === 'https:' ? await import('node:https') : await import('node:http');
+    const authorization = login && { authorization: `Basic ${basicToken(login)}` };
+    const { signal } = this.#closing;
+    const sent = request(url, { ...tls, headers: { accept: ACCEPT, ...authorization }, agent: false, signal });
+    let isLate = false;
+    const timer = this.#clock.schedule(TIMEOUT_MS, () => {
+      isLate = true;
+      sent.destroy();
+    });
+    try {
+      const response = await new Promise<IncomingMessage>((resolve, reject) => {
+        sent.on('error', reject).on('response', resolve).end();
+      });
+      const chunks: Buffer[] = [];
+      let sizeBytes = 0;
+      for await (const chunk of response) {
+        sizeBytes += chunk.length;
+        if (sizeBytes > MAX_ANSWER_BYTES) throw new Refusal(`sends an answer of more than ${MAX_ANSWER_BYTES} bytes`);
+        chunks.push(chunk);
+      }
+      const body = Buffer.concat(chunks).toString();
+      return { status: response.statusCode ?? 0, body, location: response.headers.location };
+    } catch (error) {
+      throw isLate ? new Refusal(`does not answer within ${TIMEOUT_MS / 1000} s`) : error;
+    } finally {
+      timer.cancel();
+      sent.destroy();
+    }
+  }
+}
+
+function basicToken({ user, password }: NonNullable<RegistryEndpoint['login']>): string {
+  return Buffer.from(`${user}:${password}`).toString('base64');
+}
+
+/** Throws Refusal unless the answer is one that a working registry gives. */
+function checked(answer: RegistryAnswer, { login, loginAdvice }: RegistryEndpoint): RegistryAnswer {
+  const { status, body } = answer;
+  const { error_code: code, message } = parseObject(body) ?? {};
+  if (status === 200 && /^\s*[[{]/.test(body)) return answer;
+  if ((status === 404 || status === 422) && typeof code === 'number') return answer;
+  // A server may quote the request in its answer.
+  const secrets = login === undefined ? [] : [basicToken(login), login.password].filter((secret) => secret !== '');
+  const hidden = secrets.reduce(
+    (text, secret) => text.replaceAll(secret, '*'),
+    typeof message === 'string' ? message : '',
+  );
+  const said = `HTTP ${status}${hidden && `: ${hidden.slice(0, MAX_SHOWN_LENGTH)}`}`;
+  if ((status === 401 || status === 403) && login === undefined) {
+    throw Object.assign(new Refusal(`asks for a login (${said}); ${loginAdvice}`), { cause: status });
+  }
+  if (status === 401) throw new Refusal(`refuses the login; check the user and the password (${said})`);
+  if (status === 403)
+    throw Object.assign(new Refusal(`does not let this user read the schema (${said})`), { cause: status });
+  if (status >= 500 || status === 408 || status === 429) throw new Refusal(`fails (${said})`, true);
+  throw new Refusal(`${NOT_A_REGISTRY} (${status === 200 ? 'its answer is not JSON' : said})`);
+}
+
+export const NOT_A_REGISTRY = 'does not answer as a schema registry does; check the port and the path of the URL';
+
+async function networkRefusal(error: unknown): Promise<Refusal> {
+  const { code = '', message } = error as NodeJS.ErrnoException;
+  if (code === 'ECONNREFUSED') return new Refusal('cannot be reached: nothing listens there (connection refused)');
+  if (code === 'ENOTFOUND' || code === 'EAI_AGAIN') return new Refusal('cannot be reached: its host name is not known');
+  if (code === 'ECONNRESET' || code === 'EPIPE')
+    return new Refusal('closes the connection without a whole answer; check the port, and http:// or https://', true);
+  if (code.startsWith('HPE_')) return new Refusal('does not speak HTTP; check the port, and http:// or https://');
+  if (/wrong.version.number|packet.length.too.long/i.test(message))
+    return new Refusal('does not speak TLS; try http://');
+  const { CERTIFICATE_ALERT, UNTRUSTED } = await import('../../network/tls/handshake.ts');
+  if (UNTRUSTED.has(code))
+    return new Refusal(
+      'has a certificate that is not trusted; name its authority with -X schema.registry.ssl.ca.location=FILE',
+    );
+  if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return new Refusal('has a certificate for another host name');
+  if (CERTIFICATE_ALERT.test(message))
+    return new Refusal('needs a client certificate that it trusts; set schema.registry.ssl.keystore.location');
+  return new Refusal(`cannot be reached: ${message || code}`);
+}

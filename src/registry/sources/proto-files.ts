@@ -1,0 +1,163 @@
+/** A message of a `.proto` file, with the files that it imports. */
+
+import { realpathSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import { attempt, messageOf } from '../../base/errors.ts';
+import { parseRecordJson } from '../formats/json-text.ts';
+import { checkRules, checkTypes } from '../formats/protobuf/schema/checks.ts';
+import { findWellKnownFile, join, LinkedFile } from '../formats/protobuf/schema/linker.ts';
+import type { Import, ProtoFile } from '../formats/protobuf/schema/model.ts';
+import { parseProtoFile } from '../formats/protobuf/schema/parser.ts';
+import { JsonPrinter } from '../formats/protobuf/values/json-printer.ts';
+import { JsonReader } from '../formats/protobuf/values/json-reader.ts';
+import { decodeMessage, type UnknownFields } from '../formats/protobuf/values/message-decoder.ts';
+import { encodeMessage } from '../formats/protobuf/values/message-encoder.ts';
+import { MessageTypes } from '../formats/protobuf/values/message-types.ts';
+import { messagesIn, namedMessage, readMessageIndexes } from '../formats/protobuf/values/payload.ts';
+import { withUnknownFields } from '../formats/protobuf/values/unknown-fields.ts';
+import { InvalidSchemaError } from '../types.ts';
+import {
+  type FileChoice,
+  findTypeName,
+  isFile,
+  Lines,
+  lineAt,
+  listed,
+  readNeededText,
+  type SchemaText,
+} from './schema-files.ts';
+import type { FileSchema } from './source.ts';
+
+const CUSTOM_OPTION = /(?:\boption|[[,])\s*\(/;
+
+/** A folder and all folders around it, the nearest first. */
+function ancestorsOf(folder: string): string[] {
+  return dirname(folder) === folder ? [folder] : [folder, ...ancestorsOf(dirname(folder))];
+}
+
+/** Reads files and their imports. An import is replaced by the real path of its file, because two names can mean one file. */
+class ProtoTree {
+  readonly #choice: FileChoice;
+  readonly #roots: readonly string[];
+  readonly #lines = new Lines();
+  readonly #files = new Map<string, ProtoFile>();
+  /** The files whose imports are being read. */
+  readonly #open: string[] = [];
+
+  constructor(main: SchemaText, choice: FileChoice) {
+    this.#choice = choice;
+    this.#roots = ancestorsOf(dirname(main.path));
+  }
+
+  read(source: SchemaText): LinkedFile {
+    const key = attempt(() => realpathSync(source.path)) ?? source.path;
+    const parsed = this.#parse(source);
+    const missing: string[] = [];
+    this.#open.push(key);
+    const imports = parsed.imports.map((one) => {
+      const path = this.#lines.checking(source, () => this.#import(one, source));
+      if (path === undefined) missing.push(this.#missingText(one, source));
+      return { ...one, path: path ?? one.path };
+    });
+    this.#open.pop();
+    // Files such as validate.proto only declare options, and build tools fetch them. They do not change how records are read.
+    if (missing[0] !== undefined && !CUSTOM_OPTION.test(source.text)) throw new Error(missing[0]);
+    const file = { ...parsed, imports };
+    const linked = this.#lines.checking(source, () => new LinkedFile(file, this.#files));
+    try {
+      this.#lines.checking(source, () => checkTypes(linked));
+    } catch (error) {
+      throw missing[0] === undefined ? error : new Error(missing[0]);
+    }
+    this.#lines.checking(source, () => checkRules(file));
+    for (const text of missing) this.#choice.onRemark(`${text}. No field needs it, so it is left out`);
+    this.#files.set(key, file);
+    return linked;
+  }
+
+  #parse(source: SchemaText): ProtoFile {
+    try {
+      return parseProtoFile(source.text, (declaration, position) =>
+        this.#lines.set(declaration, source, () => lineAt(source.text, position)),
+      );
+    } catch (error) {
+      throw new Error(`${source.name}, ${messageOf(error).replace('Could not parse Protobuf: ', '')}`);
+    }
+  }
+
+  /** Returns the key of the imported file; undefined when there is no such file. */
+  #import(imported: Import, importer: SchemaText): string | undefined {
+    const { path } = imported;
+    const isWellKnown = findWellKnownFile(path) !== undefined;
+    // The JSON form of Google's own types rests on their known fields.
+    if (isWellKnown && path.startsWith('google/protobuf/')) return path;
+    const { importFolders, cwd } = this.#choice;
+    const folders = [...importFolders, ...ancestorsOf(dirname(importer.path)), ...this.#roots, cwd];
+    const found = folders.map((folder) => resolve(cwd, folder, path)).filter(isFile);
+    // A file may import one of the same name in a folder around it.
+    const chosen = found.find((one) => !this.#open.includes(realpathSync(one))) ?? found[0];
+    if (chosen === undefined) return isWellKnown ? path : undefined;
+    const key = realpathSync(chosen);
+    if (this.#open.includes(key))
+      throw new InvalidSchemaError(`the import of "${path}" leads back to this file`, imported);
+    if (!this.#files.has(key)) this.read(readNeededText(chosen, this.#choice));
+    return key;
+  }
+
+  #missingText(imported: Import, source: SchemaText): string {
+    const problem = `the import "${imported.path}" is not in the file's folder or one around it`;
+    return `${this.#lines.placeOf(imported, source)}: ${problem}; name its folder with --import-path`;
+  }
+}
+
+function messageNamesOf(file: ProtoFile): string[] {
+  return messagesIn(file.messages, file.package, []).map(({ name }) => name);
+}
+
+/** Without a name, the file must have one message at its top. Most bytes fit a wrong message, so a guess would not be noticed. */
+function chooseMessage({ file, imports }: LinkedFile, choice: FileChoice): string {
+  const { message, messageOption, path } = choice;
+  if (message !== undefined)
+    return findTypeName(
+      message,
+      messageNamesOf(file),
+      imports.flatMap((one) => messageNamesOf(one.file)),
+      choice,
+    );
+  const names = file.messages.map(({ name }) => join(file.package, name));
+  if (names[0] === undefined) throw new Error(`${path} has no message`);
+  if (names.length === 1) return names[0];
+  throw new Error(`${path} has ${names.length} messages; choose one with ${messageOption}: ${listed(names)}`);
+}
+
+/** Throws Error and TextError. */
+export function readProtoSchema(source: SchemaText, choice: FileChoice): FileSchema {
+  const linked = new ProtoTree(source, choice).read(source);
+  const message = chooseMessage(linked, choice);
+  const types = new MessageTypes(linked);
+  const type = types.get(message);
+  const unknown: UnknownFields = new Map();
+  return {
+    type: 'PROTOBUF',
+    path: choice.path,
+    message,
+    shapes: new Set(['object']),
+    toJson(payload, onUnknownFields) {
+      if (unknown.size > 0) unknown.clear();
+      const value = decodeMessage(types, type, payload, unknown);
+      const json = new JsonPrinter(types).printMessage(message, value);
+      if (unknown.size > 0) onUnknownFields?.();
+      return json;
+    },
+    fromJson(text, example) {
+      const bytes = encodeMessage(types, type, new JsonReader(types).readMessage(type, parseRecordJson(text)));
+      return example === undefined ? bytes : withUnknownFields(types, type, bytes, example);
+    },
+    lengthOfIndexes(rest) {
+      const named = attempt(() => namedMessage(rest, linked.file).name) ?? message;
+      const isOwn = linked.findType(`.${message}`, '')?.file === linked.file;
+      if (isOwn && named !== message) throw new Error(`The prefix names the message ${named}`);
+      return readMessageIndexes(rest).length;
+    },
+  };
+}

@@ -1,0 +1,87 @@
+import { SCHEMAS_TOPIC } from '../../base/internal-topics.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import { ParsedSchemas } from '../store/parsed-schemas.ts';
+import type { SchemasTopic } from '../store/schemas-topic.ts';
+import type { StoredSchema } from '../store/state.ts';
+import { contextOf, DEFAULT_CONTEXT } from '../subject-names.ts';
+import type { ParsedSchema } from '../types.ts';
+import { MAX_ID_GAP, RecentMisses, UNLIKELY } from './misses.ts';
+import type { SchemaName, SchemaSource } from './source.ts';
+
+/** The time before the topic is read again for an id that nobody knows. */
+const MISSING_FOR_MS = 2000;
+
+/** The schemas in the topic `_schemas` of any Kafka. No registry has to run. When the topic cannot be read, no schema is found. */
+export class TopicSource implements SchemaSource {
+  readonly place = SCHEMAS_TOPIC;
+  isRefused = false;
+  readonly #topic: SchemasTopic;
+  readonly #schemas: ParsedSchemas;
+  readonly #misses: RecentMisses;
+
+  constructor(topic: SchemasTopic, monotonicMs: () => number, schemas = new ParsedSchemas(() => topic.state)) {
+    this.#topic = topic;
+    this.#schemas = schemas;
+    this.#misses = new RecentMisses(monotonicMs, MISSING_FOR_MS);
+  }
+
+  known(name: SchemaName, subject: string): StoredSchema | 'missing' | undefined {
+    return this.#lookUp(name, subject) ?? (this.#misses.has(this.#keyOf(name)) ? 'missing' : undefined);
+  }
+
+  async find(name: SchemaName, subject: string): Promise<StoredSchema | undefined> {
+    const outcome = await this.#topic.catchUp().catch((error: unknown) => error);
+    this.isRefused = outcome instanceof KafkaError && outcome.errorName === 'TOPIC_AUTHORIZATION_FAILED';
+    const found = this.#lookUp(name, subject);
+    if (found === undefined) this.#misses.add(this.#keyOf(name));
+    return found;
+  }
+
+  /** Rejects with KafkaError when the topic cannot be read. */
+  async idsOf(subjectOrId: string): Promise<number[]> {
+    await this.#topic.catchUp();
+    const { state } = this.#topic;
+    const subject = state.findSubject(subjectOrId);
+    const versions = state.versions(subject, false);
+    // Records outlive the deletion of the version that wrote them.
+    const deleted = state.versions(subject, true).filter(({ isDeleted }) => isDeleted);
+    return (versions.length > 0 ? [...deleted, ...versions] : state.withId(Number(subjectOrId))).map(({ id }) => id);
+  }
+
+  subjectFor(name: string): string {
+    return this.#topic.state.findSubject(name);
+  }
+
+  parsed(schema: StoredSchema): ParsedSchema {
+    return this.#schemas.of(schema);
+  }
+
+  isLikely(name: SchemaName): boolean {
+    return typeof name === 'number' && name > 0 && name < this.#topic.state.nextId(DEFAULT_CONTEXT) + MAX_ID_GAP;
+  }
+
+  rivalOf({ id, guid }: Pick<StoredSchema, 'id' | 'guid'>, subject: string): string | undefined {
+    const { state } = this.#topic;
+    const own = state.namesakesOf(state.resolveAlias(subject));
+    const all = state.contexts.flatMap((context) => state.withId(id, context));
+    const ofTopic = all.filter((schema) => own.includes(schema.subject));
+    return (ofTopic.length > 0 ? ofTopic : all).find((schema) => schema.guid !== guid)?.subject;
+  }
+
+  close(): void {
+    this.#topic.close();
+  }
+
+  #keyOf(name: SchemaName): SchemaName {
+    return this.isLikely(name) ? name : UNLIKELY;
+  }
+
+  #lookUp(name: SchemaName, subject: string): StoredSchema | undefined {
+    const { state } = this.#topic;
+    const schemas =
+      typeof name === 'number'
+        ? state.withIdFor(name, state.resolveAlias(subject))
+        : state.withGuid(name, contextOf(subject));
+    return schemas.find((schema) => schema.subject === subject) ?? schemas[0];
+  }
+}
