@@ -255,7 +255,8 @@ export function contentOfJson(json: string): string | null {
   return json === 'null' ? null : json.startsWith('"') ? unquoted(json) : compactJson(json);
 }
 
-function plainBytes(name: string, text: string): Buffer | null {
+/** The bytes of {@link contentOfJson}. Throws RecordFormatError. */
+export function plainBytes(name: string, text: string): Buffer | null {
   if (text.length > 2 * MAX_JSON_DEPTH && depthOfJson(text) > MAX_JSON_DEPTH) {
     throw new RecordFormatError(`"${name}" is nested more than ${MAX_JSON_DEPTH} levels deep`);
   }

@@ -36,11 +36,13 @@ export interface BatchOptions {
   readonly hasDeleteHorizon?: boolean;
 }
 
+export const NO_HEADERS: readonly HeaderToWrite[] = [];
+
 const MAX_HEADERS_OVERHEAD = 10;
 // The largest sizes of length, attributes, timestampDelta, offsetDelta, keyLength, valueLength and headerCount.
 const MAX_RECORD_OVERHEAD = 5 + 1 + 10 + 5 + 5 + 5 + 5;
 // Up to this size a loop over 32-bit words is faster than a call of Buffer.copy.
-const SMALL_COPY_BYTES = 112;
+const SMALL_COPY_BYTES = 256;
 
 /**
  * Builds one record batch in a growing buffer. {@link finish} returns the buffer, and the builder can start a new batch.
@@ -57,6 +59,8 @@ export class BatchBuilder {
   #offsetDelta = -1;
   #source: Uint8Array | undefined;
   #sourceView: DataView | undefined;
+  /** The buffer of the batch that was finished last. */
+  #lent: Buffer = EMPTY_BUFFER;
 
   /** @param initialBytes the first size of the buffer, e.g. the producer's batch size; it grows as needed */
   constructor(initialBytes = 512) {
@@ -143,12 +147,16 @@ export class BatchBuilder {
     keyLength: number,
     valueStart: number,
     valueLength: number,
+    keySource = source,
+    headers = NO_HEADERS,
   ): void {
-    this.#begin(this.#offsetDelta + 1, timestamp, keyLength, valueLength, 1);
-    if (keyLength > 0) this.#copy(source, keyStart, keyStart + keyLength);
+    const encoded = headers.length === 0 ? undefined : encodeHeaders(headers);
+    this.#begin(this.#offsetDelta + 1, timestamp, keyLength, valueLength, encoded?.length ?? 1);
+    if (keyLength > 0) this.#copy(keySource, keyStart, keyStart + keyLength);
     this.#end = writeVarint(this.#buffer, valueLength, this.#end);
     if (valueLength > 0) this.#copy(source, valueStart, valueStart + valueLength);
-    this.#buffer[this.#end++] = 0;
+    if (encoded === undefined) this.#buffer[this.#end++] = 0;
+    else this.#copy(encoded, 0, encoded.length);
   }
 
   /** Adds the current record of a cursor unchanged, with the next offset delta or the given one. */
@@ -195,8 +203,12 @@ export class BatchBuilder {
     const capacity = Math.max(this.#initialBytes, needed, this.#buffer.length * 2);
     const larger = Buffer.allocUnsafe(capacity);
     if (this.#recordCount > 0) this.#buffer.copy(larger, 0, 0, this.#end);
-    this.#buffer = larger;
-    this.#view = new DataView(larger.buffer, larger.byteOffset, larger.length);
+    this.#use(larger);
+  }
+
+  #use(buffer: Buffer): void {
+    this.#buffer = buffer;
+    this.#view = new DataView(buffer.buffer, buffer.byteOffset, buffer.length);
   }
 
   // Little-endian order avoids swapping the bytes, because all common machines are little-endian.
@@ -265,6 +277,7 @@ export class BatchBuilder {
     const codec = options.codec ?? 'none';
     if (codec === 'none') {
       const bytes = this.#buffer.subarray(0, this.#end);
+      this.#lent = this.#buffer;
       this.#buffer = EMPTY_BUFFER;
       this.#view = EMPTY_VIEW;
       return bytes;
@@ -273,6 +286,13 @@ export class BatchBuilder {
     const bytes = Buffer.allocUnsafeSlow(batch.BATCH_HEADER_SIZE + records.length);
     records.copy(bytes, batch.BATCH_HEADER_SIZE);
     return bytes;
+  }
+
+  /** Empties the builder, and writes the next batch over the one that was finished last. Nobody may use its bytes any more. */
+  recycle(): void {
+    this.reset();
+    if (this.#lent.length > this.#buffer.length) this.#use(this.#lent);
+    this.#lent = EMPTY_BUFFER;
   }
 
   reset(): void {

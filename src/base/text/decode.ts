@@ -220,7 +220,12 @@ export function readTextFile(path: string, options: ReadOptions = {}): string {
 
 /** Removes the byte order mark that `cat a b` leaves at the start of a line of UTF-8. It copies nothing. */
 export function withoutMark(line: Buffer): Buffer {
-  return line[0] === 0xef && line[1] === 0xbb && line[2] === 0xbf ? line.subarray(3) : line;
+  return hasMarkAt(line, 0) ? line.subarray(3) : line;
+}
+
+/** True when the byte order mark of UTF-8 stands at this position. */
+export function hasMarkAt(bytes: Buffer, at: number): boolean {
+  return bytes[at] === 0xef && bytes[at + 1] === 0xbb && bytes[at + 2] === 0xbf;
 }
 
 /**

@@ -245,3 +245,23 @@ export function isJson(text: string): boolean {
     return false;
   }
 }
+
+/** True for a text that begins an object or array without a mistake, and ends before it is complete. */
+export function isUnfinishedJson(text: string): boolean {
+  const reader = new JsonReader(text, { isEdited: true });
+  const readMembers = (kind: 'object' | 'array' | undefined): void => {
+    while (reader.hasMember()) {
+      if (kind === 'object') reader.name();
+      const inner = reader.enter();
+      if (inner === undefined) reader.scalar();
+      else readMembers(inner);
+    }
+  };
+  try {
+    const kind = reader.enter();
+    if (kind !== undefined) readMembers(kind);
+    return false;
+  } catch (error) {
+    return error instanceof JsonError && error.mistake?.position === text.length;
+  }
+}

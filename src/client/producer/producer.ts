@@ -2,7 +2,7 @@ import { EMPTY_BUFFER } from '../../base/bytes.ts';
 import type { Timer } from '../../base/clock.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { namedError } from '../../network/errors.ts';
-import { BatchBuilder, type HeaderToWrite } from '../../records/batch-builder.ts';
+import { BatchBuilder, type HeaderToWrite, NO_HEADERS } from '../../records/batch-builder.ts';
 import { BATCH_HEADER_SIZE } from '../../records/record-batch.ts';
 import type { RecordCursor } from '../../records/record-cursor.ts';
 import { sizeOfVarint } from '../../records/varint.ts';
@@ -65,12 +65,17 @@ interface TopicQueues {
 
 const HEADER_OVERHEAD = 20;
 const RECORDS_A_CLOCK_READING = 64;
-const NO_HEADERS: readonly HeaderToWrite[] = [];
+/** The highest number of builders that keep their buffers for later batches. */
+const MAX_FREE_BUILDERS = 32;
 /** Size that Kafka's producer adds for length, attributes, timestamp and offset of a record at their longest. */
 const RECORD_OVERHEAD = 21;
 
 function sizeOfPart(length: number): number {
   return sizeOfVarint(length) + Math.max(length, 0);
+}
+
+function sizeOfHeaders(headers: readonly HeaderToWrite[]): number {
+  return headers.reduce((size, { key, value }) => size + HEADER_OVERHEAD + key.length + (value?.length ?? 0), 0);
 }
 
 /** The size that Kafka's producer compares with its limits: the largest size of a batch with only this record. */
@@ -98,11 +103,8 @@ export class Producer {
   readonly config: ProducerConfig;
   /** undefined without a `transactional.id`. With one, records can only be added while a transaction is open. */
   readonly transactions: ProducerTransactions | undefined;
-  /**
-   * A batch may grow beyond `batch.size` to this size while earlier batches of its partition wait to be sent; 0 =
-   * never. Must be below max.request.size and the topic's max.message.bytes.
-   */
-  backlogBatchBytes = 0;
+  /** A batch may grow beyond `batch.size` to this size; 0 = never. Must be below max.request.size and max.message.bytes. */
+  largeBatchBytes = 0;
   /** True when records without a key go to the partitions in turn, instead of `batch.size` bytes to one partition. */
   takesTurns: boolean;
   readonly #onBatch: (result: BatchResult) => void;
@@ -197,42 +199,45 @@ export class Producer {
    * @param timestampMs -1 = now
    * @param keyLength -1 = no key
    * @param valueLength -1 = null
+   * @param keySource the bytes that `keyStart` points into
    * @throws KafkaError MESSAGE_TOO_LARGE when the record is larger than max.request.size or buffer.memory
    */
   sendSlice(
     topic: string,
     partition: number,
     timestampMs: number,
-    source: Buffer,
+    source: Uint8Array,
     keyStart: number,
     keyLength: number,
     valueStart: number,
     valueLength: number,
+    keySource = source,
+    headers = NO_HEADERS,
   ): boolean {
     const queues = this.#connectedTopic(topic);
-    const size = BatchBuilder.upperBound(Math.max(keyLength, 0), Math.max(valueLength, 0));
-    const chosen = partition < 0 ? this.#partitionOf(queues, source, keyStart, keyLength, size) : partition;
-    const batch = this.#batchFor(queues, chosen, size, keyLength, valueLength, NO_HEADERS);
-    const before = batch.builder.sizeBytes;
+    const payloadBytes = Math.max(keyLength, 0) + Math.max(valueLength, 0);
+    const size = BatchBuilder.upperBound(0, payloadBytes) + (headers.length === 0 ? 0 : sizeOfHeaders(headers));
+    const chosen = partition < 0 ? this.#partitionOf(queues, keySource, keyStart, keyLength, size) : partition;
+    let batch = queues.queues[chosen]?.open;
+    if (batch === undefined || batch.builder.sizeBytes + size > Math.max(this.largeBatchBytes, this.config.batchSize))
+      batch = this.#newBatch(queues, chosen, keyLength, valueLength, headers);
+    const { builder } = batch;
+    const before = builder.sizeBytes;
     const timestamp = timestampMs < 0 ? this.#recordTimeMs() : timestampMs;
-    batch.builder.appendKeyedSlice(timestamp, source, keyStart, keyLength, valueStart, valueLength);
-    return this.#added(batch, batch.builder.sizeBytes - before, Math.max(keyLength, 0) + Math.max(valueLength, 0));
+    builder.appendKeyedSlice(timestamp, source, keyStart, keyLength, valueStart, valueLength, keySource, headers);
+    const addedBytes = builder.sizeBytes - before;
+    batch.payloadBytes += payloadBytes;
+    batch.reservedBytes += addedBytes;
+    this.#usedBytes += addedBytes;
+    return this.#usedBytes < this.config.bufferMemory;
   }
 
-  /** Like {@link sendSlice}, for a record in whole buffers and with headers. */
-  send(topic: string, record: ProducerRecord): boolean {
-    const queues = this.#connectedTopic(topic);
-    const { key, value, headers = [] } = record;
-    const payloadBytes = (key?.length ?? 0) + (value?.length ?? 0);
-    let size = BatchBuilder.upperBound(key?.length ?? 0, value?.length ?? 0);
-    for (const header of headers) size += HEADER_OVERHEAD + header.key.length + (header.value?.length ?? 0);
-    const given = record.partition ?? -1;
-    const chosen = given < 0 ? this.#partitionOf(queues, key ?? EMPTY_BUFFER, 0, key?.length ?? -1, size) : given;
-    const batch = this.#batchFor(queues, chosen, size, key?.length ?? -1, value?.length ?? -1, headers);
-    const before = batch.builder.sizeBytes;
-    const timestampMs = record.timestampMs ?? -1;
-    batch.builder.append(timestampMs < 0 ? this.#nowMs() : timestampMs, key, value, headers);
-    return this.#added(batch, batch.builder.sizeBytes - before, payloadBytes);
+  /** Like {@link sendSlice}, for a record in whole buffers. */
+  send(topic: string, { key, value, headers, partition = -1, timestampMs = -1 }: ProducerRecord): boolean {
+    const timestamp = timestampMs < 0 ? this.#nowMs() : timestampMs;
+    const [keyBytes, valueBytes] = [key ?? EMPTY_BUFFER, value ?? EMPTY_BUFFER];
+    const [keyLength, length] = [key?.length ?? -1, value?.length ?? -1];
+    return this.sendSlice(topic, partition, timestamp, valueBytes, 0, keyLength, 0, length, keyBytes, headers);
   }
 
   #partitionOf(
@@ -250,10 +255,10 @@ export class Producer {
     return this.takesTurns ? keyless.inTurn(queues.length) : keyless.sticky(queues.length, size);
   }
 
-  #batchFor(
+  /** Closes the open batch of a partition, and opens the next one for a record. */
+  #newBatch(
     topic: TopicQueues,
     partition: number,
-    size: number,
     keyLength: number,
     valueLength: number,
     headers: readonly HeaderToWrite[],
@@ -265,17 +270,14 @@ export class Producer {
         `Partition ${partition} of topic ${topic.name} with partition count ${topic.queues.length} is not present in metadata after ${this.config.maxBlockMs} ms.`,
       );
     }
-    const { open } = queue;
-    const { batchSize } = this.config;
-    if (open !== undefined) {
-      const limit = queue.closed.length > 0 ? Math.max(this.backlogBatchBytes, batchSize) : batchSize;
-      if (open.builder.sizeBytes + size <= limit) return open;
+    if (queue.open !== undefined) {
       queue.close();
       this.#sender.add(queue);
       this.#sender.pump();
     }
     try {
-      this.#checkSize(largestSize(keyLength, valueLength, headers));
+      if (this.#sender.fatalError !== undefined) throw this.#sender.fatalError;
+      this.checkSize(keyLength, valueLength, headers);
     } catch (error) {
       // A transaction must not be committed without one of its records.
       if (error instanceof KafkaError) this.transactions?.fail(error);
@@ -292,9 +294,9 @@ export class Producer {
     return batch;
   }
 
-  #checkSize(size: number): void {
-    const { fatalError } = this.#sender;
-    if (fatalError !== undefined) throw fatalError;
+  /** Throws KafkaError MESSAGE_TOO_LARGE for a record that cannot be sent. A length of -1 means null. */
+  checkSize(keyLength: number, valueLength: number, headers: readonly HeaderToWrite[]): void {
+    const size = largestSize(keyLength, valueLength, headers);
     const { maxRequestSize, bufferMemory } = this.config;
     if (size > maxRequestSize) {
       throw namedError(
@@ -308,13 +310,6 @@ export class Producer {
         `The message is ${size} bytes when serialized which is larger than the total memory buffer you have configured with the buffer.memory configuration.`,
       );
     }
-  }
-
-  #added(batch: ProducerBatch, addedBytes: number, payloadBytes: number): boolean {
-    batch.payloadBytes += payloadBytes;
-    batch.reservedBytes += addedBytes;
-    this.#usedBytes += addedBytes;
-    return this.#usedBytes < this.config.bufferMemory;
   }
 
   #scheduleLinger(): void {
@@ -373,8 +368,10 @@ export class Producer {
       createdAtMs: batch.createdAtMs,
       forEachRecord: (visit) => batch.forEachRecord(visit),
     });
-    if (this.#freeBuilders.length < this.config.maxInFlight) {
-      builder.reset();
+    // Only the answer to the only attempt proves that no socket still holds the bytes.
+    const isWritten = delivery.error === undefined && batch.attempts === 1 && this.config.acks !== 0;
+    if (isWritten && this.#freeBuilders.length < MAX_FREE_BUILDERS) {
+      builder.recycle();
       this.#freeBuilders.push(builder);
     }
     if (this.#drainWaiters.length > 0 && this.#usedBytes <= this.config.bufferMemory / 2) wake(this.#drainWaiters);
@@ -388,11 +385,13 @@ export class Producer {
   /** Resolves when records may be added again. */
   drained(): Promise<void> {
     if (this.#usedBytes < this.config.bufferMemory) return Promise.resolve();
-    return new Promise((resolve) => this.#drainWaiters.push(resolve));
+    // Open batches cannot grow any more, so they need not wait for linger.ms.
+    const drained = new Promise<void>((resolve) => this.#drainWaiters.push(resolve));
+    this.#sendOpenBatches();
+    return drained;
   }
 
-  /** Sends all open batches and resolves when every batch has its result. */
-  flush(): Promise<void> {
+  #sendOpenBatches(): void {
     for (const queue of this.#allQueues()) {
       if (queue.open === undefined) continue;
       queue.close();
@@ -401,6 +400,11 @@ export class Producer {
     this.#lingerTimer?.cancel();
     this.#lingerTimer = undefined;
     this.#sender.pump();
+  }
+
+  /** Sends all open batches and resolves when every batch has its result. */
+  flush(): Promise<void> {
+    this.#sendOpenBatches();
     if (this.#unfinishedBatches === 0) return Promise.resolve();
     return new Promise((resolve) => this.#flushWaiters.push(resolve));
   }
@@ -416,8 +420,7 @@ export class Producer {
   }
 
   #abandon(): void {
-    // This also gives the open batches to the sender.
-    void this.flush();
+    this.#sendOpenBatches();
     this.#sender.failAll(closedForcefully());
     this.client.close();
   }

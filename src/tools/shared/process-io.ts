@@ -1,9 +1,10 @@
-import { fstatSync, writeSync } from 'node:fs';
+import { fstatSync, type Stats, writeSync } from 'node:fs';
 import { basename } from 'node:path';
 import { Writable } from 'node:stream';
 import { isatty } from 'node:tty';
 import type { Clock } from '../../base/clock.ts';
 import { systemClock } from '../../base/clock.ts';
+import { attempt } from '../../base/errors.ts';
 import { systemRandom } from '../../base/random.ts';
 import { safeLine, safeText } from '../../base/text/escape.ts';
 import { makeRoomForLine } from './terminal/progress.ts';
@@ -227,13 +228,9 @@ function fileStream(descriptor: number): Writable {
   });
 }
 
-function isFile(descriptor: number): boolean {
-  try {
-    return fstatSync(descriptor).isFile();
-  } catch {
-    // The parent process has closed this stream.
-    return false;
-  }
+/** Returns undefined when the parent process has closed the stream. */
+function statsOf(descriptor: number): Stats | undefined {
+  return attempt(() => fstatSync(descriptor));
 }
 
 /** Ends this process at once. Everything that was printed so far still goes out. */
@@ -259,7 +256,7 @@ export function calledAs([file = '', command]: readonly string[]): string {
 
 /** The streams, the environment and the signals of this process. */
 export function processIo(): ToolIo {
-  const stdout = new BufferedOutput(isFile(STDOUT) ? fileStream(STDOUT) : process.stdout, systemClock);
+  const stdout = new BufferedOutput(statsOf(STDOUT)?.isFile() ? fileStream(STDOUT) : process.stdout, systemClock);
   const stderr = new BufferedOutput(process.stderr, systemClock);
   const showStatus = statusLine(process.stderr, [stdout, stderr]);
   const guarded: GuardedProcess = {
@@ -287,7 +284,10 @@ export function processIo(): ToolIo {
       stdout: process.stdout.isTTY === true,
       stderr: process.stderr.isTTY === true,
       get isStdoutFile() {
-        return isFile(process.stdout.fd);
+        return statsOf(process.stdout.fd)?.isFile() === true;
+      },
+      get isStdinFolder() {
+        return statsOf(0)?.isDirectory() === true;
       },
     },
     calledAs: calledAs(process.argv.slice(1)),

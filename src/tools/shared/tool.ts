@@ -35,6 +35,8 @@ export interface TerminalFlags {
   readonly stderr: boolean;
   /** True when stdout is written to a file, so neither a person nor another program reads it now. */
   readonly isStdoutFile?: boolean;
+  /** True when stdin is a folder. Node gives an empty stream for it. */
+  readonly isStdinFolder?: boolean;
 }
 
 /** The outside world of a tool, except the network and files. */

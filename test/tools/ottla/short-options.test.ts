@@ -30,6 +30,7 @@ const MEANINGS: Record<string, RegExp> = {
   w: /^watch$/,
   X: /^command-property$/,
   y: /^yes$/,
+  Z: /^tombstone$/,
 };
 
 /** Lines such as `cluster status -w --watch`, for a command and all its verbs. */

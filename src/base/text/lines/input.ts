@@ -1,5 +1,5 @@
 import { isUtf8 } from 'node:buffer';
-import { TextError, TextStreamDecoder, withoutMark } from '../decode.ts';
+import { hasMarkAt, TextError, TextStreamDecoder } from '../decode.ts';
 import { type EntryHandler, JsonSplitter } from './json-splitter.ts';
 import { LineError, LineScanner } from './line-scanner.ts';
 
@@ -16,6 +16,11 @@ export interface InputSettings {
   readonly onNotUtf8: ((lineNumber: number) => void) | undefined;
   /** Is called once, with the first line that has a NUL byte. */
   readonly onNul?: ((lineNumber: number) => void) | undefined;
+  /**
+   * Is offered each line as a range of a buffer, unless the line lies within a JSON value or comment. It returns true when it has
+   * taken the line as one whole entry. That saves the work of making an entry.
+   */
+  readonly takesLine?: ((source: Buffer, start: number, end: number, lineNumber: number) => boolean) | undefined;
 }
 
 const LINE_FEED = 0x0a;
@@ -36,7 +41,7 @@ export class Input {
   #mayHaveReturns: boolean;
 
   constructor(
-    { name = 'the input', encoding, entries, maxBytes, onNotUtf8, onNul }: InputSettings,
+    { name = 'the input', encoding, entries, maxBytes, onNotUtf8, onNul, takesLine }: InputSettings,
     onEntry: EntryHandler,
   ) {
     this.#encoding = encoding;
@@ -46,13 +51,16 @@ export class Input {
     const splitter = entries === 'lines' ? undefined : new JsonSplitter(onEntry, entries, maxBytes);
     this.#splitter = splitter;
     this.#mayHaveReturns = (entries === 'items' || entries === 'records') && encoding !== 'binary';
-    const onLine = (source: Buffer, start: number, end: number): void => {
+    const isText = encoding !== 'binary';
+    const onLine = (source: Buffer, from: number, to: number): void => {
       const { lineCount } = this.#scanner;
       // Lines of Windows files end with a carriage return.
-      const hasReturn = encoding !== 'binary' && end > start && source[end - 1] === CARRIAGE_RETURN;
-      const whole = source.subarray(start, hasReturn ? end - 1 : end);
-      const line = encoding === 'binary' ? whole : withoutMark(whole);
-      if (this.#isSuspect) this.#check(line, lineCount);
+      const end = isText && to > from && source[to - 1] === CARRIAGE_RETURN ? to - 1 : to;
+      const start =
+        isText && end - from >= UTF8_MARK.length && hasMarkAt(source, from) ? from + UTF8_MARK.length : from;
+      if (this.#isSuspect) this.#check(source.subarray(start, end), lineCount);
+      if (splitter?.isWithin !== true && takesLine?.(source, start, end, lineCount)) return;
+      const line = source.subarray(start, end);
       if (splitter) splitter.push(line, lineCount);
       else onEntry(line, lineCount);
     };
@@ -118,7 +126,7 @@ export class Input {
 /** Windows has these letters where Latin-1 has control characters, and its programs call both the same. */
 const WINDOWS_1252 = '€\x81‚ƒ„…†‡ˆ‰Š‹Œ\x8dŽ\x8f\x90‘’“”•–—˜™š›œ\x9džŸ';
 
-function fromLatin1(bytes: Buffer): Buffer {
+export function fromLatin1(bytes: Buffer): Buffer {
   return Buffer.from(
     bytes.toString('latin1').replace(/[\x80-\x9f]/g, (code) => WINDOWS_1252.charAt(code.charCodeAt(0) - 0x80)),
   );

@@ -11,6 +11,10 @@ export class JsonComments {
   /** The first line of the comment that is open. */
   #openLine: number | undefined;
 
+  get isOpen(): boolean {
+    return this.#openLine !== undefined;
+  }
+
   blank(line: Buffer, lineNumber: number): void {
     if (this.#openLine === undefined && !line.includes(SLASH)) return;
     let at = this.#openLine === undefined ? 0 : this.#blankBlock(line, 0, 0);

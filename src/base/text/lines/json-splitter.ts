@@ -54,6 +54,11 @@ export class JsonSplitter {
     this.#maxBytes = maxBytes;
   }
 
+  /** True when the next line continues a value, an array or a comment. */
+  get isWithin(): boolean {
+    return this.#pieces.length > 0 || this.#arrayLine !== undefined || this.#comments?.isOpen === true;
+  }
+
   /** Throws LineError. */
   push(line: Buffer, lineNumber: number): void {
     this.#comments?.blank(line, lineNumber);

@@ -1,3 +1,4 @@
+import { LineCutter } from '../../../base/text/lines/line-cutter.ts';
 import type { HeaderToWrite } from '../../../client/index.ts';
 
 /** An error for a line that is not a record, or for contradictory reader properties. Kafka throws a KafkaException here. */
@@ -24,8 +25,10 @@ function isTrue(value: string | undefined): boolean {
 export class LineMessageReader {
   /** The topic for the records, from the property `topic`. */
   readonly topic: string;
-  /** True when a line contains only the value, so that it need not be parsed. */
+  /** True when a line contains only the value. */
   readonly isPlain: boolean;
+  /** Finds key and value in the bytes of a line; undefined when only {@link read} can do that. */
+  readonly cutter: LineCutter | undefined;
   readonly #parseKey: boolean;
   readonly #keySeparator: string;
   readonly #parseHeaders: boolean;
@@ -49,11 +52,14 @@ export class LineMessageReader {
     this.#ignoreError = isTrue(properties.get('ignore.error'));
     this.#nullMarker = properties.get('null.marker');
     this.isPlain = !this.#parseKey && !this.#parseHeaders && this.#nullMarker === undefined;
+    const bytes = (text: string | undefined) => (text === undefined ? undefined : Buffer.from(text));
+    if (!this.#parseHeaders && this.#keySeparator.isWellFormed() && this.#nullMarker?.isWellFormed() !== false)
+      this.cutter = new LineCutter(bytes(this.#parseKey ? this.#keySeparator : undefined), bytes(this.#nullMarker));
     const separators = { keySeparator: this.#keySeparator, headersSeparator, marker: this.#nullMarker };
     refuseEqualSeparators(separators, this.#headersDelimiter, this.#headersKeySeparator);
   }
 
-  /** Counts a line that needs no parsing, so that later errors have the right line number. */
+  /** Counts a line that the cutter has read, so that later errors have the right line number. */
   skipLine(): void {
     this.#lineNumber++;
   }

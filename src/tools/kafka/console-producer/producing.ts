@@ -1,4 +1,5 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
+import type { LineCutter } from '../../../base/text/lines/line-cutter.ts';
 import { LineError, LineScanner, maxLineBytes } from '../../../base/text/lines/line-scanner.ts';
 import type { BatchResult, Producer } from '../../../client/producer/producer.ts';
 import { exceptionName } from '../../../network/errors.ts';
@@ -24,7 +25,7 @@ function sizeText(bytes: number): string {
 
 /**
  * Sends lines as records. Most lines are copied from the input directly into the producer's batch. An object is only created for
- * a line that must be parsed or that arrives before the topic is known.
+ * a line that has headers, or that arrives before the topic is known.
  */
 export class LineProducer {
   readonly #producer: Producer;
@@ -66,6 +67,8 @@ export class LineProducer {
    */
   async run(): Promise<void> {
     if (this.#isTyped) return this.#runTyped();
+    if (this.#io.terminal.isStdinFolder)
+      throw new JavaException('org.apache.kafka.common.KafkaException', 'java.io.IOException: Is a directory');
     const scanner = new LineScanner(
       (source, start, end) => this.#sendOrHold(source, start, end),
       false,
@@ -104,9 +107,10 @@ export class LineProducer {
       this.#held.push(Buffer.from(source.subarray(start, end)));
       return;
     }
-    if (this.#reader.isPlain) {
+    const { cutter } = this.#reader;
+    if (cutter?.cut(source, start, end)) {
       this.#reader.skipLine();
-      this.#sendSlice(source, start, end);
+      this.#sendSlice(source, cutter);
     } else {
       this.#send(this.#reader.read(source.toString('utf8', start, end)));
     }
@@ -167,13 +171,13 @@ export class LineProducer {
     logLine(this.#io, 'ERROR', `${logPrefix}${text}`, 'org.apache.kafka.clients.Metadata');
   }
 
-  #sendSlice(source: Buffer, start: number, end: number): void {
+  #sendSlice(source: Buffer, { keyStart, keyLength, valueStart, valueLength }: LineCutter): void {
+    const { topic } = this.#reader;
     try {
-      if (!this.#producer.sendSlice(this.#reader.topic, -1, this.#nowMs, source, 0, -1, start, end - start)) {
+      if (!this.#producer.sendSlice(topic, -1, this.#nowMs, source, keyStart, keyLength, valueStart, valueLength))
         this.#mustDrain = true;
-      }
     } catch (error) {
-      this.#refused(error, -1, end - start);
+      this.#refused(error, keyLength, valueLength);
     }
   }
 

@@ -1,25 +1,46 @@
+import { statSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { InvalidArgumentError } from 'commander';
+import { attempt } from '../../../base/errors.ts';
+import { shellWord } from '../../../base/system/shell-word.ts';
+import { safeLine } from '../../../base/text/escape.ts';
 import type { InputEncoding } from '../../../base/text/lines/input.ts';
 import { type Example, notEmpty, ottlaProgram, outputFormat, runAction } from '../../shared/options/ottla-command.ts';
 import { withSchemaOptions } from '../../shared/schemas/options.ts';
 import { withTargetOptions } from '../../shared/targeting/options.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
-import type { ProduceOptions } from './produce.ts';
+import type { ProduceOptions } from './sending.ts';
 
 const EXAMPLES: readonly Example[] = [
   { does: 'send each line that you type', line: 'ottla produce orders' },
   { does: 'lines with a key: customer-7:two teas', line: 'ottla produce orders --key-separator :' },
+  { does: 'send a file as one record', line: 'ottla produce orders --file order.json' },
   {
     does: 'copy a topic',
     line: 'ottla consume orders --exit --output json | ottla produce copy --create 3 --input json',
   },
 ];
 
-const ESCAPES: Readonly<Record<string, string>> = { t: '\t', 0: '\0', '\\': '\\' };
+const ESCAPES: Readonly<Record<string, string>> = { t: '\t', n: '\n', 0: '\0', '\\': '\\' };
+/** kcat takes all hex digits that follow, and keeps the last two. */
+const ESCAPE = /\\(?:([tn0\\])|x(?:0[xX])?[\da-fA-F]*?([\da-fA-F]{1,2})(?![\da-fA-F]))/g;
 
-/** Parses `--key-separator`. It accepts `\t`, because a tab is hard to type in a shell. */
-function separator(text: string): string {
-  return notEmpty(text).replace(/\\([t0\\])/g, (_, letter: string) => ESCAPES[letter] ?? letter);
+/** Parses `--key-separator`. It has kcat's escapes, and also `\0` and `\\`. */
+function separator(text: string): Buffer {
+  const byteOf = (_: string, letter: string | undefined, digits: string): string =>
+    ESCAPES[letter ?? ''] ?? String.fromCharCode(Number.parseInt(digits, 16));
+  const bytes = Buffer.from(Buffer.from(notEmpty(text)).toString('latin1').replace(ESCAPE, byteOf), 'latin1');
+  if (bytes.includes('\n')) throw new InvalidArgumentError('A line feed ends the line, so it cannot end a key.');
+  return bytes;
+}
+
+/** The error for a word behind the topic. kcat takes files there, and people also try the text of a record. */
+function surplusText(word: string, io: ToolIo): string {
+  const isFile = word === '-' || attempt(() => statSync(resolve(io.cwd, word)).isFile());
+  const remedy = isFile
+    ? `to send the file as one record, write --file ${shellWord(word)}; to send its lines, write < FILE`
+    : 'to send a text, write echo TEXT | ottla produce TOPIC; to send a file as one record, write --file PATH';
+  return `error: too many arguments, it takes one topic; ${safeLine(remedy)}`;
 }
 
 function partition(text: string): number | 'any' {
@@ -57,6 +78,13 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
   program
     .argument('[topic]', 'the topic to write to; with --input json each record may name its own')
     .option('--topic <name>', 'the topic, as kcat names it', notEmpty)
+    .allowExcessArguments()
+    .option(
+      '--file <path>',
+      'send this file as one record, byte for byte; - is all of the input; repeatable',
+      (path, previous: string[]) => [...previous, notEmpty(path)],
+      [],
+    )
     .option('--input <format>', 'text, or json: lines as ottla consume --output json writes them', outputFormat, 'text')
     .option(
       '--encoding <name>',
@@ -64,7 +92,12 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
       encoding,
       'auto',
     )
-    .option('--key-separator <text>', 'the text between key and value in each line; \\t is a tab', separator)
+    .option(
+      '--key-separator <text>',
+      'the text between key and value in each line; \\t is a tab, \\x1f a byte',
+      separator,
+    )
+    .option('--tombstone', 'send an empty value as null, which deletes its key in a compacted topic')
     .option('--key <key>', 'the key of all records')
     .option('--header <name=value>', 'a header of all records; repeatable', header, [])
     .option('--partition <n>', 'the partition to write to; any: ignore the partitions in the JSON', partition)
@@ -85,6 +118,8 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
     argv,
     io,
     async (topic: string | undefined, options: ProduceOptions & { topic?: string }) => {
+      const [, surplus] = program.args;
+      if (surplus !== undefined) program.error(surplusText(surplus, io));
       if (topic !== undefined && options.topic !== undefined)
         program.error('error: it takes one topic, and has got two');
       const { produce } = await import('./produce.ts');

@@ -46,9 +46,9 @@ export class Deliveries {
   }
 
   /** Counts a record that the producer refused. */
-  refused(error: KafkaError, lineNumber: number): void {
+  refused(error: KafkaError, place: string): void {
     this.lost++;
-    this.#error ??= new Error(`line ${lineNumber}: ${error.message}`);
+    this.#error ??= new Error(`${place}: ${error.message}`);
   }
 
   /** The cause of the first loss. */

@@ -1,6 +1,9 @@
 import { isUtf8 } from 'node:buffer';
-import { compactJson, isJson } from '../../../base/text/json-reader.ts';
-import type { InputEncoding } from '../../../base/text/lines/input.ts';
+import { EMPTY_BUFFER } from '../../../base/bytes.ts';
+import { withoutMark } from '../../../base/text/decode.ts';
+import { compactJson, isJson, isUnfinishedJson } from '../../../base/text/json-reader.ts';
+import { fromLatin1, type InputEncoding } from '../../../base/text/lines/input.ts';
+import { LineCutter } from '../../../base/text/lines/line-cutter.ts';
 import { NoValueError, RecordFormatError, type RecordFromJson, recordFromJson } from '../../../client/record-json.ts';
 import { withoutWrongHeaders } from '../../../registry/serde/schema-marks.ts';
 
@@ -8,7 +11,9 @@ import { withoutWrongHeaders } from '../../../registry/serde/schema-marks.ts';
 export interface LineOptions {
   readonly input: 'text' | 'json';
   readonly encoding: InputEncoding;
-  readonly keySeparator?: string;
+  readonly keySeparator?: Buffer;
+  /** True when an empty key or value is null. */
+  readonly tombstone?: boolean;
   readonly key?: string;
   /** Headers in the form `NAME=VALUE`. */
   readonly header: readonly string[];
@@ -21,14 +26,26 @@ const LINE_FEED = 0x0a;
 /** Converts a line or a JSON value to a record; returns undefined for an empty line that cannot be one. Throws RecordFormatError. */
 export type LineReader = (line: Buffer) => RecordFromJson | undefined;
 
+/** The key and the headers that the options give to all records. */
+export function commonParts(options: LineOptions): Pick<RecordFromJson, 'key' | 'headers'> {
+  const headers = options.header.map((text) => {
+    const key = text.slice(0, text.indexOf('='));
+    return { key, keyBytes: Buffer.from(key), value: Buffer.from(text.slice(key.length + 1)) };
+  });
+  return { key: options.key === undefined ? null : Buffer.from(options.key), headers };
+}
+
+/** Finds the key and the value in the lines of plain text. */
+export function lineCutter({ keySeparator, encoding, tombstone }: LineOptions): LineCutter {
+  // The lines are converted before they are cut.
+  const isLatin1 = encoding === 'latin1' && keySeparator !== undefined && !isUtf8(keySeparator);
+  return new LineCutter(isLatin1 ? fromLatin1(keySeparator) : keySeparator, tombstone ? EMPTY_BUFFER : undefined);
+}
+
 /** @param onUnknownField is called with each field of a JSON line that is passed over */
 export function lineReader(options: LineOptions, onUnknownField: (name: string) => void): LineReader {
-  const headers = options.header.map((text) => {
-    const at = text.indexOf('=');
-    return { key: text.slice(0, at), value: Buffer.from(text.slice(at + 1)) };
-  });
-  const key = options.key === undefined ? null : Buffer.from(options.key);
-  const { keySeparator, schema } = options;
+  const { key, headers } = commonParts(options);
+  const { keySeparator, schema, tombstone } = options;
   if (options.input === 'json') {
     return (line) => {
       const text = line.toString();
@@ -43,25 +60,35 @@ export function lineReader(options: LineOptions, onUnknownField: (name: string) 
       return headers.length === 0 ? record : { ...record, headers: [...record.headers, ...headers] };
     };
   }
-  const separator = keySeparator === undefined ? undefined : Buffer.from(keySeparator);
-  const record = (keyOfLine: Buffer | null, value: Buffer): RecordFromJson => ({
-    topic: undefined,
-    partition: undefined,
-    timestampMs: undefined,
-    headers,
-    key: keyOfLine,
-    value,
-  });
-  return (line) => {
-    if (separator === undefined) {
-      if (schema === undefined) return record(key, line);
-      return line.length === 0 ? undefined : record(key, line.includes(LINE_FEED) ? onOneLine(line) : line);
+  const cutter = lineCutter(options);
+  return (entry) => {
+    const isValue = schema !== undefined && keySeparator === undefined;
+    if (isValue && entry.length === 0 && !tombstone) return undefined;
+    const line = isValue && entry.includes(LINE_FEED) ? onOneLine(entry) : entry;
+    if (!cutter.cut(line, 0, line.length)) {
+      if (line.toString().trim() === '') return undefined;
+      throw new RecordFormatError(`it has no ${separatorText(keySeparator ?? EMPTY_BUFFER)} between key and value`);
     }
-    const at = line.indexOf(separator);
-    if (at >= 0) return record(line.subarray(0, at), line.subarray(at + separator.length));
-    if (line.toString().trim() === '') return undefined;
-    throw new RecordFormatError(`it has no ${JSON.stringify(keySeparator)} between key and value`);
+    const part = (start: number, length: number) => (length < 0 ? null : line.subarray(start, start + length));
+    return {
+      topic: undefined,
+      partition: undefined,
+      timestampMs: undefined,
+      headers,
+      key: keySeparator === undefined ? key : part(cutter.keyStart, cutter.keyLength),
+      value: part(cutter.valueStart, cutter.valueLength),
+    };
   };
+}
+
+function separatorText(separator: Buffer): string {
+  return isUtf8(separator) ? JSON.stringify(separator.toString()) : separator.toString('hex').replace(/../g, '\\x$&');
+}
+
+/** The remark for a line of plain text that is only the start of a JSON document; undefined for other lines. */
+export function documentRemark(line: Buffer, { input, schema }: LineOptions): string | undefined {
+  if (input === 'json' || schema !== undefined || !isUnfinishedJson(withoutMark(line).toString())) return undefined;
+  return 'it begins JSON of several lines, and each line becomes a record; --file PATH sends a file as one record, and --file - all of the input';
 }
 
 function recordOfLine(text: string, onUnknownField: (name: string) => void): RecordFromJson {
@@ -69,7 +96,11 @@ function recordOfLine(text: string, onUnknownField: (name: string) => void): Rec
     return recordFromJson(text, onUnknownField);
   } catch (error) {
     if (!(error instanceof NoValueError)) throw error;
-    throw new RecordFormatError(`${error.message}; a line that is itself the value is sent without --input json`);
+    const asFile = '--file PATH sends a whole file as one record';
+    const remedy = text.includes('\n')
+      ? `without --input json, ${asFile}`
+      : `a line that is itself the value is sent without --input json, and then ${asFile}`;
+    throw new RecordFormatError(`${error.message}; ${remedy}`);
   }
 }
 

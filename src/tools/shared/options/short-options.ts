@@ -20,6 +20,7 @@ const LETTERS: Readonly<Record<string, string>> = {
   '--partitions': '-p',
   '--replication-factor': '-r',
   '--rf': '-r',
+  '--tombstone': '-Z',
   '--topic': '-t',
   '--watch': '-w',
   '--command-property': '-X',

@@ -40,10 +40,9 @@ const OTHER_LETTERS: Readonly<Record<string, Readonly<Record<string, string>>>> 
     '-K': "To print keys, write -f '%k:%s\\n'.",
   },
   'ottla produce': {
-    '-f': 'For lines with keys, write -K : or another separator.',
+    '-f': 'For lines with keys, write -K : or another separator; for a file, --file PATH.',
     '-l': 'To send the lines of a file, write < FILE.',
     '-z': 'To compress, write -X compression.type=gzip.',
-    '-Z': 'For a tombstone, use --input json with "value": null.',
   },
   'ottla topics': { '-J': AS_JSON, '-o': AS_JSON },
   'ottla groups': { '-o': AS_JSON },

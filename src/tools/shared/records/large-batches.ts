@@ -8,7 +8,7 @@ const LARGE_BATCH_BYTES = 512 * 1024;
 const SLACK_BYTES = 1024;
 
 /**
- * Lets batches grow beyond batch.size while the broker is slower than the input. This saves both sides a request for every 16 KB.
+ * Lets batches grow beyond batch.size, with the records that arrive within linger.ms. This saves both sides a request for every 16 KB.
  * The limit is the topic's max.message.bytes; nothing changes when the user may not read that config.
  */
 export async function allowLargeBatches(producer: Producer, topic: string): Promise<void> {
@@ -18,7 +18,8 @@ export async function allowLargeBatches(producer: Producer, topic: string): Prom
     const [described] = await describeConfigs(producer.client, resources);
     const limit = described?.entries.find((entry) => entry.name === 'max.message.bytes')?.value;
     if (limit === undefined || limit === null) return;
-    producer.backlogBatchBytes = Math.max(0, Math.min(LARGE_BATCH_BYTES, Number(limit) - SLACK_BYTES));
+    const lowest = Math.min(Number(limit), producer.config.maxRequestSize, producer.config.bufferMemory);
+    producer.largeBatchBytes = Math.max(0, Math.min(LARGE_BATCH_BYTES, lowest - SLACK_BYTES));
   } catch {
     // Without the limit, the producer works as before.
   }

@@ -1,0 +1,229 @@
+import { isUtf8 } from 'node:buffer';
+import { EMPTY_BUFFER } from '../base/bytes.ts';
+import { attempt } from '../base/errors.ts';
+import { isJson, JsonReader } from '../base/text/json-reader.ts';
+import { hasBytesAt, type KeyAndValue } from '../base/text/lines/line-cutter.ts';
+import { plainBytes, type RecordHeader } from './record-json.ts';
+
+const BLANK = 0x20;
+const QUOTE = 0x22;
+const COMMA = 0x2c;
+const ZERO = 0x30;
+const BACKSLASH = 0x5c;
+const FIRST_NOT_ASCII = 0x80;
+/** Numbers with this many digits are exact. */
+const MAX_DIGITS = 15;
+/** Longer lines gain nothing here. */
+const MAX_LINE_BYTES = 64 * 1024;
+/** Stands in place of a length. */
+const MISTAKE = -2;
+
+/** The usual fields, in the order of `recordToJson`. */
+const FIELDS = ['topic', 'partition', 'offset', 'timestamp', 'timestampType', 'headers', 'key', 'value'] as const;
+const NAMES = FIELDS.map((field) => Buffer.from(`"${field}":`));
+const VALUE_BIT = 1 << FIELDS.indexOf('value');
+const KEY_NAME = Buffer.from('"key":');
+const VALUE_NAME = Buffer.from('"value":');
+const NULL = Buffer.from('null');
+const BEGIN = Buffer.from('{');
+const END = Buffer.from('}');
+const LIST_BEGIN = Buffer.from('[');
+const LIST_END = Buffer.from(']');
+const NO_HEADERS: readonly RecordHeader[] = [];
+
+/** The byte that a backslash and a letter stand for; 0 for `\u` and for mistakes. */
+const ESCAPED = new Uint8Array(256);
+for (const letter of '"\\/bfnrt') ESCAPED[letter.charCodeAt(0)] = String(JSON.parse(`"\\${letter}"`)).charCodeAt(0);
+
+/**
+ * A shortcut for `recordFromJson`: it matches the bytes of a line against the usual form of a record, and makes no objects or
+ * strings. It declines every other line, so all errors and remarks come from `recordFromJson`. It follows no nesting; a key or value
+ * that is more than a simple string is left to the reader of JSON. The fields describe the last line that matched.
+ */
+export class UsualRecordLine implements KeyAndValue {
+  /** Holds the key and the value, without their escapes. */
+  readonly bytes = Buffer.allocUnsafe(MAX_LINE_BYTES);
+  keyStart = 0;
+  keyLength = -1;
+  valueStart = 0;
+  valueLength = -1;
+  topic: string | undefined;
+  /** -1 when the line names none. */
+  partition = -1;
+  /** -1 when the line names none. */
+  timestampMs = -1;
+  headers = NO_HEADERS;
+  #source: Buffer = EMPTY_BUFFER;
+  #at = 0;
+  #end = 0;
+  /** The end of the used part of `bytes`. */
+  #filled = 0;
+  #isAscii = true;
+  /** Most lines name the topic of the line before them. */
+  #lastTopic = { name: '', bytes: EMPTY_BUFFER };
+
+  /** Returns false when the line must be read by `recordFromJson`. */
+  match(source: Buffer, start: number, end: number): boolean {
+    if (end - start > MAX_LINE_BYTES) return false;
+    this.#source = source;
+    this.#at = start;
+    this.#end = end;
+    this.#filled = 0;
+    this.#isAscii = true;
+    this.topic = undefined;
+    this.partition = this.timestampMs = this.keyLength = -1;
+    this.headers = NO_HEADERS;
+    if (!this.#skips(BEGIN)) return false;
+    let seen = 0;
+    let field = -1;
+    do {
+      field = this.#name(field + 1);
+      if (field < 0 || (seen & (1 << field)) !== 0 || !this.#readField(FIELDS[field])) return false;
+      seen |= 1 << field;
+    } while (this.#skipsComma());
+    if ((seen & VALUE_BIT) === 0 || !this.#skips(END) || this.#at !== end) return false;
+    return this.#isAscii || isUtf8(source.subarray(start, end));
+  }
+
+  /** Reads the name of a field, and returns its index or -1. It tries the expected one first. */
+  #name(expected: number): number {
+    for (let tried = 0; tried < NAMES.length; tried++) {
+      const field = (expected + tried) % NAMES.length;
+      if (this.#skips(NAMES[field] ?? NULL)) return field;
+    }
+    return -1;
+  }
+
+  #readField(field: (typeof FIELDS)[number] | undefined): boolean {
+    switch (field) {
+      case 'topic':
+        return this.#readTopic();
+      case 'partition':
+        this.partition = this.#wholeNumber();
+        return this.partition >= 0 || this.#skips(NULL);
+      case 'offset':
+        return this.#wholeNumber() >= 0;
+      case 'timestamp':
+        this.timestampMs = this.#wholeNumber();
+        return this.timestampMs >= 0 || this.#skips(NULL);
+      case 'timestampType':
+        return this.#copyString();
+      case 'headers':
+        return this.#readHeaders();
+      case 'key':
+        this.keyStart = this.#filled;
+        this.keyLength = this.#copyContent();
+        return this.keyLength !== MISTAKE;
+      default:
+        this.valueStart = this.#filled;
+        this.valueLength = this.#copyContent();
+        return this.valueLength !== MISTAKE;
+    }
+  }
+
+  #readTopic(): boolean {
+    const start = this.#filled;
+    if (!this.#copyString() || this.#filled === start) return false;
+    const { bytes } = this.#lastTopic;
+    if (bytes.length !== this.#filled - start || !hasBytesAt(this.bytes, start, this.#filled, bytes)) {
+      const copy = Buffer.from(this.bytes.subarray(start, this.#filled));
+      this.#lastTopic = { name: copy.toString(), bytes: copy };
+    }
+    this.topic = this.#lastTopic.name;
+    return true;
+  }
+
+  #readHeaders(): boolean {
+    if (!this.#skips(LIST_BEGIN)) return false;
+    if (this.#skips(LIST_END)) return true;
+    const headers: RecordHeader[] = [];
+    do {
+      const start = this.#filled;
+      if (!this.#skips(BEGIN) || !this.#skips(KEY_NAME) || !this.#copyString()) return false;
+      const middle = this.#filled;
+      const length = this.#skipsComma() && this.#skips(VALUE_NAME) ? this.#copyContent() : MISTAKE;
+      if (length === MISTAKE || !this.#skips(END)) return false;
+      const value = length < 0 ? null : this.bytes.subarray(middle, middle + length);
+      headers.push({ key: this.bytes.toString('utf8', start, middle), value });
+    } while (this.#skipsComma());
+    this.headers = headers;
+    return this.#skips(LIST_END);
+  }
+
+  /** Copies a key or value to `bytes`. Returns its length, -1 for null, or MISTAKE. */
+  #copyContent(): number {
+    const start = this.#filled;
+    if (this.#copyString()) return this.#filled - start;
+    if (this.#skips(NULL)) return -1;
+    const rest = this.#source.toString('utf8', this.#at, this.#end);
+    const text = attempt(() => new JsonReader(rest).uncheckedValue()) ?? '';
+    const content = rest.startsWith(text) && isJson(text) ? attempt(() => plainBytes('value', text)) : undefined;
+    if (!content || rest.includes('\ufffd')) return MISTAKE;
+    this.#filled += content.copy(this.bytes, start);
+    this.#moveTo(this.#at + Buffer.byteLength(text));
+    return content.length;
+  }
+
+  /** Copies a string to `bytes`. Returns false, and stays where it is, unless the string has only the escapes of one letter. */
+  #copyString(): boolean {
+    const source = this.#source;
+    const end = this.#end;
+    const { bytes } = this;
+    if (source[this.#at] !== QUOTE) return false;
+    let filled = this.#filled;
+    let allBits = 0;
+    for (let at = this.#at + 1; at < end; at++) {
+      let byte = source[at] as number;
+      if (byte === BACKSLASH) {
+        byte = ESCAPED[source[++at] ?? 0] as number;
+        if (byte === 0) return false;
+      } else if (byte <= QUOTE) {
+        if (byte < BLANK) return false;
+        if (byte === QUOTE) {
+          if (allBits >= FIRST_NOT_ASCII) this.#isAscii = false;
+          this.#filled = filled;
+          this.#moveTo(at + 1);
+          return true;
+        }
+      }
+      allBits |= byte;
+      bytes[filled++] = byte;
+    }
+    return false;
+  }
+
+  /** Returns -1, and stays where it is, unless digits without a leading zero follow. */
+  #wholeNumber(): number {
+    const source = this.#source;
+    const start = this.#at;
+    let value = 0;
+    let at = start;
+    for (; at < this.#end; at++) {
+      const digit = (source[at] as number) - ZERO;
+      if (digit < 0 || digit > 9) break;
+      value = value * 10 + digit;
+    }
+    if (at === start || at - start > MAX_DIGITS || (source[start] === ZERO && at - start > 1)) return -1;
+    this.#moveTo(at);
+    return value;
+  }
+
+  #skips(piece: Buffer): boolean {
+    if (!hasBytesAt(this.#source, this.#at, this.#end, piece)) return false;
+    this.#moveTo(this.#at + piece.length);
+    return true;
+  }
+
+  #skipsComma(): boolean {
+    if (this.#at >= this.#end || this.#source[this.#at] !== COMMA) return false;
+    this.#moveTo(this.#at + 1);
+    return true;
+  }
+
+  /** Goes to a position, and past the blanks there. */
+  #moveTo(position: number): void {
+    let at = position;
+    while (at < this.#end && this.#source[at] === BLANK) at++;
+    this.#at = at;
+  }
+}

@@ -1,0 +1,140 @@
+/** `ottla produce --file`: each file is one record. All files are checked before the first one is sent. */
+import { accessSync, constants, createReadStream, statSync } from 'node:fs';
+import { resolve } from 'node:path';
+import type { Readable } from 'node:stream';
+import { KafkaError } from '../../../base/kafka-error.ts';
+import { count } from '../../../base/text/counts.ts';
+import { safeLine } from '../../../base/text/escape.ts';
+import { fromLatin1, Input } from '../../../base/text/lines/input.ts';
+import { RecordFormatError, type RecordFromJson } from '../../../client/record-json.ts';
+import { refusal } from '../../shared/connection/failure.ts';
+import { systemFailure } from '../../shared/system-failure.ts';
+import type { ToolIo } from '../../shared/tool.ts';
+import { commonParts } from './line-reader.ts';
+import { inputRefusal, sendLines } from './piped-lines.ts';
+import { COMMAND, type ProduceOptions, type Sending } from './sending.ts';
+
+interface InputFile {
+  readonly name: string;
+  /** Undefined for a pipe or a device, whose size is only known after reading it. */
+  readonly sizeBytes: number | undefined;
+  open(): Readable;
+}
+
+const STDIN_NAMES = ['-', '/dev/stdin'];
+const MARK = /^(?:efbbbf|fffe|feff)/;
+const LINE_FEED = Buffer.from('\n');
+
+/** Checks that the files can be read, or stdin when there are none. Throws ToolExit. */
+export function findFiles(names: readonly string[], io: ToolIo): InputFile[] {
+  const stdinCount = names.filter((name) => STDIN_NAMES.includes(name)).length;
+  if (stdinCount > 1) throw refusal(COMMAND, 'the input can be read only once, so give --file - once');
+  if ((stdinCount > 0 || names.length === 0) && io.terminal.isStdinFolder)
+    throw refusal(COMMAND, 'the input is a folder; to send its files, give each with --file PATH');
+  return names.map((name) =>
+    STDIN_NAMES.includes(name) ? { name: 'the input', sizeBytes: undefined, open: () => io.stdin } : findFile(name, io),
+  );
+}
+
+function findFile(name: string, io: ToolIo): InputFile {
+  const path = resolve(io.cwd, name);
+  try {
+    accessSync(path, constants.R_OK);
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException;
+    throw refusal(COMMAND, safeLine(systemFailure(Object.assign(new Error(message), { code, path: name }))));
+  }
+  const stats = statSync(path);
+  if (stats.isDirectory())
+    throw refusal(COMMAND, `${safeLine(name)} is a folder; to send its files, give each with --file PATH`);
+  return { name, sizeBytes: stats.isFile() ? stats.size : undefined, open: () => createReadStream(path) };
+}
+
+/** Sends each file as one record. With `--input json`, a file holds the JSON of records, like stdin. */
+export async function sendFiles(sending: Sending, files: readonly InputFile[]): Promise<void> {
+  const { topic, options } = sending;
+  if (options.input === 'json' || topic === undefined) {
+    for (const file of files) {
+      sending.fileName = file.name;
+      await sendLines(sending, file.open());
+    }
+    return;
+  }
+  for (const file of files) checkSize(sending, file.name, file.sizeBytes ?? 0);
+  const piped = new Map<InputFile, Buffer>();
+  for (const file of files) if (file.sizeBytes === undefined) piped.set(file, await readWhole(sending, file));
+  await sending.connect(topic);
+  for (const file of files) {
+    sending.fileName = file.name;
+    try {
+      await sending.send(recordOf(sending, piped.get(file) ?? (await readWhole(sending, file))));
+    } catch (error) {
+      throw inputRefusal(sending, error);
+    }
+  }
+}
+
+/** Throws ToolExit for a file that cannot become a record. The size of a schema's record is only known after encoding it. */
+function checkSize({ producer, options, maxEntryBytes }: Sending, name: string, sizeBytes: number): void {
+  const { key, headers } = commonParts(options);
+  try {
+    // A length in a record has 31 bits.
+    if (!encodesValues(options)) producer.checkSize(key?.length ?? -1, Math.min(sizeBytes, 2 ** 31 - 1), headers);
+    if (sizeBytes <= maxEntryBytes) return;
+  } catch (error) {
+    if (!(error instanceof KafkaError)) throw error;
+  }
+  const { maxRequestSize, bufferMemory } = producer.config;
+  const [setting, limit] =
+    bufferMemory < maxRequestSize ? ['buffer.memory', bufferMemory] : ['max.request.size', maxRequestSize];
+  throw refusal(
+    COMMAND,
+    `${safeLine(name)} is too large: a record with its overhead must fit ${count(limit)} bytes; raise that with -X ${setting}=BYTES, and max.message.bytes of the topic too`,
+  );
+}
+
+async function readWhole(sending: Sending, file: InputFile): Promise<Buffer> {
+  const chunks: Buffer[] = [];
+  let sizeBytes = 0;
+  for await (const chunk of file.open()) {
+    const bytes = Buffer.isBuffer(chunk) ? chunk : Buffer.from(String(chunk));
+    sizeBytes += bytes.length;
+    checkSize(sending, file.name, sizeBytes);
+    chunks.push(bytes);
+  }
+  return Buffer.concat(chunks);
+}
+
+/** True when a schema encodes the values, and not only the keys. */
+function encodesValues({ schema, hasOnlyFiles, schemaFile }: ProduceOptions): boolean {
+  return schema !== undefined && (!hasOnlyFiles || schemaFile !== undefined);
+}
+
+function recordOf(sending: Sending, bytes: Buffer): RecordFromJson {
+  const { options, place } = sending;
+  const { encoding, tombstone } = options;
+  if (encodesValues(options)) {
+    const record = sending.read(textOf(sending, bytes));
+    if (record === undefined) throw new RecordFormatError('it is empty');
+    return record;
+  }
+  if (bytes.length === 0 && !tombstone) sending.remark(`${place} is empty, and becomes an empty record`);
+  if (encoding !== 'binary' && MARK.test(bytes.toString('hex', 0, 3))) {
+    if (encoding === 'latin1')
+      throw new RecordFormatError('it has a byte order mark, so it is not Latin-1; leave out --encoding');
+    sending.remark(`${place} begins with a byte order mark, which is sent with it`);
+  }
+  const content = encoding === 'latin1' ? fromLatin1(bytes) : bytes;
+  const value = tombstone && bytes.length === 0 ? null : content;
+  return { topic: undefined, partition: undefined, timestampMs: undefined, ...commonParts(options), value };
+}
+
+/** The text of a file in UTF-8, without marks and without the last line end. */
+function textOf({ options: { encoding }, place, maxEntryBytes }: Sending, bytes: Buffer): Buffer {
+  const lines: Buffer[] = [];
+  const settings = { name: place, encoding, entries: 'lines', maxBytes: maxEntryBytes, onNotUtf8: undefined } as const;
+  const input = new Input(settings, (line) => lines.push(line, LINE_FEED));
+  input.push(bytes);
+  input.end();
+  return Buffer.concat(lines.slice(0, -1));
+}

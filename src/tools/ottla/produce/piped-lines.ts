@@ -1,0 +1,204 @@
+import { isUtf8 } from 'node:buffer';
+import { TextError } from '../../../base/text/decode.ts';
+import { safeLine } from '../../../base/text/escape.ts';
+import { Input, type InputSettings } from '../../../base/text/lines/input.ts';
+import type { KeyAndValue, LineCutter } from '../../../base/text/lines/line-cutter.ts';
+import { LineError, maxLineBytes } from '../../../base/text/lines/line-scanner.ts';
+import { hasOddDigits } from '../../../base/text/time-units.ts';
+import { RecordFormatError, type RecordHeader } from '../../../client/record-json.ts';
+import { UsualRecordLine } from '../../../client/usual-record-line.ts';
+import { refusal } from '../../shared/connection/failure.ts';
+import { commonParts, documentRemark, lineCutter } from './line-reader.ts';
+import { COMMAND, type Sending } from './sending.ts';
+
+/** Sends the lines of a stream, or its JSON values. */
+export async function sendLines(sending: Sending, stream: AsyncIterable<unknown>): Promise<void> {
+  const { topic, partitionCounts } = sending;
+  if (topic !== undefined && !partitionCounts.has(topic)) await sending.connect(topic);
+  try {
+    await new PipedLines(sending).send(stream);
+  } catch (error) {
+    throw inputRefusal(sending, error);
+  }
+}
+
+/** Gives a mistake in the input its place and its remedy. Other errors stay as they are. */
+export function inputRefusal({ place, fileName }: Sending, error: unknown): unknown {
+  if (error instanceof RecordFormatError) return refusal(COMMAND, safeLine(`${place}: ${error.message}`));
+  if (error instanceof TextError)
+    return refusal(COMMAND, `${error.message} (--encoding binary sends bytes as they are)`);
+  if (!(error instanceof LineError)) return error;
+  return refusal(COMMAND, fileName === undefined ? error.message : `${safeLine(fileName)}, ${error.message}`);
+}
+
+/**
+ * Most lines are copied from the input directly into the producer's batch. A line that may need a remark, an error, a schema or a
+ * new topic becomes a record, which goes through {@link Sending.send}.
+ */
+class PipedLines {
+  readonly #sending: Sending;
+  readonly #cutter: LineCutter;
+  readonly #key: Buffer | null;
+  readonly #headers: readonly RecordHeader[];
+  /** The partition of `--partition`, where -1 means any; undefined without the option. */
+  readonly #partition: number | undefined;
+  /** Resolves when the next line may be sent; undefined when it may be sent at once. */
+  #wait: Promise<void> | undefined;
+  /** The entries that have come during that wait. */
+  #held: { readonly entry: Buffer; readonly lineNumber: number }[] = [];
+  /** The timestamp for copied lines. The clock is read once for each chunk, because that takes as long as copying a line. */
+  #nowMs = 0;
+  #hasText = false;
+  #emptyCount = 0;
+
+  constructor(sending: Sending) {
+    const { options } = sending;
+    this.#sending = sending;
+    this.#cutter = lineCutter(options);
+    ({ key: this.#key, headers: this.#headers } = commonParts(options));
+    this.#partition = options.partition === 'any' ? -1 : options.partition;
+  }
+
+  async send(stream: AsyncIterable<unknown>): Promise<void> {
+    const input = new Input(await this.#settings(), this.#onEntry);
+    for await (const chunk of stream)
+      await this.#sendAll(() => input.push(Buffer.isBuffer(chunk) ? chunk : Buffer.from(String(chunk))));
+    await this.#sendAll(() => input.end());
+    const count = this.#emptyCount;
+    const text = count === 1 ? '1 empty line became an empty record' : `${count} empty lines became empty records`;
+    if (count > 0) this.#sending.remark(text);
+  }
+
+  async #settings(): Promise<InputSettings> {
+    const { options, schemas, topic, remark, maxEntryBytes, fileName } = this.#sending;
+    const { input, encoding, schema, keySeparator } = options;
+    const hasValues = schema !== undefined && keySeparator === undefined;
+    const onNotUtf8 = (lineNumber: number): void =>
+      remark(
+        `line ${lineNumber} is not UTF-8, and its bytes are sent as they are; --encoding latin1 converts them, --encoding binary keeps them`,
+      );
+    const onNul = (lineNumber: number): void =>
+      remark(
+        `line ${lineNumber} has a NUL byte, and is sent as it is; if it is UTF-16, save the input as UTF-8; if it is binary, use --encoding binary`,
+      );
+    const entries = input === 'json' ? 'records' : hasValues ? await schemas.entriesOf(topic ?? '') : 'lines';
+    const isText = input === 'text' && schema === undefined && (keySeparator === undefined || isUtf8(keySeparator));
+    return {
+      name: fileName ?? 'the input',
+      encoding,
+      entries,
+      onNul: entries === 'lines' && !keySeparator?.includes(0) ? onNul : undefined,
+      maxBytes: maxLineBytes(maxEntryBytes),
+      onNotUtf8: isText ? onNotUtf8 : undefined,
+      takesLine: schema !== undefined ? this.#tombstoneTaker() : input === 'json' ? this.#jsonTaker() : this.#takesText,
+    };
+  }
+
+  /** Sends the entries that `read` finds. The entries before a broken line are sent, too. */
+  async #sendAll(read: () => void): Promise<void> {
+    this.#nowMs = this.#sending.io.clock.nowMs();
+    try {
+      read();
+    } finally {
+      await this.#wait;
+      for (const { entry, lineNumber } of this.#held) {
+        // A promise for each line would take more time than the line.
+        const wait = this.#sendEntry(entry, lineNumber);
+        if (wait !== undefined) await wait;
+      }
+      this.#held = [];
+      this.#wait = undefined;
+    }
+  }
+
+  readonly #onEntry = (entry: Buffer, lineNumber: number): void => {
+    if (this.#wait === undefined) this.#wait = this.#sendEntry(entry, lineNumber);
+    else this.#held.push({ entry, lineNumber });
+  };
+
+  #sendEntry(entry: Buffer, lineNumber: number): Promise<void> | undefined {
+    const sending = this.#sending;
+    sending.lineNumber = lineNumber;
+    if (!this.#hasText && entry.toString().trim() !== '') {
+      this.#hasText = true;
+      const remark = documentRemark(entry, sending.options);
+      if (remark !== undefined) sending.remarkOnce('document', remark);
+    }
+    const record = sending.read(entry);
+    if (record === undefined) return undefined;
+    if (entry.length === 0 && record.value !== null) this.#emptyCount++;
+    const wait = sending.send(record);
+    // The lines behind it must not get an earlier timestamp.
+    this.#nowMs = sending.io.clock.nowMs();
+    return wait;
+  }
+
+  /** False while lines wait, and until a record has had the checks that are only made once. */
+  get #mayCopy(): boolean {
+    return this.#wait === undefined && this.#hasText && this.#sending.hint !== undefined;
+  }
+
+  readonly #takesText = (source: Buffer, start: number, end: number, lineNumber: number): boolean => {
+    const { topic } = this.#sending;
+    if (!this.#mayCopy || topic === undefined || start === end || !this.#cutter.cut(source, start, end)) return false;
+    this.#copy(topic, this.#partition ?? -1, this.#nowMs, source, this.#cutter, this.#headers, lineNumber);
+    return true;
+  };
+
+  #jsonTaker(): InputSettings['takesLine'] {
+    const line = new UsualRecordLine();
+    const sending = this.#sending;
+    return (source, start, end, lineNumber) => {
+      if (!this.#mayCopy || !line.match(source, start, end)) return false;
+      const topic = sending.topic ?? line.topic ?? '';
+      const partition = this.#partition ?? line.partition;
+      const timestampMs = line.timestampMs < 0 ? this.#nowMs : line.timestampMs;
+      const count = sending.partitionCounts.get(topic);
+      if (count === undefined || partition >= count || hasOddDigits(timestampMs)) return false;
+      const headers = this.#headers.length === 0 ? line.headers : [...line.headers, ...this.#headers];
+      this.#copy(topic, partition, timestampMs, line.bytes, line, headers, lineNumber);
+      return true;
+    };
+  }
+
+  /** The splitter of JSON values passes over empty lines. With `--tombstone`, each of them is an entry. */
+  #tombstoneTaker(): InputSettings['takesLine'] {
+    const { input, tombstone } = this.#sending.options;
+    if (input === 'json' || !tombstone) return undefined;
+    return (source, start, end, lineNumber) => {
+      if (start === end) this.#onEntry(source.subarray(start, end), lineNumber);
+      return start === end;
+    };
+  }
+
+  #copy(
+    topic: string,
+    partition: number,
+    timestampMs: number,
+    source: Buffer,
+    parts: KeyAndValue,
+    headers: readonly RecordHeader[],
+    lineNumber: number,
+  ): void {
+    const { producer } = this.#sending;
+    const key = this.#key;
+    try {
+      const hasRoom = producer.sendSlice(
+        topic,
+        partition,
+        timestampMs,
+        source,
+        key === null ? parts.keyStart : 0,
+        key === null ? parts.keyLength : key.length,
+        parts.valueStart,
+        parts.valueLength,
+        key ?? source,
+        headers,
+      );
+      if (!hasRoom) this.#wait = producer.drained();
+    } catch (error) {
+      this.#sending.lineNumber = lineNumber;
+      this.#sending.refused(error);
+    }
+  }
+}

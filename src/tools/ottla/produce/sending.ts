@@ -1,0 +1,242 @@
+import { KafkaError } from '../../../base/kafka-error.ts';
+import { counted } from '../../../base/text/counts.ts';
+import { safeLine } from '../../../base/text/escape.ts';
+import { hasOddDigits, unitDoubt } from '../../../base/text/time-units.ts';
+import { within } from '../../../base/waiting/deadline.ts';
+import type { Producer } from '../../../client/producer/producer.ts';
+import { RecordFormatError, type RecordFromJson } from '../../../client/record-json.ts';
+import { mayHaveSchema } from '../../../registry/serde/schema-marks.ts';
+import { refusal } from '../../shared/connection/failure.ts';
+import { allowLargeBatches } from '../../shared/records/large-batches.ts';
+import type { TypedLines } from '../../shared/records/typed-lines.ts';
+import type { SchemaOptions } from '../../shared/schemas/options.ts';
+import type { TargetOptions } from '../../shared/targeting/words.ts';
+import { loadChalk } from '../../shared/terminal/terminal.ts';
+import type { ToolIo } from '../../shared/tool.ts';
+import type { Deliveries } from './deliveries.ts';
+import { type LineOptions, type LineReader, lineReader } from './line-reader.ts';
+import { openTopic } from './open-topic.ts';
+import type { Schemas } from './schemas.ts';
+import { abortTransaction } from './transaction.ts';
+
+/** The options of `ottla produce`, as parsed by commander. */
+export interface ProduceOptions extends TargetOptions, LineOptions, SchemaOptions {
+  /** `any` lets the producer choose, even when a record names a partition. */
+  readonly partition?: number | 'any';
+  /** The number of partitions for a topic that does not exist yet; true uses the broker's default. */
+  readonly create?: number | true;
+  /** The files to send in place of stdin. */
+  readonly file: readonly string[];
+  /** True when only schema files were named. A key or value without one is then sent as it is. */
+  readonly hasOnlyFiles?: boolean;
+  readonly avroJson?: boolean;
+  readonly restoreNumbers?: boolean;
+}
+
+export const COMMAND = 'ottla produce';
+/** After a signal, the time limit for sending the records that were already read. */
+export const CLOSE_MS = 1500;
+/** The time limit for finding out that a topic has a schema. */
+const HINT_MS = 1000;
+/** A line of `ottla consume` has a record twice in base64, and once decoded. */
+const JSON_BYTES_A_BYTE = 16;
+const MAX_NAMED_FIELDS = 20;
+const MAX_KINDS_OF_REMARKS = 100;
+
+function hadSchema({ keyNotes, valueNotes }: RecordFromJson): boolean {
+  return (keyNotes?.original ?? valueNotes?.original) !== undefined;
+}
+
+/** Passes the records of any input to the producer. It opens their topics, applies schemas and makes remarks. */
+export class Sending {
+  readonly producer: Producer;
+  readonly topic: string | undefined;
+  readonly options: ProduceOptions;
+  readonly deliveries: Deliveries;
+  readonly schemas: Schemas;
+  readonly io: ToolIo;
+  readonly read: LineReader;
+  /** The partition counts of the topics that have received records. */
+  readonly partitionCounts = new Map<string, number>();
+  readonly #unknownFields = new Set<string>();
+  readonly #kindsOfRemarks = new Set<string>();
+  /** The file that is being sent; undefined for stdin. */
+  fileName: string | undefined;
+  /** The line that is being sent; 0 for a whole file. */
+  lineNumber = 0;
+  #count = 0;
+  #isUncommitted = false;
+  /** Set while lines are typed. */
+  typed: TypedLines | undefined;
+  /** Tells about `--schema`. It is started with the first record that could need it. */
+  #hint: Promise<void> | undefined;
+
+  constructor(
+    producer: Producer,
+    topic: string | undefined,
+    options: ProduceOptions,
+    deliveries: Deliveries,
+    schemas: Schemas,
+    io: ToolIo,
+  ) {
+    this.producer = producer;
+    this.topic = topic;
+    this.options = options;
+    this.deliveries = deliveries;
+    this.schemas = schemas;
+    this.io = io;
+    this.read = lineReader(options, (name) => {
+      if (this.#unknownFields.has(name) || this.#unknownFields.size >= MAX_NAMED_FIELDS) return;
+      this.#unknownFields.add(name);
+      this.remark(`${this.place}: the field ${JSON.stringify(name.slice(0, 100))} is not known and is not sent`);
+    });
+  }
+
+  /** Names the part of the input that is being sent. */
+  get place(): string {
+    if (this.fileName === undefined) return `line ${this.lineNumber}`;
+    return this.lineNumber === 0 ? this.fileName : `${this.fileName}, line ${this.lineNumber}`;
+  }
+
+  /** The highest size of the input for one record. */
+  get maxEntryBytes(): number {
+    const isJson = this.options.input === 'json' || this.options.schema !== undefined;
+    return this.producer.config.maxRequestSize * (isJson ? JSON_BYTES_A_BYTE : 1);
+  }
+
+  /** The search for a schema of the topic; undefined until a record has needed it. */
+  get hint(): Promise<void> | undefined {
+    return this.#hint;
+  }
+
+  readonly remark = (text: string): void => {
+    if (this.typed === undefined) this.io.stderr.write(`${COMMAND}: ${safeLine(text)}\n`);
+    else this.typed.print(safeLine(text));
+  };
+
+  /** Remarks on the current line, unless an earlier one had a remark of this kind. */
+  readonly remarkOnce = (kind: string, text: string): void => {
+    if (this.#kindsOfRemarks.has(kind) || this.#kindsOfRemarks.size >= MAX_KINDS_OF_REMARKS) return;
+    this.#kindsOfRemarks.add(kind);
+    this.remark(`${this.place}: ${text}`);
+  };
+
+  /** Gives up the typed lines that still wait for the line before them. */
+  dropWaiting(): void {
+    this.deliveries.dropped(this.typed?.drop() ?? 0);
+  }
+
+  /** Sends the whole input. With a transaction, it commits unless a record is lost or `isStopped` says so. */
+  async all(send: (to: Sending) => Promise<void>, isStopped: () => boolean): Promise<void> {
+    const { transactions } = this.producer;
+    await transactions?.init();
+    transactions?.begin();
+    this.#isUncommitted = transactions !== undefined;
+    await send(this);
+    await this.#hint;
+    if (this.#count === 0 && this.options.tombstone && this.options.key !== undefined)
+      this.remark('the input has no line, so no tombstone was sent; an empty line is one');
+    if (isStopped() || this.deliveries.lost > 0) return;
+    await transactions?.commit();
+    this.#isUncommitted = false;
+  }
+
+  async abortUncommitted(): Promise<void> {
+    if (!this.#isUncommitted) return;
+    this.io.stderr.write(`${COMMAND}: the transaction was not committed, so its records do not count\n`);
+    await abortTransaction(this.producer, CLOSE_MS);
+  }
+
+  /** Opens a topic, and resolves to the number of its partitions. */
+  async connect(topic: string): Promise<number> {
+    const { count, remark } = await openTopic(COMMAND, this.producer.client, topic, this.options, this.io);
+    if (remark !== undefined) this.remark(remark);
+    const { partition } = this.options;
+    if (typeof partition === 'number' && partition >= count) {
+      throw refusal(COMMAND, `${topic} has no partition ${partition}; its last one is ${count - 1}`);
+    }
+    if (this.options.schema !== undefined) await this.schemas.prepare(topic);
+    this.partitionCounts.set(topic, count);
+    await this.producer.connectTopic(topic);
+    const hasOwnSize = this.producer.client.config.values.isSet('batch.size');
+    if (!this.io.terminal.stdin && !hasOwnSize) void allowLargeBatches(this.producer, topic);
+    return count;
+  }
+
+  /**
+   * Resolves when the next line may be sent. Returns undefined when that is possible at once, because a promise for each line
+   * would take more time than the line.
+   */
+  send(record: RecordFromJson): Promise<void> | undefined {
+    this.#count++;
+    if (record.timestampMs !== undefined && hasOddDigits(record.timestampMs)) {
+      const doubt = unitDoubt(record.timestampMs);
+      if (doubt !== undefined) this.remarkOnce('unit', doubt);
+    }
+    const topic = this.topic ?? record.topic;
+    if (topic === undefined) throw new RecordFormatError('it names no topic; give one: ottla produce TOPIC');
+    const count = this.partitionCounts.get(topic);
+    if (count === undefined || this.options.schema !== undefined || hadSchema(record))
+      return this.#sendLater(topic, record);
+    return this.#sendTo(topic, count, record);
+  }
+
+  async #sendLater(topic: string, record: RecordFromJson): Promise<void> {
+    const count = this.partitionCounts.get(topic) ?? (await this.connect(topic));
+    const isCopy = this.options.schema === undefined;
+    // The check is only advice: the record is sent also when it fails.
+    if (isCopy && hadSchema(record))
+      await this.schemas.checkCopy(topic, record, this.producer.client, this.remarkOnce).catch(() => {});
+    await this.#sendTo(topic, count, isCopy ? record : await this.schemas.encode(topic, record));
+  }
+
+  /** Tells once that a topic has a schema, because readers would fail on records without it. */
+  suggestSchema(topic: string): Promise<void> {
+    this.#hint ??= this.#lookForSchema(topic);
+    return this.#hint;
+  }
+
+  async #lookForSchema(topic: string): Promise<void> {
+    const { client } = this.producer;
+    const answer = this.schemas.existFor(topic, client);
+    // Without an answer there is no hint. The records are sent all the same.
+    const isThere = await within(this.io.clock, HINT_MS, answer, true).catch(() => false);
+    if (isThere !== true) return;
+    const text = `${topic} has a schema; --schema encodes the lines with it`;
+    if (this.typed === undefined) this.io.stderr.write(`${COMMAND}: ${text}\n`);
+    else this.typed.print((await loadChalk()).yellow(text));
+  }
+
+  #sendTo(topic: string, partitionCount: number, record: RecordFromJson): Promise<void> | undefined {
+    const { key, value, headers, timestampMs } = record;
+    const partition = this.#partitionOf(record.partition, topic, partitionCount);
+    if (this.#hint === undefined && value !== null && !this.#hasSchema(record)) void this.suggestSchema(topic);
+    try {
+      const hasRoom = this.producer.send(topic, { key, value, headers, timestampMs, partition });
+      return hasRoom ? undefined : this.producer.drained();
+    } catch (error) {
+      this.refused(error);
+      return undefined;
+    }
+  }
+
+  /** Counts a record that the producer has refused, because it is too large. The other records can still be sent. */
+  refused(error: unknown): void {
+    if (!(error instanceof KafkaError)) throw error;
+    this.deliveries.refused(error, this.place);
+  }
+
+  #hasSchema({ value, headers }: RecordFromJson): boolean {
+    return this.options.schema !== undefined || mayHaveSchema({ key: null, value, headers });
+  }
+
+  #partitionOf(recordPartition: number | undefined, topic: string, count: number): number | undefined {
+    const { partition = recordPartition } = this.options;
+    if (partition === 'any' || partition === undefined) return undefined;
+    if (partition < count) return partition;
+    const size = counted(count, 'partition', String);
+    throw new RecordFormatError(
+      `it belongs to partition ${partition}, and ${topic} has ${size}; --partition any chooses one`,
+    );
+  }
+}

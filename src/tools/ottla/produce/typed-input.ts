@@ -1,0 +1,51 @@
+import { counted } from '../../../base/text/counts.ts';
+import { safeLine } from '../../../base/text/escape.ts';
+import { RecordFormatError } from '../../../client/record-json.ts';
+import { TypedLines } from '../../shared/records/typed-lines.ts';
+import { loadChalk } from '../../shared/terminal/terminal.ts';
+import { documentRemark } from './line-reader.ts';
+import type { Sending } from './sending.ts';
+
+/** Sends typed lines. A wrong line is reported, and the next line can be typed. The result of each line is printed below it. */
+export async function sendTypedLines(sending: Sending): Promise<void> {
+  const { topic, options, deliveries, io } = sending;
+  const chalk = await loadChalk();
+  if (topic !== undefined) {
+    const size = counted(await sending.connect(topic), 'partition', String);
+    const form = options.schema === undefined ? '' : ' is JSON and';
+    // Before the first line is typed: one plain line is enough to stop readers that expect the schema.
+    if (options.schema === undefined) await sending.suggestSchema(topic);
+    io.stdout.write(`Each line${form} becomes a record of ${topic} (${size}). Ctrl-D ends.\n`);
+  }
+  // A remark that is still buffered would appear behind the prompt.
+  await io.stderr.drained();
+  const typed = new TypedLines(io, '> ');
+  sending.typed = typed;
+  for await (const lines of typed.read()) {
+    const { lost: lostBefore, inDoubt: doubtBefore } = deliveries;
+    for (const line of lines) {
+      try {
+        await sendLine(sending, Buffer.from(line));
+      } catch (error) {
+        if (!(error instanceof RecordFormatError)) throw error;
+        typed.print(chalk.yellow(`not sent: ${safeLine(error.message)}`));
+      }
+    }
+    await sending.producer.flush();
+    await sending.hint;
+    const text = deliveries.news();
+    if (text !== '') typed.print(chalk.dim(text));
+    if (deliveries.lost > lostBefore && !io.stdin.destroyed) {
+      const fate = deliveries.inDoubt > doubtBefore ? 'perhaps not delivered' : 'not delivered';
+      typed.print(chalk.yellow(`${fate}: ${await deliveries.reason()}`));
+    }
+  }
+}
+
+async function sendLine(sending: Sending, line: Buffer): Promise<void> {
+  sending.lineNumber++;
+  const remark = documentRemark(line, sending.options);
+  if (remark !== undefined) sending.remarkOnce('document', remark);
+  const record = sending.read(line);
+  if (record !== undefined) await sending.send(record);
+}
