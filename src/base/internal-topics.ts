@@ -9,6 +9,11 @@ export const SCHEMAS_TOPIC = '_schemas';
 /** The topics in which a cluster's coordinators keep their state. Only brokers write to them. */
 export const INTERNAL_TOPICS: ReadonlySet<string> = new Set([OFFSETS_TOPIC, TRANSACTIONS_TOPIC, SHARE_STATE_TOPIC]);
 
+/** True for a topic that only Kafka or the registry writes to. */
+export function isInternalTopic(topic: string): boolean {
+  return topic.startsWith('__') || topic === SCHEMAS_TOPIC;
+}
+
 /** Orders a list for people: the user's topics come before internal ones. The names may be those of partitions. */
 export function internalLast<T>(items: readonly T[], nameOf: (item: T) => string): T[] {
   const rankOf = (item: T): number => Number(INTERNAL_TOPICS.has(nameOf(item).replace(/-\d+$/, '')));

@@ -70,15 +70,16 @@ export function recordToJson(record: ReadRecord): string {
     timestampType,
     headers: record.headers.map((header) => ({
       key: header.key,
-      ...(header.keyBytes && field('key', header.keyBytes)),
-      ...field('value', header.value),
+      ...(header.keyBytes && jsonField('key', header.keyBytes)),
+      ...jsonField('value', header.value),
     })),
-    ...field('key', key),
-    ...field('value', value),
+    ...jsonField('key', key),
+    ...jsonField('value', value),
   });
 }
 
-function field(name: 'key' | 'value', bytes: Buffer | null): Record<string, string | null> {
+/** The members of JSON for a key or value. */
+export function jsonField(name: 'key' | 'value', bytes: Buffer | null): Record<string, string | null> {
   if (bytes === null) return { [name]: null };
   if (isUtf8(bytes)) return { [name]: bytes.toString() };
   return { [name]: bytes.toString(BASE64), [`${name}Encoding`]: BASE64 };

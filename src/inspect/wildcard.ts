@@ -1,3 +1,5 @@
+import { isInternalTopic } from '../base/internal-topics.ts';
+
 export function isPattern(text: string): boolean {
   return text.includes('*');
 }
@@ -18,4 +20,10 @@ export function wildcard(pattern: string): (text: string) => boolean {
     }
     return true;
   };
+}
+
+/** Compares the names of topics with a pattern. Internal topics match only a pattern that begins with `_`. */
+export function topicPattern(pattern: string): (topic: string) => boolean {
+  const matches = wildcard(pattern);
+  return (topic) => matches(topic) && (pattern.startsWith('_') || !isInternalTopic(topic));
 }

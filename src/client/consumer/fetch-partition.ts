@@ -1,5 +1,5 @@
 import { KafkaError } from '../../base/kafka-error.ts';
-import type { Uuid } from '../../base/uuid.ts';
+import { type Uuid, ZERO_UUID } from '../../base/uuid.ts';
 import type { Node } from '../../network/connection.ts';
 import type { FetchTarget } from '../../network/fetch-session.ts';
 import { hasLegacyMessages, withoutLegacyMessages } from '../../records/legacy-messages.ts';
@@ -31,7 +31,13 @@ export class FetchPartition implements TopicPartition {
   /** Offset of the next fetch, after all fetched records. */
   fetchOffset = 0;
   /** The start position to look up while `position` is not known. */
-  resetTo: 'earliest' | 'latest' | 'policy' | undefined;
+  resetTo: 'earliest' | 'latest' | 'nearest' | 'policy' | undefined;
+  /** The position that the log did not have, while a new one is looked up. */
+  lostOffset: number | undefined;
+  /** True when the log ended before the position, which then went back. */
+  wasCutBack = false;
+  /** The only topic to fetch from; zero means whichever topic has the name. */
+  topicId = ZERO_UUID;
   isPaused = false;
   isFetching = false;
   /** Number of fetched chunks that were not delivered completely. */
@@ -77,13 +83,16 @@ export class FetchPartition implements TopicPartition {
   }
 
   /** The key of the partition in fetch sessions. It changes when the topic was created again. */
-  targetWith(topicId: Uuid): FetchTarget {
+  targetWith(presentId: Uuid): FetchTarget {
+    const topicId = this.topicId === ZERO_UUID ? presentId : this.topicId;
     if (this.#target?.topicId !== topicId) this.#target = { topic: this.topic, topicId, partition: this.partition };
     return this.#target;
   }
 
   /** Discards the fetched records and continues at `start`. */
-  seek(start: StartOffset | 'policy', leaderEpoch = -1): void {
+  seek(start: StartOffset | 'nearest' | 'policy', leaderEpoch = -1): void {
+    this.lostOffset = undefined;
+    this.wasCutBack = false;
     this.positionEpoch = leaderEpoch;
     this.generation++;
     this.chunkCount = 0;
@@ -98,10 +107,22 @@ export class FetchPartition implements TopicPartition {
       this.resetTo = start;
     }
   }
+
+  /** Looks for a new position, because the log does not have the present one. */
+  resetAfterLoss(start: 'latest' | 'nearest' | 'policy'): void {
+    const lostOffset = this.lostOffset ?? this.fetchOffset;
+    this.seek(start);
+    this.lostOffset = lostOffset;
+  }
 }
 
 /** A partition to read and its start position; auto.offset.reset decides when `offset` is missing. */
-export type Assignment = TopicPartition & { readonly offset?: StartOffset | undefined; readonly leaderEpoch?: number };
+export interface Assignment extends TopicPartition {
+  readonly offset?: StartOffset | undefined;
+  readonly leaderEpoch?: number;
+  /** With an id, a later topic of the same name is not read. */
+  readonly topicId?: Uuid | undefined;
+}
 
 /** The record batches of one partition from one response. They are delivered record by record. */
 export class FetchChunk {
@@ -130,6 +151,10 @@ export class FetchChunk {
     this.#generation = partition.generation;
     this.#checkCrcs = checkCrcs;
     this.#filter = new BatchFilter(aborted);
+  }
+
+  get sizeBytes(): number {
+    return this.#records.length;
   }
 
   /** True when the partition has moved to another position since the fetch. */

@@ -2,9 +2,22 @@ import { parseIsoDuration } from '../../base/text/durations.ts';
 import type { ConfigDefinitions, ConfigValues } from '../config-parser.ts';
 import { invalid } from '../config-parser.ts';
 import type { ClientEnvironment } from '../environment.ts';
+import type { TopicPartition } from '../types.ts';
 
 export interface FetcherOptions {
   readonly environment?: Partial<ClientEnvironment>;
+  /** True to continue at the nearer end of a log that does not have the position, whatever `auto.offset.reset` says. */
+  readonly staysNear?: boolean;
+  /** Called when a position was outside its log, and has been replaced. */
+  readonly onJump?: (jump: Jump) => void;
+  /** Nothing is fetched while this many fetched bytes wait for a poll. */
+  readonly maxUnreadBytes?: number;
+}
+
+/** A move from an offset that the log does not have to one that it has. */
+export interface Jump extends TopicPartition {
+  readonly from: number;
+  readonly to: number;
 }
 
 /** The settings of Kafka's consumer for fetching, with its defaults. */

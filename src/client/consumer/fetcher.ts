@@ -8,7 +8,7 @@ import { type FetchPosition, FetchSession, type FetchTarget } from '../../networ
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import { type FetchResponse, fetchRequest, fetchResponse } from '../../protocol/messages/01-fetch.ts';
 import { KafkaClient } from '../client.ts';
-import { checkTopicsAllowed, topicsDenied } from '../refusals/denials.ts';
+import { topicsDenied } from '../refusals/denials.ts';
 import type { TopicPartition } from '../types.ts';
 import {
   type Assignment,
@@ -26,6 +26,7 @@ import {
   fetcherDefinitions,
   fetchLimits,
 } from './fetcher-config.ts';
+import { MetadataRefresh } from './metadata-refresh.ts';
 import { PositionLookup } from './position-lookup.ts';
 
 export type { RecordCursor } from '../../records/record-cursor.ts';
@@ -47,32 +48,37 @@ const CONSUMER_POSITION = { logStartOffset: -1, lastFetchedEpoch: -1 };
 export class Fetcher {
   readonly client: KafkaClient;
   readonly config: FetcherConfig;
+  readonly #options: FetcherOptions;
   #partitions = new Map<string, FetchPartition>();
   readonly #sessions = new Map<number, FetchSession<FetchTarget>>();
   readonly #busy = new BusyBrokers();
   readonly #positions: PositionLookup;
+  readonly #refresh: MetadataRefresh;
   #chunks: FetchChunk[] = [];
   #error: KafkaError | undefined;
   #wake: () => void = () => {};
   #dueTimer: Timer | undefined;
-  #isRefreshing = false;
-  #refreshFailures = 0;
-  #refreshedAtMs = 0;
 
   /** Rejects with ClientError (ConfigException) when a setting is invalid or no bootstrap address resolves. */
   static async create(properties: ReadonlyMap<string, string>, options: FetcherOptions = {}): Promise<Fetcher> {
     const client = await KafkaClient.create('consumer', properties, options.environment, fetcherDefinitions);
-    return new Fetcher(client);
+    return new Fetcher(client, options);
   }
 
   /** @param client a client that was created with `fetcherDefinitions`; the fetcher closes it */
-  constructor(client: KafkaClient) {
+  constructor(client: KafkaClient, options: FetcherOptions = {}) {
     this.client = client;
     this.config = fetcherConfig(client.config.values);
+    this.#options = options;
     client.waits.add(() => this.#busy.longestWait);
-    this.#positions = new PositionLookup(client, this.config, (error) => {
+    this.#positions = new PositionLookup(client, this.config, options.onJump, (error) => {
       if (error !== undefined) this.#fail(error);
       this.#fetch();
+    });
+    this.#refresh = new MetadataRefresh(client, this.config.allowAutoCreateTopics, {
+      partitions: () => this.assignment,
+      failed: (error) => this.#fail(error),
+      ended: () => this.#fetch(),
     });
   }
 
@@ -84,11 +90,12 @@ export class Fetcher {
   assign(partitions: readonly Assignment[]): void {
     const before = this.#partitions;
     this.#partitions = new Map();
-    for (const { topic, partition, offset, leaderEpoch } of partitions) {
+    for (const { topic, partition, offset, leaderEpoch, topicId = ZERO_UUID } of partitions) {
       const fresh = new FetchPartition(topic, partition);
       const known = before.get(fresh.name);
       const kept = known ?? fresh;
       if (known === undefined || offset !== undefined) kept.seek(offset ?? 'policy', leaderEpoch);
+      kept.topicId = topicId;
       this.#partitions.set(kept.name, kept);
     }
     for (const [name, removed] of before) {
@@ -120,6 +127,11 @@ export class Fetcher {
   /** The high watermark of the last response; -1 when there was none. */
   highWatermark(topic: string, partition: number): number {
     return this.#get(topic, partition).highWatermark;
+  }
+
+  /** True when the log lost its end, and the position had to go back. */
+  wasCutBack(topic: string, partition: number): boolean {
+    return this.#get(topic, partition).wasCutBack;
   }
 
   seek(topic: string, partition: number, offset: StartOffset): void {
@@ -226,16 +238,19 @@ export class Fetcher {
   /** Sends a request to every broker that leads fetchable partitions and has no pending request. */
   #fetch(): void {
     if (this.client.isClosed || this.#partitions.size === 0) return;
-    if (this.#refreshedAtMs === 0 || this.#monotonicMs() - this.#refreshedAtMs > this.client.config.metadataMaxAgeMs) {
-      this.#refreshMetadata();
-    }
+    this.#refresh.startIfOld();
     this.#positions.lookUp(this.#partitions.values());
+    if (this.#unreadBytes() >= (this.#options.maxUnreadBytes ?? Number.POSITIVE_INFINITY)) return;
     for (const [node, partitions] of this.#byNode()) {
       if (this.#busy.has(node.id)) continue;
       const connection = this.client.network.ready(node);
       if (connection === undefined) this.#connect(node);
       else this.#send(connection, node, partitions);
     }
+  }
+
+  #unreadBytes(): number {
+    return this.#chunks.reduce((sum, { partition, sizeBytes }) => sum + (partition.isPaused ? 0 : sizeBytes), 0);
   }
 
   #byNode(): Map<Node, FetchPartition[]> {
@@ -245,7 +260,7 @@ export class Fetcher {
       if (partition.retryAtMs > nowMs) this.#fetchWhenDue(partition.retryAtMs - nowMs);
       if (!partition.isFetchable(nowMs)) continue;
       const node = partition.nodeIn(this.client.metadata, nowMs);
-      if (node === undefined) this.#refreshMetadata();
+      if (node === undefined) this.#refresh.start();
       else getOrInsert(nodes, node, () => []).push(partition);
     }
     return nodes;
@@ -271,7 +286,7 @@ export class Fetcher {
       },
       (error) => {
         if (!isRetriable(error)) this.#fail(error);
-        this.#refreshMetadata();
+        this.#refresh.start();
         again(Math.max(1, this.client.network.backoffMs(node)));
       },
     );
@@ -302,7 +317,7 @@ export class Fetcher {
         session.failed(false);
         for (const target of partitions) this.#backOff(target);
         if (error !== undefined && !isRetriable(error)) this.#fail(error);
-        this.#refreshMetadata();
+        this.#refresh.start();
       } else if (response.errorCode !== ErrorCode.NONE) {
         session.failed(response.errorCode === ErrorCode.FETCH_SESSION_ID_NOT_FOUND);
       } else {
@@ -379,7 +394,7 @@ export class Fetcher {
     }
     partition.preferredReplica = -1;
     this.#backOff(partition);
-    this.#refreshMetadata();
+    this.#refresh.start();
   }
 
   #outOfRange(partition: FetchPartition): void {
@@ -393,7 +408,7 @@ export class Fetcher {
       this.#backOff(partition);
       return;
     }
-    if (this.config.offsetReset === 'none') {
+    if (this.config.offsetReset === 'none' && this.#options.staysNear !== true) {
       const text = `Fetch position ${partition.fetchOffset} is out of range for partition ${partition.name}`;
       this.#backOff(partition);
       this.#fail(new ClientError(OUT_OF_RANGE, 'OFFSET_OUT_OF_RANGE', text));
@@ -401,34 +416,13 @@ export class Fetcher {
     }
     const text = `Fetch position ${partition.fetchOffset} is out of range for partition ${partition.name}, resetting offset`;
     this.client.environment.logger.info(this.client.config.logPrefix + text);
-    partition.seek('policy');
+    partition.resetAfterLoss(this.#options.staysNear === true ? 'nearest' : 'policy');
   }
 
   #backOff(partition: FetchPartition): void {
     const backoffMs = this.client.config.retryBackoffMs;
     partition.retryAtMs = this.#monotonicMs() + backoffMs;
     this.#fetchWhenDue(backoffMs);
-  }
-
-  #refreshMetadata(): void {
-    if (this.#isRefreshing || this.client.isClosed) return;
-    this.#isRefreshing = true;
-    const { client, config } = this;
-    const topics = [...new Set([...this.#partitions.values()].map(({ topic }) => topic))];
-    const deadlineMs = client.environment.clock.nowMs() + client.config.defaultApiTimeoutMs;
-    const done = (error: unknown): void => {
-      if (error !== undefined && !isRetriable(error)) this.#fail(error);
-      this.#refreshedAtMs = this.#monotonicMs();
-      const partitions = [...this.#partitions.values()];
-      const isLed = partitions.every(({ topic, partition }) => client.metadata.leader(topic, partition));
-      this.#refreshFailures = error === undefined && isLed ? 0 : this.#refreshFailures + 1;
-      const waitMs = this.#refreshFailures === 0 ? 0 : client.retryBackoffMs(this.#refreshFailures - 1);
-      client.schedule(waitMs, () => {
-        this.#isRefreshing = false;
-        this.#fetch();
-      });
-    };
-    client.fetchMetadata(topics, deadlineMs, config.allowAutoCreateTopics).then(checkTopicsAllowed).then(done, done);
   }
 
   /** Closes the connections. A running poll returns. */

@@ -4,19 +4,26 @@ import { listOffsets, OffsetSpec } from '../admin/topics/offsets.ts';
 import type { KafkaClient } from '../client.ts';
 import { withDeniedTopic } from '../refusals/denials.ts';
 import type { FetchPartition } from './fetch-partition.ts';
-import type { FetcherConfig } from './fetcher-config.ts';
+import type { FetcherConfig, FetcherOptions } from './fetcher-config.ts';
 
 /** Finds the start offsets of partitions without a position, with ListOffsets. */
 export class PositionLookup {
   readonly #client: KafkaClient;
   readonly #config: FetcherConfig;
+  readonly #onJump: FetcherOptions['onJump'];
   readonly #done: (error?: unknown) => void;
   #isUnderWay = false;
 
   /** @param done called after each lookup, with the error if it has failed */
-  constructor(client: KafkaClient, config: FetcherConfig, done: (error?: unknown) => void) {
+  constructor(
+    client: KafkaClient,
+    config: FetcherConfig,
+    onJump: FetcherOptions['onJump'],
+    done: (error?: unknown) => void,
+  ) {
     this.#client = client;
     this.#config = config;
+    this.#onJump = onJump;
     this.#done = done;
   }
 
@@ -63,14 +70,26 @@ export class PositionLookup {
       const result = results.get(partition.name);
       if (result === undefined || partition.generation !== generation) continue;
       if (result instanceof KafkaError) failure ??= withDeniedTopic(result, partition.topic);
-      else partition.seek(result.offset < 0 ? 'latest' : result.offset);
+      else this.#move(partition, result.offset);
     }
     if (failure !== undefined) throw failure;
   }
 
+  #move(fetched: FetchPartition, found: number): void {
+    const { topic, partition, lostOffset, resetTo } = fetched;
+    if (lostOffset === undefined) fetched.seek(found < 0 ? 'latest' : found);
+    // The start of the log is not behind the lost offset, so that was past its end.
+    else if (found < 0 || (resetTo === 'nearest' && found <= lostOffset)) fetched.resetAfterLoss('latest');
+    else {
+      fetched.seek(found);
+      fetched.wasCutBack = found < lostOffset;
+      this.#onJump?.({ topic, partition, from: lostOffset, to: found });
+    }
+  }
+
   #timestampOf(partition: FetchPartition): number | undefined {
     const to = partition.resetTo === 'policy' ? this.#config.offsetReset : partition.resetTo;
-    if (to === 'earliest') return OffsetSpec.EARLIEST;
+    if (to === 'earliest' || to === 'nearest') return OffsetSpec.EARLIEST;
     if (to === 'latest') return OffsetSpec.LATEST;
     if (typeof to === 'object') return Math.max(0, this.#client.environment.clock.nowMs() - to.durationMs);
     return undefined;

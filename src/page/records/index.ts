@@ -1,3 +1,4 @@
+import { isInternalTopic } from '../../base/internal-topics.ts';
 import { Slices } from '../../base/waiting/slices.ts';
 import { type Answer, HttpError, type Route, type RouteRequest } from '../../http/answer.ts';
 import { parseQuery, type Query, QueryError } from '../../inspect/search/query.ts';
@@ -12,7 +13,7 @@ import { commandFor, describeRecord, type FoundRecord, findRecord, readersOf } f
 import { exportRecords } from './export.ts';
 import type { LiveOptions } from './live.ts';
 import { LiveRecords } from './live.ts';
-import { ClusterLogs, isInternalTopic, type ReadableLog } from './logs.ts';
+import { ClusterLogs, type ReadableLog } from './logs.ts';
 import { NewestFirst } from './newest-first.ts';
 import { rangesOf } from './ranges.ts';
 import { Decoding } from './schema-decoding.ts';

@@ -1,4 +1,4 @@
-import { INTERNAL_TOPICS } from '../../base/internal-topics.ts';
+import { isInternalTopic } from '../../base/internal-topics.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { BrokerView, ReplicaView } from '../../broker/broker-view.ts';
 import { listOffsetsAt, OffsetSpec } from '../../client/admin/topics/offsets.ts';
@@ -29,11 +29,6 @@ export interface ReadableLog {
   offsetAt(timeMs: number): number | undefined | Promise<number | undefined>;
   /** The states of the transactions of records, by offset. Only a log in this process knows them without reading. */
   transactionStates?(records: readonly ProducedAt[]): Map<number, TransactionState>;
-}
-
-/** True for topics in which Kafka and the schema registry keep their own state. */
-export function isInternalTopic(topic: string): boolean {
-  return topic.startsWith('__') || topic === '_schemas' || INTERNAL_TOPICS.has(topic);
 }
 
 /** A partition with a replica in this process. It is read from the page cache, without a request. */

@@ -1,5 +1,6 @@
+import { isInternalTopic } from '../../base/internal-topics.ts';
 import type { Query } from '../../inspect/search/query.ts';
-import { isInternalTopic, type ReadableLog } from './logs.ts';
+import type { ReadableLog } from './logs.ts';
 import type { LogRange } from './newest-first.ts';
 
 /** True when a partition may have records that a query asks for. Internal topics must be asked for by name. */

@@ -1,3 +1,4 @@
+import { isInternalTopic } from '../../base/internal-topics.ts';
 import { Slices } from '../../base/waiting/slices.ts';
 import { partitionName, type TopicPartition } from '../../client/index.ts';
 import { succeeded } from '../../client/results.ts';
@@ -7,7 +8,6 @@ import type { TopicPartitionDetail, TopicSummary } from '../api.ts';
 import type { PageContext } from '../context.ts';
 import type { Rates } from '../rates.ts';
 import { counterOf, followLogs } from '../record-counts.ts';
-import { isInternalTopic } from '../records/logs.ts';
 
 /** The state of a partition, which its leader completes. */
 type PartitionState = { -readonly [K in keyof TopicPartitionDetail]: TopicPartitionDetail[K] } & {

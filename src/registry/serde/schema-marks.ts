@@ -1,6 +1,7 @@
 import type { RecordFromJson } from '../../client/record-json.ts';
 
 const SCHEMA_HEADER = /^__(?:key|value)_schema_id$/;
+export const SCHEMA_HEADER_ENDING = '_schema_id';
 const HIGHEST_MAGIC = 1;
 /** Serializers write a zero byte and the id of the schema, or a one and its GUID. */
 export const ID_BYTES = 5;
@@ -10,7 +11,7 @@ export type Part = 'key' | 'value';
 
 /** The header in which some serializers name the schema of a key or value. */
 export function schemaHeader(part: Part): string {
-  return `__${part}_schema_id`;
+  return `__${part}${SCHEMA_HEADER_ENDING}`;
 }
 
 /** The value of the header that names the schema of a key or value. Readers look at the last one. */
@@ -47,7 +48,12 @@ interface WrittenRecord {
 
 /** True for bytes that begin as serializers write them: with 0 or 1 and the name of a schema. */
 export function hasSchema(bytes: Uint8Array | null): boolean {
-  return bytes !== null && bytes.length >= ID_BYTES && (bytes[0] ?? Number.POSITIVE_INFINITY) <= HIGHEST_MAGIC;
+  return bytes !== null && hasSchemaAt(bytes, 0, bytes.length);
+}
+
+/** The same as {@link hasSchema}, for a part of a buffer. */
+export function hasSchemaAt(buffer: Uint8Array, start: number, length: number): boolean {
+  return length >= ID_BYTES && (buffer[start] ?? 0xff) <= HIGHEST_MAGIC;
 }
 
 /** True when a serializer may have written the record with a schema. Only then is it worth loading the decoder. */

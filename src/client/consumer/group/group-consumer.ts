@@ -2,13 +2,13 @@ import { messageOf } from '../../../base/errors.ts';
 import { ClientError, configError, isRetriable } from '../../../network/errors.ts';
 import type { KafkaClient } from '../../client.ts';
 import { ConfigValues } from '../../config-parser.ts';
-import type { ClientEnvironment } from '../../environment.ts';
 import { refuseIfReadOnly } from '../../read-only.ts';
 import { isDenial } from '../../refusals/denials.ts';
 import { Pause } from '../../timers.ts';
 import { partitionName, type TopicPartition } from '../../types.ts';
 import type { RecordVisitor } from '../fetch-partition.ts';
 import { Fetcher } from '../fetcher.ts';
+import type { FetcherOptions } from '../fetcher-config.ts';
 import { ClassicMember } from './classic-member.ts';
 import { ConsumerMember } from './consumer-member.ts';
 import { Coordinator } from './coordinator.ts';
@@ -41,8 +41,7 @@ export interface RebalanceListener {
   readonly partitionsRevoked?: (revoked: readonly TopicPartition[]) => void;
 }
 
-export interface GroupConsumerOptions {
-  readonly environment?: Partial<ClientEnvironment>;
+export interface GroupConsumerOptions extends FetcherOptions {
   readonly listener?: RebalanceListener;
   /** Returns false when delivered records were lost on their way. Nothing is committed automatically then. */
   readonly mayCommit?: () => boolean;

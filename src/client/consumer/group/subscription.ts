@@ -7,7 +7,7 @@ import { checkTopicsAllowed } from '../../refusals/denials.ts';
 /** The topics that a consumer reads: a list of names, or a pattern that must match the whole name. */
 export type SubscriptionRequest =
   | { readonly topics: readonly string[] }
-  | { readonly pattern: RegExp; readonly excludeInternal: boolean };
+  | { readonly pattern: Pick<RegExp, 'test'>; readonly excludeInternal: boolean };
 
 /** The current topics of a subscription. The request for their metadata may create them, as in Kafka. */
 export class Subscription {

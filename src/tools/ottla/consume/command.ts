@@ -35,7 +35,7 @@ const MOST = Number.MAX_SAFE_INTEGER;
 async function run(argv: readonly string[], io: ToolIo): Promise<number> {
   const program = ottlaProgram('ottla consume', 'Shows the records of topics.', EXAMPLES, io);
   program
-    .argument('[topic...]', 'one or more topics')
+    .argument('[topic...]', "one or more topics; * stands for any text, as in 'orders-*'")
     .option('--topic <name>', 'a topic, as kcat names it; repeatable', collect, [])
     .option('--from-beginning', 'start with the oldest record (the default)')
     .option(
@@ -47,7 +47,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
     .option('--until <time>', 'show records from before this time, then end', pastMoment(io))
     .option(
       '--offset <offset>',
-      'where to start in each partition: a number, start or end; -5 means the last five records',
+      'where to start in each partition: a number, start or end; -5 is five offsets before the end',
       startOffset,
     )
     .option('--partition <n>', 'read only this partition; repeatable', partitionNumbers, [])

@@ -1,8 +1,8 @@
 import { counted } from '../../../base/text/counts.ts';
 import { Fetcher } from '../../../client/consumer/fetcher.ts';
+import type { FetcherOptions } from '../../../client/consumer/fetcher-config.ts';
 import { GroupConsumer } from '../../../client/consumer/group/group-consumer.ts';
-import type { ClientEnvironment, LogEvent } from '../../../client/environment.ts';
-import type { KafkaClient } from '../../../client/index.ts';
+import type { LogEvent } from '../../../client/environment.ts';
 import type { Properties } from '../../../configs/properties.ts';
 import { transactionalProducers } from '../../../inspect/transactions.ts';
 import { connectionNews } from '../../shared/connection/connection-news.ts';
@@ -15,50 +15,44 @@ import {
   checkWritable,
   chooseTopic,
   missingPartitionText,
-  missingTopicText,
   partitionCounts,
 } from '../../shared/records/topic-client.ts';
 import { openDecoder, reachWithSchemas, type SchemaChoice } from '../../shared/schemas/choice.ts';
 import type { Purpose } from '../../shared/targeting/announce.ts';
 import { EXIT_CODE_OF, type ToolIo } from '../../shared/tool.ts';
 import { SchemaDecoding } from './decoding.ts';
-import { formatPrinter } from './format.ts';
+import { filterOf } from './filter.ts';
+import { FormatPrinter } from './format.ts';
 import { GroupWait, withGroupDefaults } from './group-wait.ts';
 import { introduction, ownedText, timesText } from './introduction.ts';
-import { watchLeaders } from './leader-watch.ts';
 import { newestRecords } from './newest.ts';
-import { type ConsumeOptions, contradiction, startOf } from './options.ts';
+import { type ConsumeOptions, contradiction, firstOffsetOf, isEnding, startOf } from './options.ts';
 import { otherKindText } from './other-kind.ts';
-import { jsonPrinter, type RecordPrinter, valuePrinter } from './printers.ts';
+import { FollowingSource } from './partitions/following-source.ts';
+import { leaderCheck } from './partitions/leader-watch.ts';
+import { RangeSource, type TopicRange } from './partitions/range-source.ts';
+import { changeText, jumpText, outsideTexts } from './partitions/remarks.ts';
+import { TopicChoice } from './partitions/topic-choice.ts';
+import { type TopicChange, TopicWatch } from './partitions/topic-watch.ts';
+import { JsonPrinter, type RecordPrinter, valuePrinter } from './printers.ts';
 import { Reading } from './reading.ts';
 import { type Plan, planOf, withGroupOfSetting } from './settings.ts';
-import { GroupSource, RangeSource, type ShownRecord, type Source, withinTimes } from './sources.ts';
+import { GroupSource, type Source, withinBounds } from './sources.ts';
 import type { Where } from './where.ts';
 
 const COMMAND = 'ottla consume';
+/** Limits the memory that a slow reader of many partitions takes. */
+const MAX_UNREAD_BYTES = 8 * 1024 * 1024;
 
-async function printerOf(options: ConsumeOptions, topics: readonly string[], io: ToolIo): Promise<RecordPrinter> {
-  if (options.output === 'json' || options.format === 'json') return jsonPrinter;
-  if (options.format !== undefined) return formatPrinter(options.format, io.terminal.stdout);
+async function printerOf(options: ConsumeOptions, hasManyTopics: boolean, io: ToolIo): Promise<RecordPrinter> {
+  if (options.output === 'json' || options.format === 'json') return new JsonPrinter();
+  if (options.format !== undefined) {
+    for (const doubt of options.format.doubts) io.stderr.write(`${COMMAND}: --format: ${doubt}\n`);
+    return new FormatPrinter(options.format, io.terminal.stdout);
+  }
   if (!io.terminal.stdout) return valuePrinter;
   const { terminalPrinter } = await import('./terminal-printer.ts');
-  return terminalPrinter(options, topics.length > 1, io);
-}
-
-/** Returns a filter for the records that `--key`, `--grep` and `--where` select. */
-function filterOf({ key, grep }: ConsumeOptions, where: Where | undefined): (record: ShownRecord) => boolean {
-  const keyToFind = key === undefined ? undefined : Buffer.from(key);
-  // A text that was written with a schema is JSON here.
-  const decodedKey = Buffer.from(JSON.stringify(key ?? null));
-  const textToFind = grep === undefined ? undefined : Buffer.from(grep);
-  return (record) => {
-    const isDecoded = record.encoded?.key !== undefined;
-    const hasKey = (wanted: Buffer): boolean => record.key?.equals(wanted) === true;
-    if (keyToFind !== undefined && !hasKey(keyToFind) && !(isDecoded && hasKey(decodedKey))) return false;
-    if (textToFind !== undefined && !record.value?.includes(textToFind) && !record.key?.includes(textToFind))
-      return false;
-    return where === undefined || where.matches(record);
-  };
+  return terminalPrinter(options, hasManyTopics, io);
 }
 
 async function plan(options: ConsumeOptions, io: ToolIo): Promise<Plan & { schemas: SchemaChoice }> {
@@ -81,10 +75,10 @@ export async function consume(topics: readonly string[], given: ConsumeOptions, 
   const where = given.where && (await (await import('./where.ts')).whereOf(given.where, io));
   const { options, properties, schemas } = await plan(withGroupOfSetting(given, io), io);
   if (options.group !== undefined) checkWritable(COMMAND, properties, 'join a group');
-  const topicsToRead = topics.length > 0 ? [...new Set(topics)] : [await chooseTopic(COMMAND, properties, io)];
-  const printer = await printerOf(options, topicsToRead, io);
+  const choice = new TopicChoice(topics.length > 0 ? topics : [await chooseTopic(COMMAND, properties, io)]);
+  const printer = await printerOf(options, choice.mayBeMany, io);
   const reading = new Reading(io, printer, {
-    matches: filterOf(options, where),
+    matches: filterOf(options, where?.matches),
     maxRecords: options.max ?? Number.POSITIVE_INFINITY,
     commits: options.group !== undefined,
   });
@@ -96,7 +90,7 @@ export async function consume(topics: readonly string[], given: ConsumeOptions, 
     reading.stop();
   });
   try {
-    await new Consumption(topicsToRead, options, io, reading, where).run(properties, schemas);
+    await new Consumption(choice, options, io, reading, where).run(properties, schemas);
   } catch (error) {
     if (!reading.isStopped) await failWith(COMMAND, error);
   } finally {
@@ -109,25 +103,26 @@ export async function consume(topics: readonly string[], given: ConsumeOptions, 
   return exitCode;
 }
 
+interface Beginning {
+  readonly watch: TopicWatch;
+  /** All records of the chosen partitions. */
+  readonly whole: readonly TopicRange[];
+}
+
 class Consumption {
-  readonly #topics: readonly string[];
+  readonly #choice: TopicChoice;
   readonly #options: ConsumeOptions;
   readonly #io: ToolIo;
   readonly #reading: Reading;
   readonly #where: Where | undefined;
   /** Undefined when records are shown as they are. */
   #decoding: SchemaDecoding | undefined;
-  /** True when the topics existed and no check is running whether they still do. */
-  #mayHaveGone = false;
+  #watch: TopicWatch | undefined;
+  /** True while the command reads without a group and without an end. */
+  #isFollowing = false;
 
-  constructor(
-    topics: readonly string[],
-    options: ConsumeOptions,
-    io: ToolIo,
-    reading: Reading,
-    where: Where | undefined,
-  ) {
-    this.#topics = topics;
+  constructor(choice: TopicChoice, options: ConsumeOptions, io: ToolIo, reading: Reading, where: Where | undefined) {
+    this.#choice = choice;
     this.#options = options;
     this.#io = io;
     this.#reading = reading;
@@ -138,33 +133,34 @@ class Consumption {
     const options = this.#options;
     const news = connectionNews(COMMAND, this.#io);
     const warn = (message: string, event?: LogEvent): void => {
-      if (event === 'unknown-topics' || event === 'unknown-partition') void this.#endIfDeleted(fetcher.client);
+      if (event === 'unknown-topics' || event === 'unknown-partition') this.#watch?.lookNow();
       else news.warn(message, event);
     };
     const environment = { ...new WaitNews(COMMAND, this.#io, 'no leader').environment, logger: { ...news, warn } };
-    const fetcher = await Fetcher.create(properties, { environment });
+    const onJump: FetcherOptions['onJump'] = (jump) => this.#remark(jumpText(jump));
+    const fetching = { environment, onJump, maxUnreadBytes: MAX_UNREAD_BYTES };
+    const fetcher = await Fetcher.create(properties, { ...fetching, staysNear: true });
     if (options.raw !== true) {
       this.#decoding = new SchemaDecoding({
         files,
         openDecoder: () => openDecoder(registry, { properties, environment }, this.#io),
-        warn: (text) => this.#io.stderr.write(`${COMMAND}: ${text}\n`),
+        warn: this.#remark,
       });
     }
-    void watchLeaders(COMMAND, fetcher.client.apart, { topics: this.#topics, partitions: options.partition }, this.#io);
     try {
-      const fullRanges = await this.#reading.unlessStopped(this.#rangesOf(fetcher));
-      if (fullRanges === undefined) return;
-      this.#mayHaveGone = true;
-      this.#where?.remarkOn(fullRanges);
-      await this.#reading.unlessStopped(this.#introduce(fetcher, fullRanges));
+      const beginning = await this.#reading.unlessStopped(this.#begin(fetcher));
+      if (beginning === undefined) return;
+      const { whole } = beginning;
+      this.#where?.remarkOn(whole);
+      await this.#reading.unlessStopped(this.#introduce(fetcher, whole));
       if (this.#reading.isStopped) return;
-      if (options.group === undefined) await this.#readPartitions(fetcher, fullRanges);
+      if (options.group === undefined) await this.#readPartitions(fetcher, beginning);
       else {
         const wait = new GroupWait(options.group, fetcher.client, this.#io);
         try {
-          await withGroupDefaults(properties, (chosen) => this.#readInGroup(chosen, environment, fullRanges, wait));
+          await withGroupDefaults(properties, (chosen) => this.#readInGroup(chosen, fetching, whole, wait));
         } catch (error) {
-          const names = { group: options.group, topic: this.#topics[0] ?? '' };
+          const names = { group: options.group, topic: whole[0]?.topic ?? '' };
           const text = await otherKindText(fetcher.client, error, names, this.#io);
           throw text === undefined ? error : refusal(COMMAND, text);
         } finally {
@@ -174,35 +170,43 @@ class Consumption {
     } finally {
       this.#decoding?.close();
       fetcher.close();
+      this.#watch?.lookNow();
     }
   }
 
-  // Ends the command when a topic was deleted. If a new topic with the same name were created, its offsets would not fit.
-  async #endIfDeleted(client: KafkaClient): Promise<void> {
-    if (!this.#mayHaveGone) return;
-    this.#mayHaveGone = false;
-    try {
-      for (const topic of this.#topics) {
-        const isMissing = (await missingTopicText(client, topic)) !== undefined;
-        if (isMissing) this.#reading.fail(refusal(COMMAND, `the topic ${topic} was deleted`));
-      }
-    } catch {
-      // The broker does not answer either. The next warning starts another check.
+  readonly #remark = (text: string): void => this.#io.stderr.write(`${COMMAND}: ${text}\n`);
+
+  /** Finds the partitions to read and their ranges, and begins to watch their topics. */
+  async #begin({ client, config }: Fetcher): Promise<Beginning> {
+    const { partition: numbers } = this.#options;
+    const counts = await partitionCounts(COMMAND, client, await this.#choice.find(client));
+    const watch = new TopicWatch(client, this.#choice, [...counts.keys()], numbers);
+    // Of the topics that match a pattern, one with the partition is enough.
+    const most = Math.max(...counts.values());
+    for (const [topic, count] of counts) {
+      const missing = numbers.find((number) => number >= count);
+      if (missing !== undefined && (this.#choice.names.includes(topic) || count === most))
+        throw refusal(COMMAND, missingPartitionText(topic, missing, count));
     }
-    this.#mayHaveGone = true;
+    this.#watch = watch;
+    void watch.run({ changed: (change) => this.#changed(change), looked: leaderCheck(this.#remark, this.#io) });
+    const places = [...watch.first].flatMap(([topic, { partitions }]) =>
+      partitions.map((partition) => ({ topic, partition })),
+    );
+    const ranges = await wholeRanges(client, places, config.isReadCommitted);
+    return { watch, whole: ranges.map((range) => ({ ...range, topicId: watch.first.get(range.topic)?.topicId })) };
   }
 
-  async #rangesOf(fetcher: Fetcher): Promise<OffsetRange[]> {
-    const { client } = fetcher;
-    const counts = await partitionCounts(COMMAND, client, this.#topics);
-    const { partition: chosen } = this.#options;
-    const partitions = [...counts].flatMap(([topic, count]) => {
-      const missing = chosen.find((partition) => partition >= count);
-      if (missing !== undefined) throw refusal(COMMAND, missingPartitionText(topic, missing, count));
-      const numbers = chosen.length > 0 ? chosen : Array.from({ length: count }, (_, i) => i);
-      return numbers.map((partition) => ({ topic, partition }));
-    });
-    return wholeRanges(client, partitions, fetcher.config.isReadCommitted);
+  /** Tells about a change of the topics. Ends the command when records that it must show are gone. */
+  #changed(change: TopicChange): void {
+    const { kind, topic } = change;
+    const isInGroup = this.#options.group !== undefined;
+    const isNamedAndGone = kind === 'deleted' && this.#choice.names.includes(topic);
+    const isRangeGone = (kind === 'deleted' || kind === 'replaced') && this.#watch?.first.has(topic) === true;
+    if (isNamedAndGone || (isRangeGone && !isInGroup && !this.#isFollowing))
+      this.#reading.fail(refusal(COMMAND, changeText(change)));
+    else if (!isInGroup && !isEnding(this.#options))
+      this.#remark(`${changeText(change)}${kind === 'replaced' ? '; reading starts at its beginning' : ''}`);
   }
 
   async #introduce({ client, config }: Fetcher, whole: readonly OffsetRange[]): Promise<void> {
@@ -210,8 +214,11 @@ class Consumption {
     const options = { ...this.#options, uncommitted: !config.isReadCommitted };
     if (io.terminal.stderr) {
       const hasTransactions = (await transactionalProducers(client, whole)).length > 0;
-      io.stderr.write(introduction(this.#topics, whole, options, hasTransactions));
+      io.stderr.write(introduction(whole, options, hasTransactions));
     } else if (timesText(options) !== '') io.stderr.write(`ottla consume: shows the records ${timesText(options)}\n`);
+    if (options.offset?.kind === 'offset' && options.offset.offset >= 0)
+      for (const text of await outsideTexts(client, whole, options.offset.offset, isEnding(options)))
+        this.#remark(text);
     if (options.uncommitted) return;
     if (options.exit === true) {
       // A script is told, too: its backup ends before records that other producers have written.
@@ -220,36 +227,37 @@ class Consumption {
     } else if (io.terminal.stderr) void watchOpenTransactions(client.apart, () => whole, io);
   }
 
-  /** The records within the times of the options, decoded. */
+  /** The records within the offsets and times of the options, decoded. */
   #decoded(all: Source): Source {
     const { since, until } = this.#options;
-    const source = since === undefined && until === undefined ? all : withinTimes(all, since?.timeMs, until?.timeMs);
+    const bounds = { firstOffset: firstOffsetOf(this.#options), sinceMs: since?.timeMs, untilMs: until?.timeMs };
+    const source = withinBounds(all, bounds);
     return this.#decoding?.of(source) ?? source;
   }
 
-  async #readPartitions(fetcher: Fetcher, whole: readonly OffsetRange[]): Promise<void> {
+  async #readPartitions(fetcher: Fetcher, { watch, whole }: Beginning): Promise<void> {
     const options = this.#options;
     const reading = this.#reading;
-    const isEnding = options.exit === true || options.until !== undefined;
-    const ranges = await cutRanges(fetcher.client, whole, startOf(options));
-    let next: readonly OffsetRange[] = ranges;
+    let ranges = await cutRanges(fetcher.client, whole, startOf(options));
     if (options.tail !== undefined) {
       const count = Math.min(options.tail, options.max ?? options.tail);
-      const records = await newestRecords(fetcher, ranges, count, filterOf(options, this.#where), (source, visit) =>
+      const matches = filterOf(options, this.#where?.matches);
+      const records = await newestRecords(fetcher, ranges, count, matches, (source, visit) =>
         reading.readToEnd(this.#decoded(source), visit),
       );
       if (reading.isStopped) return;
       for (const record of records) reading.print(record);
       reading.flush();
-      next = ranges.map((range) => ({ ...range, from: range.to }));
+      ranges = ranges.map((range) => ({ ...range, from: range.to }));
     }
-    if (!isEnding) next = next.map((range) => ({ ...range, to: Number.POSITIVE_INFINITY }));
-    await reading.printAll(this.#decoded(new RangeSource(fetcher, next)));
+    this.#isFollowing = !isEnding(options);
+    const source = this.#isFollowing ? new FollowingSource(fetcher, ranges, watch) : new RangeSource(fetcher, ranges);
+    await reading.printAll(this.#decoded(source));
   }
 
   async #readInGroup(
     properties: ReadonlyMap<string, string>,
-    environment: Partial<ClientEnvironment>,
+    fetching: FetcherOptions,
     whole: readonly OffsetRange[],
     wait: GroupWait,
   ): Promise<void> {
@@ -261,16 +269,12 @@ class Consumption {
       wait.end();
       if (this.#io.terminal.stderr) this.#io.stderr.write(ownedText(group, consumer.owned));
     };
-    const consumer = await GroupConsumer.create(
-      properties,
-      { topics: this.#topics },
-      {
-        environment,
-        mayCommit: () => this.#io.stdout.failure === undefined,
-        unfinished: () => this.#decoding?.waiting,
-        listener: { partitionsAssigned, partitionsRevoked: () => wait.begin() },
-      },
-    );
+    const consumer = await GroupConsumer.create(properties, this.#choice.subscription, {
+      ...fetching,
+      mayCommit: () => this.#io.stdout.failure === undefined,
+      unfinished: () => this.#decoding?.waiting,
+      listener: { partitionsAssigned, partitionsRevoked: () => wait.begin() },
+    });
     wait.begin();
     const source = new GroupSource(consumer, exit === true ? whole : undefined, () => hasJoined);
     try {

@@ -2,11 +2,17 @@ import { messageOf } from '../../../base/errors.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import type { ReadRecord } from '../../../client/record-json.ts';
 import type { DecodedRecord, RecordDecoder } from '../../../registry/index.ts';
-import { lengthOfName, mayHaveSchema, type Part, schemaHeaderIn } from '../../../registry/serde/schema-marks.ts';
+import { lengthOfName, type Part, schemaHeaderIn } from '../../../registry/serde/schema-marks.ts';
 import type { FileSchema } from '../../../registry/sources/source.ts';
 import type { SchemaFiles } from '../../shared/schemas/choice.ts';
-import { copyOf } from './newest.ts';
-import type { DecodedPart, ShownRecord, Source, VisitReadRecord } from './sources.ts';
+import {
+  copyOf,
+  type DecodedPart,
+  mayBeEncoded,
+  type ShownRecord,
+  type Source,
+  type VisitReadRecord,
+} from './sources.ts';
 
 /** Binary data can look as if each record had another schema. */
 const MAX_WARNINGS = 20;
@@ -68,7 +74,7 @@ export class SchemaDecoding {
       return;
     }
     await source.poll(timeoutMs, (record) => {
-      if (!this.#hasFiles && !mayHaveSchema(record)) return visit(record);
+      if (!this.#hasFiles && !mayBeEncoded(record)) return visit(record);
       const [key, value] = [this.#decodeKnown(record, 'key'), this.#decodeKnown(record, 'value')];
       if (key !== 'unknown' && value !== 'unknown') return visit(this.#shown(record, key, value));
       this.waiting = copyOf(record);

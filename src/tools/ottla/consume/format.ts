@@ -1,100 +1,143 @@
 /** `--format`: prints each record through a pattern with the tokens and escapes of kcat. */
 import { InvalidArgumentError } from 'commander';
 import { safeLine } from '../../../base/text/escape.ts';
+import { keySpan, type Span, spanOf, valueSpan } from '../../../client/consumer/fetched-record.ts';
 import type { OutputBuffer } from '../../shared/records/output-buffer.ts';
 import type { RecordPrinter } from './printers.ts';
 import { safeBytes } from './safe-text.ts';
 import type { ShownRecord } from './sources.ts';
 
-/** Writes bytes that came from a record. */
-type WriteBytes = (bytes: Buffer, output: OutputBuffer) => void;
-type Piece = (record: ShownRecord, output: OutputBuffer, writeBytes: WriteBytes) => void;
+const TOKENS = ['t', 'p', 'o', 'T', 'k', 's', 'v', 'h', 'K', 'S', 'V', 'R'] as const;
+type Token = (typeof TOKENS)[number];
+
+/** A token, and the text that stands before it. The last piece has only text. */
+interface Piece {
+  readonly text: Buffer;
+  readonly token: Token | undefined;
+}
+
 /** A parsed `--format`. */
-export type Format = readonly Piece[];
+export interface Format {
+  readonly pieces: readonly Piece[];
+  /** Remarks on parts that are printed as kcat prints them, but were probably meant otherwise. */
+  readonly doubts: readonly string[];
+}
 
-const number =
-  (of: (record: ShownRecord) => number): Piece =>
-  (record, output) =>
-    output.text(String(of(record)));
-const bytes =
-  (part: 'key' | 'value'): Piece =>
-  (record, output, writeBytes) => {
-    const content = record[part];
-    if (content !== null) writeBytes(content, output);
-  };
-const valueSize = ({ value }: ShownRecord): number => value?.length ?? -1;
-
-const headers: Piece = (record, output, writeBytes) => {
-  for (const [index, { key, keyBytes, value }] of record.headers.entries()) {
-    if (index > 0) output.text(',');
-    writeBytes(keyBytes ?? Buffer.from(key), output);
-    output.text(value === null ? '=NULL' : '=');
-    if (value !== null) writeBytes(value, output);
-  }
-};
-
-const binarySize: Piece = (record, output, writeBytes) => {
-  const size = Buffer.allocUnsafe(4);
-  size.writeInt32BE(valueSize(record));
-  writeBytes(size, output);
-};
-
-const TOKENS: Readonly<Record<string, Piece>> = {
-  t: ({ topic }, output) => output.text(topic),
-  p: number(({ partition }) => partition),
-  o: number(({ offset }) => offset),
-  T: number(({ timestampMs }) => timestampMs ?? -1),
-  k: bytes('key'),
-  s: bytes('value'),
-  v: bytes('value'),
-  h: headers,
-  K: number(({ key }) => key?.length ?? -1),
-  S: number(valueSize),
-  V: number(valueSize),
-  R: binarySize,
-  '%': (_, output) => output.text('%'),
-};
 export const TOKENS_TEXT =
   '%t topic, %p partition, %o offset, %T time in ms, %k key, %s or %v value, %h headers, %K and %S size of key and value';
 
 const NAMED_ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t' };
 /**
- * A token (with a modifier of rpk), a byte in hex, a byte in decimal, another escape, or plain text. Like kcat, it takes no letter for a
- * digit in hex.
+ * A number in hex, octal or decimal, another escape, or plain text. kcat passes the digits to C's `strtoul`, but only if the first one
+ * is 0 to 9. So a number takes all digits that follow, and `\xff` is none.
  */
-const PART = /%([vV]\{\w+\}|.?)|\\x(\d*)|\\(\d+)|\\(.)|([^%\\]+|\\)/gsu;
+const TEXT_PART =
+  /\\(?:x?0[xX]([\da-fA-F]+)|x(\d[\da-fA-F]*)|(0[0-7]*)|(\d+)|x([a-fA-F][\da-fA-F])|x(.?)|(.))|([^\\]+|\\)/gsu;
+const LARGEST_IN_C = 2n ** 64n - 1n;
+/** Braces behind a token. In rpk they change how the token is printed; kcat prints them as text. */
+const BRACES = /^\{(?:(\w+)\}|(unpack|go|strftime)\W|%[kvKV])/;
+const MODIFIER_OF_RPK = /^(?:hex\d*|base64(?:raw)?|(?:big|little)\d+|ascii|number|byte|bool|json)$/i;
 
-function literalOf([, , hex, decimal, escaped, plain = '']: RegExpMatchArray): Buffer {
-  if (hex !== undefined) return hex === '' ? Buffer.of() : Buffer.of(Number.parseInt(hex.slice(-2), 16));
-  if (decimal !== undefined) return Buffer.of(Number(decimal));
-  return Buffer.from(escaped === undefined ? plain : (NAMED_ESCAPES[escaped] ?? escaped));
+function byteOf(number: string): Buffer {
+  const value = BigInt(number);
+  return Buffer.of(value > LARGEST_IN_C ? 0xff : Number(value & 0xffn));
 }
 
-function pieceOf(part: RegExpMatchArray): Piece {
-  const [whole, token] = part;
-  if (token === undefined) {
-    const literal = literalOf(part);
-    return (_, output) => output.write(literal);
+function bytesOf(text: string, doubts: Set<string>): Buffer {
+  const parts = [...text.matchAll(TEXT_PART)].map((part) => {
+    const [whole, prefixed, hex = prefixed, octal, decimal, letters, afterX, escaped, plain] = part;
+    if (hex !== undefined) return byteOf(`0x${hex}`);
+    if (octal !== undefined) return byteOf(`0o${octal}`);
+    if (decimal !== undefined) return byteOf(decimal);
+    if (letters !== undefined)
+      doubts.add(`${whole} prints "${letters}", as in kcat; for that byte, write \\x0${letters}`);
+    return Buffer.from(letters ?? afterX ?? plain ?? NAMED_ESCAPES[escaped ?? ''] ?? escaped ?? '');
+  });
+  return Buffer.concat(parts);
+}
+
+function checkBraces(token: Token, following: string, doubts: Set<string>): void {
+  const [found, word, layout] = BRACES.exec(following) ?? [];
+  if (found === undefined || (word === undefined && layout === undefined && token !== 'h')) return;
+  const named = safeLine(`%${token}${word === undefined ? '{…}' : found}`);
+  // kcat has no %v and %V, so no pattern of kcat has braces behind them.
+  if (word !== undefined && !MODIFIER_OF_RPK.test(word) && token !== 'v' && token !== 'V') {
+    doubts.add(`the braces of ${named} are printed as text; write \\{ to confirm that`);
+    return;
   }
-  const piece = TOKENS[token];
-  if (piece === undefined)
-    throw new InvalidArgumentError(`${safeLine(whole)} is no token. There are ${TOKENS_TEXT}, and %% for %.`);
-  return piece;
+  throw new InvalidArgumentError(
+    `${named} is no token: ottla has none of rpk's modifiers. --output json shows any bytes, and \\{ prints a brace.`,
+  );
 }
 
 /** Parses `--format`. The word `json` is rpk's way to say `--output json`. */
-export function parseFormat(text: string): Format | 'json' {
-  return text === 'json' ? text : [...text.matchAll(PART)].map(pieceOf);
+export function parseFormat(pattern: string): Format | 'json' {
+  if (pattern === 'json') return pattern;
+  const doubts = new Set<string>();
+  const pieces: Piece[] = [];
+  let texts: Buffer[] = [];
+  // kcat finds the tokens first, so a backslash does not escape a percent sign.
+  for (const { 0: whole, 1: letter, index } of pattern.matchAll(/%(.?)|[^%]+/gsu)) {
+    if (letter === undefined || letter === '%') {
+      texts.push(bytesOf(letter ?? whole, doubts));
+      continue;
+    }
+    const token = TOKENS.find((known) => known === letter);
+    if (token === undefined)
+      throw new InvalidArgumentError(`${safeLine(whole)} is no token. There are ${TOKENS_TEXT}, and %% for %.`);
+    checkBraces(token, pattern.slice(index + whole.length), doubts);
+    pieces.push({ text: Buffer.concat(texts), token });
+    texts = [];
+  }
+  return { pieces: [...pieces, { text: Buffer.concat(texts), token: undefined }], doubts: [...doubts] };
 }
 
 /** Prints the bytes of records as they are. At a terminal it escapes control characters, so a record cannot control the terminal. */
-export function formatPrinter(format: Format, isTerminal: boolean): RecordPrinter {
-  const writeBytes: WriteBytes = isTerminal
-    ? (content, output) => output.text(safeBytes(content))
-    : (content, output) => output.write(content);
-  return {
-    print(record, output) {
-      for (const piece of format) piece(record, output, writeBytes);
-    },
-  };
+export class FormatPrinter implements RecordPrinter {
+  readonly #pieces: readonly Piece[];
+  readonly #isTerminal: boolean;
+
+  constructor({ pieces }: Format, isTerminal: boolean) {
+    this.#pieces = pieces;
+    this.#isTerminal = isTerminal;
+  }
+
+  print(record: ShownRecord, output: OutputBuffer): void {
+    for (const { text, token } of this.#pieces) {
+      output.write(text);
+      if (token !== undefined) this.#token(token, record, output);
+    }
+  }
+
+  #token(token: Token, record: ShownRecord, output: OutputBuffer): void {
+    if (token === 's' || token === 'v') this.#bytes(valueSpan(record), output);
+    else if (token === 'k') this.#bytes(keySpan(record), output);
+    else if (token === 'o') output.integer(record.offset);
+    else if (token === 'p') output.integer(record.partition);
+    else if (token === 't') output.text(record.topic);
+    else if (token === 'T') output.integer(record.timestampMs ?? -1);
+    else if (token === 'K') output.integer(keySpan(record).length);
+    else if (token === 'S' || token === 'V') output.integer(valueSpan(record).length);
+    else if (token === 'h') this.#headers(record, output);
+    else {
+      const size = Buffer.allocUnsafe(4);
+      size.writeInt32BE(valueSpan(record).length);
+      this.#bytes(spanOf(size), output);
+    }
+  }
+
+  #headers({ headers }: ShownRecord, output: OutputBuffer): void {
+    for (const [index, { key, keyBytes, value }] of headers.entries()) {
+      if (index > 0) output.text(',');
+      this.#bytes(spanOf(keyBytes ?? Buffer.from(key)), output);
+      output.text(value === null ? '=NULL' : '=');
+      this.#bytes(spanOf(value), output);
+    }
+  }
+
+  #bytes({ buffer, start, length }: Span, output: OutputBuffer): void {
+    if (length <= 0) return;
+    if (this.#isTerminal) output.text(safeBytes(buffer.subarray(start, start + length)));
+    else output.slice(buffer, start, start + length);
+  }
 }

@@ -11,10 +11,11 @@ const PATIENCE_MS = 1500;
 /** The session timeout is shorter than that of Kafka's consumers, because a person often restarts this command. */
 const SESSION_TIMEOUT_MS = 10_000;
 
-/** Short intervals: members notice changes in the group sooner, and fewer records are read again when the broker fails. */
+/** Short intervals: members notice changes in the group and its topics sooner, and fewer records are read again when the broker fails. */
 const INTERVALS = [
   ['heartbeat.interval.ms', '1000'],
   ['auto.commit.interval.ms', '1000'],
+  ['metadata.max.age.ms', '2000'],
 ] as const;
 
 /** Reads as a group member with short times, unless `settings` has others or the brokers refuse the session timeout. */

@@ -3,10 +3,11 @@ import { safeLine } from '../../../base/text/escape.ts';
 import type { TopicPartition } from '../../../client/index.ts';
 import type { OffsetRange } from '../../shared/records/offset-ranges.ts';
 import { partitionsText } from '../../shared/topics/partitions.ts';
-import type { ConsumeOptions } from './options.ts';
+import { type ConsumeOptions, isEnding } from './options.ts';
 
 /** Above this number of records, the introduction suggests a way to see fewer. */
 const MANY_RECORDS = 50;
+const MAX_NAMED_TOPICS = 8;
 
 /** Repeats `--since` and `--until` as they were understood; empty without them. */
 export function timesText({ since, until }: ConsumeOptions): string {
@@ -18,7 +19,8 @@ function startText({ tail, since, offset, group }: ConsumeOptions, recordCount: 
   if (tail !== undefined) return tail === 0 ? 'new ones only' : `the newest ${tail}`;
   if (since !== undefined) return '';
   if (offset?.kind === 'end') return 'new ones only';
-  if (offset?.kind === 'offset') return `from offset ${offset.offset}`;
+  if (offset?.kind === 'offset')
+    return offset.offset < 0 ? `the last ${counted(-offset.offset, 'offset', String)}` : `from offset ${offset.offset}`;
   return recordCount > MANY_RECORDS ? 'from the beginning (--tail 10: the newest ten)' : 'from the beginning';
 }
 
@@ -31,20 +33,17 @@ function transactionsNote({ uncommitted }: ConsumeOptions): string {
 }
 
 /** Tells a person which records will be shown and how the command ends. */
-export function introduction(
-  topics: readonly string[],
-  whole: readonly OffsetRange[],
-  options: ConsumeOptions,
-  hasTransactions: boolean,
-): string {
+export function introduction(whole: readonly OffsetRange[], options: ConsumeOptions, hasTransactions: boolean): string {
   const recordCount = whole.reduce((sum, { from, to }) => sum + to - from, 0);
   const size = `${counted(whole.length, 'partition', String)}, ${hasTransactions ? 'at most ' : ''}${counted(recordCount, 'record', String)}`;
-  const isEnding = options.exit === true || options.until !== undefined || options.max !== undefined;
+  const mayEnd = isEnding(options) || options.max !== undefined;
   const isNewOnly = options.tail === 0 || options.offset?.kind === 'end';
   const end = isNewOnly ? '; Ctrl-C ends' : ', then new ones; Ctrl-C ends';
   const note = hasTransactions ? transactionsNote(options) : '';
   const chosen = [startText(options, recordCount), timesText(options)].filter(Boolean).join(', ');
-  return `${topics.join(', ')}: ${size}; ${chosen}${isEnding ? '' : end}\n${note}`;
+  const topics = [...new Set(whole.map(({ topic }) => topic))];
+  const names = topics.length > MAX_NAMED_TOPICS ? counted(topics.length, 'topic', String) : topics.join(', ');
+  return `${names}: ${size}; ${chosen}${mayEnd ? '' : end}\n${note}`;
 }
 
 /** Tells a person which partitions the group has assigned to this reader. */

@@ -1,7 +1,7 @@
 import type { Fetcher } from '../../../client/consumer/fetcher.ts';
 import { partitionName } from '../../../client/index.ts';
-import type { OffsetRange } from '../../shared/records/offset-ranges.ts';
-import { RangeSource, type ShownRecord, type Source, type VisitReadRecord } from './sources.ts';
+import { RangeSource, type TopicRange } from './partitions/range-source.ts';
+import { copyOf, type ShownRecord, type Source, type VisitReadRecord } from './sources.ts';
 
 /** Each step reads this many times more offsets than the one before, so that rare records are found soon. */
 const GROWTH = 4;
@@ -12,16 +12,9 @@ export type ReadToEnd = (source: Source, visit: VisitReadRecord) => Promise<void
 interface Tail {
   /** Records from this offset on have been read. */
   unreadTo: number;
-  readonly range: OffsetRange;
+  readonly range: TopicRange;
   /** The newest matching records, in the order of their offsets. */
   records: ShownRecord[];
-}
-
-/** Copies a record, because the buffer of fetched bytes is reused. */
-export function copyOf(record: ShownRecord): ShownRecord {
-  const copy = (bytes: Buffer | null): Buffer | null => (bytes === null ? null : Buffer.from(bytes));
-  const headers = record.headers.map(({ key, value }) => ({ key, value: copy(value) }));
-  return { ...record, headers, key: copy(record.key), value: copy(record.value) };
 }
 
 /**
@@ -30,7 +23,7 @@ export function copyOf(record: ShownRecord): ShownRecord {
  */
 export async function newestRecords(
   fetcher: Fetcher,
-  ranges: readonly OffsetRange[],
+  ranges: readonly TopicRange[],
   count: number,
   matches: (record: ShownRecord) => boolean,
   readToEnd: ReadToEnd,

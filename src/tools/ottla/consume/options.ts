@@ -56,7 +56,7 @@ export function startOffset(text: string): Start {
   const offset = Number(text);
   if (/^-?\d+$/.test(text) && Number.isSafeInteger(offset)) return { kind: 'offset', offset };
   throw new InvalidArgumentError(
-    `It must be a number, earliest or latest; -5 is the fifth record from the end.${offsetHint(text)}`,
+    `It must be a number, earliest or latest; -5 is five offsets before the end.${offsetHint(text)}`,
   );
 }
 
@@ -76,7 +76,7 @@ const START_OPTIONS = [
 /** Describes the contradiction between options; undefined when there is none. */
 export function contradiction(options: ConsumeOptions): string | undefined {
   const { fromBeginning, group, partition, tail, since, until } = options;
-  if (options.output === 'json' && Array.isArray(options.format))
+  if (options.output === 'json' && typeof options.format === 'object')
     return '--format and --output json are different ways to print; use only one';
   const { schemaFile, keySchemaFile, message, keyMessage } = options;
   if (message !== undefined && schemaFile === undefined)
@@ -102,4 +102,14 @@ export function contradiction(options: ConsumeOptions): string | undefined {
 export function startOf(options: ConsumeOptions): Start {
   if (options.since !== undefined) return { kind: 'time', timestampMs: Math.max(0, options.since.timeMs) };
   return options.offset ?? { kind: 'beginning' };
+}
+
+/** No record with a lower offset is shown, in any partition. */
+export function firstOffsetOf({ offset }: ConsumeOptions): number {
+  return offset?.kind === 'offset' ? Math.max(0, offset.offset) : 0;
+}
+
+/** True when the command reads only the records that exist at its start. */
+export function isEnding({ exit, until }: ConsumeOptions): boolean {
+  return exit === true || until !== undefined;
 }

@@ -1,6 +1,7 @@
 import { safeText } from '../../../base/text/escape.ts';
-import { recordToJson } from '../../../client/record-json.ts';
+import { valueSpan } from '../../../client/consumer/fetched-record.ts';
 import { schemaHeader } from '../../../registry/serde/schema-marks.ts';
+import { JsonLineWriter } from '../../shared/records/json-line.ts';
 import type { OutputBuffer } from '../../shared/records/output-buffer.ts';
 import type { ShownRecord } from './sources.ts';
 
@@ -9,14 +10,15 @@ export interface RecordPrinter {
   print(record: ShownRecord, output: OutputBuffer): void;
 }
 
-const LINE_FEED = Buffer.from('\n');
-const NULL = Buffer.from('null');
+const LINE_FEED = 0x0a;
+const NULL_LINE = Buffer.from('null\n');
 
 /** Prints only the values, byte for byte, one per line; for other programs. */
 export const valuePrinter: RecordPrinter = {
-  print({ value }, output) {
-    output.write(value ?? NULL);
-    output.write(LINE_FEED);
+  print(record, output) {
+    const { buffer, start, length } = valueSpan(record);
+    if (length < 0) output.write(NULL_LINE);
+    else output.sliceAndByte(buffer, start, start + length, LINE_FEED);
   },
 };
 
@@ -31,24 +33,32 @@ const LINE_ENDS = /[\r\n]+/g;
  * content of those with a schema follows in fields of its own, because encoding it again may give other bytes. The bytes are there once more beside the
  * schema, where they outlast an edit: they tell all that JSON does not.
  */
-export const jsonPrinter: RecordPrinter = {
-  print(record, output) {
+export class JsonPrinter implements RecordPrinter {
+  readonly #writer = new JsonLineWriter();
+
+  print(record: ShownRecord, output: OutputBuffer): void {
     const { encoded } = record;
-    let line = recordToJson({
-      ...record,
-      key: encoded?.key?.bytes ?? record.key,
-      value: encoded?.value?.bytes ?? record.value,
-    });
-    for (const [part, name] of DECODED_FIELDS) {
-      const found = encoded?.[part];
-      if (found === undefined) continue;
-      const { json = '', schemaId: id, guid, type, message } = found.schema;
-      const header = record.headers.findLast(({ key }) => key === schemaHeader(part))?.value;
-      const original = (header ? Buffer.concat([header, found.bytes]) : found.bytes).toString('base64');
-      const schema = JSON.stringify({ id, guid, type, message, original });
-      // The JSON stays a text, because JavaScript would round large numbers. Line ends in it are only space between values.
-      line = `${line.slice(0, -1)},"${part}Schema":${schema},"${name}":${json.replace(LINE_ENDS, ' ')}}`;
+    if (encoded === undefined) this.#writer.begin(record, output);
+    else {
+      const stored = { key: encoded.key?.bytes ?? record.key, value: encoded.value?.bytes ?? record.value };
+      this.#writer.begin({ ...record, ...stored }, output);
+      output.text(safeText(decodedMembers(record)));
     }
-    output.text(`${safeText(line)}\n`);
-  },
-};
+    this.#writer.end(output);
+  }
+}
+
+function decodedMembers({ encoded, headers }: ShownRecord): string {
+  let members = '';
+  for (const [part, name] of DECODED_FIELDS) {
+    const found = encoded?.[part];
+    if (found === undefined) continue;
+    const { json = '', schemaId: id, guid, type, message } = found.schema;
+    const header = headers.findLast(({ key }) => key === schemaHeader(part))?.value;
+    const original = (header ? Buffer.concat([header, found.bytes]) : found.bytes).toString('base64');
+    const schema = JSON.stringify({ id, guid, type, message, original });
+    // The JSON stays a text, because JavaScript would round large numbers. Line ends in it are only space between values.
+    members += `,"${part}Schema":${schema},"${name}":${json.replace(LINE_ENDS, ' ')}`;
+  }
+  return members;
+}

@@ -14,6 +14,8 @@ const DEFAULTS = [
   ['isolation.level', 'read_committed'],
   ['auto.offset.reset', 'earliest'],
   ['fetch.max.wait.ms', '500'],
+  // Kafka's 50 MiB would fill the memory when there are many partitions.
+  ['fetch.max.bytes', `${4 * 1024 * 1024}`],
 ] as const;
 
 /** The options and the client's settings, after each has had its effect on the other. */

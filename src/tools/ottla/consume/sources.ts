@@ -1,9 +1,12 @@
-import type { Fetcher, RecordCursor } from '../../../client/consumer/fetcher.ts';
+import { ByteSearch, FetchedRecord } from '../../../client/consumer/fetched-record.ts';
 import type { GroupConsumer } from '../../../client/consumer/group/group-consumer.ts';
 import { partitionName } from '../../../client/index.ts';
 import type { ReadRecord } from '../../../client/record-json.ts';
 import type { DecodedRecord } from '../../../registry/index.ts';
+import { hasSchemaAt, mayHaveSchema, SCHEMA_HEADER_ENDING } from '../../../registry/serde/schema-marks.ts';
 import type { OffsetRange } from '../../shared/records/offset-ranges.ts';
+
+const schemaHeaders = new ByteSearch(Buffer.from(SCHEMA_HEADER_ENDING));
 
 /** A record to show. When its key or value was written with a schema, that part is decoded to JSON. */
 export interface ShownRecord extends ReadRecord {
@@ -21,7 +24,7 @@ interface EncodedPart {
 export type DecodedPart = Pick<DecodedRecord, 'json' | 'type' | 'message'> &
   Partial<Pick<DecodedRecord, 'schemaId' | 'guid'>>;
 
-/** Receives a record. Returns false to stop the current poll. */
+/** Receives a record, which is only valid during the call; see {@link copyOf}. Returns false to stop the current poll. */
 export type VisitReadRecord = (record: ShownRecord) => boolean;
 
 /** The partitions that are being read, in a group or not. */
@@ -32,52 +35,25 @@ export interface Source {
   isAtEnd(): boolean;
 }
 
-function recordOf(cursor: RecordCursor, topic: string, partition: number): ReadRecord {
-  const { offset, timestamp, timestampType } = cursor;
-  return {
-    topic,
-    partition,
-    offset,
-    timestampMs: timestamp < 0 ? undefined : timestamp,
-    timestampType,
-    headers: cursor.headers(),
-    key: cursor.key(),
-    value: cursor.value(),
-  };
+/** The same as `mayHaveSchema`, without making the key, the value and the headers of a plain record. */
+export function mayBeEncoded(record: ShownRecord): boolean {
+  if (!(record instanceof FetchedRecord)) return mayHaveSchema(record);
+  const { buffer, keyStart, keyLength, valueStart, valueLength, headerCount, headersStart, end } = record.cursor;
+  if (hasSchemaAt(buffer, valueStart, valueLength) || hasSchemaAt(buffer, keyStart, keyLength)) return true;
+  return headerCount > 0 && schemaHeaders.isBetween(buffer, headersStart, end) && mayHaveSchema(record);
 }
 
-/** Partitions that are read without a group. `to` may be Infinity. */
-export class RangeSource implements Source {
-  readonly #fetcher: Fetcher;
-  readonly #ranges: readonly OffsetRange[];
-  readonly #ends: ReadonlyMap<string, number>;
-
-  constructor(fetcher: Fetcher, ranges: readonly OffsetRange[]) {
-    this.#fetcher = fetcher;
-    this.#ranges = ranges.filter(({ from, to }) => from < to);
-    this.#ends = new Map(ranges.map(({ topic, partition, to }) => [partitionName(topic, partition), to]));
-    fetcher.assign(this.#ranges.map(({ topic, partition, from }) => ({ topic, partition, offset: from })));
-    // A partition that was read before is still paused.
-    fetcher.resume(this.#ranges);
-  }
-
-  async poll(timeoutMs: number, visit: VisitReadRecord): Promise<void> {
-    if (this.#ranges.length === 0) return;
-    await this.#fetcher.poll(timeoutMs, (cursor, topic, partition) => {
-      const end = this.#ends.get(partitionName(topic, partition)) ?? 0;
-      return cursor.offset >= end || visit(recordOf(cursor, topic, partition));
-    });
-    // Pauses finished partitions, so that their later records are not fetched.
-    this.#fetcher.pause(this.#ranges.filter((range) => this.#isDone(range)));
-  }
-
-  #isDone({ topic, partition, to }: OffsetRange): boolean {
-    return (this.#fetcher.position(topic, partition) ?? -1) >= to;
-  }
-
-  isAtEnd(): boolean {
-    return this.#ranges.every((range) => this.#isDone(range));
-  }
+/** Copies a record, so that it can be kept. */
+export function copyOf(record: ShownRecord): ShownRecord {
+  const { topic, partition, offset, timestampMs, timestampType, encoded } = record;
+  const copy = (bytes: Buffer | null): Buffer | null => (bytes === null ? null : Buffer.from(bytes));
+  const headers = record.headers.map(({ key, keyBytes, value }) => ({
+    key,
+    ...(keyBytes && { keyBytes: Buffer.from(keyBytes) }),
+    value: copy(value),
+  }));
+  const [key, value] = [copy(record.key), copy(record.value)];
+  return { topic, partition, offset, timestampMs, timestampType, headers, key, value, ...(encoded && { encoded }) };
 }
 
 /** The partitions that a group assigns to this member. */
@@ -85,6 +61,7 @@ export class GroupSource implements Source {
   readonly #consumer: GroupConsumer;
   readonly #ends: ReadonlyMap<string, number> | undefined;
   readonly #hasJoined: () => boolean;
+  readonly #record = new FetchedRecord();
 
   /** @param ranges the records to read before the end; undefined means to wait for new records forever */
   constructor(consumer: GroupConsumer, ranges: readonly OffsetRange[] | undefined, hasJoined: () => boolean) {
@@ -95,7 +72,8 @@ export class GroupSource implements Source {
   }
 
   async poll(timeoutMs: number, visit: VisitReadRecord): Promise<void> {
-    await this.#consumer.poll(timeoutMs, (cursor, topic, partition) => visit(recordOf(cursor, topic, partition)));
+    const record = this.#record;
+    await this.#consumer.poll(timeoutMs, (cursor, topic, partition) => visit(record.at(cursor, topic, partition)));
   }
 
   isAtEnd(): boolean {
@@ -108,14 +86,21 @@ export class GroupSource implements Source {
   }
 }
 
-/** The records of a source whose time is `sinceMs` or later, and before `untilMs`. A record without a time is not among them. */
-export function withinTimes(
-  source: Source,
-  sinceMs = Number.NEGATIVE_INFINITY,
-  untilMs = Number.POSITIVE_INFINITY,
-): Source {
-  const isWithin = ({ timestampMs }: ShownRecord): boolean =>
-    timestampMs !== undefined && timestampMs >= sinceMs && timestampMs < untilMs;
+/** The limits that each shown record must be within. */
+export interface Bounds {
+  readonly firstOffset: number;
+  readonly sinceMs: number | undefined;
+  readonly untilMs: number | undefined;
+}
+
+/** The records of a source from an offset on, whose time is `sinceMs` or later, and before `untilMs`. No time is within a time limit. */
+export function withinBounds(source: Source, { firstOffset, sinceMs, untilMs }: Bounds): Source {
+  const hasTimes = sinceMs !== undefined || untilMs !== undefined;
+  if (firstOffset <= 0 && !hasTimes) return source;
+  const isInTime = (timestampMs: number | undefined): boolean =>
+    timestampMs !== undefined && timestampMs >= (sinceMs ?? 0) && timestampMs < (untilMs ?? Number.POSITIVE_INFINITY);
+  const isWithin = (record: ShownRecord): boolean =>
+    record.offset >= firstOffset && (!hasTimes || isInTime(record.timestampMs));
   return {
     isAtEnd: () => source.isAtEnd(),
     poll: (timeoutMs, visit) => source.poll(timeoutMs, (record) => !isWithin(record) || visit(record)),

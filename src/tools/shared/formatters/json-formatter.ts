@@ -1,4 +1,4 @@
-import { recordToJson } from '../../../client/record-json.ts';
+import { JsonLineWriter } from '../records/json-line.ts';
 import type { OutputBuffer } from '../records/output-buffer.ts';
 import type { Deserializer } from './deserializers.ts';
 import {
@@ -14,6 +14,7 @@ import {
  * read. Keys, values and headers are printed unchanged unless the formatter's properties name deserializers for them.
  */
 export class JsonMessageFormatter implements MessageFormatter {
+  readonly #writer = new JsonLineWriter();
   readonly #key: Deserializer | undefined;
   readonly #value: Deserializer | undefined;
   readonly #headers: Deserializer | undefined;
@@ -28,7 +29,7 @@ export class JsonMessageFormatter implements MessageFormatter {
   writeTo(record: RecordView, origin: RecordOrigin, output: OutputBuffer): void {
     const { topic, partition, timestampType, deliveryCount } = origin;
     const hasTimestamp = record.timestamp >= 0 && timestampType !== 'NoTimestampType';
-    const line = recordToJson({
+    const read = {
       topic,
       partition,
       offset: record.offset,
@@ -37,8 +38,10 @@ export class JsonMessageFormatter implements MessageFormatter {
       headers: record.headers().map((header) => ({ ...header, value: readBytes(header.value, this.#headers) })),
       key: readBytes(record.key(), this.#key),
       value: readBytes(record.value(), this.#value),
-    });
-    output.text(deliveryCount === undefined ? `${line}\n` : `${line.slice(0, -1)},"deliveryCount":${deliveryCount}}\n`);
+    };
+    this.#writer.begin(read, output);
+    if (deliveryCount !== undefined) output.text(`,"deliveryCount":${deliveryCount}`);
+    this.#writer.end(output);
   }
 }
 

@@ -38,6 +38,7 @@ const OTHER_LETTERS: Readonly<Record<string, Readonly<Record<string, string>>>> 
     '-G': 'To read in a group, write -g GROUP.',
     '-J': AS_JSON,
     '-K': "To print keys, write -f '%k:%s\\n'.",
+    '-r': "For a pattern, write it in place of the topic: 'orders-*'.",
   },
   'ottla produce': {
     '-f': 'For lines with keys, write -K : or another separator; for a file, --file PATH.',

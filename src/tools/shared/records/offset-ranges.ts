@@ -29,12 +29,15 @@ export async function wholeRanges(
   });
 }
 
-/** Removes the records before `start` from the ranges. Times need not be in order, so older records can follow a start by time. */
-export async function cutRanges(
+/**
+ * Removes the records before `start` from the ranges. A reader must still check each record: times need not be in order, and a range
+ * that ends before `start` only becomes empty.
+ */
+export async function cutRanges<Range extends OffsetRange>(
   client: KafkaClient,
-  whole: readonly OffsetRange[],
+  whole: readonly Range[],
   start: Start,
-): Promise<OffsetRange[]> {
+): Promise<Range[]> {
   const found = start.kind === 'time' ? allSucceeded(await listOffsetsAt(client, whole, start.timestampMs)) : undefined;
   const startOf = (range: OffsetRange): number => {
     if (start.kind === 'beginning') return range.from;
@@ -43,8 +46,5 @@ export async function cutRanges(
     const offset = found?.get(partitionName(range.topic, range.partition))?.offset ?? -1;
     return offset < 0 ? range.to : Math.min(offset, range.to);
   };
-  return whole.map((range) => {
-    const from = Math.max(range.from, startOf(range));
-    return { ...range, from, to: Math.max(from, range.to) };
-  });
+  return whole.map((range) => ({ ...range, from: Math.min(Math.max(range.from, startOf(range)), range.to) }));
 }

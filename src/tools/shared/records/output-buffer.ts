@@ -3,6 +3,16 @@ import { EMPTY_BUFFER } from '../../../base/bytes.ts';
 const EMPTY_VIEW: DataView = new DataView(new ArrayBuffer(0));
 // Up to this size a loop over words is faster than Buffer.copy, which creates a view for each call in Node 20.
 const SMALL_COPY_BYTES = 320;
+/** Up to this size a loop over bytes is faster than a call of `set`. */
+const TINY_BYTES = 12;
+const BILLION = 1_000_000_000;
+const DIGIT_ZERO = 0x30;
+const QUOTE = 0x22;
+const BACKSLASH = 0x5c;
+/** The letter behind the backslash, for the bytes that JSON writes so. */
+const JSON_LETTERS = new Uint8Array(256);
+for (const [byte, letter] of ['""', '\\\\', '\nn', '\rr', '\tt'])
+  JSON_LETTERS[byte?.charCodeAt(0) ?? 0] = letter?.charCodeAt(0) ?? 0;
 
 /**
  * Collects small pieces in large chunks. Each chunk is passed to `sink` once and never changed afterwards, so a stream may keep
@@ -30,6 +40,11 @@ export class OutputBuffer {
     this.#bytes[this.#end++] = byte;
   }
 
+  slice(source: Buffer, start: number, end: number): void {
+    this.#reserve(end - start);
+    this.#copy(source, start, end);
+  }
+
   #copy(source: Buffer, start: number, end: number): void {
     if (end - start > SMALL_COPY_BYTES) {
       source.copy(this.#bytes, this.#end, start, end);
@@ -55,14 +70,72 @@ export class OutputBuffer {
     this.#end = write;
   }
 
-  write(bytes: Uint8Array): void {
-    this.#reserve(bytes.length);
-    this.#bytes.set(bytes, this.#end);
-    this.#end += bytes.length;
+  byte(byte: number): void {
+    this.#reserve(1);
+    this.#bytes[this.#end++] = byte;
+  }
+
+  write(piece: Uint8Array): void {
+    const { length } = piece;
+    this.#reserve(length);
+    const bytes = this.#bytes;
+    const end = this.#end;
+    if (length > TINY_BYTES) bytes.set(piece, end);
+    else for (let i = 0; i < length; i++) bytes[end + i] = piece[i] ?? 0;
+    this.#end = end + length;
   }
 
   text(text: string): void {
-    this.write(Buffer.from(text));
+    this.#reserve(Buffer.byteLength(text));
+    this.#end += this.#bytes.write(text, this.#end);
+  }
+
+  /** Adds a whole number in decimal digits. */
+  integer(value: number): void {
+    if (value < 0 || value > Number.MAX_SAFE_INTEGER) this.text(String(value));
+    else if (value < BILLION) this.#digits(value | 0, 1);
+    else {
+      const rest = value % BILLION;
+      this.#digits(((value - rest) / BILLION) | 0, 1);
+      this.#digits(rest | 0, 9);
+    }
+  }
+
+  /** Adds a number below a billion, with zeros in front up to `minCount` digits. */
+  #digits(value: number, minCount: number): void {
+    let count = minCount;
+    if (count === 1) for (let limit = 10; count < 9 && value >= limit; limit *= 10) count++;
+    this.#reserve(count);
+    const bytes = this.#bytes;
+    const start = this.#end;
+    for (let at = start + count - 1, left = value; at >= start; at--) {
+      const tens = (left / 10) | 0;
+      bytes[at] = DIGIT_ZERO + left - tens * 10;
+      left = tens;
+    }
+    this.#end = start + count;
+  }
+
+  /** Adds printable ASCII, line ends and tabs as a JSON string. If there is any other byte, it adds nothing and returns false. */
+  asciiAsJson(source: Buffer, start: number, end: number): boolean {
+    this.#reserve(2 * (end - start) + 2);
+    const bytes = this.#bytes;
+    let write = this.#end;
+    bytes[write++] = QUOTE;
+    for (let read = start; read < end; read++) {
+      const byte = source[read] ?? 0;
+      if (byte > QUOTE ? byte < 0x7f && byte !== BACKSLASH : byte >= 0x20 && byte !== QUOTE) {
+        bytes[write++] = byte;
+        continue;
+      }
+      const letter = JSON_LETTERS[byte] ?? 0;
+      if (letter === 0) return false;
+      bytes[write++] = BACKSLASH;
+      bytes[write++] = letter;
+    }
+    bytes[write++] = QUOTE;
+    this.#end = write;
+    return true;
   }
 
   /** Passes the collected bytes to the sink. */

@@ -1,0 +1,118 @@
+import { EMPTY_BUFFER } from '../../base/bytes.ts';
+import { RecordCursor } from '../../records/record-cursor.ts';
+import type { ReadRecord, RecordHeader } from '../record-json.ts';
+
+/** The place of a key or value in a buffer. `length` is -1 for null. */
+export interface Span {
+  buffer: Buffer;
+  start: number;
+  length: number;
+}
+
+const NO_HEADERS: readonly RecordHeader[] = [];
+
+/**
+ * The record at which a cursor stands. One object serves all records, so it must not be kept. Its key, value and headers are only
+ * made when they are asked for; {@link keySpan} and {@link valueSpan} reach the bytes without that.
+ */
+export class FetchedRecord implements ReadRecord {
+  topic = '';
+  partition = 0;
+  cursor = new RecordCursor();
+  readonly #key: Span = { buffer: EMPTY_BUFFER, start: 0, length: -1 };
+  readonly #value: Span = { buffer: EMPTY_BUFFER, start: 0, length: -1 };
+
+  /** Returns this object, which then stands for the current record of `cursor`. */
+  at(cursor: RecordCursor, topic: string, partition: number): this {
+    this.cursor = cursor;
+    this.topic = topic;
+    this.partition = partition;
+    return this;
+  }
+
+  get offset(): number {
+    return this.cursor.offset;
+  }
+
+  get timestampMs(): number | undefined {
+    const { timestamp } = this.cursor;
+    return timestamp < 0 ? undefined : timestamp;
+  }
+
+  get timestampType(): string {
+    return this.cursor.timestampType;
+  }
+
+  get headers(): readonly RecordHeader[] {
+    return this.cursor.headerCount === 0 ? NO_HEADERS : this.cursor.headers();
+  }
+
+  get key(): Buffer | null {
+    return this.cursor.key();
+  }
+
+  get value(): Buffer | null {
+    return this.cursor.value();
+  }
+
+  get keySpan(): Span {
+    return moved(this.#key, this.cursor.buffer, this.cursor.keyStart, this.cursor.keyLength);
+  }
+
+  get valueSpan(): Span {
+    return moved(this.#value, this.cursor.buffer, this.cursor.valueStart, this.cursor.valueLength);
+  }
+}
+
+function moved(span: Span, buffer: Buffer, start: number, length: number): Span {
+  span.buffer = buffer;
+  span.start = start;
+  span.length = length < 0 ? -1 : length;
+  return span;
+}
+
+export function spanOf(bytes: Buffer | null): Span {
+  return { buffer: bytes ?? EMPTY_BUFFER, start: 0, length: bytes?.length ?? -1 };
+}
+
+/** The place of the key. It is valid as long as the record. */
+export function keySpan(record: ReadRecord): Span {
+  return record instanceof FetchedRecord ? record.keySpan : spanOf(record.key);
+}
+
+/** The place of the value. It is valid as long as the record. */
+export function valueSpan(record: ReadRecord): Span {
+  return record instanceof FetchedRecord ? record.valueSpan : spanOf(record.value);
+}
+
+/**
+ * Looks for some bytes in the records of large buffers. One search of the buffer answers for all records up to the next match, if they
+ * are asked for in their order.
+ */
+export class ByteSearch {
+  readonly #wanted: Buffer;
+  #buffer = EMPTY_BUFFER;
+  #searchedFrom = 0;
+  /** The end of the first match from `#searchedFrom` on. */
+  #matchEnd = 0;
+
+  constructor(wanted: Buffer) {
+    this.#wanted = wanted;
+  }
+
+  isBetween(buffer: Buffer, start: number, end: number): boolean {
+    const { length } = this.#wanted;
+    if (end - start < length) return false;
+    if (buffer !== this.#buffer || start < this.#searchedFrom || start > this.#matchEnd - length) {
+      const at = buffer.indexOf(this.#wanted, start);
+      this.#buffer = buffer;
+      this.#searchedFrom = start;
+      this.#matchEnd = (at < 0 ? buffer.length + 1 : at) + length;
+    }
+    return this.#matchEnd <= end;
+  }
+
+  isIn({ buffer, start, length }: Span): boolean {
+    return this.isBetween(buffer, start, start + length);
+  }
+}

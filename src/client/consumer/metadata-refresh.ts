@@ -1,0 +1,56 @@
+import { isRetriable } from '../../network/errors.ts';
+import type { KafkaClient } from '../client.ts';
+import { checkTopicsAllowed } from '../refusals/denials.ts';
+import type { TopicPartition } from '../types.ts';
+
+export interface RefreshListener {
+  /** The partitions that are read now. */
+  partitions(): readonly TopicPartition[];
+  failed(error: unknown): void;
+  /** Called when the next refresh may start. That takes longer while partitions have no leader. */
+  ended(): void;
+}
+
+/** Keeps the metadata of a fetcher's topics fresh, with one request at a time. */
+export class MetadataRefresh {
+  readonly #client: KafkaClient;
+  readonly #mayCreateTopics: boolean;
+  readonly #listener: RefreshListener;
+  #isUnderWay = false;
+  #failures = 0;
+  #refreshedAtMs: number | undefined;
+
+  constructor(client: KafkaClient, mayCreateTopics: boolean, listener: RefreshListener) {
+    this.#client = client;
+    this.#mayCreateTopics = mayCreateTopics;
+    this.#listener = listener;
+  }
+
+  /** Refreshes the first time, and after `metadata.max.age.ms`. */
+  startIfOld(): void {
+    const { config, environment } = this.#client;
+    const ageMs = environment.clock.monotonicMs() - (this.#refreshedAtMs ?? Number.NEGATIVE_INFINITY);
+    if (ageMs > config.metadataMaxAgeMs) this.start();
+  }
+
+  start(): void {
+    const client = this.#client;
+    if (this.#isUnderWay || client.isClosed) return;
+    this.#isUnderWay = true;
+    const topics = [...new Set(this.#listener.partitions().map(({ topic }) => topic))];
+    const deadlineMs = client.environment.clock.nowMs() + client.config.defaultApiTimeoutMs;
+    const done = (error: unknown): void => {
+      if (error !== undefined && !isRetriable(error)) this.#listener.failed(error);
+      this.#refreshedAtMs = client.environment.clock.monotonicMs();
+      const isLed = this.#listener
+        .partitions()
+        .every(({ topic, partition }) => client.metadata.leader(topic, partition));
+      this.#failures = error === undefined && isLed ? 0 : this.#failures + 1;
+      client.schedule(this.#failures === 0 ? 0 : client.retryBackoffMs(this.#failures - 1), () => {
+        this.#isUnderWay = false;
+        this.#listener.ended();
+      });
+    };
+    client.fetchMetadata(topics, deadlineMs, this.#mayCreateTopics).then(checkTopicsAllowed).then(done, done);
+  }
+}

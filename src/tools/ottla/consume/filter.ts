@@ -1,0 +1,29 @@
+import { ByteSearch, keySpan, valueSpan } from '../../../client/consumer/fetched-record.ts';
+import type { ConsumeOptions } from './options.ts';
+import type { ShownRecord } from './sources.ts';
+
+export type Filter = (record: ShownRecord) => boolean;
+
+function keyFilter(key: string): Filter {
+  const plain = Buffer.from(key);
+  // A text that was written with a schema is JSON here.
+  const decoded = Buffer.from(JSON.stringify(key));
+  const search = new ByteSearch(plain);
+  return (record) => {
+    const span = keySpan(record);
+    if (span.length === plain.length && search.isIn(span)) return true;
+    return record.encoded?.key !== undefined && record.key?.equals(decoded) === true;
+  };
+}
+
+function textFilter(text: string): Filter {
+  const search = new ByteSearch(Buffer.from(text));
+  return (record) => search.isIn(keySpan(record)) || search.isIn(valueSpan(record));
+}
+
+/** Returns a filter for the records that `--key`, `--grep` and `--where` select. */
+export function filterOf({ key, grep }: ConsumeOptions, where: Filter | undefined): Filter {
+  const hasKey = key === undefined ? undefined : keyFilter(key);
+  const hasText = grep === undefined ? undefined : textFilter(grep);
+  return (record) => hasKey?.(record) !== false && hasText?.(record) !== false && where?.(record) !== false;
+}

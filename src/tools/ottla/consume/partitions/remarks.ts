@@ -1,0 +1,51 @@
+/** The sentences about a place that a partition does not have, and about topics that change while they are read. */
+import { counted } from '../../../../base/text/counts.ts';
+import type { Jump } from '../../../../client/consumer/fetcher-config.ts';
+import { type KafkaClient, partitionName } from '../../../../client/index.ts';
+import { type OffsetRange, wholeRanges } from '../../../shared/records/offset-ranges.ts';
+import { partitionsText } from '../../../shared/topics/partitions.ts';
+import type { TopicChange } from './topic-watch.ts';
+
+function namesOf({ topic, partition }: OffsetRange, count: number): string {
+  return `${partitionName(topic, partition)}${count > 1 ? ` (and of ${counted(count - 1, 'other partition')})` : ''}`;
+}
+
+/** Names the partitions whose logs do not reach an offset. The end itself is no mistake: the next record gets that offset. */
+export async function outsideTexts(
+  client: KafkaClient,
+  whole: readonly OffsetRange[],
+  offset: number,
+  isEnding: boolean,
+): Promise<string[]> {
+  const texts: string[] = [];
+  const deleted = whole.filter(({ from }) => offset < from);
+  if (deleted[0] !== undefined) {
+    const names = namesOf(deleted[0], deleted.length);
+    texts.push(`offset ${offset} was deleted from the start of ${names}; reading begins at offset ${deleted[0].from}`);
+  }
+  // An open transaction ends a range before the end of its log.
+  const short = whole.filter(({ to }) => offset > to);
+  const past = short.length === 0 ? [] : (await wholeRanges(client, short, false)).filter(({ to }) => offset > to);
+  if (past[0] !== undefined) {
+    const next = `the next record there gets offset ${past[0].to}`;
+    const wait = isEnding ? '' : `, so this waits for offset ${offset}`;
+    texts.push(`offset ${offset} is past the end of ${namesOf(past[0], past.length)}; ${next}${wait}`);
+  }
+  return texts;
+}
+
+export function jumpText({ topic, partition, from, to }: Jump): string {
+  const name = partitionName(topic, partition);
+  if (to <= from) return `offset ${from} is past the end of ${name}; reading continues at offset ${to}`;
+  const lost = to - from === 1 ? `offset ${from} of ${name} was` : `offsets ${from} to ${to - 1} of ${name} were`;
+  return `${lost} deleted unread; reading continues at offset ${to}`;
+}
+
+export function changeText(change: TopicChange): string {
+  const { topic } = change;
+  if (change.kind === 'grown')
+    return `also reads the new ${partitionsText(change.partitions.map((partition) => ({ topic, partition })))}`;
+  if (change.kind === 'created') return `also reads the new topic ${topic}`;
+  if (change.kind === 'deleted') return `the topic ${topic} was deleted`;
+  return `the topic ${topic} was deleted and created again`;
+}

@@ -1,0 +1,126 @@
+import { type Uuid, ZERO_UUID } from '../../../../base/uuid.ts';
+import type { KafkaClient } from '../../../../client/index.ts';
+import { Pause } from '../../../../client/timers.ts';
+import { ErrorCode } from '../../../../protocol/error-codes.ts';
+import type { TopicChoice } from './topic-choice.ts';
+
+/** An election takes less than this. So a partition that has no leader at two looks in a row holds a reader up. */
+export const LOOK_INTERVAL_MS = 1500;
+/** A broker may lag. So a topic counts as deleted only when a second look, after this time, misses it too. */
+const SECOND_LOOK_MS = 200;
+
+/** A topic, with the numbers of its partitions that are read. */
+export interface TopicShape {
+  readonly topicId: Uuid;
+  readonly partitions: readonly number[];
+}
+export type TopicShapes = ReadonlyMap<string, TopicShape>;
+
+export type TopicChange =
+  | { readonly kind: 'created' | 'deleted' | 'replaced'; readonly topic: string }
+  | { readonly kind: 'grown'; readonly topic: string; readonly partitions: readonly number[] };
+
+export interface WatchListener {
+  changed(change: TopicChange): void;
+  /** Called after each look. The watching client has the new metadata. */
+  looked(client: KafkaClient, shapes: TopicShapes): Promise<void>;
+}
+
+/** Notices when the chosen topics of a reader appear, grow or go. */
+export class TopicWatch {
+  readonly first: TopicShapes;
+  /** The present topics. Each change makes a new map. */
+  shapes: TopicShapes;
+  readonly #reader: KafkaClient;
+  readonly #choice: TopicChoice;
+  readonly #numbers: readonly number[];
+  readonly #pause: Pause;
+  /** The ids of deleted topics, which a broker that lags may still name. */
+  readonly #gone = new Set<Uuid>();
+  #missing = new Set<string>();
+
+  /**
+   * @param reader the client that fetches; it has the metadata of `topics`
+   * @param numbers the partitions to read; none means all
+   */
+  constructor(reader: KafkaClient, choice: TopicChoice, topics: readonly string[], numbers: readonly number[]) {
+    this.#reader = reader;
+    this.#choice = choice;
+    this.#numbers = numbers;
+    this.#pause = new Pause(reader.environment.clock);
+    this.first = new Map(
+      topics.map((topic) => {
+        const { topicId = ZERO_UUID, partitions = [] } = reader.metadata.topics.get(topic) ?? {};
+        return [topic, this.#shapeOf(topicId, partitions.length)];
+      }),
+    );
+    this.shapes = this.first;
+  }
+
+  #shapeOf(topicId: Uuid, count: number): TopicShape {
+    const all = Array.from({ length: count }, (_, partition) => partition);
+    return { topicId, partitions: this.#numbers.length === 0 ? all : this.#numbers.filter((it) => it < count) };
+  }
+
+  /** Ends the wait for the next look. */
+  lookNow(): void {
+    this.#pause.wake();
+  }
+
+  /** Looks again and again, until the reader is closed and {@link lookNow} is called. */
+  async run(listener: WatchListener): Promise<void> {
+    while (!this.#reader.isClosed) {
+      await this.#pause.wait(this.#missing.size > 0 ? SECOND_LOOK_MS : LOOK_INTERVAL_MS);
+      if (this.#reader.isClosed) return;
+      try {
+        for (const change of await this.#look(this.#reader.apart)) listener.changed(change);
+        await listener.looked(this.#reader.apart, this.shapes);
+      } catch {
+        // The reader itself reports a cluster that does not answer.
+      }
+    }
+  }
+
+  async #look(client: KafkaClient): Promise<TopicChange[]> {
+    const choice = this.#choice;
+    const deadlineMs = client.environment.clock.nowMs() + client.config.requestTimeoutMs;
+    const { topics } = await client.fetchMetadata(choice.hasPatterns ? null : choice.names, deadlineMs);
+    const shapes = new Map(this.shapes);
+    const missing = new Set(shapes.keys());
+    const changes: TopicChange[] = [];
+    for (const { name: topic, topicId, errorCode, partitions } of topics) {
+      if (topic === null || errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION || !choice.includes(topic)) continue;
+      missing.delete(topic);
+      if (errorCode !== ErrorCode.NONE || this.#gone.has(topicId)) continue;
+      const shape = this.#shapeOf(topicId, partitions.length);
+      const change = changeOf(topic, shapes.get(topic), shape);
+      if (change === undefined) continue;
+      if (change.kind === 'replaced') this.#retire(topic);
+      shapes.set(topic, shape);
+      changes.push(change);
+    }
+    for (const topic of missing) {
+      if (!this.#missing.has(topic)) continue;
+      this.#retire(topic);
+      shapes.delete(topic);
+      missing.delete(topic);
+      changes.push({ kind: 'deleted', topic });
+    }
+    this.#missing = missing;
+    if (changes.length > 0) this.shapes = shapes;
+    return changes;
+  }
+
+  #retire(topic: string): void {
+    const { topicId = ZERO_UUID } = this.shapes.get(topic) ?? {};
+    if (topicId !== ZERO_UUID) this.#gone.add(topicId);
+  }
+}
+
+function changeOf(topic: string, before: TopicShape | undefined, now: TopicShape): TopicChange | undefined {
+  if (before === undefined) return { kind: 'created', topic };
+  if (before.topicId !== now.topicId) return { kind: 'replaced', topic };
+  if (now.partitions.length <= before.partitions.length) return undefined;
+  const known = new Set(before.partitions);
+  return { kind: 'grown', topic, partitions: now.partitions.filter((partition) => !known.has(partition)) };
+}
