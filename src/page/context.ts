@@ -4,7 +4,7 @@ import type { Allowed } from '../client/refusals/allowed.ts';
 import type { ControlContext } from '../control/http/context.ts';
 import type { Route } from '../http/answer.ts';
 import type { Terminal } from '../inspect/words.ts';
-import type { SchemaRegistry } from '../registry/index.ts';
+import type { HttpSource, RecordDecoder, SchemaRegistry } from '../registry/index.ts';
 
 /** The broker, the clients and the settings that all screens use. */
 export interface PageContext extends ControlContext {
@@ -23,6 +23,10 @@ export interface PageContext extends ControlContext {
   controller(): Promise<KafkaClient>;
   /** The schema registry of the cluster. It is loaded with the first call and closed with the page. */
   registry(): Promise<SchemaRegistry>;
+  /** The registry that `ottla ui` was given by its URL. It takes the place of the topic `_schemas`. */
+  readonly outsideRegistry: (() => Promise<HttpSource>) | undefined;
+  /** Decodes records with one of the two registries. */
+  decoder(): Promise<RecordDecoder>;
   /** Calls `run` when the page is closed with its broker. */
   onClose(run: () => void): void;
 }

@@ -27,7 +27,10 @@ async function describeUs(context: PageContext): Promise<Hello> {
     readOnlyProfile: context.clientProperties.get(READ_ONLY_SETTING) ?? null,
     hasFaults: clusterDirectory !== undefined,
     allowsControl: permissionOf(context).isForAll,
-    hasSchemas: broker !== undefined || (onTopic('READ', '_schemas') && (await hasSchemasTopic(context))),
+    hasSchemas:
+      broker !== undefined ||
+      context.outsideRegistry !== undefined ||
+      (onTopic('READ', '_schemas') && (await hasSchemasTopic(context))),
     command: context.terminal.command,
     connectOptions: connectOptions(context.terminal),
     otherPages: otherPages(context),

@@ -86,7 +86,7 @@ async function startLive({ isRemote = false, readMs = 0, more = [] as MemoryLog[
     return [log, other, ...more];
   };
   const logs = { isRemote, refresh, unreadableTopics: [] };
-  const decoding = new Decoding(async () => ({ decoder: { decode: async () => undefined } }));
+  const decoding = new Decoding(() => Promise.reject(new Error('no registry')));
   const totals = async () => ({ recordCount: 0, recordsPerSecond: 0, topicCount: 0 });
   const live = new LiveRecords({ clock, logs, decoding, totals, keep: () => null });
   const query = await parseQuery('', 0);

@@ -6,7 +6,7 @@ import { type Answer, type CheckedRequest, HttpError, type RequestHead } from '.
 import { sendRequest } from '../../http/client.ts';
 import { type AccessRule, asksForJson, type Mount } from '../../http/mount.ts';
 import type { PageContext } from '../../page/context.ts';
-import type { RegistryRequest, RegistryResponse, SchemaRegistry } from '../../registry/index.ts';
+import type { HttpSource, RegistryRequest, RegistryResponse, SchemaRegistry } from '../../registry/index.ts';
 
 const FORWARDED = 'x-ottla-forwarded';
 const PASS_ON_TIMEOUT_MS = 10_000;
@@ -51,6 +51,7 @@ async function registryAnswer(message: CheckedRequest, context: PageContext): Pr
     if (isSchemaChange(message)) {
       throw new HttpError(403, 'Only the schema registry of this Kafka can change its schemas; this page shows them.');
     }
+    if (context.outsideRegistry !== undefined) return outsideAnswer(message, await context.outsideRegistry());
     // The registry waits longer for its cluster than a person does.
     await describeCluster(await context.admin());
   }
@@ -58,6 +59,15 @@ async function registryAnswer(message: CheckedRequest, context: PageContext): Pr
   const isForwarded = headers[FORWARDED] !== undefined;
   const response = await (await context.registry()).handle({ method, path, query, body, isForwarded });
   return { content: response.body, contentType: response.contentType, status: response.status };
+}
+
+/** Passes on the questions of the screen Schemas. Other requests must not get the user's login for that registry. */
+async function outsideAnswer({ method, path, query }: CheckedRequest, { client, place }: HttpSource): Promise<Answer> {
+  const isPlain = /^\/(?:subjects|schemas)(?:\/(?!(?:\.|%2e){1,2}(?:\/|$))[^/\\]+)*$/i.test(path);
+  if (method !== 'GET' || !isPlain)
+    throw new HttpError(403, `This page only shows the subjects and schemas of ${place}.`);
+  const { status, body } = await client.get(query.size === 0 ? path : `${path}?${query}`);
+  return { content: body, contentType: 'application/vnd.schemaregistry.v1+json', status };
 }
 
 /** Loads the schema registry. In a cluster, the node that leads the registry's topic gets the requests that change something. */

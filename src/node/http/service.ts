@@ -16,6 +16,7 @@ import { HttpServer } from '../../http/server.ts';
 import { commandLine, type Terminal } from '../../inspect/words.ts';
 import { pageAccess } from '../../page/access.ts';
 import { pageFiles } from '../../page/assets.ts';
+import type { RegistryAccess } from '../../registry/sources/http-client.ts';
 import type { Site } from './site.ts';
 
 export interface ServedBroker extends GuardedBroker {
@@ -32,6 +33,8 @@ export interface HttpServiceOptions {
   readonly allowsControl?: boolean;
   /** The settings of the clients of another Kafka, with `bootstrap.servers`. */
   readonly clientProperties?: ReadonlyMap<string, string>;
+  /** The schema registry of that Kafka; without it, schemas come from the topic `_schemas`. */
+  readonly schemaRegistry?: RegistryAccess | undefined;
   /** True when the lists of that Kafka count by offsets, and download no records. */
   readonly isGuest?: boolean;
   readonly terminal: Terminal;

@@ -15,7 +15,9 @@ import { makeGuest } from '../../inspect/guest.ts';
 import { pageAccess } from '../../page/access.ts';
 import type { PageContext } from '../../page/context.ts';
 import { Diagnoses } from '../../page/doctor.ts';
-import type { SchemaRegistry } from '../../registry/index.ts';
+import type { HttpSource, RecordDecoder, SchemaRegistry } from '../../registry/index.ts';
+import type { RegistryAccess } from '../../registry/sources/http-client.ts';
+import { SourceFailure } from '../../registry/sources/source.ts';
 import { innerEnvironment, innerProperties, interBrokerAddress } from './client-settings.ts';
 import { MOUNTS } from './mounts.ts';
 import { isSchemaChange, openRegistry } from './registry.ts';
@@ -55,11 +57,12 @@ export class Site {
   readonly #closing: (() => void)[] = [];
   readonly #clients = new Map<'admin' | 'reader', Promise<KafkaClient>>();
   #registry: Promise<SchemaRegistry> | undefined;
+  #outsideRegistry: Promise<HttpSource> | undefined;
   #diagnoses: Diagnoses | undefined;
   readonly #isGuest: boolean;
 
   constructor(options: HttpServiceOptions) {
-    const { clock, random, logger, broker, terminal } = options;
+    const { clock, random, logger, broker, terminal, schemaRegistry } = options;
     this.#isGuest = options.isGuest === true;
     const properties = options.clientProperties ?? (broker === undefined ? [] : innerProperties(broker.view));
     const clientProperties = new Map([['client.id', PAGE_CLIENT_ID], ...properties]);
@@ -94,6 +97,8 @@ export class Site {
       allowed: async () => (broker === undefined ? allowedTo(await this.#sharedClient()) : ALL_ALLOWED),
       controller: () => this.#clientOfController(),
       registry: () => this.#sharedRegistry(),
+      outsideRegistry: schemaRegistry && (() => this.#sharedSource(schemaRegistry)),
+      decoder: () => this.#decoder(),
       onClose: (run) => void this.#closing.push(run),
     };
     this.#mounts = MOUNTS.map((mount) => mount(this.#context));
@@ -110,7 +115,8 @@ export class Site {
 
   close(): void {
     for (const run of this.#closing) run();
-    for (const opened of [...this.#clients.values(), this.#registry]) opened?.then((it) => it.close()).catch(() => {});
+    for (const opened of [...this.#clients.values(), this.#registry, this.#outsideRegistry])
+      opened?.then((it) => it.close()).catch(() => {});
   }
 
   #sharedClient(use: 'admin' | 'reader' = 'admin'): Promise<KafkaClient> {
@@ -145,6 +151,20 @@ export class Site {
     return this.#registry;
   }
 
+  #sharedSource(access: RegistryAccess): Promise<HttpSource> {
+    const { clock } = this.#context;
+    this.#outsideRegistry ??= import('../../registry/index.ts').then(
+      (registry) => new registry.HttpSource(access, clock),
+    );
+    return this.#outsideRegistry;
+  }
+
+  async #decoder(): Promise<RecordDecoder> {
+    const source = await this.#context.outsideRegistry?.();
+    if (source === undefined) return (await this.#sharedRegistry()).decoder;
+    return new (await import('../../registry/index.ts')).RecordDecoder(source);
+  }
+
   mountOf(head: RequestHead): Mount {
     const mount = this.#mounts.find(({ owns }) => owns(head)) ?? this.#unknownPaths;
     const answer: Mount['handler']['answer'] = async (request) => {
@@ -154,6 +174,7 @@ export class Site {
       try {
         return await mount.handler.answer(request);
       } catch (error) {
+        if (error instanceof SourceFailure) throw new HttpError(502, error.message);
         if (!(error instanceof KafkaError) || error.errorName !== 'REQUEST_TIMED_OUT') throw error;
         if (request.method !== 'GET') throw new HttpError(503, await this.#reasonForNoChange());
         throw this.#context.broker === undefined ? new HttpError(503, SILENT_BROKER) : error;

@@ -22,7 +22,7 @@ const AVERAGE_MS = 10_000;
 /** The screen Groups: a live list, a live view of one group with its events, new offsets, and the end of a group. */
 export const groups: PagePart = (context) => {
   const logs = new ClusterLogs(context);
-  const decoding = new Decoding(() => context.registry());
+  const decoding = new Decoding(() => context.decoder());
   const list = groupList(context);
   const idOf = ({ params }: RouteRequest): string => params['group'] ?? '';
   return [

@@ -10,11 +10,10 @@ import { listedGroup, withOffsets } from '../../inspect/groups.ts';
 import { codecName } from '../../records/compression.ts';
 import * as batch from '../../records/record-batch.ts';
 import { RecordCursor } from '../../records/record-cursor.ts';
-import type { DecodedRecord } from '../../registry/index.ts';
 import type { Content, RecordDetail, RecordReader } from '../api.ts';
 import { isText, LogRecord, wholeCharacters } from './log-record.ts';
 import type { ReadableLog } from './logs.ts';
-import { type Decoding, formatOf } from './schema-decoding.ts';
+import { type DecodedContent, type Decoding, formatOf } from './schema-decoding.ts';
 
 const MAX_TEXT_BYTES = 1024 * 1024;
 /** The bytes for the hexadecimal view. */
@@ -124,10 +123,13 @@ export async function describeRecord(
   };
 }
 
-function contentOf(bytes: Buffer | null, decoded: DecodedRecord | undefined): Content | null {
+function contentOf(bytes: Buffer | null, decoded: DecodedContent | undefined): Content | null {
   if (bytes === null) return null;
   const base64 = bytes.toString('base64', 0, MAX_HEX_BYTES);
-  const schema = decoded ? { id: decoded.schemaId, subject: decoded.subject, version: decoded.version } : null;
+  const schema =
+    decoded?.subject === undefined
+      ? null
+      : { id: decoded.schemaId, subject: decoded.subject, version: decoded.version || null };
   const rest = { sizeBytes: bytes.length, base64, schema, problem: decoded?.error ?? null };
   if (decoded?.json !== undefined) {
     const isCut = decoded.json.length > MAX_TEXT_BYTES;

@@ -58,7 +58,7 @@ class RecordRoutes {
     this.#context = context;
     this.#logs = new ClusterLogs(context);
     this.#searches = new KeptSearches(random);
-    this.#decoding = new Decoding(() => context.registry());
+    this.#decoding = new Decoding(() => context.decoder());
     this.#live = new LiveRecords({
       clock,
       logs: this.#logs,
@@ -174,7 +174,7 @@ class RecordRoutes {
       findOriginal: async ({ topic, partition, offset }) => {
         return (await this.#find(String(topic), Number(partition), Number(offset))).record;
       },
-      decoder: async () => (await this.#context.registry()).decoder,
+      decoder: () => this.#context.decoder(),
     });
     return { json: await sendRecord(this.#context, toSend) };
   }

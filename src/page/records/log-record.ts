@@ -1,9 +1,8 @@
 import { isUtf8 } from 'node:buffer';
 import type { QueriedRecord } from '../../inspect/search/conditions.ts';
 import type { RecordCursor, RecordHeader } from '../../records/record-cursor.ts';
-import type { DecodedRecord } from '../../registry/index.ts';
 import type { ContentFormat, RecordSummary, TransactionState } from '../api.ts';
-import { type Decoding, formatOf } from './schema-decoding.ts';
+import { type DecodedContent, type Decoding, formatOf } from './schema-decoding.ts';
 
 /** The length of a key or value in a list. */
 const PREVIEW_BYTES = 240;
@@ -24,8 +23,8 @@ export class LogRecord implements QueriedRecord {
   /** The producer of a record in a transaction. Lists set it, because only the batch has it. */
   transactionalProducerId: number | undefined;
   /** The content of a key or value that was written with a schema. */
-  decodedKey: DecodedRecord | undefined;
-  decodedValue: DecodedRecord | undefined;
+  decodedKey: DecodedContent | undefined;
+  decodedValue: DecodedContent | undefined;
 
   constructor(topic: string, partition: number, cursor: RecordCursor) {
     this.topic = topic;
@@ -77,10 +76,12 @@ export class LogRecord implements QueriedRecord {
 
 function preview(
   bytes: Buffer | null,
-  decoded: DecodedRecord | undefined,
+  decoded: DecodedContent | undefined,
 ): { readonly text: string | null; readonly format: ContentFormat } {
   if (bytes === null) return { text: null, format: 'null' };
   if (decoded?.json !== undefined) return { text: decoded.json.slice(0, PREVIEW_BYTES), format: formatOf(decoded) };
+  if (decoded !== undefined && decoded.subject === undefined)
+    return { text: `not decoded: ${decoded.error}`.slice(0, PREVIEW_BYTES), format: 'binary' };
   const head = wholeCharacters(bytes, PREVIEW_BYTES);
   if (!isText(head)) {
     const hex = bytes.toString('hex', 0, PREVIEW_HEX_BYTES).replaceAll(/../g, '$& ').trimEnd();

@@ -1,8 +1,17 @@
+import { SCHEMAS_TOPIC } from '../../base/internal-topics.ts';
 import type { DecodedRecord, RecordDecoder, RecordHeader } from '../../registry/index.ts';
-import { schemaHeader } from '../../registry/serde/schema-marks.ts';
+import { lengthOfName, type Part, schemaHeaderIn } from '../../registry/serde/schema-marks.ts';
+import { SourceFailure } from '../../registry/sources/source.ts';
 import type { ContentFormat } from '../api.ts';
 
-type Registry = { readonly decoder: Pick<RecordDecoder, 'decode'> };
+/** A key or value that names a schema, which the registry has not given. */
+interface WithoutSchema {
+  readonly json: undefined;
+  readonly error: string;
+  readonly subject?: undefined;
+}
+
+export type DecodedContent = DecodedRecord | WithoutSchema;
 
 interface EncodedRecord {
   readonly topic: string;
@@ -12,26 +21,35 @@ interface EncodedRecord {
 }
 
 const FORMATS: Readonly<Record<string, ContentFormat>> = { AVRO: 'avro', PROTOBUF: 'protobuf', JSON: 'json-schema' };
-/** Serializers write a zero byte and the id of the schema (4 bytes), or a one and its GUID (16 bytes). */
-const MIN_BYTES = [5, 17];
 
 /** Decodes records with the schema registry. The registry is loaded with the first record that seems to have a schema. */
 export class Decoding {
-  readonly #load: () => Promise<Registry>;
-  #registry: Promise<Registry> | undefined;
+  readonly #load: () => Promise<RecordDecoder>;
+  #decoder: Promise<RecordDecoder> | undefined;
 
-  constructor(load: () => Promise<Registry>) {
+  constructor(load: () => Promise<RecordDecoder>) {
     this.#load = load;
   }
 
-  /** Returns undefined when the bytes cannot have a schema. An error of the registry leaves the record as it is. */
-  decode(record: EncodedRecord, part: 'key' | 'value'): Promise<DecodedRecord | undefined> | undefined {
-    const { topic, headers, [part]: bytes } = record;
+  /** Returns undefined when the bytes cannot have a schema. Never rejects. */
+  decode(record: EncodedRecord, part: Part): Promise<DecodedContent | undefined> | undefined {
+    const { headers, [part]: bytes } = record;
     if (bytes === null) return undefined;
-    const hasName = bytes.length >= (MIN_BYTES[bytes[0] ?? -1] ?? Number.POSITIVE_INFINITY);
-    if (!hasName && !headers.some(({ key }) => key === schemaHeader(part))) return undefined;
-    this.#registry ??= this.#load();
-    return this.#registry.then(({ decoder }) => decoder.decode(topic, part, bytes, headers)).catch(() => undefined);
+    if (lengthOfName(bytes) === undefined && schemaHeaderIn(headers, part) === undefined) return undefined;
+    return this.#decode(record, part, bytes).catch((error: unknown) =>
+      error instanceof SourceFailure ? { json: undefined, error: error.message } : undefined,
+    );
+  }
+
+  async #decode({ topic, headers }: EncodedRecord, part: Part, bytes: Buffer): Promise<DecodedContent | undefined> {
+    this.#decoder ??= this.#load();
+    const decoder = await this.#decoder;
+    const decoded = await decoder.decode(topic, part, bytes, headers);
+    const { place } = decoder.source;
+    // Without the address of a registry, nothing says that the bytes are meant to have a schema.
+    const name =
+      decoded === undefined && place !== SCHEMAS_TOPIC ? decoder.missingName(part, bytes, headers) : undefined;
+    return name === undefined ? decoded : { json: undefined, error: `schema ${name} is not in ${place}` };
   }
 }
 

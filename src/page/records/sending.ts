@@ -9,6 +9,7 @@ import { withCause } from '../../inspect/cause.ts';
 import { errorOf } from '../../network/errors.ts';
 import type { RecordDecoder } from '../../registry/index.ts';
 import { schemaHeader, withSchemaHeader } from '../../registry/serde/schema-marks.ts';
+import { SourceFailure } from '../../registry/sources/source.ts';
 import type { RecordPlace } from '../api.ts';
 import type { PageContext } from '../context.ts';
 import type { LogRecord } from './log-record.ts';
@@ -114,7 +115,7 @@ async function encodedPart(
     const example = bytes && header ? Buffer.concat([header, bytes]) : bytes;
     return await (await decoder()).encode(Number(schemaId), text, example, { message });
   } catch (error) {
-    if (error instanceof KafkaError) throw error;
+    if (error instanceof KafkaError || error instanceof SourceFailure) throw error;
     throw new HttpError(400, `the ${part} does not fit its schema: ${messageOf(error)}`);
   }
 }

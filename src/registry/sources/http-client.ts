@@ -15,6 +15,8 @@ export interface RegistryEndpoint {
   readonly login: { readonly user: string; readonly password: string } | undefined;
   /** Says how to give a login, for the error when there is none. */
   readonly loginAdvice: string;
+  /** True when a login or a client certificate proves a user to this address. */
+  readonly hasProof: boolean;
   readonly tls: ConnectionOptions | undefined;
 }
 

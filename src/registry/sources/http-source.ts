@@ -73,6 +73,13 @@ export class HttpSource implements SchemaSource {
     return id !== undefined && (await this.find(id, '')) !== undefined ? [id] : [];
   }
 
+  /** Rejects with SourceFailure unless a registry answers and takes the login. A user need not be allowed to read every schema. */
+  async check(): Promise<void> {
+    await this.#get('/schemas/ids/1').catch((error: unknown) => {
+      if (!(error instanceof Forbidden)) throw error;
+    });
+  }
+
   subjectFor(name: string): string {
     return this.#subjects.get(name) ?? name;
   }

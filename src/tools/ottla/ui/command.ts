@@ -7,6 +7,7 @@ import {
   runAction,
   wholeNumber,
 } from '../../shared/options/ottla-command.ts';
+import { withRegistryOption } from '../../shared/schemas/options.ts';
 import { withTargetOptions } from '../../shared/targeting/options.ts';
 import type { Tool, ToolIo } from '../../shared/tool.ts';
 import type { UiOptions } from './ui.ts';
@@ -26,7 +27,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
     EXAMPLES,
     io,
   );
-  withTargetOptions(program)
+  withRegistryOption(withTargetOptions(program))
     .option(
       '--port <port>',
       'port of the page, 0 for a free one (default: 8080, or the next free one)',

@@ -1,17 +1,21 @@
 import { createServer, type Server } from 'node:net';
 import { resolve as resolvePath } from 'node:path';
+import { messageOf } from '../../../base/errors.ts';
 import { listenOn, whyPortIsTaken } from '../../../base/system/listen.ts';
 import { allowedTo } from '../../../client/refusals/allowed.ts';
 import { isLoopback, schemeOf } from '../../../http/addresses.ts';
+import type { RegistryAccess } from '../../../registry/sources/http-client.ts';
 import { refusal } from '../../shared/connection/failure.ts';
-import { reachTarget, withOttlaAdmin } from '../../shared/connection/ottla-session.ts';
+import { withOttlaAdmin } from '../../shared/connection/ottla-session.ts';
 import { runningNodes } from '../../shared/local-nodes/running-nodes.ts';
 import { principalOf } from '../../shared/refusals/missing-permissions.ts';
+import { reachWithSchemas } from '../../shared/schemas/choice.ts';
 import { loginOptionsOf } from '../../shared/targeting/target.ts';
 import type { TargetOptions } from '../../shared/targeting/words.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 
 export interface UiOptions extends TargetOptions {
+  readonly schemaRegistry?: string;
   readonly port?: number;
   readonly host: string;
   readonly exact?: boolean;
@@ -25,9 +29,11 @@ const MORE_PORTS = 20;
 
 /** Serves the page for another Kafka until it is interrupted. */
 export async function serveUi(options: UiOptions, io: ToolIo): Promise<number> {
-  const open = await reachTarget(COMMAND, options, io, { uses: ['admin', 'producer', 'consumer'] });
+  const open = await reachWithSchemas(COMMAND, options, io, { uses: ['admin', 'producer', 'consumer'] });
   const { target, settings: properties } = open;
-  checkHost(options.host, properties);
+  const { registry } = open.schemas;
+  const lent = proofIn(properties) ?? (await proofFor(registry));
+  checkHost(options.host, lent);
   const bootstrapServer = target.bootstrapServers;
   // A wrong password or missing settings end the command here.
   const { isLimited, principal } = await withOttlaAdmin(COMMAND, open, io, async (admin) => ({
@@ -48,14 +54,15 @@ export async function serveUi(options: UiOptions, io: ToolIo): Promise<number> {
       error: (message, cause) => warn(cause === undefined ? message : `${message}: ${cause}`),
     },
     clientProperties: properties,
+    schemaRegistry: registry,
     isGuest: target.isNamed && options.exact !== true,
     terminal: { command: 'ottla', bootstrapServers: bootstrapServer, options: fileOptions, principal },
     allowedHosts: options.allowedHost,
   });
   const server = createServer((socket) => page.accept(socket));
   const port = await listen(server, options);
+  const endCheck = registry && (await checkRegistry(registry, io, warn));
   const host = /^(?:127\.0\.0\.1|0\.0\.0\.0)$/.test(options.host) ? 'localhost' : options.host;
-  const lent = proofIn(properties);
   const rights = lent ? ` (without a login of its own: every user of this machine can use it with your ${lent})` : '';
   io.stdout.write(
     `${COMMAND}: ${bootstrapServer} is on http://${host}:${port}${target.profile ? ` for ${target.profile.description}` : ''}${rights}\n`,
@@ -71,6 +78,7 @@ export async function serveUi(options: UiOptions, io: ToolIo): Promise<number> {
       resolve();
     });
   });
+  endCheck?.();
   server.close();
   page.close();
   return 0;
@@ -82,9 +90,29 @@ function proofIn(properties: ReadonlyMap<string, string>): 'login' | 'certificat
   return properties.has('ssl.keystore.location') || properties.has('ssl.keystore.key') ? 'certificate' : undefined;
 }
 
+async function proofFor(registry: RegistryAccess | undefined): Promise<string | undefined> {
+  const endpoints = (await registry?.endpoints().catch(() => undefined)) ?? [];
+  return endpoints.some(({ hasProof }) => hasProof) ? 'login for the schema registry' : undefined;
+}
+
+/** Tells at once about a registry that does not work. The page runs all the same, because it may come back. Returns the way to stop. */
+async function checkRegistry(registry: RegistryAccess, io: ToolIo, warn: (text: string) => void): Promise<() => void> {
+  const { HttpSource } = await import('../../../registry/index.ts');
+  const source = new HttpSource(registry, io.clock);
+  let isStopped = false;
+  source
+    .check()
+    .catch(
+      (error: unknown) => isStopped || warn(`${messageOf(error)}; records with a schema are not decoded meanwhile`),
+    );
+  return () => {
+    isStopped = true;
+    source.close();
+  };
+}
+
 /** The page asks for no login, so it must not lend the user's password or certificate to other machines. */
-function checkHost(host: string, properties: ReadonlyMap<string, string>): void {
-  const lent = proofIn(properties);
+function checkHost(host: string, lent: string | undefined): void {
   if (isLoopback(host) || lent === undefined) return;
   const why = `everybody who reaches it could use the cluster with your ${lent}`;
   const advice = 'Leave out --host; from another machine, use a tunnel: ssh -L 8080:localhost:8080 THIS-MACHINE';

@@ -124,6 +124,9 @@ async function endpointOf(address: RegistryUrl, layers: readonly Layer[], io: Pl
     url: address.url,
     login,
     loginAdvice,
+    hasProof:
+      login !== undefined ||
+      own.some(({ properties }) => [...properties.keys()].some((name) => name.startsWith(`${PREFIX}ssl.key`))),
     tls: address.url.startsWith('https:') ? await tlsOf(own, io) : undefined,
   };
 }
