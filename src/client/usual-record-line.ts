@@ -87,10 +87,8 @@ export class UsualRecordLine implements KeyAndValue {
 
   /** Reads the name of a field, and returns its index or -1. It tries the expected one first. */
   #name(expected: number): number {
-    for (let tried = 0; tried < NAMES.length; tried++) {
-      const field = (expected + tried) % NAMES.length;
-      if (this.#skips(NAMES[field] ?? NULL)) return field;
-    }
+    for (let field = expected; field < NAMES.length; field++) if (this.#skips(NAMES[field] ?? NULL)) return field;
+    for (let field = 0; field < expected; field++) if (this.#skips(NAMES[field] ?? NULL)) return field;
     return -1;
   }
 

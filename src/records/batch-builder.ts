@@ -232,8 +232,10 @@ export class BatchBuilder {
       to.setInt32(write + 12, from.getInt32(read + 12, true), true);
     }
     for (; read + 4 <= end; read += 4, write += 4) to.setInt32(write, from.getInt32(read, true), true);
-    for (; read < end; read++, write++) to.setUint8(write, from.getUint8(read));
-    this.#end = write;
+    this.#end += length;
+    // The last word overlaps the one before it.
+    if (length >= 4) to.setInt32(this.#end - 4, from.getInt32(end - 4, true), true);
+    else for (; read < end; read++, write++) to.setUint8(write, from.getUint8(read));
   }
 
   #viewOf(source: Uint8Array): DataView {

@@ -61,6 +61,8 @@ interface TopicQueues {
   readonly name: string;
   queues: PartitionQueue[];
   readonly keyless: KeylessPartitioner;
+  /** The size at which a batch is full. */
+  batchBytes: number;
 }
 
 const HEADER_OVERHEAD = 20;
@@ -103,8 +105,8 @@ export class Producer {
   readonly config: ProducerConfig;
   /** undefined without a `transactional.id`. With one, records can only be added while a transaction is open. */
   readonly transactions: ProducerTransactions | undefined;
-  /** A batch may grow beyond `batch.size` to this size; 0 = never. Must be below max.request.size and max.message.bytes. */
-  largeBatchBytes = 0;
+  /** The caller is told to wait when the unfinished batches have this size. It is `buffer.memory`, and may be lowered. */
+  fullAtBytes: number;
   /** True when records without a key go to the partitions in turn, instead of `batch.size` bytes to one partition. */
   takesTurns: boolean;
   readonly #onBatch: (result: BatchResult) => void;
@@ -133,6 +135,7 @@ export class Producer {
   constructor(client: KafkaClient, config: ProducerConfig, { onBatch = () => {}, topicIds }: ProducerOptions) {
     this.client = client;
     this.config = config;
+    this.fullAtBytes = config.bufferMemory;
     this.takesTurns = config.isRoundRobin;
     this.#onBatch = onBatch;
     if (config.transactionalId !== undefined) {
@@ -176,11 +179,16 @@ export class Producer {
     if (topic === undefined) {
       const hasLeader = (partition: number): boolean => this.client.metadata.leader(name, partition) !== undefined;
       const keyless = new KeylessPartitioner(this.config.batchSize, this.client.environment.random, hasLeader);
-      topic = { name, queues: [], keyless };
+      topic = { name, queues: [], keyless, batchBytes: this.config.batchSize };
       this.#topics.set(name, topic);
     }
     while (topic.queues.length < partitionCount) topic.queues.push(new PartitionQueue(name, topic.queues.length));
     return topic;
+  }
+
+  /** Lets the batches of a connected topic grow beyond `batch.size`. The size must fit max.request.size and max.message.bytes. */
+  setLargeBatchBytes(topic: string, sizeBytes: number): void {
+    this.#connectedTopic(topic).batchBytes = Math.max(sizeBytes, this.config.batchSize);
   }
 
   #connectedTopic(name: string): TopicQueues {
@@ -219,7 +227,7 @@ export class Producer {
     const size = BatchBuilder.upperBound(0, payloadBytes) + (headers.length === 0 ? 0 : sizeOfHeaders(headers));
     const chosen = partition < 0 ? this.#partitionOf(queues, keySource, keyStart, keyLength, size) : partition;
     let batch = queues.queues[chosen]?.open;
-    if (batch === undefined || batch.builder.sizeBytes + size > Math.max(this.largeBatchBytes, this.config.batchSize))
+    if (batch === undefined || batch.builder.sizeBytes + size > queues.batchBytes)
       batch = this.#newBatch(queues, chosen, keyLength, valueLength, headers);
     const { builder } = batch;
     const before = builder.sizeBytes;
@@ -229,7 +237,7 @@ export class Producer {
     batch.payloadBytes += payloadBytes;
     batch.reservedBytes += addedBytes;
     this.#usedBytes += addedBytes;
-    return this.#usedBytes < this.config.bufferMemory;
+    return this.#usedBytes < this.fullAtBytes;
   }
 
   /** Like {@link sendSlice}, for a record in whole buffers. */
@@ -374,7 +382,7 @@ export class Producer {
       builder.recycle();
       this.#freeBuilders.push(builder);
     }
-    if (this.#drainWaiters.length > 0 && this.#usedBytes <= this.config.bufferMemory / 2) wake(this.#drainWaiters);
+    if (this.#drainWaiters.length > 0 && this.#usedBytes <= this.fullAtBytes / 2) wake(this.#drainWaiters);
     if (this.#unfinishedBatches === 0) {
       this.#expiryTimer?.cancel();
       this.#expiryTimer = undefined;
@@ -384,7 +392,7 @@ export class Producer {
 
   /** Resolves when records may be added again. */
   drained(): Promise<void> {
-    if (this.#usedBytes < this.config.bufferMemory) return Promise.resolve();
+    if (this.#usedBytes < this.fullAtBytes) return Promise.resolve();
     // Open batches cannot grow any more, so they need not wait for linger.ms.
     const drained = new Promise<void>((resolve) => this.#drainWaiters.push(resolve));
     this.#sendOpenBatches();

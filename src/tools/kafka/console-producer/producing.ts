@@ -37,6 +37,7 @@ export class LineProducer {
   readonly #isTyped: boolean;
   #typed: TypedLines | undefined;
   #isConnected = false;
+  #batchLimit: Promise<void> | undefined;
   #hasNoted = false;
   #mustDrain = false;
   /** The arrival time of the chunk; it is the timestamp of its records. */
@@ -84,6 +85,7 @@ export class LineProducer {
         throw new JavaException('org.apache.kafka.common.errors.RecordTooLargeException', error.message);
       }
       await this.#sendHeld();
+      await this.#batchLimit;
     }
     scanner.end();
     await this.#sendHeld();
@@ -147,7 +149,7 @@ export class LineProducer {
       if (this.#io.terminal.stderr) this.#remark(await connectAndRemark(this.#producer, topic));
       else await this.#producer.connectTopic(topic);
       this.#isConnected = true;
-      if (!this.#hasBatchSize && !this.#sync) void allowLargeBatches(this.#producer, this.#reader.topic);
+      if (!this.#hasBatchSize && !this.#sync) this.#batchLimit = allowLargeBatches(this.#producer, topic);
       return true;
     } catch (error) {
       this.#noteInvalidTopic(error);

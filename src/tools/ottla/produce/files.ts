@@ -18,7 +18,7 @@ interface InputFile {
   readonly name: string;
   /** Undefined for a pipe or a device, whose size is only known after reading it. */
   readonly sizeBytes: number | undefined;
-  open(): Readable;
+  open(signal: AbortSignal): Readable;
 }
 
 const STDIN_NAMES = ['-', '/dev/stdin'];
@@ -47,7 +47,11 @@ function findFile(name: string, io: ToolIo): InputFile {
   const stats = statSync(path);
   if (stats.isDirectory())
     throw refusal(COMMAND, `${safeLine(name)} is a folder; to send its files, give each with --file PATH`);
-  return { name, sizeBytes: stats.isFile() ? stats.size : undefined, open: () => createReadStream(path) };
+  return {
+    name,
+    sizeBytes: stats.isFile() ? stats.size : undefined,
+    open: (signal) => createReadStream(path, { signal }),
+  };
 }
 
 /** Sends each file as one record. With `--input json`, a file holds the JSON of records, like stdin. */
@@ -56,7 +60,7 @@ export async function sendFiles(sending: Sending, files: readonly InputFile[]): 
   if (options.input === 'json' || topic === undefined) {
     for (const file of files) {
       sending.fileName = file.name;
-      await sendLines(sending, file.open());
+      await sendLines(sending, file.open(sending.stopSignal));
     }
     return;
   }
@@ -96,7 +100,7 @@ function checkSize({ producer, options, maxEntryBytes }: Sending, name: string, 
 async function readWhole(sending: Sending, file: InputFile): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let sizeBytes = 0;
-  for await (const chunk of file.open()) {
+  for await (const chunk of file.open(sending.stopSignal)) {
     const bytes = Buffer.isBuffer(chunk) ? chunk : Buffer.from(String(chunk));
     sizeBytes += bytes.length;
     checkSize(sending, file.name, sizeBytes);

@@ -61,8 +61,10 @@ class PipedLines {
 
   async send(stream: AsyncIterable<unknown>): Promise<void> {
     const input = new Input(await this.#settings(), this.#onEntry);
-    for await (const chunk of stream)
+    for await (const chunk of stream) {
       await this.#sendAll(() => input.push(Buffer.isBuffer(chunk) ? chunk : Buffer.from(String(chunk))));
+      await this.#sending.batchLimit;
+    }
     await this.#sendAll(() => input.end());
     const count = this.#emptyCount;
     const text = count === 1 ? '1 empty line became an empty record' : `${count} empty lines became empty records`;

@@ -80,7 +80,7 @@ export async function produce(given: string | undefined, options: ProduceOptions
   });
   const unhook = io.onInterrupt((signal) => {
     interrupted = EXIT_CODE_OF[signal];
-    sending?.dropWaiting();
+    sending?.stop();
     io.stdin.destroy();
     if (isClosing) void producer?.close(CLOSE_MS);
     stop();
@@ -95,10 +95,11 @@ export async function produce(given: string | undefined, options: ProduceOptions
     });
     producer.takesTurns = true;
     sending = new Sending(producer, topic, options, deliveries, schemas, io);
+    if (interrupted !== undefined) sending.stop();
     if (isTyped) waitNews.print = sending.remark;
     const send = (to: Sending): Promise<void> =>
       isTyped ? sendTypedLines(to) : files.length > 0 ? sendFiles(to, files) : sendLines(to, io.stdin);
-    const work = sending.all(send, () => interrupted !== undefined);
+    const work = sending.all(send);
     work.catch(() => {});
     await Promise.race([work, stopped]);
   } catch (error) {

@@ -64,6 +64,9 @@ export class Sending {
   fileName: string | undefined;
   /** The line that is being sent; 0 for a whole file. */
   lineNumber = 0;
+  /** Resolves when the size of the newest topic's batches is known. */
+  batchLimit: Promise<void> | undefined;
+  readonly #stop = new AbortController();
   #count = 0;
   #isUncommitted = false;
   /** Set while lines are typed. */
@@ -121,13 +124,18 @@ export class Sending {
     this.remark(`${this.place}: ${text}`);
   };
 
-  /** Gives up the typed lines that still wait for the line before them. */
-  dropWaiting(): void {
+  get stopSignal(): AbortSignal {
+    return this.#stop.signal;
+  }
+
+  /** Ends the reading of files, and gives up the typed lines that still wait for the line before them. */
+  stop(): void {
+    this.#stop.abort();
     this.deliveries.dropped(this.typed?.drop() ?? 0);
   }
 
-  /** Sends the whole input. With a transaction, it commits unless a record is lost or `isStopped` says so. */
-  async all(send: (to: Sending) => Promise<void>, isStopped: () => boolean): Promise<void> {
+  /** Sends the whole input. With a transaction, it commits unless a record is lost or it was stopped. */
+  async all(send: (to: Sending) => Promise<void>): Promise<void> {
     const { transactions } = this.producer;
     await transactions?.init();
     transactions?.begin();
@@ -136,7 +144,7 @@ export class Sending {
     await this.#hint;
     if (this.#count === 0 && this.options.tombstone && this.options.key !== undefined)
       this.remark('the input has no line, so no tombstone was sent; an empty line is one');
-    if (isStopped() || this.deliveries.lost > 0) return;
+    if (this.stopSignal.aborted || this.deliveries.lost > 0) return;
     await transactions?.commit();
     this.#isUncommitted = false;
   }
@@ -159,7 +167,7 @@ export class Sending {
     this.partitionCounts.set(topic, count);
     await this.producer.connectTopic(topic);
     const hasOwnSize = this.producer.client.config.values.isSet('batch.size');
-    if (!this.io.terminal.stdin && !hasOwnSize) void allowLargeBatches(this.producer, topic);
+    if (!this.io.terminal.stdin && !hasOwnSize) this.batchLimit = allowLargeBatches(this.producer, topic);
     return count;
   }
 

@@ -1,5 +1,6 @@
 /** Goal: keys, headers and nulls are read from lines as by Kafka's LineMessageReader, with the same error texts. */
 import { describe, expect, test } from 'vitest';
+import { seededRandom } from '../../../../src/base/random.ts';
 import {
   LineFormatError,
   LineMessageReader,
@@ -103,4 +104,27 @@ describe('errors', () => {
   ])('properties that contradict each other are refused: %o', (properties, message) => {
     expect(() => reader(properties)).toThrow(new LineFormatError(message));
   });
+});
+
+test('the cutter finds the key and value that the reader finds, in generated lines', () => {
+  const random = seededRandom(1);
+  const text = (most: number): string =>
+    Array.from({ length: random.int(most + 1) }, () => ['a', '-', 'é', 'è'][random.int(4)]).join('');
+  for (let index = 0; index < 2000; index++) {
+    const [separator, marker, line] = [text(2), text(2), text(6)];
+    const properties = new Map([['key.separator', separator]]);
+    if (random.int(4) > 0) properties.set('parse.key', 'true');
+    if (marker !== separator && random.int(2) > 0) properties.set('null.marker', marker);
+    const lineReader = new LineMessageReader(properties);
+    const { cutter } = lineReader;
+    const source = Buffer.from(`.${line}${separator}`);
+    const part = (start: number, length: number) => (length < 0 ? null : source.subarray(start, start + length));
+    if (cutter?.cut(source, 1, 1 + Buffer.byteLength(line))) {
+      const found = {
+        key: part(cutter.keyStart, cutter.keyLength),
+        value: part(cutter.valueStart, cutter.valueLength),
+      };
+      expect({ ...found, headers: [] }).toEqual(lineReader.read(line));
+    } else expect(() => lineReader.read(line)).toThrow('No key separator');
+  }
 });
