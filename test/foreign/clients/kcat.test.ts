@@ -76,7 +76,7 @@ describe.skipIf(isMissing('kcat'))('kcat', () => {
     expect([sent.code, sent.stderr]).toEqual([0, '']);
     const formats = [
       String.raw`%t %p %o %k %s %T %h\n`,
-      '%K|%S|%R|%%|%%s|{"v":%s}|%k{hex}',
+      '%K|%S|%R|%%|%%s|{"v":%s}|%k{id}',
       String.raw`\t\r\a\b\f\v\\\q\"\x41\x4g\x414\xff\xz\101\7 é🙂%s`,
       '%o\n%s\\',
     ];

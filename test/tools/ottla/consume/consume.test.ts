@@ -74,9 +74,28 @@ describe('prints records', () => {
     expect(await lines('orders', '-p', '1', '-n', '1', '-f', format)).toEqual(['orders[1]@0 k1(2)=r1(2) 100%!\t\0']);
   });
 
+  test('through a format whose doubtful parts get a remark', async () => {
+    const run = (format: string) => bench.run(tool, ['orders', '-p', '1', '-n', '1', '-f', format]);
+    expect(await run(String.raw`%k\x1f%s\011\%o%k\{hex}%t{p=%p}`)).toMatchObject({
+      stdout: 'k1\x1fr1\t\\0k1{hex}orders{p=1}',
+      stderr: '',
+    });
+    expect(await run(String.raw`\xff`)).toMatchObject({
+      stdout: 'ff',
+      stderr: expect.stringContaining('write \\x0ff'),
+    });
+    expect(await run('%k{id}')).toMatchObject({ stdout: 'k1{id}', stderr: expect.stringContaining('printed as text') });
+  });
+
   test.each([
     [['-f', '%v %d'], /%d is no token\. There are .*%T time in ms/],
     [['-f', '%v{hex}'], /%v\{hex\} is no token/],
+    [['-f', '%k{hex}'], /%k\{hex\} is no token: ottla has none of rpk's modifiers/],
+    [['-f', '%o{hex32}'], /%o\{hex32\} is no token/],
+    [['-f', '%s{base64}'], /%s\{base64\} is no token/],
+    [['-f', '%k{unpack[>I]}'], /%k\{…\} is no token/],
+    [['-f', '%h{%k=%v }'], /%h\{…\} is no token/],
+    [['-f', '%{'], /%\{ is no token/],
     [['-f', '100%'], /% is no token.* %% for %/],
     [['-f', '%s', '--output', 'json'], /--format and --output json are different ways/],
     [['-o', 'json'], /For JSON, use --output json/],
