@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import { Fetcher } from '../../../src/client/consumer/fetcher.ts';
-import { parseOffsetReset } from '../../../src/client/consumer/fetcher-config.ts';
+import { type FetcherOptions, type Jump, parseOffsetReset } from '../../../src/client/consumer/fetcher-config.ts';
 import { type FetchRequest, fetchRequest, fetchResponse } from '../../../src/protocol/messages/01-fetch.ts';
 import { listOffsetsRequest, listOffsetsResponse } from '../../../src/protocol/messages/02-list-offsets.ts';
 import { BatchBuilder } from '../../../src/records/batch-builder.ts';
@@ -134,10 +134,10 @@ function fetched(log: Log | undefined, partitionIndex: number, offset: number, l
   };
 }
 
-async function fetcherOf(cluster: FakeCluster, settings: Record<string, string> = {}) {
+async function fetcherOf(cluster: FakeCluster, settings: Record<string, string> = {}, options: FetcherOptions = {}) {
   const logger = new LogLines();
   const more = { 'auto.offset.reset': 'earliest', 'fetch.max.wait.ms': '10', ...settings };
-  const fetcher = await Fetcher.create(quickSettings(cluster.bootstrap, more), { environment: { logger } });
+  const fetcher = await Fetcher.create(quickSettings(cluster.bootstrap, more), { ...options, environment: { logger } });
   opened.push(fetcher);
   return { fetcher, logger };
 }
@@ -284,6 +284,22 @@ describe('positions', () => {
     const { fetcher } = await fetcherOf(cluster);
     fetcher.assign([{ topic: 't', partition: 0, offset: 3 }]);
     expect(await take(fetcher, 1)).toEqual(['0@10=a']);
+  });
+
+  test('a fetcher that stays near goes to the start or the end, and never reads the log again', async () => {
+    const { cluster, put, logs } = await fetchCluster();
+    put(0, { baseOffset: 10, values: ['a', 'b'] });
+    if (logs[0] !== undefined) logs[0].startOffset = 10;
+    const jumps: Jump[] = [];
+    const { fetcher } = await fetcherOf(cluster, {}, { staysNear: true, onJump: (jump) => jumps.push(jump) });
+    fetcher.assign([{ topic: 't', partition: 0, offset: 3 }]);
+    expect([await take(fetcher, 2), fetcher.wasCutBack('t', 0)]).toEqual([['0@10=a', '0@11=b'], false]);
+    fetcher.seek('t', 0, 20);
+    const taken = take(fetcher, 1);
+    await until('it has gone back', () => fetcher.wasCutBack('t', 0));
+    put(0, { baseOffset: 12, values: ['c'] });
+    expect(await taken).toEqual(['0@12=c']);
+    expect(jumps.map(({ from, to }) => `${from} to ${to}`)).toEqual(['3 to 10', '20 to 12']);
   });
 
   test('with auto.offset.reset=none a missing position is an error', async () => {

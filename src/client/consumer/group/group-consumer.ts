@@ -271,7 +271,7 @@ export class GroupConsumer {
     if (!this.#mayCommit()) return false;
     const timeoutMs = this.#isAhead ? this.#client.config.requestTimeoutMs : 0;
     try {
-      await this.#offsets.commit(offsets, this.#membership.generation, timeoutMs);
+      await this.#offsets.commit(offsets, this.#membership.generation, timeoutMs, true);
       return true;
     } catch (error) {
       // The next commit includes these offsets. `close` reports when the last commit has failed.

@@ -39,8 +39,16 @@ export class GroupOffsets {
     this.#coordinator = coordinator;
   }
 
-  /** Commits offsets, with retries for `timeoutMs`. Rejects with the first permanent error, or with the last temporary one. */
-  async commit(offsets: readonly PartitionOffset[], generation: Generation, timeoutMs: number): Promise<void> {
+  /**
+   * Commits offsets, with retries for `timeoutMs`. Rejects with the first permanent error, or with the last temporary one.
+   * @param skipsDeleted true to leave out deleted topics, whose retries would hold up a rebalance
+   */
+  async commit(
+    offsets: readonly PartitionOffset[],
+    generation: Generation,
+    timeoutMs: number,
+    skipsDeleted = false,
+  ): Promise<void> {
     if (offsets.length === 0) return;
     await this.#coordinator.retry(timeoutMs, async () => {
       const topics = [...byTopic(offsets)].map(([name, own]) => ({
@@ -66,10 +74,19 @@ export class GroupOffsets {
       );
       for (const topic of response.topics) {
         for (const { errorCode } of topic.partitions) {
-          if (errorCode !== ErrorCode.NONE) throw withDeniedTopic(this.#coordinator.errorFor(errorCode), topic.name);
+          if (errorCode === ErrorCode.NONE) continue;
+          const isUnknown = errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+          if (isUnknown && skipsDeleted && (await this.#isDeleted(topic.name))) break;
+          throw withDeniedTopic(this.#coordinator.errorFor(errorCode), topic.name);
         }
       }
     });
+  }
+
+  async #isDeleted(topic: string): Promise<boolean> {
+    const { config, environment } = this.#client;
+    const { topics } = await this.#client.fetchMetadata([topic], environment.clock.nowMs() + config.requestTimeoutMs);
+    return topics[0]?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
   }
 
   /** The committed offsets by `topic-partition`; partitions without an offset are missing. */

@@ -1,4 +1,7 @@
+import { safeLine } from '../../../base/text/escape.ts';
 import type { KafkaClient } from '../../../client/index.ts';
+import { isPattern } from '../../../inspect/wildcard.ts';
+import { refusal } from '../../shared/connection/failure.ts';
 import { createdTopicText, partitionCounts, topicCommand } from '../../shared/records/topic-client.ts';
 import { addAdvice } from '../../shared/refusals/advice.ts';
 import type { ToolIo } from '../../shared/tool.ts';
@@ -14,6 +17,11 @@ export async function openTopic(
   options: { readonly create?: number | true },
   io: ToolIo,
 ): Promise<{ count: number; remark: string | undefined }> {
+  if (isPattern(topic))
+    throw refusal(
+      command,
+      `${safeLine(JSON.stringify(topic))} is a pattern, which is only for reading; name one topic`,
+    );
   let isCreated = false;
   const counts = await partitionCounts(command, client, [topic], options.create, () => {
     if (!io.terminal.stderr) return;

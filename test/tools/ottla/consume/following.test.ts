@@ -8,7 +8,7 @@ import { tool } from '../../../../src/tools/ottla/consume/command.ts';
 import { tool as produce } from '../../../../src/tools/ottla/produce/command.ts';
 import { ToolBench } from '../../../support/tool-bench.ts';
 import { runTool, TestIo, type ToolResult } from '../../../support/tool-io.ts';
-import { until } from '../../../support/wait.ts';
+import { NEVER_MS, until } from '../../../support/wait.ts';
 
 let bench: ToolBench;
 let client: KafkaClient;
@@ -27,6 +27,8 @@ afterAll(async () => {
   await bench.close();
 });
 
+/** With this, a commit for a deleted topic would be retried for longer than any test. */
+const PATIENT_COMMITS = ['-X', `request.timeout.ms=${NEVER_MS}`, '-X', `auto.commit.interval.ms=${NEVER_MS}`];
 const PLACES = ['-f', '%t:%p:%o '];
 
 function start(...argv: string[]) {
@@ -167,7 +169,7 @@ describe('a pattern', () => {
 
   test('follows topics that come and go', async () => {
     await topicWith('live-a', 2);
-    const [reader, group] = [start('live-*'), start('live-*', '-g', 'live')];
+    const [reader, group] = [start('live-*'), start('live-*', '-g', 'live', ...PATIENT_COMMITS)];
     await Promise.all([reader.prints('live-a:0:1'), group.prints('live-a:0:1')]);
     await topicWith('live-b', 1);
     await bench.broker.deleteTopic('live-a');
