@@ -6,6 +6,7 @@ import type { ClientSummary, ClientsEvent, Hello } from '../../../api.ts';
 import type { ApplicationSummary } from '../../../clients/api.ts';
 import { moveFocus, useKeys } from '../../keys.ts';
 import { Ago, Command, Links, Loading, Lost } from '../../parts/basics.tsx';
+import { Name } from '../../parts/name.tsx';
 import { Filter, filterText, Switch } from '../../parts/query-controls.tsx';
 import { parts, query, setQuery, to } from '../../route.ts';
 import { useLatest } from '../../server.ts';
@@ -100,9 +101,11 @@ function Application(props: {
   return (
     <details open={isOpen} onToggle={toggle}>
       <summary class="list-row">
-        <span>
-          {name} {users.length > 0 && <span class="faint">as {users.join(', ')}, </span>}
-          <span class="faint">
+        <span class="with-name" title={name}>
+          <Name text={name} />
+          <span class="faint rest">
+            {' '}
+            {users.length > 0 && `as ${users.join(', ')}, `}
             {kind === 'client' && instances.length > 1 && `${count(instances.length)} instances, `}
             {counted(clients.length, 'connection')}
           </span>
@@ -143,8 +146,9 @@ function Connection({ client, hello }: { readonly client: ClientSummary; readonl
   const { nodeId, connectionId, address } = client;
   return (
     <a class="list-row" href={to('clients', connectionId) + (nodeId === hello.nodeId ? '' : `?node=${nodeId}`)}>
-      <span title={`${clientName(client)} at ${address}`}>
-        <span class="faint">broker {nodeId}:</span> {clientName(client)}
+      <span class="with-name" title={`${clientName(client)} at ${address}`}>
+        <span class="faint">broker {nodeId}: </span>
+        <Name text={clientName(client)} />
       </span>
       <Cells clients={[client]} />
     </a>
@@ -162,9 +166,11 @@ function Cells({ clients }: { readonly clients: readonly ClientSummary[] }): JSX
     <>
       <span class="faint wide">{namesIn(clients, libraryText).join(', ')}</span>
       <span class="client-topics" title={topics}>
-        {topics}
+        <Name text={topics} />
       </span>
-      <span class="wide">{namesIn(clients, ({ groups }) => groups).join(', ')}</span>
+      <span class="wide">
+        <Name text={namesIn(clients, ({ groups }) => groups).join(', ')} />
+      </span>
       <span class="number wide">{count(sum('requestCount'))}</span>
       <span class="number problem" title={namesIn(clients, ({ lastError }) => lastError ?? '').join('\n')}>
         {sum('errorCount') === 0 ? '' : count(sum('errorCount'))}

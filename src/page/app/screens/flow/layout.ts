@@ -6,7 +6,7 @@ import { isFolded, titleOf } from './words.ts';
 /** The same as in flow.css. */
 const BOX_HEIGHT = 46;
 const MIN_BOX_WIDTH = 112;
-const MAX_BOX_WIDTH = 220;
+const MAX_BOX_WIDTH = 260;
 const TITLE_FONT = '600 14px system-ui, sans-serif';
 const LABEL = { width: 70, height: 32, labelpos: 'c' } as const;
 /** The room for the lines before and after a label. A long chain gets the tight one before it turns downwards. */

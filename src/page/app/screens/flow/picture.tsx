@@ -2,6 +2,7 @@ import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { count } from '../../../../base/text/counts.ts';
+import { Name } from '../../parts/name.tsx';
 import { go, to } from '../../route.ts';
 import { type Arrow, type Box, hasTrouble, nearest, type Part } from './drawing.ts';
 import { type Layout, layOut, shapeOf } from './layout.ts';
@@ -93,7 +94,12 @@ function BoxView(props: {
   };
   const lines = (
     <>
-      <strong>{isFolded(box) ? `+ ${title}` : title}</strong> <span>{note}</span>
+      <strong>
+        <Name text={isFolded(box) ? `+ ${title}` : title} />
+      </strong>{' '}
+      <span>
+        <Name text={note} />
+      </span>
     </>
   );
   if (isFolded(box)) {

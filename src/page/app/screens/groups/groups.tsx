@@ -4,6 +4,7 @@ import { durationText } from '../../../../base/text/durations.ts';
 import type { GroupSummary, GroupsEvent, Hello } from '../../../api.ts';
 import { Command, Loading, Lost, NoneVisible } from '../../parts/basics.tsx';
 import { List } from '../../parts/list.tsx';
+import { Name } from '../../parts/name.tsx';
 import { Filter, filterText, SortBy } from '../../parts/query-controls.tsx';
 import { parts, query, to } from '../../route.ts';
 import { canChange, useLatest } from '../../server.ts';
@@ -62,7 +63,9 @@ function groupCells(group: GroupSummary): JSX.Element {
   const lagMs = verdict?.lagMs ?? 0;
   return (
     <>
-      <span title={group.groupId}>{group.groupId}</span>
+      <span title={group.groupId}>
+        <Name text={group.groupId} />
+      </span>
       <span class={verdict === null || verdict.severity === 'note' ? 'faint' : 'problem'} title={verdict?.sentence}>
         {stateText(group)}
       </span>
@@ -71,7 +74,7 @@ function groupCells(group: GroupSummary): JSX.Element {
       <span class="number wide">{lagMs < 1000 ? '' : durationText(lagMs, 'short')}</span>
       <span class="number wide">{group.recordsPerSecond === 0 ? '' : count(group.recordsPerSecond)}</span>
       <span class="faint wide" title={group.topics.join(', ')}>
-        {group.topics.join(', ')}
+        <Name text={group.topics.join(', ')} />
       </span>
     </>
   );

@@ -4,6 +4,7 @@ import { useLayoutEffect, useRef } from 'preact/hooks';
 import { counted } from '../../../../base/text/counts.ts';
 import { memberName } from '../../../../doctor/member-name.ts';
 import type { GroupEvent } from '../../../api.ts';
+import { Name } from '../../parts/name.tsx';
 import { useFirst } from '../../parts/table.tsx';
 import { exactTime, time } from '../../times.ts';
 
@@ -127,7 +128,9 @@ export function Timeline({ events }: { readonly events: readonly GroupEvent[] })
           <tbody>
             {lanes.map((lane) => (
               <tr key={lane.memberId}>
-                <th title={lane.memberId}>{memberName(lane, lanes)}</th>
+                <th title={lane.memberId}>
+                  <Name text={memberName(lane, lanes)} />
+                </th>
                 {moments.map((each) => (
                   <LaneCell key={each.timeMs} lane={lane} moment={each} />
                 ))}

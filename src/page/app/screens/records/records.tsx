@@ -8,6 +8,7 @@ import { useKeys } from '../../keys.ts';
 import { Command, Loading, Lost, NoneVisible, Search } from '../../parts/basics.tsx';
 import { useDialog } from '../../parts/hooks.ts';
 import { List } from '../../parts/list.tsx';
+import { Name } from '../../parts/name.tsx';
 import { go, parts, query, setQuery, to } from '../../route.ts';
 import { canChange } from '../../server.ts';
 import { time } from '../../times.ts';
@@ -17,6 +18,8 @@ import { keyOf, type RecordList, useRecords } from './state.ts';
 
 /** The time after the last key before a search starts. */
 const TYPING_MS = 250;
+/** The column of topics grows by so much for each character of its longest name. */
+const CHARACTER_PX = 8.5;
 const MAX_NAMED_TOPICS = 3;
 const EXAMPLES = [
   'topic:orders',
@@ -108,8 +111,10 @@ function Rows({ list, current, isUsed, empty }: RowsProps): JSX.Element {
     isUsed.value = isScrolled.current || hasFocus.current;
   };
   const hasKeys = list.records.value.some(({ key }) => key !== null);
+  const placeLength = list.records.value.reduce((most, { topic }) => Math.max(most, topic.length), 0) + ':0'.length;
   return (
     <div
+      style={{ '--place-width': `${placeLength * CHARACTER_PX}px` }}
       class={hasKeys ? 'records-list' : 'records-list without-keys'}
       onFocusIn={() => note(hasFocus, true)}
       onFocusOut={() => note(hasFocus, false)}
@@ -176,8 +181,8 @@ function Row({ record, isNew }: { readonly record: RecordSummary; readonly isNew
   return (
     <>
       <span class={isNew ? 'record-time faint arrived' : 'record-time faint'}>{time(timestampMs)}</span>
-      <span class="place">
-        <span>{topic}</span>
+      <span class="with-name" title={topic}>
+        <Name text={topic} />
         <span class="faint">:{partition}</span>
       </span>
       <span class="number faint">{count(offset)}</span>

@@ -3,6 +3,7 @@ import { counted } from '../../../../base/text/counts.ts';
 import type { Hello } from '../../../api.ts';
 import { Command, Failed } from '../../parts/basics.tsx';
 import { List } from '../../parts/list.tsx';
+import { Name } from '../../parts/name.tsx';
 import { Filter } from '../../parts/query-controls.tsx';
 import { parts, query, to } from '../../route.ts';
 import { useAnswer } from '../../server.ts';
@@ -54,10 +55,14 @@ function Subjects({ canChange }: { readonly canChange: boolean }): JSX.Element {
         }
         row={({ subject, schemaType, version }) => (
           <>
-            <span>{subject}</span>
+            <span title={subject}>
+              <Name text={subject} />
+            </span>
             <span class="faint">{formatName(schemaType)}</span>
             <span class="number wide">{version}</span>
-            <span class="faint wide">{topicOf(subject, topics)}</span>
+            <span class="faint wide">
+              <Name text={topicOf(subject, topics) ?? ''} />
+            </span>
           </>
         )}
         empty={<p class="empty faint">No subject has “{text}”.</p>}

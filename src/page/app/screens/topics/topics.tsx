@@ -8,6 +8,7 @@ import { Command, Loading, Lost, NoneVisible } from '../../parts/basics.tsx';
 import { FormDialog } from '../../parts/form-dialog.tsx';
 import { into, useDialog } from '../../parts/hooks.ts';
 import { List } from '../../parts/list.tsx';
+import { Name } from '../../parts/name.tsx';
 import { Filter, filterText, SortBy, Switch } from '../../parts/query-controls.tsx';
 import { go, parts, query, to } from '../../route.ts';
 import { canChange, request, useLive } from '../../server.ts';
@@ -96,17 +97,19 @@ function TopicList({ hello }: { readonly hello: Hello }): JSX.Element {
 }
 
 function topicCells(topic: TopicSummary): JSX.Element {
+  const problems = partitionProblems(topic);
   return (
     <>
-      <span title={`${topic.name} ${partitionProblems(topic)}`}>
-        {topic.name} <span class="problem">{partitionProblems(topic)}</span>
+      <span class="with-name" title={`${topic.name} ${problems}`}>
+        <Name text={topic.name} />
+        {problems !== '' && <span class="problem rest"> {problems}</span>}
       </span>
       <span class="number wide">{count(topic.partitionCount)}</span>
       <span class="number">{about(topic.isEstimate) + count(topic.recordCount)}</span>
       <span class="number">{topic.sizeBytes === null ? '' : sizeText(topic.sizeBytes)}</span>
       <span class="number wide">{topic.recordsPerSecond === 0 ? '' : count(topic.recordsPerSecond)}</span>
       <span class="faint wide" title={topic.groups.join(', ')}>
-        {topic.groups.join(', ')}
+        <Name text={topic.groups.join(', ')} />
       </span>
     </>
   );
