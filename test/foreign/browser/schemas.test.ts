@@ -88,7 +88,7 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
       const page = await openPage(browser, `${broker.url}/schema-registry`);
       const row = page.getByRole('link', { name: /orders-value/ });
       await row.waitFor();
-      expect(await row.locator('span').allTextContents()).toEqual(['orders-value', 'Avro', expect.any(String), '']);
+      expect(await row.locator('> span').allTextContents()).toEqual(['orders-value', 'Avro', expect.any(String), '']);
       await broker.produce('orders', ['first']);
       await page.reload();
       await row.locator('span').last().getByText('orders', { exact: true }).waitFor();

@@ -46,16 +46,27 @@ export async function terminalPrinter(
 
 /** The end of the note on a cut record, with the command that shows it whole. */
 function offerOf({ topic, partition, offset }: ShownRecord, options: ConsumeOptions, io: ToolIo): string {
+  // A URL with a login is a secret. So may be the settings of -X, and a group among them would move its offsets.
+  const hasLogin = options.schemaRegistry?.includes('@') === true;
+  const names = Object.keys(mergedOptions(io.targetOptions, options).commandProperty ?? {});
+  const hasSettings = names.some((name) => !/^(?:bootstrap\.servers|brokers|group\.id)$/.test(name));
+  const schemaOptions = [
+    ['--schema-registry', hasLogin ? undefined : options.schemaRegistry],
+    ['--schema-file', options.schemaFile],
+    ['--key-schema-file', options.keySchemaFile],
+    ['--message', options.message],
+    ['--key-message', options.keyMessage],
+    ...(options.importPath ?? []).map((folder) => ['--import-path', folder] as const),
+  ] as const;
   const words = [
     ...(topic.startsWith('-') ? ['--topic', topic] : [topic]),
     ...['-p', String(partition), '-o', String(offset), '-n', '1', '-e', '--full'],
     ...(options.raw === true ? ['--raw'] : []),
     ...(options.uncommitted === true ? ['--uncommitted'] : []),
+    ...schemaOptions.flatMap(([option, value]) => (value === undefined ? [] : [option, value])),
   ];
-  // The settings of -X may be secrets, and a group among them would move its offsets.
-  const names = Object.keys(mergedOptions(io.targetOptions, options).commandProperty ?? {});
-  const hasSettings = names.some((name) => !/^(?:bootstrap\.servers|brokers|group\.id)$/.test(name));
-  return `This shows all of it${hasSettings ? ', if you add your -X settings' : ''}:\n  ${offeredOnTarget(io, 'ottla consume', words)}`;
+  const missing = [...(hasSettings ? ['-X settings'] : []), ...(hasLogin ? ['--schema-registry'] : [])].join(' and ');
+  return `This shows all of it${missing && `, if you add your ${missing}`}:\n  ${offeredOnTarget(io, 'ottla consume', words)}`;
 }
 
 interface TerminalSettings {

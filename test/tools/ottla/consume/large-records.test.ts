@@ -30,12 +30,14 @@ const CASES = [
 
 let bench: ToolBench;
 beforeAll(async () => {
-  bench = await ToolBench.start([{ name: 'large' }, { name: 'usual' }]);
+  bench = await ToolBench.start([{ name: 'large' }, { name: 'usual' }, { name: 'avro' }], true);
   const producer = await Producer.create(new Map([['bootstrap.servers', bench.broker.bootstrapServers]]));
-  for (const topic of ['large', 'usual']) await producer.connectTopic(topic);
+  for (const topic of ['large', 'usual', 'avro']) await producer.connectTopic(topic);
   for (const [, record] of CASES) producer.send('large', { key: null, value: null, ...record });
   for (const text of [JSON.stringify([...rows.slice(0, 90), END]), `[${' '.repeat(500_000)}"${END}"]`])
     producer.send('usual', { key: null, value: Buffer.from(text) });
+  // Avro writes the length of 50,007 characters as these three bytes.
+  producer.send('avro', { key: null, value: Buffer.concat([Buffer.of(0xae, 0x8d, 0x06), long('x')]) });
   await producer.close();
 });
 afterAll(() => bench.close());
@@ -80,4 +82,14 @@ test('the command keeps the way to read, and has no filter, group or secret', as
   expect(text.slice(text.indexOf('This shows'))).toBe(
     `This shows all of it, if you add your -X settings:\n  ${command}\n`,
   );
+});
+
+test('the command keeps the schema of a decoded record, but not the login of a registry', async () => {
+  const schema = ['--schema-file', bench.file('text.avsc', '"string"')];
+  const registry = ['--schema-registry', bench.broker.url.replace('//', '//anna:secret@')];
+  const text = await shown('avro', '-e', ...schema, ...registry);
+  expect(text).toContain('Cut: a value of 50 KB as JSON. This shows all of it, if you add your --schema-registry:');
+  expect(text).toMatch(/ --full --schema-file \S*text\.avsc\S?\n$/);
+  expect(text).not.toContain('secret');
+  expect(await shown('avro', '-e', '--full', ...schema)).toContain(`${END}"`);
 });
