@@ -21,9 +21,9 @@ const NO_PATH =
   'PKIX path building failed: sun.security.provider.certpath.SunCertPathBuilderException: unable to find valid certification path to requested target';
 
 /** Only OpenSSL's text names the alert: Node gives the code EPROTO to all that arrive during a write. */
-export const CERTIFICATE_ALERT = /alert.(?:certificate.required|bad.certificate|unknown.ca|certificate.unknown)/i;
+const CERTIFICATE_ALERT = /alert.(?:certificate.required|bad.certificate|unknown.ca|certificate.unknown)/i;
 
-function certificateReason({ code = '', message }: NodeJS.ErrnoException): FailureReason | undefined {
+export function certificateReason({ code = '', message }: NodeJS.ErrnoException): FailureReason | undefined {
   if (UNTRUSTED.has(code)) return 'server-certificate-untrusted';
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return 'server-certificate-of-other-host';
   return CERTIFICATE_ALERT.test(message) ? 'client-certificate-refused' : undefined;

@@ -211,7 +211,7 @@ export class RecordDecoder {
     const whole = withHeader(bytes, headers, part);
     const name = nameIn(whole);
     if (whole !== bytes) return name;
-    return name !== undefined && bytes.length !== NUMBER_BYTES && this.source.isLikely(name) ? name : undefined;
+    return name !== undefined && this.source.isLikely(name, bytes.length === NUMBER_BYTES) ? name : undefined;
   }
 
   /** @param whole the payload with the name of its schema in front */

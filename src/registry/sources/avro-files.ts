@@ -93,7 +93,9 @@ class AvroFiles {
       return json;
     } catch (error) {
       if (!(error instanceof JsonError)) throw error;
-      const problem = error.message.replace(/ at position \d+/, '').replace(/\n.*/s, '');
+      const [expected, found = ''] = [error.mistake?.expected, reader.rest.slice(0, 20).split('\n')[0]];
+      const other = error.isTooDeep ? error.message : 'a string has no end or a wrong escape';
+      const problem = expected === undefined ? other : `expected ${expected}, found ${found || 'the end'}`;
       throw new Error(`${file.name}, line ${error.line}: it is not valid JSON: ${problem}`);
     }
   }

@@ -185,15 +185,20 @@ async function networkRefusal(error: unknown): Promise<Refusal> {
   if (code === 'ECONNRESET' || code === 'EPIPE')
     return new Refusal('closes the connection without a whole answer; check the port, and http:// or https://', true);
   if (code.startsWith('HPE_')) return new Refusal('does not speak HTTP; check the port, and http:// or https://');
-  if (/wrong.version.number|packet.length.too.long/i.test(message))
-    return new Refusal('does not speak TLS; try http://');
-  const { CERTIFICATE_ALERT, UNTRUSTED } = await import('../../network/tls/handshake.ts');
-  if (UNTRUSTED.has(code))
+  const { certificateReason } = await import('../../network/tls/handshake.ts');
+  const reason = certificateReason(error as NodeJS.ErrnoException);
+  if (reason === 'server-certificate-untrusted')
     return new Refusal(
       'has a certificate that is not trusted; name its authority with -X schema.registry.ssl.ca.location=FILE',
     );
-  if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return new Refusal('has a certificate for another host name');
-  if (CERTIFICATE_ALERT.test(message))
+  if (reason === 'server-certificate-of-other-host') return new Refusal('has a certificate for another host name');
+  if (reason === 'client-certificate-refused')
     return new Refusal('needs a client certificate that it trusts; set schema.registry.ssl.keystore.location');
+  if (code === 'EPROTO' || code.startsWith('ERR_SSL_')) {
+    const { tlsReason } = await import('../../network/tls/context.ts');
+    return new Refusal(
+      `fails in the TLS handshake (${tlsReason(error as Error)}); if it does not speak TLS, use http://`,
+    );
+  }
   return new Refusal(`cannot be reached: ${message || code}`);
 }

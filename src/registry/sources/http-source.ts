@@ -88,8 +88,8 @@ export class HttpSource implements SchemaSource {
     return this.#parsed.of(schema);
   }
 
-  isLikely(name: SchemaName): boolean {
-    return typeof name === 'string' || name > 0;
+  isLikely(name: SchemaName, mayBeNumber = false): boolean {
+    return typeof name === 'string' || (name > 0 && (!mayBeNumber || name < this.#highestId + MAX_ID_GAP));
   }
 
   close(): void {

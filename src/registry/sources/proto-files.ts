@@ -8,6 +8,7 @@ import { checkRules, checkTypes } from '../formats/protobuf/schema/checks.ts';
 import { findWellKnownFile, join, LinkedFile } from '../formats/protobuf/schema/linker.ts';
 import type { Import, ProtoFile } from '../formats/protobuf/schema/model.ts';
 import { parseProtoFile } from '../formats/protobuf/schema/parser.ts';
+import { ProtoSyntaxError } from '../formats/protobuf/schema/tokenizer.ts';
 import { JsonPrinter } from '../formats/protobuf/values/json-printer.ts';
 import { JsonReader } from '../formats/protobuf/values/json-reader.ts';
 import { decodeMessage, type UnknownFields } from '../formats/protobuf/values/message-decoder.ts';
@@ -81,7 +82,7 @@ class ProtoTree {
         this.#lines.set(declaration, source, () => lineAt(source.text, position)),
       );
     } catch (error) {
-      throw new Error(`${source.name}, ${messageOf(error).replace('Could not parse Protobuf: ', '')}`);
+      throw new Error(`${source.name}, ${error instanceof ProtoSyntaxError ? error.detail : messageOf(error)}`);
     }
   }
 
@@ -105,7 +106,7 @@ class ProtoTree {
   }
 
   #missingText(imported: Import, source: SchemaText): string {
-    const problem = `the import "${imported.path}" is not in the file's folder or one around it`;
+    const problem = `the import ${JSON.stringify(imported.path)} is not in the file's folder or one around it`;
     return `${this.#lines.placeOf(imported, source)}: ${problem}; name its folder with --import-path`;
   }
 }

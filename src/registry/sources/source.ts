@@ -22,8 +22,8 @@ export interface SchemaSource {
   subjectFor(name: string): string;
   /** Throws InvalidSchemaError. */
   parsed(schema: StoredSchema): ParsedSchema;
-  /** False when bytes probably only look as if they had this name. */
-  isLikely(name: SchemaName): boolean;
+  /** False when bytes probably only look as if they had this name. They `mayBeNumber` when they are as long as a long. */
+  isLikely(name: SchemaName, mayBeNumber: boolean): boolean;
   /** A subject of another context in which the id means another schema, unless only the given schema belongs to the subject. */
   rivalOf?(schema: Pick<StoredSchema, 'id' | 'guid'>, subject: string): string | undefined;
   close(): void;

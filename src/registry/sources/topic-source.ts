@@ -56,7 +56,8 @@ export class TopicSource implements SchemaSource {
     return this.#schemas.of(schema);
   }
 
-  isLikely(name: SchemaName): boolean {
+  isLikely(name: SchemaName, mayBeNumber = false): boolean {
+    if (mayBeNumber) return false;
     return typeof name === 'number' && name > 0 && name < this.#topic.state.nextId(DEFAULT_CONTEXT) + MAX_ID_GAP;
   }
 

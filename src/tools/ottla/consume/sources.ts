@@ -52,8 +52,19 @@ export function copyOf(record: ShownRecord): ShownRecord {
     ...(keyBytes && { keyBytes: Buffer.from(keyBytes) }),
     value: copy(value),
   }));
+  const copyPart = (part: EncodedPart | undefined) => part && { bytes: Buffer.from(part.bytes), schema: part.schema };
   const [key, value] = [copy(record.key), copy(record.value)];
-  return { topic, partition, offset, timestampMs, timestampType, headers, key, value, ...(encoded && { encoded }) };
+  return {
+    topic,
+    partition,
+    offset,
+    timestampMs,
+    timestampType,
+    headers,
+    key,
+    value,
+    ...(encoded && { encoded: { key: copyPart(encoded.key), value: copyPart(encoded.value) } }),
+  };
 }
 
 /** The partitions that a group assigns to this member. */

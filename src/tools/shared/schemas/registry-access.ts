@@ -47,17 +47,17 @@ function loginIn(pair: string, decode: (text: string) => string = String): Login
  */
 export function parseRegistryUrls(text: string, origin: string): RegistryUrl[] {
   return text.split(/,(?=\s*https?:\/\/)/i).map((part) => {
-    const [, scheme, userInfo, rest = ''] = /^(https?:\/\/)(?:(.*)@)?(.*?),?$/is.exec(part.trim()) ?? [];
+    const [, scheme, pair, rest = ''] = /^(https?:\/\/)(?:(.*)@)?(.*?),?$/is.exec(part.trim()) ?? [];
     if (scheme === undefined) throw new TargetError(`${origin} must begin with http:// or https://`);
-    if (/[/?#\\]/.test(userInfo ?? ''))
+    if (/[/?#\\]/.test(pair ?? ''))
       throw new TargetError(`the login in ${origin} has one of / ? # \\; write them as %2F %3F %23 %5C`);
     const url = attempt(() => new URL(scheme + rest));
     if (url === undefined || /[,?#]/.test(rest) || rest.startsWith('/'))
       throw new TargetError(
         `${origin} must be like https://USER:PASSWORD@HOST:PORT/PATH, or several such URLs with commas between them`,
       );
-    const login = userInfo ? loginIn(userInfo, percentDecoded) : undefined;
-    return { url: url.origin + url.pathname.replace(/\/+$/, ''), origin: url.origin, login };
+    const login = pair ? loginIn(pair, percentDecoded) : undefined;
+    return { url: url.origin + url.pathname.replace(/(?<!\/)\/+$/, ''), origin: url.origin, login };
   });
 }
 

@@ -135,7 +135,7 @@ test('each id is asked for once, and a missing one gets one remark', async () =>
   await bench.broker.produce(
     'lost',
     Array(20)
-      .fill([{ value: named(1, '0261') }, { value: named(99, '61') }])
+      .fill([{ value: named(1, '0261') }, { value: named(99, '046162') }])
       .flat(),
   );
   const { code, stderr } = await bench.run(consume, ['lost', '-e', '--schema-registry', url]);

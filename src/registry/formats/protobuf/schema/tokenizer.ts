@@ -33,6 +33,16 @@ const LETTER_ESCAPES: Readonly<Record<string, string>> = {
   '?': '?',
 };
 
+export class ProtoSyntaxError extends InvalidSchemaError {
+  /** The line, the column and the problem. */
+  readonly detail: string;
+
+  constructor(detail: string) {
+    super(`Could not parse Protobuf: ${detail}`);
+    this.detail = detail;
+  }
+}
+
 export class Tokenizer {
   readonly #text: string;
   #position = 0;
@@ -112,7 +122,7 @@ export class Tokenizer {
   #failAt(problem: string, position: number): never {
     const before = this.#text.slice(0, position).split('\n');
     const column = (before.at(-1)?.length ?? 0) + 1;
-    throw new InvalidSchemaError(`Could not parse Protobuf: line ${before.length}, column ${column}: ${problem}`);
+    throw new ProtoSyntaxError(`line ${before.length}, column ${column}: ${problem}`);
   }
 
   #refuseLongName(position: number): never {
