@@ -96,7 +96,7 @@ class Parser {
   readonly #paths: PathUse[] = [];
   /** The start of a word that would continue the value before it, had the two been in quotes. */
   #afterValue = -1;
-  /** The end of the last doubtful word. One mistake gets one remark, even if it has several words. */
+  /** The end of the last doubtful word. An operator that follows it belongs to the same mistake. */
   #afterDoubt = -1;
   #at = 0;
   #depth = 0;
@@ -209,7 +209,7 @@ class Parser {
       const loose = start === this.#afterValue ? 'a value with blanks needs quotes' : undefined;
       const advice = adviceOnWord(text, this.#text.slice(this.#at)) ?? loose;
       if (advice !== undefined) {
-        if (start !== this.#afterDoubt) this.#doubt(text, start, 'is searched as text', advice);
+        if (start !== this.#afterDoubt || /^\p{L}/u.test(text)) this.#doubt(text, start, 'is searched as text', advice);
         this.#afterDoubt = this.#nextWord();
       }
     }

@@ -89,6 +89,20 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
     await page.close();
   });
 
+  test('a picker stays in a narrow window, and shows the ends of its names', async () => {
+    await broker.seed({
+      topics: ['shared'],
+      groups: [1, 2].map((version) => ({ id: `${STEM}.v${version}`, offsets: { shared: 0 } })),
+    });
+    const page = await openPage(browser, `${broker.url}/topics/shared`, { width: 360 });
+    const options = () => page.locator('option').allTextContents();
+    await expect
+      .poll(options, { timeout: 15_000 })
+      .toEqual(['all', 'billing.euro…r-cancelled.v1', 'billing.euro…r-cancelled.v2']);
+    const { x = 0, width = 0 } = (await page.locator('select').boundingBox()) ?? {};
+    expect(x + width).toBeLessThan(360);
+  });
+
   test('the column of Records grows with its names', async () => {
     const page = await openPage(browser, broker.url);
     const shown = async () =>

@@ -40,3 +40,33 @@ export function Name({ text }: { readonly text: string }): JSX.Element {
     </span>
   );
 }
+
+/** A picker has the width of the window or of a dialog, less its label and its arrow. */
+const WIDEST_DIALOG_PX = 560;
+const AROUND_PICKER_PX = 140;
+const CHARACTER_PX = 8;
+
+/** The options of a picker. Browsers cut them at the end, so long ones are cut in the middle here, unless two would then look the same. */
+export function NameOptions({
+  names,
+}: {
+  readonly names: readonly (readonly [value: string, text: string])[];
+}): JSX.Element {
+  const length = Math.floor((Math.min(innerWidth, WIDEST_DIALOG_PX) - AROUND_PICKER_PX) / CHARACTER_PX);
+  const endLength = Math.floor(length * END_SHARE);
+  const labels = names.map(([, text]) => {
+    const characters = [...text];
+    if (characters.length <= length) return text;
+    return `${characters.slice(0, length - endLength - 1).join('')}…${characters.slice(-endLength).join('')}`;
+  });
+  const isClear = new Set(labels).size === names.length;
+  return (
+    <>
+      {names.map(([value, text], i) => (
+        <option key={value} value={value} title={text}>
+          {isClear ? labels[i] : text}
+        </option>
+      ))}
+    </>
+  );
+}

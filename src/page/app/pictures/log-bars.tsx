@@ -3,6 +3,7 @@ import type { JSX } from 'preact';
 import { useRef } from 'preact/hooks';
 import { about, count } from '../../../base/text/counts.ts';
 import type { TopicPositions } from '../../topics/api.ts';
+import { NameOptions } from '../parts/name.tsx';
 import { useFirst } from '../parts/table.tsx';
 import { to } from '../route.ts';
 import { useAnswer } from '../server.ts';
@@ -70,11 +71,7 @@ export function LogBars(props: {
               <option value="">
                 {only === '' && groups.length < groupIds.length ? `${groups.length} of ${groupIds.length}` : 'all'}
               </option>
-              {groupIds.map((id) => (
-                <option key={id} value={id}>
-                  {id}
-                </option>
-              ))}
+              <NameOptions names={groupIds.map((id) => [id, id])} />
             </select>
           </label>
         )}

@@ -3,6 +3,7 @@ import { memberName } from '../../../../doctor/member-name.ts';
 import type { GroupDetail } from '../../../api.ts';
 import { FormDialog } from '../../parts/form-dialog.tsx';
 import { useDialog } from '../../parts/hooks.ts';
+import { NameOptions } from '../../parts/name.tsx';
 import { to } from '../../route.ts';
 import { request } from '../../server.ts';
 
@@ -41,11 +42,7 @@ export function ForceButtons({ group }: { readonly group: GroupDetail }): JSX.El
           <label>
             Member
             <select name="memberId">
-              {members.map((member) => (
-                <option key={member.memberId} value={member.memberId}>
-                  {memberName(member, members)}
-                </option>
-              ))}
+              <NameOptions names={members.map((member) => [member.memberId, memberName(member, members)])} />
             </select>
           </label>
           <p>It loses its partitions as if it had sent no heartbeat. A client that runs joins again.</p>
