@@ -181,7 +181,7 @@ class Consumption {
     const { partition: numbers } = this.#options;
     const counts = await partitionCounts(COMMAND, client, await this.#choice.find(client));
     const watch = new TopicWatch(client, this.#choice, [...counts.keys()], numbers);
-    // Of the topics that match a pattern, one with the partition is enough.
+    // It is enough that one of the topics of a pattern has the partition.
     const most = Math.max(...counts.values());
     for (const [topic, count] of counts) {
       const missing = numbers.find((number) => number >= count);

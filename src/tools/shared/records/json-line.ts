@@ -3,13 +3,13 @@ import { keySpan, type Span, spanOf, valueSpan } from '../../../client/consumer/
 import { jsonField, type ReadRecord } from '../../../client/record-json.ts';
 import type { OutputBuffer } from './output-buffer.ts';
 
-const COMMA = 0x2c;
-const OPENING_BRACE = 0x7b;
-const CLOSING_BRACE = 0x7d;
 const TIMESTAMP = Buffer.from(',"timestamp":');
 const NULL = Buffer.from('null');
 const BEFORE_KEY = Buffer.from('],"key":');
-const BEFORE_HEADER = Buffer.from('"key":');
+const BEFORE_FIRST_HEADER = Buffer.from('{"key":');
+const BEFORE_NEXT_HEADER = Buffer.from(',{"key":');
+const AFTER_HEADER = Buffer.from('}');
+const LINE_END = Buffer.from('}\n');
 const BEFORE_VALUE = Buffer.from(',"value":');
 
 /** Writes a key or value, whose name was written before. */
@@ -51,16 +51,14 @@ export class JsonLineWriter {
     if (timestampMs === undefined) output.write(NULL);
     else output.integer(timestampMs);
     output.write(this.#beforeHeaders);
-    let isFirst = true;
+    let before = BEFORE_FIRST_HEADER;
     for (const { key, keyBytes, value } of headers) {
-      if (!isFirst) output.byte(COMMA);
-      isFirst = false;
-      output.byte(OPENING_BRACE);
-      output.write(BEFORE_HEADER);
+      output.write(before);
+      before = BEFORE_NEXT_HEADER;
       writePart('key', spanOf(keyBytes ?? Buffer.from(key)), output);
       output.write(BEFORE_VALUE);
       writePart('value', spanOf(value), output);
-      output.byte(CLOSING_BRACE);
+      output.write(AFTER_HEADER);
     }
     output.write(BEFORE_KEY);
     writePart('key', keySpan(record), output);
@@ -70,7 +68,6 @@ export class JsonLineWriter {
 
   /** Closes the object and ends the line. */
   end(output: OutputBuffer): void {
-    output.byte(CLOSING_BRACE);
-    output.byte(0x0a);
+    output.write(LINE_END);
   }
 }

@@ -70,11 +70,6 @@ export class OutputBuffer {
     this.#end = write;
   }
 
-  byte(byte: number): void {
-    this.#reserve(1);
-    this.#bytes[this.#end++] = byte;
-  }
-
   write(piece: Uint8Array): void {
     const { length } = piece;
     this.#reserve(length);

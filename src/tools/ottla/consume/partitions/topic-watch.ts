@@ -1,7 +1,7 @@
 import { type Uuid, ZERO_UUID } from '../../../../base/uuid.ts';
 import type { KafkaClient } from '../../../../client/index.ts';
 import { Pause } from '../../../../client/timers.ts';
-import { ErrorCode } from '../../../../protocol/error-codes.ts';
+import { errorOf } from '../../../../network/errors.ts';
 import type { TopicChoice } from './topic-choice.ts';
 
 /** An election takes less than this. So a partition that has no leader at two looks in a row holds a reader up. */
@@ -89,9 +89,10 @@ export class TopicWatch {
     const missing = new Set(shapes.keys());
     const changes: TopicChange[] = [];
     for (const { name: topic, topicId, errorCode, partitions } of topics) {
-      if (topic === null || errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION || !choice.includes(topic)) continue;
+      const error = errorOf(errorCode);
+      if (topic === null || error?.errorName === 'UNKNOWN_TOPIC_OR_PARTITION' || !choice.includes(topic)) continue;
       missing.delete(topic);
-      if (errorCode !== ErrorCode.NONE || this.#gone.has(topicId)) continue;
+      if (error !== undefined || this.#gone.has(topicId)) continue;
       const shape = this.#shapeOf(topicId, partitions.length);
       const change = changeOf(topic, shapes.get(topic), shape);
       if (change === undefined) continue;
