@@ -35,7 +35,15 @@ test.skipIf(isMissing(python, 'jq'))('ottla and the serializers agree', { timeou
   const counts: Record<string, number> = JSON.parse(differences.pop() ?? '');
   expect(differences).toEqual([]);
   for (const format of ['avro', 'protobuf', 'json']) {
-    for (const step of ['is read', 'is written', 'is copied unchanged', 'is copied jq', 'is copied node']) {
+    for (const step of [
+      'is read',
+      'is written',
+      'is copied unchanged',
+      'is copied jq',
+      'is copied node',
+      'is read over HTTP',
+      'is copied over HTTP',
+    ]) {
       expect(counts[`${format} ${step}`], `${format} ${step}`).toBeGreaterThan(Number(seedCount));
     }
   }

@@ -27,6 +27,8 @@ function contradiction(topic: string | undefined, options: ProduceOptions): stri
     return '--file sends a whole file as one value; give its key with --key, or send its lines with < FILE';
   if (schema === undefined && (message ?? keyMessage ?? avroJson) !== undefined)
     return '--message, --key-message and --avro-json need --schema or --schema-file';
+  if (typeof schema === 'string' && /^https?:\/\/[^/]*@/i.test(schema))
+    return '--schema takes a subject or an id; the URL of a registry goes after --schema-registry';
   if (typeof schema === 'string' && options.schemaFile !== undefined)
     return '--schema and --schema-file both name the schema of the values; give one of them';
   if (options.hasOnlyFiles && message !== undefined && options.schemaFile === undefined)

@@ -192,6 +192,13 @@ for way, edited in [('unchanged', dump), ('jq', run('jq', '-S', EDIT, lines=dump
     for one, payload, headers in produce(way, edited):
         check(f'is copied {way}', one, (payload, headers) == (one.payload, one.headers), f'{payload.hex()} {headers}')
 
+# The registry's interface must give the same schemas as its topic.
+over_http = consume('source', '--schema-registry', url)
+for one, line, expected in zip(cases, over_http.split('\n')[:-1], dump.split('\n')[:-1], strict=True):
+    check('is read over HTTP', one, line == expected, line)
+for one, payload, headers in produce('over-http', run('jq', '-S', EDIT, lines=over_http), '--schema-registry', url):
+    check('is copied over HTTP', one, (payload, headers) == (one.payload, one.headers), f'{payload.hex()} {headers}')
+
 with open(misfits_file, 'w', encoding='utf-8') as file:
     json.dump(misfits, file)
 print(json.dumps(counts))

@@ -55,6 +55,7 @@ describe('produce --schema', () => {
     [['orders', '--schema'], 'line 2: the value does not fit its schema: total: a number is needed, received "no"'],
     [['plain', '--schema'], 'plain has no schema: there is no subject plain-value'],
     [['plain', '--schema', 'order-value'], 'there is no schema with the subject or id "order-value"'],
+    [['plain', '--schema', 'https://ann:hush@host'], 'the URL of a registry goes after --schema-registry'],
     [['--schema', 'orders'], 'name the topic before the options'],
   ])('%j is refused', async (argv, message) => {
     const stdin = '{"id":"x","total":1}\n{"id":"y","total":"no"}\n';
