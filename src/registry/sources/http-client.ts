@@ -24,6 +24,8 @@ export interface RegistryEndpoint {
 export interface RegistryAccess {
   /** The registry in words, such as `the schema registry at https://example.com`. */
   readonly place: string;
+  /** True for the URL in a file of client settings. Such a file may be an application's, with a URL that only a container reaches. */
+  readonly isFromFile?: boolean;
   /** Reads the login and the certificates. Rejects with Error when the settings are wrong. */
   endpoints(): Promise<readonly RegistryEndpoint[]>;
 }

@@ -143,7 +143,7 @@ class Consumption {
     if (options.raw !== true) {
       this.#decoding = new SchemaDecoding({
         files,
-        openDecoder: () => openDecoder(registry, { properties, environment }, this.#io),
+        openDecoder: () => openDecoder(registry, { properties, environment }, this.#io, this.#remark),
         warn: this.#remark,
       });
     }

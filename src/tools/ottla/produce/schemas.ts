@@ -59,7 +59,8 @@ export class Schemas {
   /** True when the values of a topic have a schema. Most clusters have no schemas, and the answer then takes two requests. */
   async existFor(topic: string, client: KafkaClient): Promise<boolean> {
     return (
-      (await this.#accessOf(client)) === 'readable' && (await (await this.#open()).idsOf(`${topic}-value`)).length > 0
+      (await this.#accessOf(client)) === 'readable' &&
+      (await (await this.#open(false)).idsOf(`${topic}-value`)).length > 0
     );
   }
 
@@ -99,11 +100,13 @@ export class Schemas {
     );
   }
 
-  #open(): Promise<RecordDecoder> {
+  /** @param isNeeded false for a hint, whose trouble is not worth a remark */
+  #open(isNeeded = true): Promise<RecordDecoder> {
     const { clock, random } = this.#io;
     const { settings: properties, schemas } = this.#target;
     const environment = { clock, random, logger: this.#logger };
-    this.#decoder ??= openDecoder(schemas.registry, { properties, environment }, this.#io);
+    const warn = (text: string): void => void (isNeeded && this.#io.stderr.write(`ottla produce: ${text}\n`));
+    this.#decoder ??= openDecoder(schemas.registry, { properties, environment }, this.#io, warn);
     return this.#decoder;
   }
 }

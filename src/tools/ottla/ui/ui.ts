@@ -9,7 +9,7 @@ import { refusal } from '../../shared/connection/failure.ts';
 import { withOttlaAdmin } from '../../shared/connection/ottla-session.ts';
 import { runningNodes } from '../../shared/local-nodes/running-nodes.ts';
 import { principalOf } from '../../shared/refusals/missing-permissions.ts';
-import { reachWithSchemas } from '../../shared/schemas/choice.ts';
+import { reachWithSchemas, usableRegistry } from '../../shared/schemas/choice.ts';
 import { loginOptionsOf } from '../../shared/targeting/target.ts';
 import type { TargetOptions } from '../../shared/targeting/words.ts';
 import type { ToolIo } from '../../shared/tool.ts';
@@ -31,7 +31,8 @@ const MORE_PORTS = 20;
 export async function serveUi(options: UiOptions, io: ToolIo): Promise<number> {
   const open = await reachWithSchemas(COMMAND, options, io, { uses: ['admin', 'producer', 'consumer'] });
   const { target, settings: properties } = open;
-  const { registry } = open.schemas;
+  const warn = (message: string): void => io.stderr.write(`${COMMAND}: ${message}\n`);
+  const registry = await usableRegistry(open.schemas.registry, io, warn);
   const lent = proofIn(properties) ?? (await proofFor(registry));
   checkHost(options.host, lent);
   const bootstrapServer = target.bootstrapServers;
@@ -41,7 +42,6 @@ export async function serveUi(options: UiOptions, io: ToolIo): Promise<number> {
     principal: principalOf(admin),
   }));
   const { HttpService } = await import('../../../node/http/service.ts');
-  const warn = (message: string): void => io.stderr.write(`${COMMAND}: ${message}\n`);
   // The commands on the page are pasted in any folder.
   const commandConfig = target.commandConfig && resolvePath(io.cwd, target.commandConfig);
   const fileOptions = loginOptionsOf({ ...target, commandConfig });

@@ -1,7 +1,7 @@
 /** Decides where the schemas of a command come from: files, a registry over HTTP, or the topic `_schemas`. */
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { attempt } from '../../../base/errors.ts';
+import { attempt, messageOf } from '../../../base/errors.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import type { ClientEnvironment } from '../../../client/environment.ts';
 import type { Properties } from '../../../configs/properties.ts';
@@ -72,12 +72,34 @@ export async function reachWithSchemas(
   }
 }
 
+/** Gives up the registry of a file when it does not work, so that `_schemas` serves. Any other registry stays, and fails when it is needed. */
+export async function usableRegistry(
+  registry: RegistryAccess | undefined,
+  { clock }: Pick<ToolIo, 'clock'>,
+  warn: (text: string) => void,
+): Promise<RegistryAccess | undefined> {
+  if (registry?.isFromFile !== true) return registry;
+  const { HttpSource } = await import('../../../registry/index.ts');
+  const source = new HttpSource(registry, clock);
+  try {
+    await source.check();
+    return registry;
+  } catch (error) {
+    warn(`${messageOf(error)}; schemas are taken from the topic _schemas instead`);
+    return undefined;
+  } finally {
+    source.close();
+  }
+}
+
 /** Loads the code for schemas. The first lookup connects. The caller closes the decoder. */
 export async function openDecoder(
-  registry: RegistryAccess | undefined,
+  given: RegistryAccess | undefined,
   topicOptions: { readonly properties: Properties; readonly environment: Partial<ClientEnvironment> },
   { clock }: Pick<ToolIo, 'clock'>,
+  warn: (text: string) => void,
 ): Promise<RecordDecoder> {
+  const registry = await usableRegistry(given, { clock }, warn);
   const { HttpSource, RecordDecoder: Decoder, TopicDecoder } = await import('../../../registry/index.ts');
   if (registry !== undefined) return new Decoder(new HttpSource(registry, clock));
   return new TopicDecoder(topicOptions, () => clock.monotonicMs());

@@ -91,6 +91,7 @@ export function registryOf(option: string | undefined, target: Target, io: Place
   const read = async () => Promise.all(urlsIn(chosen).map((url) => endpointOf(url, layers, io)));
   return {
     place: `the schema registry ${shown === undefined ? `of ${chosen.origin}` : `at ${shown.join(', ')}`}`,
+    isFromFile: chosen.isShared && !chosen.isProfile,
     endpoints: () => (endpoints ??= read()),
   };
 }

@@ -312,3 +312,15 @@ describe('ottla ui', () => {
     await until('the terminal is told', () => io.stderr.text.includes('asks for a login'));
   });
 });
+
+test("a file's registry that does not work gives way to _schemas, with a remark", async () => {
+  await home.createTopic('own');
+  const file = bench.file('app.properties', `schema.registry.url=http://${await serve(answering(404, 'nothing'))}\n`);
+  const target = ['-b', home.bootstrapServers, '--command-config', file];
+  const stderr = expect.stringMatching(/^ottla \w+: the schema registry at .* from the topic _schemas instead\n$/);
+  const sent = await runCaptured(produce, ['own', '--schema', 'orders-value', ...target], { stdin: '{"id":"ab"}' });
+  expect(sent).toEqual({ ...DONE, stderr });
+  expect(await runCaptured(produce, ['own', ...target], { stdin: 'plain' })).toEqual(DONE);
+  const found = await runCaptured(consume, ['own', '-e', ...target]);
+  expect(found).toEqual({ code: 0, stdout: '{"id":"ab","n":0}\nplain\n', stderr });
+});
