@@ -41,8 +41,8 @@ export const NO_HEADERS: readonly HeaderToWrite[] = [];
 const MAX_HEADERS_OVERHEAD = 10;
 // The largest sizes of length, attributes, timestampDelta, offsetDelta, keyLength, valueLength and headerCount.
 const MAX_RECORD_OVERHEAD = 5 + 1 + 10 + 5 + 5 + 5 + 5;
-// Up to this size a loop over 32-bit words is faster than a call of Buffer.copy.
-const SMALL_COPY_BYTES = 256;
+// Up to this size a loop over 32-bit words is faster than a view of the bytes. Buffer.copy is slower than both.
+const SMALL_COPY_BYTES = 64;
 
 /**
  * Builds one record batch in a growing buffer. {@link finish} returns the buffer, and the builder can start a new batch.
@@ -59,6 +59,9 @@ export class BatchBuilder {
   #offsetDelta = -1;
   #source: Uint8Array | undefined;
   #sourceView: DataView | undefined;
+  // Reading these two from the source takes as long as a copy.
+  #sourceMemory: ArrayBufferLike = EMPTY_VIEW.buffer;
+  #sourceOffset = 0;
   /** The buffer of the batch that was finished last. */
   #lent: Buffer = EMPTY_BUFFER;
 
@@ -214,23 +217,20 @@ export class BatchBuilder {
   // Little-endian order avoids swapping the bytes, because all common machines are little-endian.
   #copy(source: Uint8Array, start: number, end: number): void {
     const length = end - start;
-    if (length > SMALL_COPY_BYTES || length === source.length) {
-      if (length === source.length) this.#buffer.set(source, this.#end);
-      else if (source instanceof Buffer) source.copy(this.#buffer, this.#end, start, end);
-      else this.#buffer.set(source.subarray(start, end), this.#end);
+    if (length === source.length) {
+      this.#buffer.set(source, this.#end);
       this.#end += length;
       return;
     }
     const from = this.#viewOf(source);
+    if (length > SMALL_COPY_BYTES) {
+      this.#buffer.set(new Uint8Array(this.#sourceMemory, this.#sourceOffset + start, length), this.#end);
+      this.#end += length;
+      return;
+    }
     const to = this.#view;
     let read = start;
     let write = this.#end;
-    for (; read + 16 <= end; read += 16, write += 16) {
-      to.setInt32(write, from.getInt32(read, true), true);
-      to.setInt32(write + 4, from.getInt32(read + 4, true), true);
-      to.setInt32(write + 8, from.getInt32(read + 8, true), true);
-      to.setInt32(write + 12, from.getInt32(read + 12, true), true);
-    }
     for (; read + 4 <= end; read += 4, write += 4) to.setInt32(write, from.getInt32(read, true), true);
     this.#end += length;
     // The last word overlaps the one before it.
@@ -241,7 +241,9 @@ export class BatchBuilder {
   #viewOf(source: Uint8Array): DataView {
     if (source !== this.#source || this.#sourceView === undefined) {
       this.#source = source;
-      this.#sourceView = new DataView(source.buffer, source.byteOffset, source.length);
+      this.#sourceMemory = source.buffer;
+      this.#sourceOffset = source.byteOffset;
+      this.#sourceView = new DataView(this.#sourceMemory, this.#sourceOffset, source.length);
     }
     return this.#sourceView;
   }
@@ -305,6 +307,7 @@ export class BatchBuilder {
     this.#maxTimestamp = batch.NO_TIMESTAMP;
     this.#source = undefined;
     this.#sourceView = undefined;
+    this.#sourceMemory = EMPTY_VIEW.buffer;
   }
 }
 

@@ -46,3 +46,11 @@ describe('lines', () => {
     expect(lines).toEqual(['whole', 'begun and ended']);
   });
 });
+
+test('lines of any length are found in a large chunk', () => {
+  const expected = [65_535, 0, 65_534, 200_000, 1, 70_000].map((length, index) => String(index).repeat(length));
+  const lines: string[] = [];
+  const scanner = new LineScanner((source, start, end) => lines.push(source.toString('utf8', start, end)));
+  scanner.push(Buffer.from(`${expected.join('\n')}\n`));
+  expect(lines).toEqual(expected);
+});

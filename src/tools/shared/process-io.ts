@@ -1,6 +1,6 @@
-import { fstatSync, type Stats, writeSync } from 'node:fs';
+import { createReadStream, fstatSync, type Stats, writeSync } from 'node:fs';
 import { basename } from 'node:path';
-import { Writable } from 'node:stream';
+import { type Readable, Writable } from 'node:stream';
 import { isatty } from 'node:tty';
 import type { Clock } from '../../base/clock.ts';
 import { systemClock } from '../../base/clock.ts';
@@ -10,7 +10,9 @@ import { safeLine, safeText } from '../../base/text/escape.ts';
 import { makeRoomForLine } from './terminal/progress.ts';
 import { EXIT_CODE_OF, type Interrupt, type ToolIo, type ToolOutput } from './tool.ts';
 
+const STDIN = 0;
 const STDOUT = 1;
+const FILE_CHUNK_BYTES = 512 * 1024;
 /** Output is passed to the stream in chunks of about this size. */
 const CHUNK_BYTES = 64 * 1024;
 /** A writer should wait while more bytes than this are in flight. */
@@ -233,6 +235,12 @@ function statsOf(descriptor: number): Stats | undefined {
   return attempt(() => fstatSync(descriptor));
 }
 
+/** Node reads a file in chunks of 64 KiB, and each of them costs a trip to another thread. */
+function openStdin(): Readable {
+  if (!statsOf(STDIN)?.isFile()) return process.stdin;
+  return createReadStream('', { fd: STDIN, autoClose: false, highWaterMark: FILE_CHUNK_BYTES });
+}
+
 /** Ends this process at once. Everything that was printed so far still goes out. */
 function endProcess(exitCode: number, outputs: readonly ToolOutput[]): void {
   // This passes all output to the operating system. It does not wait for a reader that has stopped reading.
@@ -268,10 +276,12 @@ export function processIo(): ToolIo {
     },
   };
   const guard = new InterruptGuard(guarded, systemClock, stderr);
+  let stdin: Readable | undefined;
   return {
     // Opening stdin takes time and may keep the process alive, so only the tools that read it open it.
     get stdin() {
-      return process.stdin;
+      stdin ??= openStdin();
+      return stdin;
     },
     stdout,
     stderr,
@@ -279,7 +289,7 @@ export function processIo(): ToolIo {
     cwd: process.cwd(),
     terminal: {
       get stdin() {
-        return isatty(0);
+        return isatty(STDIN);
       },
       stdout: process.stdout.isTTY === true,
       stderr: process.stderr.isTTY === true,
@@ -287,7 +297,7 @@ export function processIo(): ToolIo {
         return statsOf(process.stdout.fd)?.isFile() === true;
       },
       get isStdinFolder() {
-        return statsOf(0)?.isDirectory() === true;
+        return statsOf(STDIN)?.isDirectory() === true;
       },
     },
     calledAs: calledAs(process.argv.slice(1)),

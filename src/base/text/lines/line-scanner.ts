@@ -6,6 +6,8 @@ export type LineHandler = (source: Buffer, start: number, end: number) => void;
 
 const LINE_FEED = 0x0a;
 const CARRIAGE_RETURN = 0x0d;
+/** Longer strings are much more costly to allocate. */
+const WINDOW_BYTES = 64 * 1024;
 const MIB = 1024 * 1024;
 /** JavaScript's strings end at 512 MiB. */
 const HIGHEST_LIMIT = 500 * MIB;
@@ -110,7 +112,7 @@ export class LineScanner {
     this.#onLine(line, 0, line.length);
   }
 
-  // The usual case, without carriage returns. One string per chunk is searched, which is faster than a Buffer call per line.
+  // The usual case, without carriage returns. Searching the bytes as a string is faster than a Buffer call per line.
   #scan(chunk: Buffer, start: number): number {
     const end = chunk.lastIndexOf(LINE_FEED) + 1;
     if (end <= start) return start;
@@ -122,14 +124,14 @@ export class LineScanner {
       at = 0;
       stop = region.length;
     }
-    const text = region.toString('latin1', at, stop);
-    const base = at;
     const onLine = this.#onLine;
-    for (let from = 0; from < text.length; ) {
-      const lineEnd = text.indexOf('\n', from);
-      this.lineCount++;
-      onLine(region, base + from, base + lineEnd);
-      from = lineEnd + 1;
+    for (let base = at; base < stop; base += WINDOW_BYTES) {
+      const text = region.toString('latin1', base, Math.min(stop, base + WINDOW_BYTES));
+      for (let found = text.indexOf('\n'); found >= 0; found = text.indexOf('\n', found + 1)) {
+        this.lineCount++;
+        onLine(region, at, base + found);
+        at = base + found + 1;
+      }
     }
     return end;
   }

@@ -1,8 +1,9 @@
 /** `ottla produce --file`: each file is one record. All files are checked before the first one is sent. */
-import { accessSync, constants, createReadStream, statSync } from 'node:fs';
+import { accessSync, constants, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Readable } from 'node:stream';
 import { KafkaError } from '../../../base/kafka-error.ts';
+import { readStreamOf } from '../../../base/system/files/read-stream.ts';
 import { count } from '../../../base/text/counts.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { fromLatin1, Input } from '../../../base/text/lines/input.ts';
@@ -50,7 +51,7 @@ function findFile(name: string, io: ToolIo): InputFile {
   return {
     name,
     sizeBytes: stats.isFile() ? stats.size : undefined,
-    open: (signal) => createReadStream(path, { signal }),
+    open: (signal) => readStreamOf(path, signal),
   };
 }
 
