@@ -2,14 +2,10 @@ import { isUtf8 } from 'node:buffer';
 import { EMPTY_BUFFER } from '../base/bytes.ts';
 import { attempt } from '../base/errors.ts';
 import { isJson, JsonReader } from '../base/text/json-reader.ts';
+import { BACKSLASH, BLANK, COMMA, QUOTE, ZERO } from '../base/text/lines/ascii.ts';
 import { hasBytesAt, type KeyAndValue } from '../base/text/lines/line-cutter.ts';
 import { plainBytes, type RecordHeader } from './record-json.ts';
 
-const BLANK = 0x20;
-const QUOTE = 0x22;
-const COMMA = 0x2c;
-const ZERO = 0x30;
-const BACKSLASH = 0x5c;
 const FIRST_NOT_ASCII = 0x80;
 /** Numbers with this many digits are exact. */
 const MAX_DIGITS = 15;
@@ -20,7 +16,7 @@ const MISTAKE = -2;
 
 /** The usual fields, in the order of `recordToJson`. */
 const FIELDS = ['topic', 'partition', 'offset', 'timestamp', 'timestampType', 'headers', 'key', 'value'] as const;
-const NAMES = FIELDS.map((field) => Buffer.from(`"${field}":`));
+const NAMES = FIELDS.map((field) => nameOf(Buffer.from(`"${field}":`)));
 const VALUE_BIT = 1 << FIELDS.indexOf('value');
 const KEY_NAME = Buffer.from('"key":');
 const VALUE_NAME = Buffer.from('"value":');
@@ -34,6 +30,17 @@ const NO_HEADERS: readonly RecordHeader[] = [];
 /** The byte that a backslash and a letter stand for; 0 for `\u` and for mistakes. */
 const ESCAPED = new Uint8Array(256);
 for (const letter of '"\\/bfnrt') ESCAPED[letter.charCodeAt(0)] = String(JSON.parse(`"\\${letter}"`)).charCodeAt(0);
+
+interface Name {
+  readonly length: number;
+  readonly words: readonly number[];
+}
+
+function nameOf(bytes: Buffer): Name {
+  const { length } = bytes;
+  const word = (_: unknown, index: number): number => bytes.readInt32LE(Math.min(4 * index, length - 4));
+  return { length, words: Array.from({ length: Math.ceil(length / 4) }, word) };
+}
 
 /**
  * A shortcut for `recordFromJson`: it matches the bytes of a line against the usual form of a record, and makes no objects or
@@ -54,6 +61,7 @@ export class UsualRecordLine implements KeyAndValue {
   timestampMs = -1;
   headers = NO_HEADERS;
   #source: Buffer = EMPTY_BUFFER;
+  #view: DataView = new DataView(EMPTY_BUFFER.buffer, 0, 0);
   #at = 0;
   #end = 0;
   /** The end of the used part of `bytes`. */
@@ -65,6 +73,7 @@ export class UsualRecordLine implements KeyAndValue {
   /** Returns false when the line must be read by `recordFromJson`. */
   match(source: Buffer, start: number, end: number): boolean {
     if (end - start > MAX_LINE_BYTES) return false;
+    if (source !== this.#source) this.#view = new DataView(source.buffer, source.byteOffset, source.length);
     this.#source = source;
     this.#at = start;
     this.#end = end;
@@ -87,9 +96,21 @@ export class UsualRecordLine implements KeyAndValue {
 
   /** Reads the name of a field, and returns its index or -1. It tries the expected one first. */
   #name(expected: number): number {
-    for (let field = expected; field < NAMES.length; field++) if (this.#skips(NAMES[field] ?? NULL)) return field;
-    for (let field = 0; field < expected; field++) if (this.#skips(NAMES[field] ?? NULL)) return field;
+    for (let field = expected; field < NAMES.length; field++) if (this.#skipsName(NAMES[field])) return field;
+    for (let field = 0; field < expected; field++) if (this.#skipsName(NAMES[field])) return field;
     return -1;
+  }
+
+  /** Names are a third of a line, so four bytes are compared at a time. The last word overlaps the one before it. */
+  #skipsName(name: Name | undefined): boolean {
+    const at = this.#at;
+    if (name === undefined || at + name.length > this.#end) return false;
+    const { words, length } = name;
+    const view = this.#view;
+    for (let index = 0; index < words.length; index++)
+      if (view.getInt32(at + Math.min(4 * index, length - 4), true) !== words[index]) return false;
+    this.#moveTo(at + length);
+    return true;
   }
 
   #readField(field: (typeof FIELDS)[number] | undefined): boolean {

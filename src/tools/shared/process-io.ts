@@ -1,4 +1,4 @@
-import { createReadStream, fstatSync, type Stats, writeSync } from 'node:fs';
+import { fstatSync, type Stats, writeSync } from 'node:fs';
 import { basename } from 'node:path';
 import { type Readable, Writable } from 'node:stream';
 import { isatty } from 'node:tty';
@@ -6,13 +6,13 @@ import type { Clock } from '../../base/clock.ts';
 import { systemClock } from '../../base/clock.ts';
 import { attempt } from '../../base/errors.ts';
 import { systemRandom } from '../../base/random.ts';
+import { openStdin } from '../../base/system/files/read-stream.ts';
 import { safeLine, safeText } from '../../base/text/escape.ts';
 import { makeRoomForLine } from './terminal/progress.ts';
 import { EXIT_CODE_OF, type Interrupt, type ToolIo, type ToolOutput } from './tool.ts';
 
 const STDIN = 0;
 const STDOUT = 1;
-const FILE_CHUNK_BYTES = 512 * 1024;
 /** Output is passed to the stream in chunks of about this size. */
 const CHUNK_BYTES = 64 * 1024;
 /** A writer should wait while more bytes than this are in flight. */
@@ -233,12 +233,6 @@ function fileStream(descriptor: number): Writable {
 /** Returns undefined when the parent process has closed the stream. */
 function statsOf(descriptor: number): Stats | undefined {
   return attempt(() => fstatSync(descriptor));
-}
-
-/** Node reads a file in chunks of 64 KiB, and each of them costs a trip to another thread. */
-function openStdin(): Readable {
-  if (!statsOf(STDIN)?.isFile()) return process.stdin;
-  return createReadStream('', { fd: STDIN, autoClose: false, highWaterMark: FILE_CHUNK_BYTES });
 }
 
 /** Ends this process at once. Everything that was printed so far still goes out. */

@@ -1,5 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import { hasMarkAt, TextError, TextStreamDecoder } from '../decode.ts';
+import { CARRIAGE_RETURN, LINE_FEED } from './ascii.ts';
 import { type EntryHandler, JsonSplitter } from './json-splitter.ts';
 import { LineError, LineScanner } from './line-scanner.ts';
 
@@ -23,8 +24,6 @@ export interface InputSettings {
   readonly takesLine?: ((source: Buffer, start: number, end: number, lineNumber: number) => boolean) | undefined;
 }
 
-const LINE_FEED = 0x0a;
-const CARRIAGE_RETURN = 0x0d;
 const UTF8_MARK = Buffer.from('\uFEFF');
 
 /** Cuts the input of `ottla produce`, or the file of a seed, into the entries that become records. Its methods throw LineError and TextError. */

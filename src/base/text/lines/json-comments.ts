@@ -1,10 +1,8 @@
+import { BACKSLASH, BLANK, QUOTE } from './ascii.ts';
 import { LineError } from './line-scanner.ts';
 
-const BLANK = 0x20;
-const QUOTE = 0x22;
 const STAR = 0x2a;
 const SLASH = 0x2f;
-const BACKSLASH = 0x5c;
 
 /** Overwrites the comments in lines of JSON with blanks, so that each value keeps its line and column. */
 export class JsonComments {

@@ -1,15 +1,12 @@
+import { BACKSLASH, BLANK, COMMA, QUOTE } from './ascii.ts';
 import { JsonComments } from './json-comments.ts';
 import { LineError } from './line-scanner.ts';
 
 /** Receives a line or a JSON value, with the number of its first line. */
 export type EntryHandler = (entry: Buffer, lineNumber: number) => void;
 
-const BLANK = 0x20;
-const QUOTE = 0x22;
-const COMMA = 0x2c;
 const COLON = 0x3a;
 const OPEN_ARRAY = 0x5b;
-const BACKSLASH = 0x5c;
 const CLOSE_ARRAY = 0x5d;
 const OPEN_OBJECT = 0x7b;
 const CLOSE_OBJECT = 0x7d;

@@ -1,11 +1,10 @@
 import { isUtf8 } from 'node:buffer';
 import { EMPTY_BUFFER } from '../../bytes.ts';
+import { CARRIAGE_RETURN, LINE_FEED } from './ascii.ts';
 
 /** Receives each line as a range of a buffer. The buffer is only valid during the call. */
 export type LineHandler = (source: Buffer, start: number, end: number) => void;
 
-const LINE_FEED = 0x0a;
-const CARRIAGE_RETURN = 0x0d;
 /** Longer strings are much more costly to allocate. */
 const WINDOW_BYTES = 64 * 1024;
 const MIB = 1024 * 1024;
