@@ -81,6 +81,11 @@ export class BatchBuilder {
     return this.#end;
   }
 
+  /** The size of the buffer in bytes. */
+  get capacityBytes(): number {
+    return this.#buffer.length;
+  }
+
   /** The largest timestamp so far in ms; -1 when there is none. */
   get maxTimestamp(): number {
     return this.#maxTimestamp;

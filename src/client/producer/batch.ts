@@ -1,4 +1,4 @@
-import type { BatchBuilder } from '../../records/batch-builder.ts';
+import { BatchBuilder } from '../../records/batch-builder.ts';
 import { setProducer, writeCrc } from '../../records/record-batch.ts';
 import { RecordCursor } from '../../records/record-cursor.ts';
 import { Wait } from '../waits.ts';
@@ -8,6 +8,29 @@ import type { ProducerConfig } from './config.ts';
 export interface ProducerIdentity {
   readonly producerId: number;
   readonly epoch: number;
+}
+
+const MAX_POOL_BYTES = 24 * 1024 * 1024;
+
+/** Keeps the builders of delivered batches with their buffers. Otherwise the garbage would take more memory than the records. */
+export class BuilderPool {
+  readonly #free: BatchBuilder[] = [];
+  #sizeBytes = 0;
+
+  /** A new builder starts small, because most batches stay small when there are many partitions. */
+  take(): BatchBuilder {
+    const builder = this.#free.pop() ?? new BatchBuilder();
+    this.#sizeBytes -= builder.capacityBytes;
+    return builder;
+  }
+
+  /** Nobody may use the bytes of the builder's last batch any more. */
+  giveBack(builder: BatchBuilder): void {
+    builder.recycle();
+    if (this.#sizeBytes + builder.capacityBytes > MAX_POOL_BYTES) return;
+    this.#sizeBytes += builder.capacityBytes;
+    this.#free.push(builder);
+  }
 }
 
 /** A batch of records for one partition. */

@@ -10,7 +10,7 @@ import { KafkaClient } from '../client.ts';
 import type { ClientEnvironment } from '../environment.ts';
 import { refuseIfReadOnly } from '../read-only.ts';
 import { longestOf, Wait } from '../waits.ts';
-import { PartitionQueue, ProducerBatch } from './batch.ts';
+import { BuilderPool, PartitionQueue, ProducerBatch } from './batch.ts';
 import { type ProducerConfig, producerConfig, producerDefinitions } from './config.ts';
 import { KeylessPartitioner, partitionOfKey } from './partitioner.ts';
 import { closedForcefully, type Delivery, ProducerSender } from './sender.ts';
@@ -66,9 +66,9 @@ interface TopicQueues {
 }
 
 const HEADER_OVERHEAD = 20;
+/** A batch that would only wait behind another stays open this much longer. Many small batches cost time and memory. */
+const BACKLOG_LINGER_MS = 200;
 const RECORDS_A_CLOCK_READING = 64;
-/** The highest number of builders that keep their buffers for later batches. */
-const MAX_FREE_BUILDERS = 32;
 /** Size that Kafka's producer adds for length, attributes, timestamp and offset of a record at their longest. */
 const RECORD_OVERHEAD = 21;
 
@@ -123,7 +123,7 @@ export class Producer {
   #expiryTimer: Timer | undefined;
   #drainWaiters: (() => void)[] = [];
   #flushWaiters: (() => void)[] = [];
-  readonly #freeBuilders: BatchBuilder[] = [];
+  readonly #builders = new BuilderPool();
 
   /** Rejects with ClientError (ConfigException) when a setting is invalid or no bootstrap address resolves. */
   static async create(properties: ReadonlyMap<string, string>, options: ProducerOptions = {}): Promise<Producer> {
@@ -293,8 +293,7 @@ export class Producer {
     }
     this.transactions?.include(queue);
     const nowMs = this.#nowMs();
-    const builder = this.#freeBuilders.pop() ?? new BatchBuilder(this.config.batchSize);
-    const batch = new ProducerBatch(queue, builder, nowMs);
+    const batch = new ProducerBatch(queue, this.#builders.take(), nowMs);
     queue.open = batch;
     this.#unfinishedBatches++;
     this.#scheduleLinger();
@@ -333,7 +332,7 @@ export class Producer {
     for (const topic of this.#topics.values()) {
       for (const queue of topic.queues) {
         if (queue.open === undefined) continue;
-        if (queue.open.createdAtMs > latest) {
+        if (queue.open.createdAtMs > latest - (queue.closed.length > 0 ? BACKLOG_LINGER_MS : 0)) {
           isAnyOpen = true;
           continue;
         }
@@ -377,11 +376,8 @@ export class Producer {
       forEachRecord: (visit) => batch.forEachRecord(visit),
     });
     // Only the answer to the only attempt proves that no socket still holds the bytes.
-    const isWritten = delivery.error === undefined && batch.attempts === 1 && this.config.acks !== 0;
-    if (isWritten && this.#freeBuilders.length < MAX_FREE_BUILDERS) {
-      builder.recycle();
-      this.#freeBuilders.push(builder);
-    }
+    if (delivery.error === undefined && batch.attempts === 1 && this.config.acks !== 0)
+      this.#builders.giveBack(builder);
     if (this.#drainWaiters.length > 0 && this.#usedBytes <= this.fullAtBytes / 2) wake(this.#drainWaiters);
     if (this.#unfinishedBatches === 0) {
       this.#expiryTimer?.cancel();
