@@ -1,4 +1,5 @@
 import type { Duplex } from 'node:stream';
+import type { BufferPool } from '../base/buffer-pool.ts';
 import { type Clock, systemClock } from '../base/clock.ts';
 import type { KafkaError } from '../base/kafka-error.ts';
 import { type Logger, silentLogger } from '../base/logger.ts';
@@ -85,6 +86,8 @@ export interface ClientEnvironment {
   readonly isInBackground?: boolean | undefined;
   /** True when a connection receives all responses in the same memory. Their bytes are then only valid in a request's callback. */
   readonly reusesMemory?: boolean;
+  /** The memory for responses. A fetcher gives it back after their records, whose bytes are then only valid while they are visited. */
+  readonly pool?: BufferPool;
   /** Set when the client is a part of a broker. It then needs no security settings of its own. */
   readonly host?: HostBroker;
 }

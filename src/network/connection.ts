@@ -62,6 +62,8 @@ export interface ConnectionOptions {
   readonly maxResponseBytes?: number;
   /** Allocates memory for responses that arrive in several pieces; see {@link FrameSplitter}. */
   readonly allocate?: (sizeBytes: number) => Buffer;
+  /** True to give every response its memory from `allocate`. */
+  readonly copiesAll?: boolean;
 }
 
 /**
@@ -106,7 +108,7 @@ export class Connection {
     this.node = node;
     this.clientId = clientId;
     this.#environment = environment;
-    this.#splitter = new FrameSplitter(maxResponseBytes, (frame) => this.#receive(frame), allocate);
+    this.#splitter = new FrameSplitter(maxResponseBytes, (frame) => this.#receive(frame), allocate, options.copiesAll);
     this.#stream = open((chunk) => this.#push(chunk));
     this.#stream.on('error', (error) => this.close(this.#disconnectError(error)));
     this.#stream.on('close', () => this.close(this.#disconnectError(undefined)));

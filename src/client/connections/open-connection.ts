@@ -40,7 +40,7 @@ export async function openConnection(
   environment: ClientEnvironment,
   attempt: Attempt,
 ): Promise<Connection> {
-  const { host, reusesMemory } = environment;
+  const { host, reusesMemory, pool } = environment;
   let onBytes = (_chunk: Buffer): void => {};
   const isHost = host !== undefined && (node.id < 0 || node.id === host.nodeId);
   const opened = isHost
@@ -57,6 +57,7 @@ export async function openConnection(
       onBytes = receive;
       return opened.socket.on('data', receive);
     },
+    ...(pool && { allocate: pool.take, copiesAll: true }),
     ...(reusesMemory && { allocate: reusingAllocator() }),
   });
   try {
@@ -123,7 +124,7 @@ async function connectToAny(
   let last: KafkaError = disconnectError(`${name} has no address`);
   const withTls = environment.host?.route.withTls;
   const isPlain = withTls === undefined && !config.securityProtocol.endsWith('SSL');
-  const reading = isPlain && environment.reusesMemory ? readingInto(receive) : {};
+  const reading = isPlain && (environment.reusesMemory || environment.pool) ? readingInto(receive) : {};
   for (const host of addresses) {
     const address = addressText(name, host, port);
     let socket: Socket | undefined;

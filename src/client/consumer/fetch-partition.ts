@@ -131,7 +131,7 @@ export class FetchChunk {
   isDone = false;
   /** True when the last `deliver` ended because `visit` returned false. */
   wasStopped = false;
-  readonly #records: Buffer;
+  readonly records: Buffer;
   readonly #generation: number;
   readonly #checkCrcs: boolean;
   readonly #filter: BatchFilter;
@@ -147,14 +147,10 @@ export class FetchChunk {
     aborted: readonly AbortedTransaction[] | undefined,
   ) {
     this.partition = partition;
-    this.#records = records;
+    this.records = records;
     this.#generation = partition.generation;
     this.#checkCrcs = checkCrcs;
     this.#filter = new BatchFilter(aborted);
-  }
-
-  get sizeBytes(): number {
-    return this.#records.length;
   }
 
   /** True when the partition has moved to another position since the fetch. */
@@ -165,7 +161,7 @@ export class FetchChunk {
   /** True when more than markers is left. */
   get hasRecordsLeft(): boolean {
     if (this.#isInBatch && (this.partition.position ?? 0) < this.#nextBatchOffset) return true;
-    const records = this.#records.subarray(this.#at);
+    const records = this.records.subarray(this.#at);
     for (const at of batch.batchesIn(records)) if (!batch.isControl(records, at)) return true;
     return false;
   }
@@ -201,7 +197,7 @@ export class FetchChunk {
 
   /** Opens the next batch with records to deliver. Returns false when there is none. */
   #openBatch(): boolean {
-    const records = this.#records;
+    const records = this.records;
     while (this.#at + batch.BATCH_HEADER_SIZE <= records.length) {
       const at = this.#at;
       const size = batch.batchSizeBytes(records, at);

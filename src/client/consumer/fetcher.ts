@@ -201,12 +201,22 @@ export class Fetcher {
       if (!chunk.isStale) count += chunk.deliver(visit, maxRecords - count);
       if (chunk.isDone || chunk.isStale) {
         if (!chunk.isStale) chunk.partition.chunkCount--;
-        this.#chunks.splice(this.#chunks.indexOf(chunk), 1);
+        this.#remove(chunk);
         this.#fetch();
       }
       if (chunk.wasStopped) break;
     }
     return count;
+  }
+
+  #remove(chunk: FetchChunk): void {
+    // A seek during the visit has removed it already.
+    const at = this.#chunks.indexOf(chunk);
+    if (at < 0) return;
+    this.#chunks.splice(at, 1);
+    const { pool } = this.client.environment;
+    if (pool && !this.#chunks.some(({ records }) => records.buffer === chunk.records.buffer))
+      pool.giveBack(chunk.records);
   }
 
   /** Resolves when a response or an error has arrived, or after `timeoutMs`. */
@@ -250,7 +260,7 @@ export class Fetcher {
   }
 
   #unreadBytes(): number {
-    return this.#chunks.reduce((sum, { partition, sizeBytes }) => sum + (partition.isPaused ? 0 : sizeBytes), 0);
+    return this.#chunks.reduce((sum, { partition, records }) => sum + (partition.isPaused ? 0 : records.length), 0);
   }
 
   #byNode(): Map<Node, FetchPartition[]> {

@@ -69,11 +69,11 @@ export class BufferedOutput implements ToolOutput {
     return this.#inFlightBytes > MAX_IN_FLIGHT_BYTES;
   }
 
-  write(data: string | Uint8Array): void {
+  write(data: string | Uint8Array, onSent?: () => void): void {
     if (this.#closed) return;
     if (typeof data !== 'string') {
       this.#flush();
-      this.#send(data, data.length);
+      this.#send(data, data.length, onSent);
       return;
     }
     this.#texts.push(data);
@@ -103,11 +103,12 @@ export class BufferedOutput implements ToolOutput {
     this.#send(this.#isTerminal ? safeText(text) : text, length);
   }
 
-  #send(data: string | Uint8Array, length: number): void {
+  #send(data: string | Uint8Array, length: number, onSent?: () => void): void {
     this.beforeSend();
     this.#inFlightBytes += length;
     this.#stream.write(data, (error) => {
       if (error) this.#failed(error);
+      onSent?.();
       this.#inFlightBytes -= length;
       if (this.#inFlightBytes === 0) this.#wake();
     });

@@ -16,8 +16,9 @@ export interface ToolOutput {
   /**
    * Queues text (UTF-8) or bytes. Never throws. A terminal gets the control characters of a text escaped, and bytes as they are;
    * `draw` writes text with colours.
+   * @param onSent may be called when the bytes are not needed any more
    */
-  write(data: string | Uint8Array): void;
+  write(data: string | Uint8Array, onSent?: () => void): void;
   /** True while the reader is slower than the tool. A loop that prints much must then await {@link drained}. */
   readonly needsDrain: boolean;
   /** Resolves when the operating system has accepted all output so far, or when the reader is gone. */

@@ -1,3 +1,4 @@
+import { BufferPool } from '../../../base/buffer-pool.ts';
 import { Fetcher } from '../../../client/consumer/fetcher.ts';
 import { GroupConsumer } from '../../../client/consumer/group/group-consumer.ts';
 import { LoneConsumer } from '../../../client/consumer/lone-consumer.ts';
@@ -46,7 +47,7 @@ async function openSource(settings: ConsumerSettings, io: ToolIo): Promise<Recor
   const { properties, topic, include, partition, offset } = settings;
   const isForPerson = io.terminal.stderr;
   const explainsWaits = isForPerson && properties.get('isolation.level') === 'read_committed';
-  const environment = clientEnvironment(io);
+  const environment = { ...clientEnvironment(io), pool: new BufferPool() };
   const withoutGroup = (fetcher: Fetcher, reader: Pick<RecordSource, 'poll'> = fetcher): RecordSource => {
     if (explainsWaits) void watchOpenTransactions(fetcher.client.apart, () => fetcher.assignment, io);
     return {

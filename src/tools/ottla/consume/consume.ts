@@ -1,3 +1,4 @@
+import { BufferPool } from '../../../base/buffer-pool.ts';
 import { counted } from '../../../base/text/counts.ts';
 import { Fetcher } from '../../../client/consumer/fetcher.ts';
 import type { FetcherOptions } from '../../../client/consumer/fetcher-config.ts';
@@ -138,7 +139,11 @@ class Consumption {
     };
     const environment = { ...new WaitNews(COMMAND, this.#io, 'no leader').environment, logger: { ...news, warn } };
     const onJump: FetcherOptions['onJump'] = (jump) => this.#remark(jumpText(jump));
-    const fetching = { environment, onJump, maxUnreadBytes: MAX_UNREAD_BYTES };
+    const fetching = {
+      environment: { ...environment, pool: new BufferPool() },
+      onJump,
+      maxUnreadBytes: MAX_UNREAD_BYTES,
+    };
     const fetcher = await Fetcher.create(properties, { ...fetching, staysNear: true });
     if (options.raw !== true) {
       this.#decoding = new SchemaDecoding({

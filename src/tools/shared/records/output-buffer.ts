@@ -21,6 +21,7 @@ for (const [byte, letter] of ['""', '\\\\', '\nn', '\rr', '\tt'])
 export class OutputBuffer {
   readonly #sink: (chunk: Buffer) => void;
   readonly #capacity: number;
+  readonly #allocate: (sizeBytes: number) => Buffer;
   #bytes = EMPTY_BUFFER;
   #view: DataView = EMPTY_VIEW;
   #end = 0;
@@ -28,7 +29,12 @@ export class OutputBuffer {
   #sourceView: DataView = EMPTY_VIEW;
 
   /** @param capacity the size of a chunk in bytes; a larger piece makes a larger chunk */
-  constructor(sink: (chunk: Buffer) => void, capacity = 256 * 1024) {
+  constructor(
+    sink: (chunk: Buffer) => void,
+    capacity = 256 * 1024,
+    allocate: (sizeBytes: number) => Buffer = Buffer.allocUnsafeSlow,
+  ) {
+    this.#allocate = allocate;
     this.#sink = sink;
     this.#capacity = capacity;
   }
@@ -145,7 +151,7 @@ export class OutputBuffer {
   #reserve(count: number): void {
     if (this.#bytes.length - this.#end >= count) return;
     this.flush();
-    this.#use(Buffer.allocUnsafeSlow(Math.max(this.#capacity, count)));
+    this.#use(this.#allocate(Math.max(this.#capacity, count)));
   }
 
   #use(bytes: Buffer): void {

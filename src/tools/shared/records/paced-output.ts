@@ -1,3 +1,4 @@
+import { BufferPool } from '../../../base/buffer-pool.ts';
 import type { ToolOutput } from '../tool.ts';
 import { OutputBuffer } from './output-buffer.ts';
 
@@ -14,11 +15,12 @@ export class PacedOutput {
   /** @param commits true when a group commits the printed records; the reader must then take each chunk before the next */
   constructor(stdout: ToolOutput, commits: boolean) {
     this.#stdout = stdout;
+    const pool = new BufferPool();
     const print = (chunk: Buffer): void => {
-      stdout.write(chunk);
+      stdout.write(chunk, () => pool.giveBack(chunk));
       this.isAhead = commits || stdout.needsDrain;
     };
-    this.buffer = new OutputBuffer(print, commits ? COMMITTED_CHUNK_BYTES : undefined);
+    this.buffer = new OutputBuffer(print, commits ? COMMITTED_CHUNK_BYTES : undefined, pool.take);
   }
 
   /** Waits until the reader has taken what was printed, if it is slower. */
