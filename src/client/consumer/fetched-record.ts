@@ -24,8 +24,9 @@ export class FetchedRecord implements ReadRecord {
 
   /** Returns this object, which then stands for the current record of `cursor`. */
   at(cursor: RecordCursor, topic: string, partition: number): this {
-    this.cursor = cursor;
-    this.topic = topic;
+    // Storing a reference costs more than comparing it, here and in `moved`.
+    if (cursor !== this.cursor) this.cursor = cursor;
+    if (topic !== this.topic) this.topic = topic;
     this.partition = partition;
     return this;
   }
@@ -65,7 +66,7 @@ export class FetchedRecord implements ReadRecord {
 }
 
 function moved(span: Span, buffer: Buffer, start: number, length: number): Span {
-  span.buffer = buffer;
+  if (span.buffer !== buffer) span.buffer = buffer;
   span.start = start;
   span.length = length < 0 ? -1 : length;
   return span;

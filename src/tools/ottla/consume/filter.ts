@@ -21,9 +21,12 @@ function textFilter(text: string): Filter {
   return (record) => search.isIn(keySpan(record)) || search.isIn(valueSpan(record));
 }
 
-/** Returns a filter for the records that `--key`, `--grep` and `--where` select. */
-export function filterOf({ key, grep }: ConsumeOptions, where: Filter | undefined): Filter {
-  const hasKey = key === undefined ? undefined : keyFilter(key);
-  const hasText = grep === undefined ? undefined : textFilter(grep);
-  return (record) => hasKey?.(record) !== false && hasText?.(record) !== false && where?.(record) !== false;
+/** Returns a filter for the records that `--key`, `--grep` and `--where` select; undefined without these options. */
+export function filterOf({ key, grep }: ConsumeOptions, where: Filter | undefined): Filter | undefined {
+  const filters = [
+    key === undefined ? [] : keyFilter(key),
+    grep === undefined ? [] : textFilter(grep),
+    where ?? [],
+  ].flat();
+  return filters.length > 1 ? (record) => filters.every((filter) => filter(record)) : filters[0];
 }

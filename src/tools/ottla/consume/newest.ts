@@ -1,5 +1,6 @@
 import type { Fetcher } from '../../../client/consumer/fetcher.ts';
 import { partitionName } from '../../../client/index.ts';
+import type { Filter } from './filter.ts';
 import { RangeSource, type TopicRange } from './partitions/range-source.ts';
 import { copyOf, type ShownRecord, type Source, type VisitReadRecord } from './sources.ts';
 
@@ -25,7 +26,7 @@ export async function newestRecords(
   fetcher: Fetcher,
   ranges: readonly TopicRange[],
   count: number,
-  matches: (record: ShownRecord) => boolean,
+  matches: Filter | undefined,
   readToEnd: ReadToEnd,
 ): Promise<ShownRecord[]> {
   const tails = ranges.map((range): Tail => ({ range, unreadTo: range.to, records: [] }));
@@ -42,7 +43,7 @@ export async function newestRecords(
     }));
     await readToEnd(new RangeSource(fetcher, pieces), (record) => {
       const records = found.get(partitionName(record.topic, record.partition));
-      if (records === undefined || !matches(record)) return true;
+      if (records === undefined || matches?.(record) === false) return true;
       records.push(copyOf(record));
       // A step may find many records, but at most `count` of them are shown.
       if (records.length > 2 * count) records.splice(0, records.length - count);

@@ -1,5 +1,7 @@
+import { Stop } from '../../../base/waiting/stop.ts';
 import { PacedOutput } from '../../shared/records/paced-output.ts';
 import type { ToolIo } from '../../shared/tool.ts';
+import type { Filter } from './filter.ts';
 import type { RecordPrinter } from './printers.ts';
 import type { ShownRecord, Source, VisitReadRecord } from './sources.ts';
 
@@ -7,7 +9,7 @@ import type { ShownRecord, Source, VisitReadRecord } from './sources.ts';
 const SHORT_POLL_MS = 100;
 
 export interface ReadingOptions {
-  readonly matches: (record: ShownRecord) => boolean;
+  readonly matches: Filter | undefined;
   /** Infinity means no limit. */
   readonly maxRecords: number;
   /** True when a group commits the printed records. */
@@ -18,12 +20,10 @@ export interface ReadingOptions {
 export class Reading {
   readonly #io: ToolIo;
   readonly #printer: RecordPrinter;
-  readonly #matches: (record: ShownRecord) => boolean;
+  readonly #matches: Filter | undefined;
   readonly #maxRecords: number;
   readonly #output: PacedOutput;
-  readonly #stopped: Promise<void>;
-  #resolveStopped: () => void = () => {};
-  #isStopped = false;
+  readonly #stop = new Stop();
   /** The number of printed records. */
   count = 0;
   failure: Error | undefined;
@@ -34,15 +34,11 @@ export class Reading {
     this.#matches = matches;
     this.#maxRecords = maxRecords;
     this.#output = new PacedOutput(io.stdout, commits);
-    this.#stopped = new Promise((resolve) => {
-      this.#resolveStopped = resolve;
-    });
   }
 
   /** Ends reading at once. */
   stop(): void {
-    this.#isStopped = true;
-    this.#resolveStopped();
+    this.#stop.stop();
   }
 
   /** Ends reading because of an error. */
@@ -52,39 +48,34 @@ export class Reading {
   }
 
   get isStopped(): boolean {
-    return this.#isStopped || this.#io.stdout.closed;
+    return this.#stop.isStopped || this.#io.stdout.closed;
   }
 
   /** Resolves to the result of `work`, or to undefined as soon as reading is stopped. */
   unlessStopped<T>(work: Promise<T>): Promise<T | undefined> {
-    // Nobody waits for abandoned work, so its errors are ignored.
-    work.catch(() => {});
-    return Promise.race([work, this.#stopped.then(() => undefined)]);
+    return this.#stop.unless(work);
   }
 
   /** Passes all records of a source to `visit`, until the end of the source. */
   async readToEnd(source: Source, visit: VisitReadRecord): Promise<void> {
     while (!this.isStopped && !source.isAtEnd()) {
-      await this.unlessStopped(source.poll(SHORT_POLL_MS, (record) => !this.#isStopped && visit(record)));
+      await this.unlessStopped(source.poll(SHORT_POLL_MS, (record) => !this.#stop.isStopped && visit(record)));
     }
   }
 
   /** Prints the matching records of a source until its end. */
   async printAll(source: Source): Promise<void> {
-    await this.readToEnd(
-      {
-        isAtEnd: () => this.count >= this.#maxRecords || source.isAtEnd(),
-        poll: async (timeoutMs, visit) => {
-          await source.poll(timeoutMs, visit);
-          this.flush();
-          await this.#output.catchUp();
-        },
-      },
-      (record) => {
-        if (this.#matches(record)) this.print(record);
-        return this.count < this.#maxRecords && !this.#output.isAhead;
-      },
-    );
+    const visit = (record: ShownRecord): boolean => {
+      if (this.#stop.isStopped) return false;
+      if (this.#matches === undefined || this.#matches(record)) this.print(record);
+      return this.count < this.#maxRecords && !this.#output.isAhead;
+    };
+    const poll = async (): Promise<void> => {
+      await source.poll(SHORT_POLL_MS, visit);
+      this.flush();
+      await this.#output.catchUp();
+    };
+    while (!this.isStopped && this.count < this.#maxRecords && !source.isAtEnd()) await this.unlessStopped(poll());
   }
 
   print(record: ShownRecord): void {

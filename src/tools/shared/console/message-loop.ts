@@ -1,4 +1,5 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
+import { Stop } from '../../../base/waiting/stop.ts';
 import type { RecordCursor } from '../../../client/consumer/fetcher.ts';
 import { exceptionName } from '../../../network/errors.ts';
 import { SerializationError } from '../formatters/deserializers.ts';
@@ -65,9 +66,7 @@ export class MessageLoop {
   readonly #options: ConsumeOptions;
   readonly #io: ToolIo;
   readonly #output: PacedOutput;
-  readonly #stopped: Promise<undefined>;
-  #resolveStopped: (value: undefined) => void = () => {};
-  #isStopped = false;
+  readonly #stop = new Stop();
   #count = 0;
   #origin: RecordOrigin & { topic: string; partition: number } = NO_ORIGIN;
   /** An error from the formatter; it ends the tool. */
@@ -79,9 +78,6 @@ export class MessageLoop {
     this.#options = options;
     this.#io = io;
     this.#output = new PacedOutput(io.stdout, options.commits);
-    this.#stopped = new Promise((resolve) => {
-      this.#resolveStopped = resolve;
-    });
   }
 
   /** The number of records so far, including those that could not be formatted. */
@@ -91,8 +87,7 @@ export class MessageLoop {
 
   /** Ends the loop at once. */
   stop(): void {
-    this.#isStopped = true;
-    this.#resolveStopped(undefined);
+    this.#stop.stop();
   }
 
   /** Rejects only with an error from the formatter. */
@@ -100,7 +95,7 @@ export class MessageLoop {
     const visit: VisitRecord = this.#visit.bind(this);
     const { clock } = this.#io;
     let lastMs = clock.monotonicMs();
-    while (this.#count < this.#options.maxMessages && !this.#isStopped) {
+    while (this.#count < this.#options.maxMessages && !this.#stop.isStopped) {
       if (await this.#isOutputGone()) return;
       const leftMs = this.#leftMs(lastMs);
       let found: number | undefined;
@@ -109,10 +104,9 @@ export class MessageLoop {
         if (leftMs < 0 && this.#io.terminal.stderr) return;
         if (leftMs < 0) throw new JavaException('org.apache.kafka.common.errors.TimeoutException', '');
         const left = this.#options.maxMessages - this.#count;
-        found = await Promise.race([
+        found = await this.#stop.unless(
           this.#source.poll(Math.min(POLL_MS, leftMs + 1), visit, Number.isFinite(left) ? left : undefined),
-          this.#stopped,
-        ]);
+        );
       } catch (error) {
         this.#output.buffer.flush();
         logError(this.#io, 'Error processing message, terminating consumer process: ', error, this.#options.logger);
@@ -133,14 +127,14 @@ export class MessageLoop {
   // Waits for a reader that is slower than the consumer. No records are fetched during this time.
   async #isOutputGone(): Promise<boolean> {
     const { stdout, stderr } = this.#io;
-    await Promise.race([this.#output.catchUp(), this.#stopped]);
+    await this.#stop.unless(this.#output.catchUp());
     if (!stdout.closed) return false;
     stderr.write('Unable to write to standard out, closing consumer.\n');
     return true;
   }
 
   #visit(cursor: RecordCursor, topic: string, partition: number, deliveryCount?: number): boolean {
-    if (this.#isStopped) return false;
+    if (this.#stop.isStopped) return false;
     this.#count++;
     const { timestampType } = cursor;
     const known = this.#origin;
