@@ -1,9 +1,12 @@
 /** Goal: `ottla produce` sends each line as the options say, and shows a person the partitions and offsets. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { batchesIn, batchSizeBytes } from '../../../../src/records/record-batch.ts';
 import { tool as consumeTool } from '../../../../src/tools/ottla/consume/command.ts';
 import { tool } from '../../../../src/tools/ottla/produce/command.ts';
 import { ToolBench } from '../../../support/tool-bench.ts';
-import { runTool, TypingIo } from '../../../support/tool-io.ts';
+import { runTool, TestIo, TypingIo } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';
 
 let bench: ToolBench;
@@ -131,4 +134,31 @@ test.each([
   const { code, stderr } = await bench.run(tool, argv, { stdin });
   expect(code).toBe(1);
   expect(stderr).toContain(message);
+});
+
+describe('large batches', () => {
+  const COUNT = 4000;
+  /** The tool learns the limits after its first chunk. */
+  const inChunks = (line: (index: number) => string) =>
+    new TestIo(
+      Array.from({ length: 4 }, () => Buffer.from(Array.from({ length: COUNT / 4 }, (_, i) => line(i)).join(''))),
+    );
+  const run = (io: TestIo, ...argv: string[]) => runTool(tool, [...argv, '-b', bench.broker.bootstrapServers], io);
+
+  test('keep to the limit of each topic', async () => {
+    await bench.broker.createTopic({ name: 'narrow', configs: { 'max.message.bytes': 20_000 } });
+    await bench.broker.createTopic('wide');
+    const io = inChunks((i) => `{"topic":"${i % 2 === 0 ? 'narrow' : 'wide'}","value":"${'x'.repeat(200)}"}\n`);
+    expect(await run(io, '--input', 'json', '-X', 'linger.ms=200')).toEqual({ code: 0, stdout: '', stderr: '' });
+    expect(await bench.broker.records('narrow')).toHaveLength(COUNT / 2);
+  });
+
+  test('keep to max.request.size', async () => {
+    await bench.broker.createTopic('small-requests');
+    const io = inChunks(() => `${'x'.repeat(200)}\n`);
+    expect((await run(io, 'small-requests', '-X', 'max.request.size=30000', '-X', 'linger.ms=200')).code).toBe(0);
+    const log = readFileSync(join(bench.broker.dataDir, 'small-requests-0', `${'0'.repeat(20)}.log`));
+    const largest = Math.max(...[...batchesIn(log)].map((at) => batchSizeBytes(log, at)));
+    expect(largest).toBeLessThanOrEqual(30_000);
+  });
 });
