@@ -54,6 +54,8 @@ export interface ParsedSchema {
    * Error when the payload does not fit.
    */
   toJson(payload: Buffer): string;
+  /** Protobuf only: the same with the fields that writers leave out because they are zero or empty. */
+  toJsonWithDefaults?(payload: Buffer): string;
   /**
    * Encodes JSON text in the form of `toJson`. The text does not say everything: the example, the payload before an edit, decides
    * the rest. Throws Error, with the path of the value, when the text does not fit.

@@ -20,6 +20,7 @@ const order: QueriedRecord = {
     { key: 'the type', value: Buffer.from('"a b"') },
   ],
   isDecoded: () => false,
+  protobufJson: () => undefined,
 };
 
 async function matches(query: string, record: Partial<QueriedRecord> = {}): Promise<boolean> {

@@ -14,6 +14,8 @@ export interface QueriedRecord {
   readonly headers: readonly RecordHeader[];
   /** True when a text is the JSON of a key or value that was written with a schema. */
   isDecoded(part: 'key' | 'value'): boolean;
+  /** The JSON of Protobuf with the fields that its text leaves out because they are zero or empty; undefined for other content. */
+  protobufJson(part: 'key' | 'value'): string | undefined;
 }
 
 /** The bytes that headers take in a record, with their lengths. */

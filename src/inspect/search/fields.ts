@@ -32,6 +32,20 @@ export function stepsOf(path: string): Step[] {
   });
 }
 
+/** The most names in a path that are tried in both spellings. */
+const MAX_SPELLED_STEPS = 6;
+
+/** The paths that a user may mean in Protobuf. Its JSON has `orderId` for the field `order_id`, but the keys of a map stay as they are. */
+export function withProtobufNames(steps: readonly Step[]): Step[][] {
+  let paths: Step[][] = [[]];
+  for (const step of steps) {
+    const camel = typeof step === 'string' ? step.replace(/_(.?)/g, (_, next: string) => next.toUpperCase()) : step;
+    const names: Step[] = camel === step || paths.length >= 2 ** MAX_SPELLED_STEPS ? [camel] : [camel, step];
+    paths = paths.flatMap((path) => names.map((name) => [...path, name]));
+  }
+  return paths;
+}
+
 export const withoutEscapes = (text: string): string => text.replaceAll(/\\(.)/g, '$1');
 
 const MISSING: Found = { text: '', kind: 'missing' };

@@ -16,6 +16,7 @@ import {
   type Test,
   testPath,
   withoutEscapes,
+  withProtobufNames,
 } from './fields.ts';
 
 /** The search line, ready to be applied to records. */
@@ -279,6 +280,7 @@ class Parser {
     const test = operator === undefined ? patternTest(literal) : comparisonTest(operator, literal);
     if (path === '') return onRecord((record) => test(foundPart(record, part, literal)));
     const steps = stepsOf(path);
+    const protobufPaths = withProtobufNames(steps);
     const use: PathUse = { name: part + path, at, reached: 'no record' };
     this.#paths.push(use);
     const notingTest: Test = (found) => {
@@ -289,6 +291,8 @@ class Parser {
     };
     return onRecord((record) => {
       if (use.reached === 'no record') use.reached = 'nothing';
+      const message = record.protobufJson(part);
+      if (message !== undefined) return protobufPaths.some((path) => testPath(message, path, notingTest));
       const json = part === 'key' ? record.keyText : record.valueText;
       return json !== null && testPath(json, steps, notingTest);
     });

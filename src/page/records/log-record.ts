@@ -46,6 +46,11 @@ export class LogRecord implements QueriedRecord {
     return this.decodedValue?.json ?? this.value?.toString() ?? null;
   }
 
+  protobufJson(part: 'key' | 'value'): string | undefined {
+    const decoded = part === 'key' ? this.decodedKey : this.decodedValue;
+    return decoded?.json === undefined ? undefined : decoded.withDefaults?.();
+  }
+
   isDecoded(part: 'key' | 'value'): boolean {
     return (part === 'key' ? this.decodedKey : this.decodedValue)?.json !== undefined;
   }

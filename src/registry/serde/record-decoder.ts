@@ -23,6 +23,8 @@ export interface DecodedRecord {
   readonly version: number;
   /** The full name of a Protobuf message. */
   readonly message?: string | undefined;
+  /** Returns the JSON of Protobuf with the fields that are zero or empty, for searches. The bytes must still be valid. */
+  readonly withDefaults?: (() => string | undefined) | undefined;
   /** True when the bytes may as well be a number of 8 bytes: the schema is that of another topic. */
   readonly mayBeNumber?: true | undefined;
 }
@@ -225,6 +227,7 @@ export class RecordDecoder {
         json,
         error: undefined,
         message: parsed.messageOf?.(payload).name,
+        withDefaults: parsed.toJsonWithDefaults && (() => parsed.toJsonWithDefaults?.(payload)),
         schemaId,
         guid,
         type,

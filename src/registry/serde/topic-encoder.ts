@@ -54,7 +54,8 @@ export class TopicEncoder {
       usesRegistry(part, options) ? decoder.idsOf(subject) : [];
     const ids = { value: await idsOf('value', schema), key: await idsOf('key') };
     if (ids.value.length === 0 && schema !== undefined) {
-      throw new Error(`there is no schema with the subject or id ${JSON.stringify(schema)}`);
+      const advice = /\.(?:avsc|proto)$/i.test(schema) ? '; for a file, write --schema-file' : '';
+      throw new Error(`there is no schema with the subject or id ${JSON.stringify(schema)}${advice}`);
     }
     if (!isFromJson) {
       if (ids.value.length === 0 && usesRegistry('value', options)) throw noSubject(topic, 'value');

@@ -150,6 +150,8 @@ export function readProtoSchema(source: SchemaText, choice: FileChoice): FileSch
       if (unknown.size > 0) onUnknownFields?.();
       return json;
     },
+    toJsonWithDefaults: (payload) =>
+      new JsonPrinter(types, true).printMessage(message, decodeMessage(types, type, payload)),
     fromJson(text, example) {
       const bytes = encodeMessage(types, type, new JsonReader(types).readMessage(type, parseRecordJson(text)));
       return example === undefined ? bytes : withUnknownFields(types, type, bytes, example);

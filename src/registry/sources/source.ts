@@ -42,6 +42,8 @@ export interface FileSchema {
   readonly shapes: ReadonlySet<ValueShape>;
   /** @param onUnknownFields is called when the payload has fields that the JSON does not show */
   toJson(payload: Buffer, onUnknownFields?: () => void): string;
+  /** Protobuf only: the same with the fields that writers leave out because they are zero or empty. */
+  toJsonWithDefaults?(payload: Buffer): string;
   /** The example is the payload before an edit, and must fit. It decides all that the text leaves open. */
   fromJson(text: string, example: Buffer | undefined, isAvroJson: boolean | undefined): Buffer;
   /** The number of bytes that serializers write between the name of the schema and the payload. `rest` begins with them. */

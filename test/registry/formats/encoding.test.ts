@@ -65,7 +65,7 @@ test.each<[ParsedSchema, string, string]>([
   ],
   [MESSAGE, '{"big":"-1"}', 'big: a whole number from 0 to 18446744073709551615 is needed, received "-1"'],
   [MESSAGE, '{"e":"B"}', 'e: one of A is needed, received "B"'],
-  [MESSAGE, '{"x":1}', 'x: a field of the message M is needed, received 1'],
+  [MESSAGE, '{"x":1}', 'x: the message M has no such field'],
   [DOCUMENT, '{"total":"x"}', 'total: a number is needed, received "x"'],
   [DOCUMENT, '{"total":-1}', 'total: a number from 0 is needed, received -1'],
   [DOCUMENT, '{"total":1,"kids":[null,{}]}', 'kids[1].total: a value is needed, received nothing'],

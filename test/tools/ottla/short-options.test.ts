@@ -80,7 +80,7 @@ test('a record goes in and out with the letters of kcat', async () => {
     expect((await runCaptured(consume, read)).stdout).toBe('anna a=b:c,d=e tea\nben  \x1b[2J\n');
     expect((await runCaptured(consume, read, { terminal: true })).stdout).toBe('anna a=b:c,d=e tea\nben  \\x1b[2J\n');
     expect((await runCaptured(produce, ['other', ...to])).stderr).toBe(
-      'ottla produce: it takes one topic, and has got two\n',
+      expect.stringMatching(/^ottla produce: too many arguments, it takes one topic; .*--file PATH\n$/),
     );
   } finally {
     await bench.close();

@@ -107,6 +107,10 @@ class ProtobufSchema implements ParsedSchema {
     return decodePayload(payload, this.#linked.file, this.#types());
   }
 
+  toJsonWithDefaults(payload: Buffer): string {
+    return decodePayload(payload, this.#linked.file, this.#types(), true);
+  }
+
   fromJson(text: string, example?: Buffer, choices?: EncodingChoices): Buffer {
     return encodePayload(text, this.#linked.file, this.#types(), example, choices?.message);
   }

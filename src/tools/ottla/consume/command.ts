@@ -52,7 +52,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
     )
     .option('--partition <n>', 'read only this partition; repeatable', partitionNumbers, [])
     .option('--key <key>', 'show records with exactly this key')
-    .option('--grep <text>', 'show records with this text in the value or key', notEmpty)
+    .option('--grep <text>', 'show records with exactly this text in the value or key', notEmpty)
     .option(
       '--where <search>',
       'show records that match a search as on the web page: key:a*, header:trace=abc, value.total > 10, and, or, not; repeatable',

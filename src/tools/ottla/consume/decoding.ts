@@ -1,4 +1,5 @@
 import { messageOf } from '../../../base/errors.ts';
+import { SCHEMAS_TOPIC } from '../../../base/internal-topics.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import type { ReadRecord } from '../../../client/record-json.ts';
 import type { DecodedRecord, RecordDecoder } from '../../../registry/index.ts';
@@ -153,7 +154,8 @@ export class SchemaDecoding {
           `prefix ${part}`,
           () => `${which()} has a registry's prefix; such ${part}s are read with ${path}, too`,
         );
-      return { json: content?.json, type, message };
+      const withDefaults = () => file.toJsonWithDefaults?.(bytes.subarray(content?.prefixBytes));
+      return { json: content?.json, type, message, withDefaults };
     } catch (error) {
       if (this.#misfitCounts[part]++ > 0) return undefined;
       const problem = `${which()} does not fit ${message ?? 'the schema'} of ${path}: ${messageOf(error)}`;
@@ -177,6 +179,7 @@ export class SchemaDecoding {
       this.#warnOfBytes(
         name,
         isRefused ? `cannot be looked up: this user may not read ${place}` : `is not in ${place}`,
+        place === SCHEMAS_TOPIC ? ' (--schema-registry URL names another registry)' : '',
       );
       return undefined;
     }
@@ -206,8 +209,8 @@ export class SchemaDecoding {
     this.#options.warn(safeLine(`${used}, which may be the wrong one: ${rival} has another schema with this id`));
   }
 
-  #warnOfBytes(name: number | string, problem: string): void {
-    this.#warnOnce(`bytes ${name}`, () => `schema ${name} ${problem}; its records are shown as bytes`);
+  #warnOfBytes(name: number | string, problem: string, advice = ''): void {
+    this.#warnOnce(`bytes ${name}`, () => `schema ${name} ${problem}; its records are shown as bytes${advice}`);
   }
 
   #warnOnce(kind: string, text: () => string): void {

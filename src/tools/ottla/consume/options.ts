@@ -56,7 +56,7 @@ export function startOffset(text: string): Start {
   const offset = Number(text);
   if (/^-?\d+$/.test(text) && Number.isSafeInteger(offset)) return { kind: 'offset', offset };
   throw new InvalidArgumentError(
-    `It must be a number, earliest or latest; -5 is five offsets before the end.${offsetHint(text)}`,
+    `It must be a number, start or end; -5 is five offsets before the end.${offsetHint(text)}`,
   );
 }
 

@@ -21,7 +21,7 @@ interface EncodedPart {
 }
 
 /** The schema of a file has no id and no GUID. */
-export type DecodedPart = Pick<DecodedRecord, 'json' | 'type' | 'message'> &
+export type DecodedPart = Pick<DecodedRecord, 'json' | 'type' | 'message' | 'withDefaults'> &
   Partial<Pick<DecodedRecord, 'schemaId' | 'guid'>>;
 
 /** Receives a record, which is only valid during the call; see {@link copyOf}. Returns false to stop the current poll. */

@@ -62,6 +62,10 @@ class Searched implements QueriedRecord {
     return (storedKey?.length ?? 0) + (storedValue?.length ?? 0) + sizeOfHeaders(headers);
   }
 
+  protobufJson(part: 'key' | 'value'): string | undefined {
+    return this.#record.encoded?.[part]?.schema.withDefaults?.();
+  }
+
   isDecoded(part: 'key' | 'value'): boolean {
     return this.#record.encoded?.[part] !== undefined;
   }

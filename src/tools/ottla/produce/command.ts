@@ -120,8 +120,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
     async (topic: string | undefined, options: ProduceOptions & { topic?: string }) => {
       const [, surplus] = program.args;
       if (surplus !== undefined) program.error(surplusText(surplus, io));
-      if (topic !== undefined && options.topic !== undefined)
-        program.error('error: it takes one topic, and has got two');
+      if (topic !== undefined && options.topic !== undefined) program.error(surplusText(topic, io));
       const { produce } = await import('./produce.ts');
       return produce(topic ?? options.topic, withImpliedSchema(options), io);
     },

@@ -40,8 +40,12 @@ function contradiction(topic: string | undefined, options: ProduceOptions): stri
 }
 
 /** Describes the options that may not do what the user expects. */
-function doubts({ input, keySeparator, tombstone, header }: ProduceOptions): string[] {
+function doubts({ input, keySeparator, tombstone, header, schemaFile, schemaRegistry }: ProduceOptions): string[] {
   const found: string[] = [];
+  if (schemaFile !== undefined && schemaRegistry !== undefined)
+    found.push(
+      "with --schema-file, the values get no registry's prefix, so readers with a registry cannot decode them; for those, register the schema and leave --schema-file out",
+    );
   if (input === 'json' && keySeparator !== undefined)
     found.push('--key-separator has no effect, because lines of JSON have their keys in the field "key"');
   if (input === 'json' && tombstone)

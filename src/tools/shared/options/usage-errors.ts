@@ -38,9 +38,15 @@ const OTHER_LETTERS: Readonly<Record<string, Readonly<Record<string, string>>>> 
     '-G': 'To read in a group, write -g GROUP.',
     '-J': AS_JSON,
     '-K': "To print keys, write -f '%k:%s\\n'.",
-    '-r': "For a pattern, write it in place of the topic: 'orders-*'.",
+    '-H': 'To search for a header, write --where header:trace=abc.',
+    '-q': 'It is not needed: in a pipe, ottla prints only the records and its remarks.',
+    '-r': "For a registry, write --schema-registry URL. A pattern stands in place of the topic: 'orders-*'.",
+    '-s': 'Records with a schema are decoded without it; see --schema-registry URL and --schema-file FILE.',
+    '-u': 'It is not needed: ottla prints each record when it arrives.',
+    '-Z': 'Without -f, a missing value is printed as null.',
   },
   'ottla produce': {
+    '-D': 'Each line is a record. For values with line ends, use --file PATH or --input json.',
     '-f': 'For lines with keys, write -K : or another separator; for a file, --file PATH.',
     '-l': 'To send the lines of a file, write < FILE.',
     '-z': 'To compress, write -X compression.type=gzip.',
@@ -54,6 +60,9 @@ function guessedOption(name: string, option: string): string | undefined {
   const takesName = /^ottla (?:stop|logs|purge)$/.test(name);
   if (takesName && ['--name', '--profile', '--all'].includes(option)) return `Write a name from ottla ps: ${name} NAME`;
   if (!/^ottla (?:topics|groups|produce|consume|doctor|ui)$/.test(name)) return undefined;
+  if (/^ottla (?:produce|consume)$/.test(name) && /^--(?:schema$|proto|avro$|avsc)/.test(option))
+    return 'For a .proto or .avsc file, write --schema-file FILE.';
+  if (name === 'ottla consume' && option === '--header') return OTHER_LETTERS[name]?.['-H'];
   if (option === '-F') return 'For a file of kcat, write --command-config FILE.';
   return ['--name', '--context', '--cluster'].includes(option) ? 'To name a cluster, write --profile NAME.' : undefined;
 }

@@ -157,7 +157,8 @@ describe('a pattern', () => {
     [['shoppin.*'], 'no topic matches "shoppin.*"; only * is special'],
     [['^shop.+'], 'no topic can be named "^shop.+"; only * is special'],
     [['shop.*', '-p', '2'], 'shop.eu has no partition 2'],
-    [['-r', 'shop'], "For a pattern, write it in place of the topic: 'orders-*'."],
+    [['-r', 'shop'], "A pattern stands in place of the topic: 'orders-*'."],
+    [['shop.eu,shop.us'], 'no topic can be named "shop.eu,shop.us"; write blanks between topics'],
   ])('%j is refused', async (argv, text) => {
     expect(await start(...argv).result).toMatchObject({ code: 1, stderr: expect.stringContaining(text) });
   });

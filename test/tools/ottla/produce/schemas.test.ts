@@ -105,7 +105,7 @@ describe('consume', () => {
     );
     const { stderr } = await run(consumeTool, ['lost', '--exit']);
     expect(stderr.split('\n')).toEqual([
-      'ottla consume: schema 99 is not in _schemas; its records are shown as bytes',
+      'ottla consume: schema 99 is not in _schemas; its records are shown as bytes (--schema-registry URL names another registry)',
       expect.stringMatching(/^ottla consume: schema 1 does not fit a value: .*; its records are shown as bytes$/),
       '',
     ]);

@@ -59,7 +59,7 @@ async function topicWith(...values: (Buffer | null)[]): Promise<string> {
 }
 
 beforeAll(async () => {
-  bench = await ToolBench.start([]);
+  bench = await ToolBench.start([], true);
   write(FILES);
 });
 afterAll(() => bench.close());
@@ -210,5 +210,40 @@ describe('before anything connects', () => {
     [[...PROTO, '--import-path', 'gone'], '--import-path gone is not a folder'],
   ])('%j is refused', async (argv, problem) => {
     expect(await refusalOf(argv)).toContain(problem);
+  });
+});
+
+test('a search sees the fields of Protobuf that are zero, also by the names of the file', async () => {
+  const text = `${P3}enum S { NEW = 0; PAID = 1; } message Line { int64 unit_price = 1; }
+message O { string order_id = 1; S state = 2; optional int32 tip = 3; repeated Line lines = 4; map<string, int32> by_name = 5; }`;
+  write({ 'zero.proto': text });
+  const lines = '{"order_id":"a","lines":[{}],"byName":{"x_y":0}}\n{"order_id":"b","state":"PAID","tip":0}\n';
+  const schema = JSON.stringify({ schemaType: 'PROTOBUF', schema: text });
+  await fetch(`${bench.broker.url}/subjects/zero/versions`, { method: 'POST', body: schema });
+  for (const [sending, reading] of [
+    [['--schema', 'zero', '--message', 'O'], []],
+    Array(2).fill(['--schema-file', 'zero.proto', '--message', 'O']),
+  ]) {
+    const topic = await topicWith();
+    expect(await run(produce, [topic, ...sending], lines)).toEqual(DONE);
+    const found = async (search: string) =>
+      (await run(consume, [topic, '-e', '-f', '%o', '--where', search, ...reading])).stdout;
+    const searches = [
+      'value.state = NEW',
+      'value.state != PAID',
+      'value.lines[0].unit_price < 1',
+      'value.order_id = a',
+    ];
+    for (const search of [...searches, 'value.by_name.x_y = 0', 'not value.tip = 0'])
+      expect(await found(search), search).toBe('0');
+    expect(await found('value.orderId = b and value.tip = 0')).toBe('1');
+  }
+});
+
+test('a file beside a registry gets a remark, because its values have no prefix', async () => {
+  const argv = [await topicWith(), '--schema-file', 'union.avsc', '--schema-registry', String(bench.broker.url)];
+  expect(await run(produce, argv, '7')).toEqual({
+    ...DONE,
+    stderr: expect.stringContaining("get no registry's prefix"),
   });
 });

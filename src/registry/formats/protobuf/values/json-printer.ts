@@ -17,18 +17,27 @@ const MAX_ANY_DEPTH = 20;
 
 export class JsonPrinter {
   readonly #types: MessageTypes;
+  readonly #withDefaults: boolean;
   #anyDepth = 0;
 
-  constructor(types: MessageTypes) {
+  /** @param withDefaults true to print also the fields that writers leave out because they are zero or empty */
+  constructor(types: MessageTypes, withDefaults = false) {
+    this.#withDefaults = withDefaults;
     this.#types = types;
   }
 
   printMessage(fullName: string, message: MessageValue): string {
-    return this.#printGoogleType(fullName, message) ?? `{${this.#printMembers(message).join(',')}}`;
+    return this.#printGoogleType(fullName, message) ?? `{${this.#printMembers(fullName, message).join(',')}}`;
   }
 
-  #printMembers(message: MessageValue): string[] {
-    return [...message].map(([field, value]) => {
+  #printMembers(fullName: string, message: MessageValue): string[] {
+    const members: [FieldType, unknown][] = [...message];
+    for (const field of this.#withDefaults ? this.#types.get(fullName).fieldsByNumber.values() : []) {
+      if (message.has(field)) continue;
+      if (field.isRepeated || field.isMap) members.push([field, []]);
+      else if (!field.hasPresence && !field.isMessage) members.push([field, defaultOf(field)]);
+    }
+    return members.map(([field, value]) => {
       const name = field.name.startsWith('.') ? `[${field.name.slice(1)}]` : field.jsonName;
       return `${JSON.stringify(name)}:${this.#printField(field, value)}`;
     });
@@ -103,7 +112,7 @@ export class JsonPrinter {
     this.#anyDepth++;
     const message = decodeMessage(this.#types, type, bytes);
     const ownForm = this.#printGoogleType(type.fullName, message);
-    const members = ownForm === undefined ? this.#printMembers(message) : [`"value":${ownForm}`];
+    const members = ownForm === undefined ? this.#printMembers(type.fullName, message) : [`"value":${ownForm}`];
     this.#anyDepth--;
     return `${[start, ...members].join(',')}}`;
   }

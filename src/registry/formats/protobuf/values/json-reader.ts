@@ -1,8 +1,9 @@
 /** Reads messages in Protobuf's JSON mapping; the inverse of {@link JsonPrinter}. */
 
+import { closestName } from '../../../../base/text/closest.ts';
 import { isNumber, scaledInteger } from '../../../../base/text/decimal.ts';
 import { type Json, JsonNumber, type JsonObject } from '../../../../base/text/json-values.ts';
-import { mismatch, type Place, WHOLE_CHARACTERS } from '../../mismatch.ts';
+import { mismatch, type Place, pathOf, WHOLE_CHARACTERS } from '../../mismatch.ts';
 import { GOOGLE_PREFIX, WRAPPERS } from './json-printer.ts';
 import { readDuration, readFieldMask, readTimestamp } from './json-times.ts';
 import { encodeMessage, type MessageObject } from './message-encoder.ts';
@@ -44,7 +45,11 @@ export class JsonReader {
     for (const [name, member] of value) {
       const field = fields.get(name);
       const memberPlace = { parent: place, name };
-      if (!field) throw mismatch(memberPlace, `a field of the message ${type.fullName}`, member);
+      if (!field) {
+        const similar = closestName(name, [...fields.keys()]);
+        const advice = similar === undefined ? '' : `; did you mean ${similar}?`;
+        throw new Error(`${pathOf(memberPlace)}: the message ${type.fullName} has no such field${advice}`);
+      }
       // Only these types have a value that is written as null.
       const isValue = field.type === 'google.protobuf.Value' || field.type === 'google.protobuf.NullValue';
       if (member === null && (!isValue || field.isRepeated)) continue;

@@ -29,10 +29,13 @@ const FIRST_MESSAGE = Buffer.from([0]);
 const MAX_LISTED = 20;
 
 /** The payload begins with the place of the message's type in the schema; Confluent calls it the message indexes. */
-export function decodePayload(payload: Buffer, file: ProtoFile, types: MessageTypes): string {
+export function decodePayload(payload: Buffer, file: ProtoFile, types: MessageTypes, withDefaults = false): string {
   const { name, length } = namedMessage(payload, file);
   const type = types.get(name);
-  return new JsonPrinter(types).printMessage(type.fullName, decodeMessage(types, type, payload.subarray(length)));
+  return new JsonPrinter(types, withDefaults).printMessage(
+    type.fullName,
+    decodeMessage(types, type, payload.subarray(length)),
+  );
 }
 
 /** The full name of a payload's message type, and the length of its message indexes. */

@@ -15,11 +15,12 @@ export class TopicChoice {
   readonly names: readonly string[];
   readonly #patterns: ReadonlyMap<string, (name: string) => boolean>;
 
-  /** Throws ToolExit for a regular expression, which no topic could match. */
+  /** Throws ToolExit for a regular expression or a list, which no topic could match. */
   constructor(words: readonly string[]) {
-    const regex = words.find((word) => SIGNS_OF_REGEX.test(word));
-    if (regex !== undefined)
-      throw refusal(COMMAND, `no topic can be named ${safeLine(JSON.stringify(regex))}; ${ONLY_STARS}`);
+    for (const word of words) {
+      const advice = SIGNS_OF_REGEX.test(word) ? ONLY_STARS : word.includes(',') ? 'write blanks between topics' : '';
+      if (advice !== '') throw refusal(COMMAND, `no topic can be named ${safeLine(JSON.stringify(word))}; ${advice}`);
+    }
     this.names = [...new Set(words.filter((word) => !isPattern(word)))];
     this.#patterns = new Map(words.filter(isPattern).map((word) => [word, topicPattern(word)]));
   }
