@@ -265,3 +265,25 @@ test.each([
   expect(await isFoundIn(found + part.repeat(500_000))).toBe(true);
   expect(await isFoundIn(part.repeat(500_000) + found)).toBe(false);
 });
+
+test.each([
+  ['2026-12-01T10:00:00+02:00', '< 2026-12-01T09:00:00Z'],
+  ['2026-12-01T09:00:00.500Z', '> 2026-12-01T09:00:00Z'],
+  ['2026-12-01T09:00:00.000000001Z', '> 2026-12-01T09:00Z'],
+  ['2026-12-01T09:00:00.000Z', '= 2026-12-01T04:00:00-05:00'],
+  ['2026-12-01T09:00:00Z', '> 2026-12-01'],
+])('the time %s is %s', async (at, condition) => {
+  const record = { valueText: JSON.stringify({ at }) };
+  const opposite = condition.replace(/^./, (sign) => ({ '<': '>=', '>': '<=' })[sign] ?? '!=');
+  expect([await matches(`value.at ${condition}`, record), await matches(`value.at ${opposite}`, record)]).toEqual([
+    true,
+    false,
+  ]);
+});
+
+test('a text is found behind the optional escapes of JSON', async () => {
+  const record = { valueText: String.raw`{"name":"M\u00fcller","url":"http:\/\/x","path":"a\\u0062"}` };
+  for (const search of ['müller', 'value:*Müller*', '"http://x"', '/Mü+ller/', 'u00fc'])
+    expect(await matches(search, record), search).toBe(true);
+  expect(await matches('value:*a\\b*', record)).toBe(false);
+});

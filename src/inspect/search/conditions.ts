@@ -52,9 +52,22 @@ export function onPlace(matches: (place: Place) => boolean): Condition {
   return { matches, covers: matches, afterMs: ALWAYS };
 }
 
+const OPTIONAL_ESCAPE = /\\(?:u([\da-fA-F]{4})|(\/)|.)/g;
+
+/** Tests a text as it is, and without the escapes that some writers of JSON use for `ü` and `/`. */
+export function inEitherSpelling(text: string, isFound: (text: string) => boolean): boolean {
+  if (isFound(text)) return true;
+  if (!text.includes('\\') || !/^\s*["[{]/.test(text)) return false;
+  return isFound(
+    text.replace(OPTIONAL_ESCAPE, (whole, hex?: string, slash?: string) =>
+      hex === undefined ? (slash ?? whole) : String.fromCharCode(Number.parseInt(hex, 16)),
+    ),
+  );
+}
+
 /** A condition on any of the texts of a record: key, value, names and values of headers. */
 export function anyText(isFound: (text: string) => boolean): Condition {
-  const isIn = (text: string | null): boolean => text !== null && isFound(text);
+  const isIn = (text: string | null): boolean => text !== null && inEitherSpelling(text, isFound);
   return onRecord(
     (record) =>
       isIn(record.valueText) ||

@@ -2,6 +2,7 @@
 import { compareNumbers, isNumber } from '../../base/text/decimal.ts';
 import { jsonMembers } from '../../base/text/json-members.ts';
 import { unquoted } from '../../base/text/json-reader.ts';
+import { parseInstant } from '../../base/text/moments.ts';
 import { wildcard } from '../wildcard.ts';
 import type { QueriedRecord } from './conditions.ts';
 
@@ -39,9 +40,10 @@ const MAX_SPELLED_STEPS = 6;
 export function withProtobufNames(steps: readonly Step[]): Step[][] {
   let paths: Step[][] = [[]];
   for (const step of steps) {
-    const camel = typeof step === 'string' ? step.replace(/_(.?)/g, (_, next: string) => next.toUpperCase()) : step;
+    const camel: Step =
+      typeof step === 'string' ? step.replace(/_(.?)/g, (_, next: string) => next.toUpperCase()) : step;
     const names: Step[] = camel === step || paths.length >= 2 ** MAX_SPELLED_STEPS ? [camel] : [camel, step];
-    paths = paths.flatMap((path) => names.map((name) => [...path, name]));
+    paths = paths.flatMap((path) => names.map((name): Step[] => [...path, name]));
   }
   return paths;
 }
@@ -99,11 +101,19 @@ const ORDERS: Readonly<Record<string, (order: number) => boolean>> = {
 
 export const isOperator = (signs: string): boolean => ['=', '==', '!='].includes(signs) || Object.hasOwn(ORDERS, signs);
 
-/** Compares as numbers when both are numbers, else as texts. */
+/** The seconds may be left out. */
+const instantOf = (text: string): ReturnType<typeof parseInstant> =>
+  parseInstant(text.replace(/(?<=T\d\d:\d\d)(?=[Z+-])/, ':00'));
+
+/** Compares as numbers when both are numbers, as times when both are times with a zone, and else as texts. */
 export function comparisonTest(operator: string, literal: Literal): Test {
   const expected = literal.text;
-  const order = (text: string): number =>
-    compareNumbers(text, expected) ?? (text === expected ? 0 : text < expected ? -1 : 1);
+  const time = instantOf(expected);
+  const order = (text: string): number => {
+    const found = time && instantOf(text);
+    if (time && found) return Number(found.seconds - time.seconds) || found.nanos - time.nanos;
+    return compareNumbers(text, expected) ?? (text === expected ? 0 : text < expected ? -1 : 1);
+  };
   if (operator === '!=') return ({ text, kind }) => kind !== 'missing' && order(text) !== 0;
   const isInOrder = ORDERS[operator];
   if (isInOrder === undefined) return ({ text, kind }) => (kind === 'missing' ? isNull(literal) : order(text) === 0);

@@ -3,7 +3,7 @@ import { momentHint, readMoment } from '../../base/text/moments.ts';
 import { parseSize, sizeWarning } from '../../base/text/sizes.ts';
 import { wildcard } from '../wildcard.ts';
 import type { Condition } from './conditions.ts';
-import { allOf, anyOf, anyText, none, not, onPlace, onRecord } from './conditions.ts';
+import { allOf, anyOf, anyText, inEitherSpelling, none, not, onPlace, onRecord } from './conditions.ts';
 import { adviceOnValue, adviceOnWord } from './doubts.ts';
 import {
   comparisonTest,
@@ -278,7 +278,11 @@ class Parser {
     const operator = this.#text[this.#at - 1] === ':' ? undefined : this.#operator();
     const literal = this.#value(operator ?? `${part}${path}:`);
     const test = operator === undefined ? patternTest(literal) : comparisonTest(operator, literal);
-    if (path === '') return onRecord((record) => test(foundPart(record, part, literal)));
+    if (path === '')
+      return onRecord((record) => {
+        const { text, kind } = foundPart(record, part, literal);
+        return operator === undefined ? inEitherSpelling(text, (it) => test({ text: it, kind })) : test({ text, kind });
+      });
     const steps = stepsOf(path);
     const protobufPaths = withProtobufNames(steps);
     const use: PathUse = { name: part + path, at, reached: 'no record' };

@@ -1,10 +1,10 @@
 /** A message of a `.proto` file, with the files that it imports. */
 
 import { realpathSync } from 'node:fs';
-import { dirname, resolve } from 'node:path';
+import { dirname, relative, resolve, sep } from 'node:path';
 import { attempt, messageOf } from '../../base/errors.ts';
 import { parseRecordJson } from '../formats/json-text.ts';
-import { checkRules, checkTypes } from '../formats/protobuf/schema/checks.ts';
+import { checkLikeProtoc, checkRules, checkTypes } from '../formats/protobuf/schema/checks.ts';
 import { findWellKnownFile, join, LinkedFile } from '../formats/protobuf/schema/linker.ts';
 import type { Import, ProtoFile } from '../formats/protobuf/schema/model.ts';
 import { parseProtoFile } from '../formats/protobuf/schema/parser.ts';
@@ -36,6 +36,12 @@ function ancestorsOf(folder: string): string[] {
   return dirname(folder) === folder ? [folder] : [folder, ...ancestorsOf(dirname(folder))];
 }
 
+/** The folder from which protoc finds imports, if a file lies in the folders of its package: `shop/v1/order.proto` for `shop.v1`. */
+function rootOfPackage(path: string, packageName: string): string[] {
+  const [folder, ending] = [dirname(path), sep + packageName.replaceAll('.', sep)];
+  return packageName !== '' && folder.endsWith(ending) ? [folder.slice(0, -ending.length) || sep] : [];
+}
+
 /** Reads files and their imports. An import is replaced by the real path of its file, because two names can mean one file. */
 class ProtoTree {
   readonly #choice: FileChoice;
@@ -56,7 +62,7 @@ class ProtoTree {
     const missing: string[] = [];
     this.#open.push(key);
     const imports = parsed.imports.map((one) => {
-      const path = this.#lines.checking(source, () => this.#import(one, source));
+      const path = this.#lines.checking(source, () => this.#import(one, source, parsed.package));
       if (path === undefined) missing.push(this.#missingText(one, source));
       return { ...one, path: path ?? one.path };
     });
@@ -70,7 +76,7 @@ class ProtoTree {
     } catch (error) {
       throw missing[0] === undefined ? error : new Error(missing[0]);
     }
-    this.#lines.checking(source, () => checkRules(file));
+    for (const check of [checkRules, checkLikeProtoc]) this.#lines.checking(source, () => check(file));
     for (const text of missing) this.#choice.onRemark(`${text}. No field needs it, so it is left out`);
     this.#files.set(key, file);
     return linked;
@@ -87,20 +93,27 @@ class ProtoTree {
   }
 
   /** Returns the key of the imported file; undefined when there is no such file. */
-  #import(imported: Import, importer: SchemaText): string | undefined {
+  #import(imported: Import, importer: SchemaText, packageName: string): string | undefined {
     const { path } = imported;
     const isWellKnown = findWellKnownFile(path) !== undefined;
     // The JSON form of Google's own types rests on their known fields.
     if (isWellKnown && path.startsWith('google/protobuf/')) return path;
     const { importFolders, cwd } = this.#choice;
-    const folders = [...importFolders, ...ancestorsOf(dirname(importer.path)), ...this.#roots, cwd];
-    const found = folders.map((folder) => resolve(cwd, folder, path)).filter(isFile);
+    const filesIn = (folders: readonly string[]) => folders.map((folder) => resolve(cwd, folder, path)).filter(isFile);
+    const named = filesIn(importFolders);
+    const guessed = [...rootOfPackage(importer.path, packageName), ...ancestorsOf(dirname(importer.path))];
+    const found = [...named, ...filesIn([...guessed, ...this.#roots, cwd])];
     // A file may import one of the same name in a folder around it.
     const chosen = found.find((one) => !this.#open.includes(realpathSync(one))) ?? found[0];
     if (chosen === undefined) return isWellKnown ? path : undefined;
     const key = realpathSync(chosen);
     if (this.#open.includes(key))
       throw new InvalidSchemaError(`the import of "${path}" leads back to this file`, imported);
+    const other = found.find((one) => ![key, ...this.#open].includes(realpathSync(one)));
+    if (other !== undefined && !named.includes(chosen)) {
+      const choice = `"${path}" is taken for ${relative(cwd, chosen)}, and not for ${relative(cwd, other)}`;
+      this.#choice.onRemark(`${this.#lines.placeOf(imported, importer)}: ${choice}; --import-path decides`);
+    }
     if (!this.#files.has(key)) this.read(readNeededText(chosen, this.#choice));
     return key;
   }

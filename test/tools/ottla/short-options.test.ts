@@ -79,8 +79,8 @@ test('a record goes in and out with the letters of kcat', async () => {
     const read = [...to, '-e', '-f', '%k %h %s\\n'];
     expect((await runCaptured(consume, read)).stdout).toBe('anna a=b:c,d=e tea\nben  \x1b[2J\n');
     expect((await runCaptured(consume, read, { terminal: true })).stdout).toBe('anna a=b:c,d=e tea\nben  \\x1b[2J\n');
-    expect((await runCaptured(produce, ['other', ...to])).stderr).toBe(
-      expect.stringMatching(/^ottla produce: too many arguments, it takes one topic; .*--file PATH\n$/),
+    expect((await runCaptured(produce, ['other', ...to])).stderr).toMatch(
+      /^ottla produce: too many arguments, it takes one topic; .*--file PATH\n$/,
     );
   } finally {
     await bench.close();

@@ -87,9 +87,10 @@ function writeInteger(
 }
 
 function writeFloating(output: ByteOutput, kind: 'float' | 'double', value: Json): number | string {
-  const isSpecial = typeof value === 'string' && SPECIAL_NUMBERS.includes(value);
+  // The default of a field is a number, also when it is one of the special ones.
+  const text = value instanceof JsonNumber ? value.text : typeof value === 'string' ? value : '';
+  const isSpecial = SPECIAL_NUMBERS.includes(text);
   if (!isSpecial && !(value instanceof JsonNumber)) return 'a number';
-  const text = value instanceof JsonNumber ? value.text : value;
   const number = kind === 'float' ? Math.fround(Number(text)) : Number(text);
   if (!isSpecial && !Number.isFinite(number)) return `a number that fits in a ${kind}`;
   output[kind](number);

@@ -1,4 +1,5 @@
 import { stripVTControlCharacters } from 'node:util';
+import { groupBy } from '../../../base/get-or-insert.ts';
 
 /** A column of a table, with the ways to save space when the window is too narrow. */
 export interface TableColumn {
@@ -56,35 +57,56 @@ export function shortenTo(text: string, width: number, where: 'middle' | 'end'):
   return `${opening}${startOf(characters, width - 1 - tailWidth)}…${tail}${closing}`;
 }
 
-/** A cut cell shows so many characters before the first one in which it differs from another. */
-const CONTEXT_LENGTH = 3;
+/** A text, with the places at which it first differs from each other text. */
+interface Marked {
+  readonly row: number;
+  readonly characters: readonly string[];
+  readonly places: number[];
+}
 
-/** Cuts the texts of a column. If different texts would look the same, they are cut so that the place of their difference shows. */
+function markDifferences(texts: readonly Marked[]): void {
+  const open = [{ alike: texts, from: 0 }];
+  for (const { alike, from } of open) {
+    const first = alike[0]?.characters ?? [];
+    let at = from;
+    while (at < first.length && alike.every(({ characters }) => characters[at] === first[at])) at++;
+    const parts = [...groupBy(alike, ({ characters }) => characters[at]).values()];
+    if (parts.length === 1) continue;
+    for (const { places } of alike) places.push(at);
+    open.push(...parts.filter((part) => part.length > 1).map((part) => ({ alike: part, from: at + 1 })));
+  }
+}
+
+/** Keeps the start, the end and the marked places, with as much around each as fits; undefined when not even they fit. */
+function aroundPlaces({ characters, places }: Marked, width: number): string | undefined {
+  let best: string | undefined;
+  for (let reach = 0; reach < width; reach++) {
+    let [text, end] = ['', 0];
+    for (const place of [0, ...places, characters.length - 1]) {
+      const start = place - reach > end + 1 ? place - reach : end;
+      text += (start > end ? '…' : '') + characters.slice(start, place + reach + 1).join('');
+      end = Math.max(end, place + reach + 1);
+    }
+    if (shownWidth(text) > width) break;
+    best = text;
+  }
+  return best;
+}
+
+/** Cuts the texts of a column. If different texts would look the same, they are cut so that the places of their differences show. */
 export function shortenApart(texts: readonly string[], width: number, where: 'middle' | 'end'): string[] {
   const shown = texts.map((text) => shortenTo(text, width, where));
-  const alike = new Map<string, number[]>();
-  for (const [row, text] of shown.entries()) {
-    if (text === texts[row]) continue;
-    if (!alike.has(text)) alike.set(text, []);
-    alike.get(text)?.push(row);
-  }
-  const startWidth = Math.floor(width / 4);
-  for (const rows of alike.values()) {
-    const own = rows.map((row) => texts[row] ?? '');
-    const [first = ''] = own;
-    if (width < LEAST_WIDTH || own.every((text) => text === first)) continue;
-    let from = 0;
-    while (own.every((text) => text[from] === first[from])) from++;
-    from = Math.max(0, from - Math.min(CONTEXT_LENGTH, startWidth));
-    // Half of a surrogate pair is no character.
-    if ((first.codePointAt(from - 1) ?? 0) > 0xffff) from--;
-    const start = `${startOf([...first.slice(0, Math.min(from, width))], startWidth)}…`;
-    const rests = shortenApart(
-      own.map((text) => text.slice(from)),
-      width - shownWidth(start),
-      'end',
-    );
-    for (const [i, row] of rows.entries()) shown[row] = start + rests[i];
+  const confusing = [...groupBy([...shown.keys()], (row) => shown[row]).values()]
+    .filter((rows) => rows.some((row) => texts[row] !== texts[rows[0] ?? 0]))
+    .flat();
+  const marked = confusing.map(
+    (row): Marked => ({ row, characters: [...stripVTControlCharacters(texts[row] ?? '')], places: [] }),
+  );
+  markDifferences(marked);
+  for (const one of marked) {
+    const [, opening = '', , closing = ''] = COLOURED.exec(texts[one.row] ?? '') ?? [];
+    const text = aroundPlaces(one, width);
+    if (text !== undefined) shown[one.row] = opening + text + closing;
   }
   return shown;
 }

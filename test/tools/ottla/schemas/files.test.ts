@@ -150,6 +150,29 @@ test('a copy through JSON keeps the bytes, and an edit keeps unknown fields and 
   expect(edited.bytes).toEqual(['0a017a4801', '', '0000000007000a017a', '120308ff01', undefined]);
 });
 
+test('of two files for an import, the one at the root of the packages is taken, with a remark', async () => {
+  write({
+    'tree/money.proto': `${P3}message Money { int64 cents = 1; }`,
+    'tree/shop/money.proto': `${P3}package shop; message Money { string cents = 2; }`,
+    'tree/shop/o.proto': `${P3}package shop; import "money.proto"; message O { Money m = 1; }`,
+  });
+  const topic = await topicWith();
+  const send = (...more: string[]) =>
+    run(produce, [topic, '--schema-file', 'tree/shop/o.proto', ...more], '{"m":{"cents":"1"}}');
+  expect((await send()).stderr).toContain(
+    `line 2: "money.proto" is taken for ${join('tree', 'money.proto')}, and not for`,
+  );
+  expect(await send('--import-path', 'tree/shop')).toEqual(DONE);
+  expect(await bytesIn(topic)).toEqual(['0a020801', '0a03120131']);
+});
+
+test('the default of a double may be NaN', async () => {
+  write({ 'nan.avsc': record('R', '{"name":"d","type":"double","default":"NaN"}') });
+  const topic = await topicWith();
+  expect(await run(produce, [topic, '--schema-file', 'nan.avsc'], '{}')).toEqual(DONE);
+  expect(await bytesIn(topic)).toEqual(['000000000000f87f']);
+});
+
 test('an import that only declares options may be missing', async () => {
   const { code, stderr } = await run(consume, [await topicWith(), '-e', '--schema-file', 'options.proto']);
   expect([code, stderr]).toEqual([0, expect.stringMatching(/options.proto, line 2: .* so it is left out\n$/)]);
@@ -172,6 +195,8 @@ describe('before anything connects', () => {
     ['a.proto', `${P3}message A {\n  string a = 1;\n  string b = 1;\n}`, 'line 4: A uses the number 1'],
     ['a.proto', `${P3}message A {}\n\nmessage A {}`, 'line 4: "A" is declared twice'],
     ['a.proto', `${P3}enum E {\n  X = 0;\n  X = 1;\n}`, 'line 4: The enum E has two values'],
+    ['a.proto', `${P3}message A {\n  reserved 2 to 4;\n  string a = 3;\n}`, 'line 4: A has reserved the name or'],
+    ['a.proto', `${P3}\nenum E {\n  X = 1;\n}`, 'line 4: In proto3, the first value of the enum E must be 0'],
     ['a.proto', `${P3}\nimport "gone.proto";\nmessage A {}`, 'line 3: the import "gone.proto" is not in'],
     ['a.proto', `${P3}\nimport "a.proto";\nmessage A {}`, 'line 3: the import of "a.proto" leads back'],
     ['a.avsc', record('A', '{"name":"a","type":"int"}\n{"name":"b"}'), 'line 4: it is not valid JSON: expected ","'],

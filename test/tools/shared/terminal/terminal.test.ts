@@ -1,6 +1,6 @@
 /** Goal: tables at a terminal are easy to read and to copy. */
 import { afterEach, describe, expect, test, vi } from 'vitest';
-import { plainTable, shortenTo, wrapped } from '../../../../src/tools/shared/terminal/table-width.ts';
+import { plainTable, shortenApart, shortenTo, wrapped } from '../../../../src/tools/shared/terminal/table-width.ts';
 import { loadChalk, terminalTable } from '../../../../src/tools/shared/terminal/terminal.ts';
 
 const plain = (text: string) => text.replaceAll(new RegExp(`${String.fromCharCode(27)}\\[[\\d;]*m`, 'g'), '');
@@ -141,4 +141,19 @@ test('a sentence breaks between words, and a long word is not split', () => {
   expect(wrapped('one two three\nfour', 8)).toBe('one two\nthree\nfour');
   expect(wrapped('see /a/long/path now', 6)).toBe('see\n/a/long/path\nnow');
   expect(wrapped('exactly', 7)).toBe('exactly');
+});
+
+test('names that differ in two places stay different when they are cut', () => {
+  const words = 'com.acme.payments.settlement.transactions.reconciliation.completed.events'.split('.');
+  for (let first = 0; first < words.length; first++) {
+    for (let second = first + 1; second <= words.length; second++) {
+      const names = ['eu', 'us'].flatMap((region) =>
+        ['v1', 'v2'].map((version) => words.toSpliced(second, 0, version).toSpliced(first, 0, region).join('.')),
+      );
+      for (let width = 20; width < 80; width++) {
+        const shown = shortenApart(names, width, 'middle');
+        expect([new Set(shown).size, shown.every((name) => name.length <= width)], `${shown}`).toEqual([4, true]);
+      }
+    }
+  }
 });

@@ -77,6 +77,27 @@ export function checkRules(file: ProtoFile): void {
   });
 }
 
+/** More rules of protoc, for a user's files. A registry accepts schemas that break them. Throws {@link InvalidSchemaError}. */
+export function checkLikeProtoc(file: ProtoFile): void {
+  visit(file, file.package, {
+    field() {},
+    message(message, fullName) {
+      const reserved = message.reserved.flat();
+      for (const field of allFields(message)) {
+        const { name, number } = field;
+        if (
+          reserved.some((one) => (typeof one === 'string' ? one === name : one.first <= number && number <= one.last))
+        )
+          throw new InvalidSchemaError(`${fullName} has reserved the name or the number of "${name}"`, field);
+      }
+    },
+    enum({ name, values: [first] }, scope) {
+      if (file.syntax === 'proto3' && first !== undefined && first.number !== 0)
+        throw new InvalidSchemaError(`In proto3, the first value of the enum ${join(scope, name)} must be 0`, first);
+    },
+  });
+}
+
 function checkNumbers(message: Message, fullName: string): void {
   const names = new Set<string>();
   const numbers = new Map<number, string>();

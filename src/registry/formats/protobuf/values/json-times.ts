@@ -1,7 +1,7 @@
 /** The types of Google that are strings in JSON. */
 
 import type { Json } from '../../../../base/text/json-values.ts';
-import { parseInstant } from '../../instant.ts';
+import { parseInstant } from '../../../../base/text/moments.ts';
 import { mismatch, type Place } from '../../mismatch.ts';
 import type { MessageObject } from './message-encoder.ts';
 
