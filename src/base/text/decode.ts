@@ -234,6 +234,7 @@ export function hasMarkAt(bytes: Buffer, at: number): boolean {
  */
 export class TextStreamDecoder {
   readonly #name: string;
+  readonly #mayHaveNul: boolean;
   #encoding: Detected['encoding'] | undefined;
   /** The first bytes, until they tell the encoding; later, the start of a character of UTF-16. */
   #held = NOTHING;
@@ -241,8 +242,10 @@ export class TextStreamDecoder {
   #lineStart = '';
   #hadMark = false;
 
-  constructor(options: Pick<DecodeOptions, 'name'> = {}) {
+  /** `mayHaveNul` is for text in which NUL is expected. UTF-16 then needs its byte order mark. */
+  constructor(options: Pick<DecodeOptions, 'name'> & { readonly mayHaveNul?: boolean | undefined } = {}) {
     this.#name = options.name ?? 'The input';
+    this.#mayHaveNul = options.mayHaveNul === true;
   }
 
   /** Undefined until enough bytes have come. */
@@ -268,6 +271,7 @@ export class TextStreamDecoder {
   #convert(chunk: Buffer, isLast: boolean): Buffer {
     let bytes = this.#held.length === 0 ? chunk : Buffer.concat([this.#held, chunk]);
     this.#held = NOTHING;
+    if (this.#mayHaveNul && (bytes[0] ?? 0xff) < 0xef) this.#encoding ??= 'UTF-8';
     if (this.#encoding === undefined) {
       // A short first line must not wait for the second.
       const hasLine = bytes.includes(LINE_FEED);

@@ -30,6 +30,12 @@ export class FetchPartition implements TopicPartition {
   positionEpoch = -1;
   /** Offset of the next fetch, after all fetched records. */
   fetchOffset = 0;
+  /** Nothing is fetched from this offset on. */
+  endOffset = Number.POSITIVE_INFINITY;
+  /** Leader epoch of the last batch before `fetchOffset`; -1 when not known. */
+  fetchEpoch = -1;
+  /** True when the last request had that epoch. */
+  hasSentEpoch = false;
   /** The start position to look up while `position` is not known. */
   resetTo: 'earliest' | 'latest' | 'nearest' | 'policy' | undefined;
   /** The position that the log did not have, while a new one is looked up. */
@@ -61,7 +67,8 @@ export class FetchPartition implements TopicPartition {
   }
 
   isFetchable(nowMs: number): boolean {
-    const isReady = this.position !== undefined && !this.isPaused && !this.isFetching;
+    const isReady =
+      this.position !== undefined && !this.isPaused && !this.isFetching && this.fetchOffset < this.endOffset;
     return isReady && this.chunkCount < MAX_CHUNKS && this.retryAtMs <= nowMs;
   }
 
@@ -89,11 +96,27 @@ export class FetchPartition implements TopicPartition {
     return this.#target;
   }
 
+  /** The epoch for which the broker is to check that its log has the fetched records; -1 while the leader is the same. */
+  epochToCheck(leaderEpoch: number): number {
+    this.hasSentEpoch = this.fetchEpoch >= 0 && this.fetchEpoch < leaderEpoch;
+    return this.hasSentEpoch ? this.fetchEpoch : -1;
+  }
+
+  /** Goes to the beginning, and returns true, when the last fetch was from another topic of the same name. */
+  startsAgainIn(presentId: Uuid): boolean {
+    const fetchedId = this.#target?.topicId ?? ZERO_UUID;
+    if (fetchedId === ZERO_UUID || presentId === ZERO_UUID || fetchedId === presentId) return false;
+    this.#target = undefined;
+    this.seek('earliest');
+    return true;
+  }
+
   /** Discards the fetched records and continues at `start`. */
   seek(start: StartOffset | 'nearest' | 'policy', leaderEpoch = -1): void {
     this.lostOffset = undefined;
     this.wasCutBack = false;
     this.positionEpoch = leaderEpoch;
+    this.fetchEpoch = leaderEpoch;
     this.generation++;
     this.chunkCount = 0;
     this.retryAtMs = 0;
@@ -120,6 +143,8 @@ export class FetchPartition implements TopicPartition {
 export interface Assignment extends TopicPartition {
   readonly offset?: StartOffset | undefined;
   readonly leaderEpoch?: number;
+  /** The end of the wanted records. A fetch from there could wait for new ones, and hold up the next assignment. */
+  readonly endOffset?: number;
   /** With an id, a later topic of the same name is not read. */
   readonly topicId?: Uuid | undefined;
 }
@@ -232,11 +257,16 @@ export function wholeBatches(
   { name, fetchOffset }: Pick<FetchPartition, 'name' | 'fetchOffset'>,
   fetched: Buffer,
   checkCrcs: boolean,
-): { readonly records: Buffer; readonly nextOffset: number } | KafkaError {
+): { readonly records: Buffer; readonly nextOffset: number; readonly leaderEpoch: number } | KafkaError {
   try {
     const records = hasLegacyMessages(fetched) ? withoutLegacyMessages(name, fetched, checkCrcs) : fetched;
-    const nextOffset = nextOffsetAfter(records);
-    if (nextOffset !== undefined) return { records, nextOffset };
+    const last = lastWholeBatch(records);
+    if (last !== undefined)
+      return {
+        records,
+        nextOffset: batch.lastOffset(records, last) + 1,
+        leaderEpoch: batch.partitionLeaderEpoch(records, last),
+      };
   } catch (error) {
     if (error instanceof KafkaError) return error;
     throw error;
@@ -245,16 +275,16 @@ export function wholeBatches(
   return new KafkaError('CORRUPT_MESSAGE', text);
 }
 
-/** The offset after the last complete batch of `records`; undefined when there is none. */
-function nextOffsetAfter(records: Buffer): number | undefined {
-  let next: number | undefined;
+/** The position of the last complete batch of `records`; undefined when there is none. */
+function lastWholeBatch(records: Buffer): number | undefined {
+  let last: number | undefined;
   for (let at = 0; at + batch.BATCH_HEADER_SIZE <= records.length; ) {
     const size = batch.batchSizeBytes(records, at);
     if (size < batch.BATCH_HEADER_SIZE || at + size > records.length) break;
-    next = batch.lastOffset(records, at) + 1;
+    last = at;
     at += size;
   }
-  return next;
+  return last;
 }
 
 /** Throws when a fetched batch of the partition `name` has an old format or is damaged. */

@@ -10,6 +10,8 @@ export interface FetcherOptions {
   readonly staysNear?: boolean;
   /** Called when a position was outside its log, and has been replaced. */
   readonly onJump?: (jump: Jump) => void;
+  /** With this, a topic that was created again is read from its beginning. Kafka's consumer keeps its offset. */
+  readonly onNewTopic?: (partition: TopicPartition) => void;
   /** Nothing is fetched while this many fetched bytes wait for a poll. */
   readonly maxUnreadBytes?: number;
 }
@@ -18,6 +20,8 @@ export interface FetcherOptions {
 export interface Jump extends TopicPartition {
   readonly from: number;
   readonly to: number;
+  /** True when a new leader lacks the records between the two offsets, which were read before. */
+  readonly isTruncated?: boolean;
 }
 
 /** The settings of Kafka's consumer for fetching, with its defaults. */

@@ -3,12 +3,11 @@ import { getOrInsert } from '../../base/get-or-insert.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { ZERO_UUID } from '../../base/uuid.ts';
 import type { Connection, Node } from '../../network/connection.ts';
-import { ClientError, errorOf, isRetriable } from '../../network/errors.ts';
+import { errorOf, isRetriable } from '../../network/errors.ts';
 import { type FetchPosition, FetchSession, type FetchTarget } from '../../network/fetch-session.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import { type FetchResponse, fetchRequest, fetchResponse } from '../../protocol/messages/01-fetch.ts';
 import { KafkaClient } from '../client.ts';
-import { topicsDenied } from '../refusals/denials.ts';
 import type { TopicPartition } from '../types.ts';
 import {
   type Assignment,
@@ -27,17 +26,14 @@ import {
   fetchLimits,
 } from './fetcher-config.ts';
 import { MetadataRefresh } from './metadata-refresh.ts';
+import { PartitionErrors } from './partition-errors.ts';
 import { PositionLookup } from './position-lookup.ts';
 
 export type { RecordCursor } from '../../records/record-cursor.ts';
 
 type PartitionData = FetchResponse['responses'][number]['partitions'][number];
 
-const OUT_OF_RANGE = 'org.apache.kafka.clients.consumer.OffsetOutOfRangeException';
-
 const LAST_VERSION_WITH_NAMES = 12;
-/** Fields of a position that only replicas use. */
-const CONSUMER_POSITION = { logStartOffset: -1, lastFetchedEpoch: -1 };
 
 /**
  * Fetches assigned partitions from their leaders, or from the replica that the leader prefers for `client.rack`
@@ -53,6 +49,7 @@ export class Fetcher {
   readonly #sessions = new Map<number, FetchSession<FetchTarget>>();
   readonly #busy = new BusyBrokers();
   readonly #positions: PositionLookup;
+  readonly #errors: PartitionErrors;
   readonly #refresh: MetadataRefresh;
   #chunks: FetchChunk[] = [];
   #error: KafkaError | undefined;
@@ -80,6 +77,11 @@ export class Fetcher {
       failed: (error) => this.#fail(error),
       ended: () => this.#fetch(),
     });
+    this.#errors = new PartitionErrors(client, options, this.config.offsetReset !== 'none', {
+      fail: (error) => this.#fail(error),
+      backOff: (partition) => this.#backOff(partition),
+      refreshMetadata: () => this.#refresh.start(),
+    });
   }
 
   #monotonicMs(): number {
@@ -90,12 +92,13 @@ export class Fetcher {
   assign(partitions: readonly Assignment[]): void {
     const before = this.#partitions;
     this.#partitions = new Map();
-    for (const { topic, partition, offset, leaderEpoch, topicId = ZERO_UUID } of partitions) {
+    for (const { topic, partition, offset, leaderEpoch, topicId = ZERO_UUID, endOffset } of partitions) {
       const fresh = new FetchPartition(topic, partition);
       const known = before.get(fresh.name);
       const kept = known ?? fresh;
       if (known === undefined || offset !== undefined) kept.seek(offset ?? 'policy', leaderEpoch);
       kept.topicId = topicId;
+      kept.endOffset = endOffset ?? Number.POSITIVE_INFINITY;
       this.#partitions.set(kept.name, kept);
     }
     for (const [name, removed] of before) {
@@ -116,7 +119,15 @@ export class Fetcher {
 
   /** Offset of the next record to poll; undefined until it is known. */
   position(topic: string, partition: number): number | undefined {
-    return this.#get(topic, partition).position;
+    return this.#inPresentTopic(this.#get(topic, partition)).position;
+  }
+
+  /** With `onNewTopic`, a partition starts again at the beginning when its topic was deleted and created again. */
+  #inPresentTopic(partition: FetchPartition): FetchPartition {
+    const { onNewTopic } = this.#options;
+    if (onNewTopic && partition.startsAgainIn(this.client.metadata.topics.get(partition.topic)?.topicId ?? ZERO_UUID))
+      onNewTopic(partition);
+    return partition;
   }
 
   /** Leader epoch of the last record before the position; -1 when not known. */
@@ -249,6 +260,7 @@ export class Fetcher {
   #fetch(): void {
     if (this.client.isClosed || this.#partitions.size === 0) return;
     this.#refresh.startIfOld();
+    if (this.#options.onNewTopic) for (const partition of this.#partitions.values()) this.#inPresentTopic(partition);
     this.#positions.lookUp(this.#partitions.values());
     if (this.#unreadBytes() >= (this.#options.maxUnreadBytes ?? Number.POSITIVE_INFINITY)) return;
     for (const [node, partitions] of this.#byNode()) {
@@ -310,7 +322,8 @@ export class Fetcher {
       const { name, topic, partition, fetchOffset } = target;
       const currentLeaderEpoch = metadata.partition(topic, partition)?.leaderEpoch ?? -1;
       const sessionKey = target.targetWith(metadata.topics.get(topic)?.topicId ?? ZERO_UUID);
-      positions.set(sessionKey, { ...CONSUMER_POSITION, fetchOffset, currentLeaderEpoch });
+      const lastFetchedEpoch = target.epochToCheck(currentLeaderEpoch);
+      positions.set(sessionKey, { fetchOffset, currentLeaderEpoch, lastFetchedEpoch, logStartOffset: -1 });
       generations.set(name, target.generation);
       target.isFetching = true;
     }
@@ -359,7 +372,11 @@ export class Fetcher {
   #storePartition(partition: FetchPartition, data: PartitionData): void {
     const error = errorOf(data.errorCode);
     if (error !== undefined) {
-      this.#partitionFailed(partition, error);
+      this.#errors.failed(partition, error);
+      return;
+    }
+    if (data.divergingEpoch.endOffset >= 0) {
+      this.#errors.diverged(partition, data.divergingEpoch.endOffset);
       return;
     }
     partition.noteOffsets(data);
@@ -373,60 +390,12 @@ export class Fetcher {
       this.#fail(fetched);
       return;
     }
-    const { records, nextOffset: next } = fetched;
+    const { records, nextOffset: next, leaderEpoch } = fetched;
+    partition.fetchEpoch = leaderEpoch;
     partition.fetchOffset = Math.max(next, partition.fetchOffset);
     partition.chunkCount++;
     const aborted = this.config.isReadCommitted ? (data.abortedTransactions ?? []) : undefined;
     this.#chunks.push(new FetchChunk(partition, records, this.config.checkCrcs, aborted));
-  }
-
-  #partitionFailed(partition: FetchPartition, error: KafkaError): void {
-    const { logPrefix } = this.client.config;
-    const { logger } = this.client.environment;
-    switch (error.errorName) {
-      case 'OFFSET_OUT_OF_RANGE':
-        this.#outOfRange(partition);
-        return;
-      case 'TOPIC_AUTHORIZATION_FAILED':
-        logger.warn(`${logPrefix}Not authorized to read from partition ${partition.name}.`, 'partition-denied');
-        this.#fail(topicsDenied([partition.topic]));
-        break;
-      case 'UNKNOWN_TOPIC_OR_PARTITION': {
-        const text = `Received unknown topic or partition error in fetch for partition ${partition.name}`;
-        logger.warn(logPrefix + text, 'unknown-partition');
-        break;
-      }
-      case 'CORRUPT_MESSAGE': {
-        const text = `Encountered corrupt message when fetching offset ${partition.fetchOffset} for topic-partition ${partition.name}`;
-        this.#fail(new KafkaError(error.errorName, text));
-        break;
-      }
-    }
-    partition.preferredReplica = -1;
-    this.#backOff(partition);
-    this.#refresh.start();
-  }
-
-  #outOfRange(partition: FetchPartition): void {
-    if (partition.preferredReplica >= 0) {
-      // The replica may lag or be truncated, so the next fetch goes to the leader.
-      partition.preferredReplica = -1;
-      return;
-    }
-    // The records that were fetched before are delivered first, because they change the position.
-    if (partition.chunkCount > 0) {
-      this.#backOff(partition);
-      return;
-    }
-    if (this.config.offsetReset === 'none' && this.#options.staysNear !== true) {
-      const text = `Fetch position ${partition.fetchOffset} is out of range for partition ${partition.name}`;
-      this.#backOff(partition);
-      this.#fail(new ClientError(OUT_OF_RANGE, 'OFFSET_OUT_OF_RANGE', text));
-      return;
-    }
-    const text = `Fetch position ${partition.fetchOffset} is out of range for partition ${partition.name}, resetting offset`;
-    this.client.environment.logger.info(this.client.config.logPrefix + text);
-    partition.resetAfterLoss(this.#options.staysNear === true ? 'nearest' : 'policy');
   }
 
   #backOff(partition: FetchPartition): void {

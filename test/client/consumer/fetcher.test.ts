@@ -18,6 +18,7 @@ interface BatchSpec {
   readonly baseOffset: number;
   readonly values: readonly string[];
   readonly producerId?: number;
+  readonly leaderEpoch?: number;
   /** A marker that ends a transaction. */
   readonly marker?: 'commit' | 'abort';
   /** True for the records of a transaction. */
@@ -33,6 +34,7 @@ function batchOf(spec: BatchSpec): Buffer {
   for (const value of spec.values) builder.append(1, null, Buffer.from(value));
   return builder.finish({
     baseOffset: spec.baseOffset,
+    partitionLeaderEpoch: spec.leaderEpoch ?? 0,
     producerId: spec.producerId ?? -1,
     producerEpoch: spec.producerId === undefined ? -1 : 0,
     isControl: spec.marker !== undefined,
@@ -47,6 +49,8 @@ interface Log {
   aborted: { producerId: number; firstOffset: number; lastOffset: number }[];
   errorCode: number;
   preferredReadReplica: number;
+  /** The offset at which the records of leader epoch 0 end, after an unclean election. */
+  endOfEpoch?: number;
 }
 
 /** A cluster whose partitions hold batches. It refuses a fetch with a wrong session epoch. */
@@ -66,6 +70,7 @@ async function fetchCluster(brokers = 1, leaders = [1]) {
   for (const broker of cluster.brokers) {
     const session = new Map<number, number>();
     let epoch = 0;
+    let asked: FetchRequest['topics'][number]['partitions'][number] | undefined;
     broker.on(fetchRequest, fetchResponse, async (body) => {
       if (body.sessionEpoch === 0) {
         session.clear();
@@ -74,6 +79,14 @@ async function fetchCluster(brokers = 1, leaders = [1]) {
       if (body.sessionEpoch !== epoch) return { errorCode: 71, sessionId: 0 };
       epoch++;
       updateSession(session, body);
+      asked = body.topics[0]?.partitions[0] ?? asked;
+      const endOffset = logs[0]?.endOfEpoch ?? Number.POSITIVE_INFINITY;
+      // A request from before the election gets no records.
+      if (logs[0]?.endOfEpoch !== undefined && asked?.currentLeaderEpoch === 0) return { sessionId: 77, responses: [] };
+      if (asked?.lastFetchedEpoch === 0 && asked.fetchOffset > endOffset) {
+        const diverged = { partitionIndex: 0, divergingEpoch: { epoch: 0, endOffset } };
+        return { sessionId: 77, responses: [{ topicId: TOPIC_ID, partitions: [diverged] }] };
+      }
       const partitions = [...session].map(([index, offset]) =>
         fetched(logs[index], index, offset, leaders, broker.nodeId),
       );
@@ -300,6 +313,34 @@ describe('positions', () => {
     put(0, { baseOffset: 12, values: ['c'] });
     expect(await taken).toEqual(['0@12=c']);
     expect(jumps.map(({ from, to }) => `${from} to ${to}`)).toEqual(['3 to 10', '20 to 12']);
+  });
+
+  test('after an unclean election, reading continues where the logs differ', async () => {
+    const { cluster, put, logs } = await fetchCluster();
+    put(0, { baseOffset: 0, values: ['a'] });
+    put(0, { baseOffset: 1, values: ['lost', 'lost'] });
+    const jumps: Jump[] = [];
+    const { fetcher } = await fetcherOf(cluster, {}, { onJump: (jump) => jumps.push(jump) });
+    fetcher.assign([{ topic: 't', partition: 0, offset: 0 }]);
+    await take(fetcher, 3);
+    cluster.leaderEpoch = 1;
+    await fetcher.client.fetchMetadata(['t'], Date.now() + 60_000);
+    Object.assign(logs[0] ?? {}, { endOfEpoch: 1, batches: logs[0]?.batches.slice(0, 1) });
+    put(0, { baseOffset: 1, values: ['b', 'c', 'd'], leaderEpoch: 1 });
+    expect(await take(fetcher, 3)).toEqual(['0@1=b', '0@2=c', '0@3=d']);
+    expect(jumps).toEqual([{ topic: 't', partition: 0, from: 3, to: 1, isTruncated: true }]);
+  });
+
+  test('with onNewTopic, a topic that was created again starts at its beginning', async () => {
+    const { cluster, put, topic } = await fetchCluster();
+    put(0, { baseOffset: 0, values: ['a', 'b'] });
+    const names: string[] = [];
+    const { fetcher } = await fetcherOf(cluster, {}, { onNewTopic: (partition) => names.push(partition.topic) });
+    fetcher.assign([{ topic: 't', partition: 0, offset: 1 }]);
+    await take(fetcher, 1);
+    topic.topicId = 'AAAAAAAAAAAAAAAAAAAAAw';
+    await fetcher.client.fetchMetadata(['t'], Date.now() + 60_000);
+    expect([await take(fetcher, 2), names]).toEqual([['0@0=a', '0@1=b'], ['t']]);
   });
 
   test('with auto.offset.reset=none a missing position is an error', async () => {

@@ -17,6 +17,8 @@ export interface InputSettings {
   readonly onNotUtf8: ((lineNumber: number) => void) | undefined;
   /** Is called once, with the first line that has a NUL byte. */
   readonly onNul?: ((lineNumber: number) => void) | undefined;
+  /** True when NUL is no sign of UTF-16, because it separates the parts of a line. */
+  readonly mayHaveNul?: boolean | undefined;
   /**
    * Is offered each line as a range of a buffer, unless the line lies within a JSON value or comment. It returns true when it has
    * taken the line as one whole entry. That saves the work of making an entry.
@@ -40,11 +42,11 @@ export class Input {
   #mayHaveReturns: boolean;
 
   constructor(
-    { name = 'the input', encoding, entries, maxBytes, onNotUtf8, onNul, takesLine }: InputSettings,
+    { name = 'the input', encoding, entries, maxBytes, onNotUtf8, onNul, mayHaveNul, takesLine }: InputSettings,
     onEntry: EntryHandler,
   ) {
     this.#encoding = encoding;
-    this.#decoder = new TextStreamDecoder({ name });
+    this.#decoder = new TextStreamDecoder({ name, mayHaveNul });
     this.#onNotUtf8 = encoding === 'auto' ? onNotUtf8 : undefined;
     this.#onNul = encoding === 'binary' ? undefined : onNul;
     const splitter = entries === 'lines' ? undefined : new JsonSplitter(onEntry, entries, maxBytes);

@@ -45,8 +45,8 @@ export interface GroupConsumerOptions extends FetcherOptions {
   readonly listener?: RebalanceListener;
   /** Returns false when delivered records were lost on their way. Nothing is committed automatically then. */
   readonly mayCommit?: () => boolean;
-  /** Returns the last delivered record while its visitor has not finished it. Commits end before that record. */
-  readonly unfinished?: () => PartitionOffset | undefined;
+  /** True to commit the records of a poll only after {@link GroupConsumer.confirm}. */
+  readonly needsConfirmation?: boolean;
 }
 
 /**
@@ -64,7 +64,9 @@ export class GroupConsumer {
   readonly #listener: RebalanceListener;
   readonly #autoCommit: boolean;
   readonly #mayCommit: () => boolean;
-  readonly #unfinished: (() => PartitionOffset | undefined) | undefined;
+  readonly #needsConfirmation: boolean;
+  /** The positions before the records that wait for their confirmation. */
+  #unconfirmed: readonly PartitionOffset[] | undefined;
   readonly #autoCommitIntervalMs: number;
   readonly #stateChange: Pause;
   readonly #commitPause: Pause;
@@ -111,7 +113,7 @@ export class GroupConsumer {
     this.#fetcher = fetcher;
     this.#client = fetcher.client;
     this.#listener = options.listener ?? {};
-    this.#unfinished = options.unfinished;
+    this.#needsConfirmation = options.needsConfirmation === true;
     this.#mayCommit = options.mayCommit ?? (() => true);
     this.#autoCommit = values.boolean('enable.auto.commit');
     this.#autoCommitIntervalMs = values.number('auto.commit.interval.ms');
@@ -146,9 +148,28 @@ export class GroupConsumer {
     if (this.#failure === undefined && this.#owned.length === 0) await this.#stateChange.wait(timeoutMs);
     if (this.#failure !== undefined) throw this.#failure.error;
     if (this.#owned.length === 0) return 0;
+    const before = this.#needsConfirmation ? this.#positions(this.#owned) : undefined;
     const count = await this.#fetcher.poll(timeoutMs, visit, maxRecords);
-    if (count > 0) this.#pollCount++;
+    if (count === 0) return 0;
+    this.#pollCount++;
+    this.#unconfirmed ??= before;
     return count;
+  }
+
+  /** Says that the delivered records have reached their reader, and may be committed. The last one may still be `unfinished`. */
+  confirm(unfinished?: PartitionOffset): void {
+    this.#unconfirmed = undefined;
+    if (unfinished === undefined) return;
+    const { topic, partition, offset } = unfinished;
+    this.#unconfirmed = this.#positions(this.#owned).map((position) =>
+      position.topic === topic && position.partition === partition ? { topic, partition, offset } : position,
+    );
+  }
+
+  /** Reads no more of a partition. The record at `offset` counts as unread, also when it is being visited. */
+  stopAt({ topic, partition, offset }: PartitionOffset): void {
+    this.#fetcher.seek(topic, partition, offset);
+    this.#fetcher.pause([{ topic, partition }]);
   }
 
   /** Offset of the next record to read; undefined until it is known. */
@@ -234,14 +255,13 @@ export class GroupConsumer {
 
   #setOwned(partitions: readonly TopicPartition[]): void {
     this.#owned = partitions;
+    this.#unconfirmed &&= among(this.#unconfirmed, partitions);
     this.#fetcher.assign(partitions);
   }
 
   #positions(partitions: readonly TopicPartition[]): PartitionOffset[] {
-    const unfinished = this.#unfinished?.();
+    if (this.#unconfirmed !== undefined) return among(this.#unconfirmed, partitions);
     return partitions.flatMap(({ topic, partition }): PartitionOffset[] => {
-      if (unfinished?.topic === topic && unfinished.partition === partition)
-        return [{ topic, partition, offset: unfinished.offset }];
       const offset = this.#fetcher.position(topic, partition);
       const leaderEpoch = this.#fetcher.positionEpoch(topic, partition);
       return offset === undefined ? [] : [{ topic, partition, offset, leaderEpoch }];
@@ -283,6 +303,11 @@ export class GroupConsumer {
       return false;
     }
   }
+}
+
+function among(offsets: readonly PartitionOffset[], partitions: readonly TopicPartition[]): PartitionOffset[] {
+  const names = new Set(partitions.map(({ topic, partition }) => partitionName(topic, partition)));
+  return offsets.filter(({ topic, partition }) => names.has(partitionName(topic, partition)));
 }
 
 /** An offset as Java prints it. */

@@ -83,11 +83,13 @@ async function openSource(settings: ConsumerSettings, io: ToolIo): Promise<Recor
   const source = await GroupConsumer.create(properties, request, {
     environment,
     mayCommit: () => io.stdout.failure === undefined,
+    needsConfirmation: true,
   });
   io.stderr.write(notice);
   if (explainsWaits) void watchOpenTransactions(source.client.apart, () => source.owned, io);
   return {
     poll: (...args) => source.poll(...args),
+    confirm: () => source.confirm(),
     close(timeoutMs) {
       // Kafka's tool gives back the records that it has not printed (ConsoleConsumer.resetUnconsumedOffsets).
       source.seekToUnread();

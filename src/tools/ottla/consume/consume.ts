@@ -277,13 +277,17 @@ class Consumption {
     const consumer = await GroupConsumer.create(properties, this.#choice.subscription, {
       ...fetching,
       mayCommit: () => this.#io.stdout.failure === undefined,
-      unfinished: () => this.#decoding?.waiting,
+      needsConfirmation: true,
+      onNewTopic: ({ topic, partition }) =>
+        this.#remark(
+          `${changeText({ kind: 'replaced', topic })}; reading starts at the beginning of partition ${partition}`,
+        ),
       listener: { partitionsAssigned, partitionsRevoked: () => wait.begin() },
     });
     wait.begin();
     const source = new GroupSource(consumer, exit === true ? whole : undefined, () => hasJoined);
     try {
-      await reading.printAll(this.#decoded(source));
+      await reading.printAll(this.#decoded(source), () => consumer.confirm(this.#decoding?.waiting));
     } finally {
       const isCommitted = await consumer.close(CLOSE_MS);
       if (!isCommitted) {

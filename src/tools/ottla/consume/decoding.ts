@@ -65,11 +65,11 @@ export class SchemaDecoding {
     );
   }
 
-  /** A record that had to wait is passed on by the next poll, so that it keeps waiting when the command is stopped meanwhile. */
+  /** A record whose schema must be looked up ends a poll, so that the records before it are printed first. */
   async #poll(source: Source, timeoutMs: number, visit: VisitReadRecord): Promise<void> {
     if (this.#hasFiles) this.#files ??= await import('../../../registry/files.ts');
-    const ready = this.waiting;
-    if (ready !== undefined) {
+    if (this.waiting !== undefined) {
+      const ready = await this.#decodeLater(this.waiting);
       this.waiting = undefined;
       visit(ready);
       return;
@@ -81,7 +81,6 @@ export class SchemaDecoding {
       this.waiting = copyOf(record);
       return false;
     });
-    if (this.waiting !== undefined) this.waiting = await this.#decodeLater(this.waiting);
   }
 
   #namesSchema(record: ReadRecord, part: Part, bytes: Buffer): boolean {

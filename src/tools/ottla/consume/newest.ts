@@ -10,17 +10,31 @@ const GROWTH = 4;
 /** Reads a source to its end, or until the command is stopped. */
 export type ReadToEnd = (source: Source, visit: VisitReadRecord) => Promise<void>;
 
+interface Candidate {
+  readonly record: ShownRecord;
+  /** The earliest time among this record and the later ones of its partition. So the order of times keeps the order of offsets. */
+  readonly timeMs: number;
+  /** The number of matching records after it in its partition. */
+  readonly laterCount: number;
+}
+
 interface Tail {
+  readonly range: TopicRange;
   /** Records from this offset on have been read. */
   unreadTo: number;
-  readonly range: TopicRange;
-  /** The newest matching records, in the order of their offsets. */
-  records: ShownRecord[];
+  /** No unread record has a later `timeMs` than this. */
+  boundMs: number;
+  foundCount: number;
+  /** The matching records of the present step, in the order of their offsets. */
+  found: ShownRecord[];
 }
+
+const timeOf = ({ timestampMs }: ShownRecord): number => timestampMs ?? 0;
 
 /**
  * Finds the last `count` matching records of the ranges, which are merged by time. Partitions are read backwards in steps, because
- * offsets do not tell how many records lie between them and a filter skips some.
+ * offsets do not tell how many records lie between them and a filter skips some. A partition is left as soon as its records are too old,
+ * so the memory depends on `count` and not on the number of partitions.
  */
 export async function newestRecords(
   fetcher: Fetcher,
@@ -29,43 +43,48 @@ export async function newestRecords(
   matches: Filter | undefined,
   readToEnd: ReadToEnd,
 ): Promise<ShownRecord[]> {
-  const tails = ranges.map((range): Tail => ({ range, unreadTo: range.to, records: [] }));
-  for (let length = count; ; length *= GROWTH) {
-    const open = tails.filter(({ records, unreadTo, range }) => records.length < count && unreadTo > range.from);
+  const tails = ranges.map(
+    (range): Tail => ({ range, unreadTo: range.to, boundMs: Number.POSITIVE_INFINITY, foundCount: 0, found: [] }),
+  );
+  let newest: Candidate[] = [];
+  for (let length = Math.ceil(count / ranges.length) + 1; count > 0; length *= GROWTH) {
+    // Only a later record can take the place of one that was found.
+    const oldestMs = newest.length < count ? Number.NEGATIVE_INFINITY : (newest[0]?.timeMs ?? 0);
+    const open = tails.filter(({ range, unreadTo, boundMs }) => unreadTo > range.from && boundMs > oldestMs);
     if (open.length === 0) break;
-    const found = new Map<string, ShownRecord[]>(
-      open.map(({ range }) => [partitionName(range.topic, range.partition), []]),
-    );
-    const pieces = open.map(({ range, unreadTo }) => ({
-      ...range,
-      from: Math.max(range.from, unreadTo - length),
-      to: unreadTo,
-    }));
+    const byName = new Map(open.map((tail) => [partitionName(tail.range.topic, tail.range.partition), tail]));
+    const pieces = open.map((tail) => {
+      const to = tail.unreadTo;
+      tail.unreadTo = Math.max(tail.range.from, to - length);
+      return { ...tail.range, from: tail.unreadTo, to };
+    });
+    const tooOld = new Set<Tail>();
     await readToEnd(new RangeSource(fetcher, pieces), (record) => {
-      const records = found.get(partitionName(record.topic, record.partition));
-      if (records === undefined || matches?.(record) === false) return true;
-      records.push(copyOf(record));
-      // A step may find many records, but at most `count` of them are shown.
-      if (records.length > 2 * count) records.splice(0, records.length - count);
+      const tail = byName.get(partitionName(record.topic, record.partition));
+      if (tail === undefined || matches?.(record) === false) return true;
+      if (timeOf(record) <= oldestMs) {
+        tooOld.add(tail);
+        tail.found = [];
+      } else if (tail.found.push(copyOf(record)) > 2 * count) tail.found = tail.found.slice(-count);
       return true;
     });
-    open.forEach((tail, i) => {
-      const { topic, partition } = tail.range;
-      tail.records = [...(found.get(partitionName(topic, partition)) ?? []), ...tail.records].slice(-count);
-      tail.unreadTo = pieces[i]?.from ?? tail.range.from;
-    });
+    newest = [...newest, ...open.flatMap(candidatesOf)].sort(byAge).slice(-count);
+    for (const tail of tooOld) tail.boundMs = oldestMs;
   }
-  return inOrderOfTime(tails.map(({ records }) => records)).slice(-count);
+  return newest.map(({ record }) => record);
 }
 
-/** Merges partitions by time. Within a partition the order of offsets is kept, even if the timestamps are not in order. */
-function inOrderOfTime(partitions: readonly (readonly ShownRecord[])[]): ShownRecord[] {
-  const timed = partitions.flatMap((records) => {
-    let latestMs = 0;
-    return records.map((record) => {
-      latestMs = Math.max(latestMs, record.timestampMs ?? 0);
-      return { record, latestMs };
+/** Takes the records of a step from a partition. */
+function candidatesOf(tail: Tail): Candidate[] {
+  return tail.found
+    .splice(0)
+    .reverse()
+    .map((record) => {
+      tail.boundMs = Math.min(tail.boundMs, timeOf(record));
+      return { record, timeMs: tail.boundMs, laterCount: tail.foundCount++ };
     });
-  });
-  return timed.sort((a, b) => a.latestMs - b.latestMs).map(({ record }) => record);
+}
+
+function byAge(a: Candidate, b: Candidate): number {
+  return a.timeMs - b.timeMs || b.laterCount - a.laterCount;
 }

@@ -63,8 +63,8 @@ export class Reading {
     }
   }
 
-  /** Prints the matching records of a source until its end. */
-  async printAll(source: Source): Promise<void> {
+  /** Prints the matching records of a source until its end. `onTaken` is called whenever the output has taken all of them. */
+  async printAll(source: Source, onTaken: () => void = () => {}): Promise<void> {
     const visit = (record: ShownRecord): boolean => {
       if (this.#stop.isStopped) return false;
       if (this.#matches === undefined || this.#matches(record)) this.print(record);
@@ -73,7 +73,7 @@ export class Reading {
     const poll = async (): Promise<void> => {
       await source.poll(SHORT_POLL_MS, visit);
       this.flush();
-      await this.#output.catchUp();
+      await this.#output.catchUp(onTaken);
     };
     while (!this.isStopped && this.count < this.#maxRecords && !source.isAtEnd()) await this.unlessStopped(poll());
   }

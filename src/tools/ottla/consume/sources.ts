@@ -73,6 +73,8 @@ export class GroupSource implements Source {
   readonly #ends: ReadonlyMap<string, number> | undefined;
   readonly #hasJoined: () => boolean;
   readonly #record = new FetchedRecord();
+  /** The end of the partition that `#record` is in. */
+  #end = Number.POSITIVE_INFINITY;
 
   /** @param ranges the records to read before the end; undefined means to wait for new records forever */
   constructor(consumer: GroupConsumer, ranges: readonly OffsetRange[] | undefined, hasJoined: () => boolean) {
@@ -84,7 +86,14 @@ export class GroupSource implements Source {
 
   async poll(timeoutMs: number, visit: VisitReadRecord): Promise<void> {
     const record = this.#record;
-    await this.#consumer.poll(timeoutMs, (cursor, topic, partition) => visit(record.at(cursor, topic, partition)));
+    await this.#consumer.poll(timeoutMs, (cursor, topic, partition) => {
+      if (this.#ends !== undefined && (partition !== record.partition || topic !== record.topic))
+        this.#end = this.#ends.get(partitionName(topic, partition)) ?? 0;
+      record.at(cursor, topic, partition);
+      if (cursor.offset < this.#end) return visit(record);
+      this.#consumer.stopAt(record);
+      return true;
+    });
   }
 
   isAtEnd(): boolean {

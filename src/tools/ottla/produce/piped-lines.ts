@@ -89,6 +89,7 @@ class PipedLines {
       name: fileName ?? 'the input',
       encoding,
       entries,
+      mayHaveNul: keySeparator?.includes(0),
       onNul: entries === 'lines' && !keySeparator?.includes(0) ? onNul : undefined,
       maxBytes: maxLineBytes(maxEntryBytes),
       onNotUtf8: isText ? onNotUtf8 : undefined,

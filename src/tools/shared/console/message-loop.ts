@@ -16,6 +16,8 @@ type VisitRecord = (cursor: RecordCursor, topic: string, partition: number, deli
 /** The functions of a consumer that the loop uses. The consumer may be in a group or not. */
 export interface RecordSource {
   poll(timeoutMs: number, visit: VisitRecord, maxRecords?: number): Promise<number>;
+  /** Is called when the output has taken all records so far. */
+  confirm?(): void;
   /** Resolves to true when all offsets that should be committed are committed. */
   close(timeoutMs?: number): Promise<boolean>;
 }
@@ -127,7 +129,7 @@ export class MessageLoop {
   // Waits for a reader that is slower than the consumer. No records are fetched during this time.
   async #isOutputGone(): Promise<boolean> {
     const { stdout, stderr } = this.#io;
-    await this.#stop.unless(this.#output.catchUp());
+    await this.#stop.unless(this.#output.catchUp(() => this.#source.confirm?.()));
     if (!stdout.closed) return false;
     stderr.write('Unable to write to standard out, closing consumer.\n');
     return true;

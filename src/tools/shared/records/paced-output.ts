@@ -23,9 +23,13 @@ export class PacedOutput {
     this.buffer = new OutputBuffer(print, commits ? COMMITTED_CHUNK_BYTES : undefined, pool.take);
   }
 
-  /** Waits until the reader has taken what was printed, if it is slower. */
-  async catchUp(): Promise<void> {
+  /**
+   * Waits until the reader has taken what was printed, if it is slower.
+   * @param onTaken is called then, unless the reader is gone
+   */
+  async catchUp(onTaken: () => void): Promise<void> {
     if (this.isAhead) await this.#stdout.drained();
     this.isAhead = false;
+    if (!this.#stdout.closed) onTaken();
   }
 }

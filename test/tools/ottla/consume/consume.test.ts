@@ -224,14 +224,20 @@ describe('a reader in a group', () => {
 test.each([
   ['ottla consume', tool, ['long', '--group', 'own']],
   ['kafka-console-consumer', consoleConsumer, ['--topic', 'long', '--group', 'kafka', '--from-beginning']],
-])('%s commits little more than its reader has taken', async (_, reader, argv) => {
+])('%s commits only what its reader has taken', async (_, reader, argv) => {
   const { bootstrapServers } = bench.broker;
   const count = 100_000;
   await bench.produce('long', 0, count);
   const io = new TestIo();
-  io.stdout.drained = () => new Promise(() => {});
+  let takenCount = 0;
+  // The reader takes the first chunks, and then no more.
+  io.stdout.drained = () => {
+    if (takenCount > 0) return new Promise(() => {});
+    takenCount = io.stdout.chunks.length;
+    return Promise.resolve();
+  };
   const running = runTool(reader, [...argv, '--bootstrap-server', bootstrapServers], io);
-  await until('it reads', () => io.stdout.chunks.length > 0);
+  await until('it waits for its reader', () => takenCount > 0 && io.stdout.chunks.length > takenCount);
   io.interrupt('SIGINT');
   await running;
   const client = await KafkaClient.create('admin', new Map([['bootstrap.servers', bootstrapServers]]));
@@ -239,7 +245,9 @@ test.each([
   const offsets = (await listConsumerGroupOffsets(client, new Map([[group, undefined]]))).get(group);
   client.close();
   if (!(offsets instanceof Map)) throw new Error(`${offsets}`);
-  expect(offsets.get('long-0')?.committed?.offset).toBeLessThan(count / 5);
+  const taken = Buffer.concat(io.stdout.chunks.slice(0, takenCount)).toString().split('\n').length - 1;
+  expect(offsets.get('long-0')?.committed?.offset).toBe(taken);
+  expect(taken).toBeLessThan(count / 5);
 });
 
 describe('a group member that has disappeared', () => {

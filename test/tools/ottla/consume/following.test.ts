@@ -1,5 +1,6 @@
 /** Goal: a running `ottla consume` prints nothing from before its place, and follows the changes of its topics. */
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { seededRandom } from '../../../../src/base/random.ts';
 import { deleteRecords } from '../../../../src/client/admin/topics/offsets.ts';
 import { createPartitions } from '../../../../src/client/admin/topics/topic-changes.ts';
 import { KafkaClient } from '../../../../src/client/index.ts';
@@ -129,6 +130,42 @@ test('new partitions are read from their beginning, unless the options leave the
     '0:1 0:2 1:1 0:3',
     '0:0 0:1 0:2 0:3',
   ]);
+});
+
+test('a group with --exit leaves the records that come after its start unread', async () => {
+  await topicWith('ending', 3);
+  const io = new TestIo();
+  // The introduction at a terminal comes when the ends are known, and before the group is joined.
+  const delay = await bench.broker.fault({ api: 'JoinGroup', delayMs: 600_000 });
+  Object.assign(io.terminal, { stderr: true });
+  const argv = ['ending', '-g', 'ending', '-e', ...PLACES];
+  const result = runTool(tool, [...argv, '-b', bench.broker.bootstrapServers], io);
+  await until('it knows the ends', () => io.stderr.text.includes('3 records'));
+  await bench.produce('ending', 0, 2);
+  await delay.remove();
+  expect((await result).stdout).toBe('ending:0:0 ending:0:1 ending:0:2 ');
+  expect((await bench.run(tool, argv)).stdout).toBe('ending:0:3 ending:0:4 ');
+});
+
+test('--tail gives the newest records of generated partitions', async () => {
+  const random = seededRandom(1);
+  for (let round = 0; round < 4; round++) {
+    const [name, partitions] = [`tails${round}`, 1 + random.int(20)];
+    // Some partitions have most of the records, and some have only old ones.
+    const records = Array.from({ length: 600 }, (_, i) => ({
+      partition: Math.floor(random.float() ** 3 * (i < 300 ? partitions : partitions / 2)),
+      timestamp: 1000 + i,
+      value: `${i}${random.int(9) === 0 ? 'rare' : ''}`,
+    }));
+    await bench.broker.createTopic({ name, partitions, configs: { 'retention.ms': -1 }, records });
+    for (const count of [1, 2 + random.int(30), 250 + random.int(100), 1000]) {
+      for (const text of ['', 'rare']) {
+        const { stdout } = await bench.run(tool, [name, '-e', '--tail', `${count}`, ...(text ? ['--grep', text] : [])]);
+        const matching = records.map(({ value }) => value).filter((value) => value.includes(text));
+        expect(stdout.split('\n').slice(0, -1)).toEqual(matching.slice(-count));
+      }
+    }
+  }
 });
 
 describe('a pattern', () => {

@@ -126,6 +126,8 @@ test('UTF-16 after UTF-8 is refused, and other NUL bytes are sent with a remark'
     records: [{ value: 'abcd\0' }, { value: '\0\x01' }],
   });
   expect(await produce('key\0value\n', '--key-separator', '\\0')).toMatchObject({ code: 0, stderr: '' });
+  const likeUtf16 = await produce('a\0b\n1\0c\n', '--key-separator', '\\0');
+  expect(likeUtf16).toMatchObject({ code: 0, stderr: '', records: [{ value: 'b' }, { value: 'c' }] });
 });
 
 test.each(['\ufeffä\n', 'a\n\ufeffä\n'])('%j is not read as Latin-1', async (stdin) => {

@@ -23,7 +23,7 @@ export class RangeSource implements Source {
     this.#fetcher = fetcher;
     this.#ranges = ranges.filter(({ from, to }) => from < to);
     this.#ends = new Map(ranges.map(({ topic, partition, to }) => [partitionName(topic, partition), to]));
-    fetcher.assign(this.#ranges.map((range) => ({ ...range, offset: range.from })));
+    fetcher.assign(this.#ranges.map((range) => ({ ...range, offset: range.from, endOffset: range.to })));
     // A partition that was read before is still paused.
     fetcher.resume(this.#ranges);
   }

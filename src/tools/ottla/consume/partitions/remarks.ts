@@ -34,8 +34,10 @@ export async function outsideTexts(
   return texts;
 }
 
-export function jumpText({ topic, partition, from, to }: Jump): string {
+export function jumpText({ topic, partition, from, to, isTruncated }: Jump): string {
   const name = partitionName(topic, partition);
+  if (isTruncated)
+    return `the new leader of ${name} has lost the records from offset ${to} on; reading continues there`;
   if (to <= from) return `offset ${from} is past the end of ${name}; reading continues at offset ${to}`;
   const lost = to - from === 1 ? `offset ${from} of ${name} was` : `offsets ${from} to ${to - 1} of ${name} were`;
   return `${lost} deleted unread; reading continues at offset ${to}`;

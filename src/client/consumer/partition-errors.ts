@@ -1,0 +1,104 @@
+import { KafkaError } from '../../base/kafka-error.ts';
+import { ClientError } from '../../network/errors.ts';
+import type { KafkaClient } from '../client.ts';
+import { topicsDenied } from '../refusals/denials.ts';
+import type { FetchPartition } from './fetch-partition.ts';
+import type { FetcherOptions } from './fetcher-config.ts';
+
+const OUT_OF_RANGE = 'org.apache.kafka.clients.consumer.OffsetOutOfRangeException';
+const TRUNCATED = 'org.apache.kafka.clients.consumer.LogTruncationException';
+
+export interface Reactions {
+  /** Makes the next poll reject. */
+  fail(error: KafkaError): void;
+  /** Fetches the partition again after a pause. */
+  backOff(partition: FetchPartition): void;
+  refreshMetadata(): void;
+}
+
+/** Decides what a fetcher does when a broker gives no records for a position. */
+export class PartitionErrors {
+  readonly #client: KafkaClient;
+  readonly #options: FetcherOptions;
+  readonly #mayReset: boolean;
+  readonly #react: Reactions;
+
+  /** @param hasPolicy false for `auto.offset.reset=none` */
+  constructor(client: KafkaClient, options: FetcherOptions, hasPolicy: boolean, react: Reactions) {
+    this.#client = client;
+    this.#options = options;
+    this.#mayReset = hasPolicy || options.staysNear === true;
+    this.#react = react;
+  }
+
+  failed(partition: FetchPartition, error: KafkaError): void {
+    const { logPrefix } = this.#client.config;
+    const { logger } = this.#client.environment;
+    switch (error.errorName) {
+      case 'OFFSET_OUT_OF_RANGE':
+        this.#outOfRange(partition);
+        return;
+      case 'TOPIC_AUTHORIZATION_FAILED':
+        logger.warn(`${logPrefix}Not authorized to read from partition ${partition.name}.`, 'partition-denied');
+        this.#react.fail(topicsDenied([partition.topic]));
+        break;
+      case 'UNKNOWN_TOPIC_OR_PARTITION': {
+        const text = `Received unknown topic or partition error in fetch for partition ${partition.name}`;
+        logger.warn(logPrefix + text, 'unknown-partition');
+        break;
+      }
+      case 'CORRUPT_MESSAGE': {
+        const text = `Encountered corrupt message when fetching offset ${partition.fetchOffset} for topic-partition ${partition.name}`;
+        this.#react.fail(new KafkaError(error.errorName, text));
+        break;
+      }
+    }
+    partition.preferredReplica = -1;
+    this.#react.backOff(partition);
+    this.#react.refreshMetadata();
+  }
+
+  /** A new leader has other records from `endOffset` on than those that were fetched (KIP-320). */
+  diverged(fetched: FetchPartition, endOffset: number): void {
+    const { name, topic, partition, fetchOffset } = fetched;
+    if (endOffset >= fetchOffset) {
+      fetched.fetchEpoch = -1;
+      return;
+    }
+    const text = `Truncation detected for partition ${name} at offset ${fetchOffset}`;
+    if (!this.#mayMove(fetched, TRUNCATED, text)) return;
+    this.#log(`${text}, resetting offset to the first offset known to diverge ${endOffset}`);
+    fetched.seek(endOffset);
+    fetched.wasCutBack = true;
+    this.#options.onJump?.({ topic, partition, from: fetchOffset, to: endOffset, isTruncated: true });
+  }
+
+  #outOfRange(partition: FetchPartition): void {
+    // A leader that does not know the epoch gives this error, too. The next fetch asks only for the offset.
+    if (partition.hasSentEpoch) {
+      partition.fetchEpoch = -1;
+      return;
+    }
+    const text = `Fetch position ${partition.fetchOffset} is out of range for partition ${partition.name}`;
+    if (!this.#mayMove(partition, OUT_OF_RANGE, text)) return;
+    this.#log(`${text}, resetting offset`);
+    partition.resetAfterLoss(this.#options.staysNear === true ? 'nearest' : 'policy');
+  }
+
+  #mayMove(partition: FetchPartition, exception: string, text: string): boolean {
+    if (partition.preferredReplica >= 0) {
+      // The replica may lag or be truncated, so the next fetch goes to the leader.
+      partition.preferredReplica = -1;
+      return false;
+    }
+    // The records that were fetched before are delivered first, because they change the position.
+    if (partition.chunkCount === 0 && this.#mayReset) return true;
+    this.#react.backOff(partition);
+    if (partition.chunkCount === 0) this.#react.fail(new ClientError(exception, 'OFFSET_OUT_OF_RANGE', text));
+    return false;
+  }
+
+  #log(text: string): void {
+    this.#client.environment.logger.info(this.#client.config.logPrefix + text);
+  }
+}
