@@ -8,6 +8,8 @@ import type { TopicChoice } from './topic-choice.ts';
 export const LOOK_INTERVAL_MS = 1500;
 /** A broker may lag. So a topic counts as deleted only when a second look, after this time, misses it too. */
 const SECOND_LOOK_MS = 200;
+/** A broker that lags may still name a deleted topic. If brokers name it for longer, the one that missed it was wrong. */
+const GONE_FOR_MS = 10_000;
 
 /** A topic, with the numbers of its partitions that are read. */
 export interface TopicShape {
@@ -35,8 +37,8 @@ export class TopicWatch {
   readonly #choice: TopicChoice;
   readonly #numbers: readonly number[];
   readonly #pause: Pause;
-  /** The ids of deleted topics, which a broker that lags may still name. */
-  readonly #gone = new Set<Uuid>();
+  /** The ids of deleted topics, each with the time until which it is ignored. */
+  readonly #goneUntilMs = new Map<Uuid, number>();
   #missing = new Set<string>();
 
   /**
@@ -85,6 +87,8 @@ export class TopicWatch {
     const choice = this.#choice;
     const deadlineMs = client.environment.clock.nowMs() + client.config.requestTimeoutMs;
     const { topics } = await client.fetchMetadata(choice.hasPatterns ? null : choice.names, deadlineMs);
+    const nowMs = client.environment.clock.monotonicMs();
+    for (const [topicId, untilMs] of this.#goneUntilMs) if (untilMs < nowMs) this.#goneUntilMs.delete(topicId);
     const shapes = new Map(this.shapes);
     const missing = new Set(shapes.keys());
     const changes: TopicChange[] = [];
@@ -92,7 +96,7 @@ export class TopicWatch {
       const error = errorOf(errorCode);
       if (topic === null || error?.errorName === 'UNKNOWN_TOPIC_OR_PARTITION' || !choice.includes(topic)) continue;
       missing.delete(topic);
-      if (error !== undefined || this.#gone.has(topicId)) continue;
+      if (error !== undefined || this.#goneUntilMs.has(topicId)) continue;
       const shape = this.#shapeOf(topicId, partitions.length);
       const change = changeOf(topic, shapes.get(topic), shape);
       if (change === undefined) continue;
@@ -114,7 +118,8 @@ export class TopicWatch {
 
   #retire(topic: string): void {
     const { topicId = ZERO_UUID } = this.shapes.get(topic) ?? {};
-    if (topicId !== ZERO_UUID) this.#gone.add(topicId);
+    if (topicId !== ZERO_UUID)
+      this.#goneUntilMs.set(topicId, this.#reader.environment.clock.monotonicMs() + GONE_FOR_MS);
   }
 }
 
