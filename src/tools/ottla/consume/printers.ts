@@ -1,4 +1,5 @@
 import { safeText } from '../../../base/text/escape.ts';
+import { LINE_FEED } from '../../../base/text/lines/ascii.ts';
 import { valueSpan } from '../../../client/consumer/fetched-record.ts';
 import { schemaHeader } from '../../../registry/serde/schema-marks.ts';
 import { JsonLineWriter } from '../../shared/records/json-line.ts';
@@ -10,7 +11,6 @@ export interface RecordPrinter {
   print(record: ShownRecord, output: OutputBuffer): void;
 }
 
-const LINE_FEED = 0x0a;
 const NULL_LINE = Buffer.from('null\n');
 
 /** Prints only the values, byte for byte, one per line; for other programs. */

@@ -1,4 +1,5 @@
 import { EMPTY_BUFFER } from '../../../base/bytes.ts';
+import { BACKSLASH, QUOTE, ZERO } from '../../../base/text/lines/ascii.ts';
 
 const EMPTY_VIEW: DataView = new DataView(new ArrayBuffer(0));
 // Up to this size a loop over words is faster than Buffer.copy, which creates a view for each call in Node 20.
@@ -6,9 +7,6 @@ const SMALL_COPY_BYTES = 320;
 /** Up to this size a loop over bytes is faster than a call of `set`. */
 const TINY_BYTES = 12;
 const BILLION = 1_000_000_000;
-const DIGIT_ZERO = 0x30;
-const QUOTE = 0x22;
-const BACKSLASH = 0x5c;
 /** The letter behind the backslash, for the bytes that JSON writes so. */
 const JSON_LETTERS = new Uint8Array(256);
 for (const [byte, letter] of ['""', '\\\\', '\nn', '\rr', '\tt'])
@@ -111,7 +109,7 @@ export class OutputBuffer {
     const start = this.#end;
     for (let at = start + count - 1, left = value; at >= start; at--) {
       const tens = (left / 10) | 0;
-      bytes[at] = DIGIT_ZERO + left - tens * 10;
+      bytes[at] = ZERO + left - tens * 10;
       left = tens;
     }
     this.#end = start + count;
