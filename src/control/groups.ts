@@ -13,6 +13,7 @@ import {
 } from '../inspect/accounts.ts';
 import { describeGroups, type GroupFacts, isOtherType, withOffsets } from '../inspect/groups.ts';
 import { totalLag, withLag, withLags } from '../inspect/lag.ts';
+import { offerLines } from '../inspect/offer.ts';
 import { readLogOffsets, readTopics } from '../inspect/topics.ts';
 import { listed } from '../inspect/words.ts';
 import { accountsOf } from './remote.ts';
@@ -117,7 +118,7 @@ async function verdictSentence(session: Session, client: KafkaClient, groupId: s
   const verdict = (await new GroupObserver(accountSource(session, client), terminal).verdicts(client, groups)).get(
     groupId,
   );
-  return verdict && [verdict.sentence, ...(verdict.command === null ? [] : [verdict.command])].join('\n  ');
+  return verdict && [verdict.sentence, ...offerLines(verdict)].join('\n  ');
 }
 
 /** Undefined when there is no such group. */

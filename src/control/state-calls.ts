@@ -17,7 +17,8 @@ const finding = v.object({
   ),
   sentence: v.string(),
   evidence: v.array(v.string()),
-  command: v.pipe(v.nullable(v.string()), v.description('A command that mends it.')),
+  command: v.pipe(v.nullable(v.string()), v.description('A command that helps.')),
+  commandPurpose: v.optional(v.pipe(v.string(), v.description('The purpose of the command, if there is one.'))),
 });
 
 const settings = (meaning: string) => v.pipe(v.record(v.string(), v.string()), v.description(meaning));

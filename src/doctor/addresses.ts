@@ -11,7 +11,8 @@ import { silentLogger } from '../base/logger.ts';
 import { within } from '../base/waiting/deadline.ts';
 import type { BrokerView, ClientProblem, ConnectionView } from '../broker/broker-view.ts';
 import { isLoopback } from '../http/addresses.ts';
-import { CLIENT_RULES, DOCTOR_CLIENT_ID } from './rules/clients.ts';
+import { DOCTOR_CLIENT_ID } from './rules/clients.ts';
+import { undenied } from './rules/index.ts';
 import type { Diagnosis, Finding } from './types.ts';
 
 const PATIENCE_MS = 1000;
@@ -144,7 +145,7 @@ export class AddressCheck {
     return {
       ...diagnosis,
       findings: [finding, ...findings],
-      checked: checked.filter((state) => state !== CLIENT_RULES['unreachable-address']),
+      checked: undenied(checked, [{ rule: 'unreachable-address' }]),
     };
   }
 

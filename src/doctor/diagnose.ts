@@ -14,69 +14,9 @@ import { collectCluster, QUESTION_MS } from './collect-cluster.ts';
 import { collectGroups, type Patience } from './collect-groups.ts';
 import type { ClusterFacts, ExaminedGroup, Facts, InsideFacts } from './facts.ts';
 import { collectHidden, type Hidden, hiddenFinding, withoutHiddenTopics } from './hidden.ts';
-import { CLIENT_RULES, clientFindings, kindnessFindings } from './rules/clients.ts';
-import * as clusterRules from './rules/cluster.ts';
-import { faultFindings } from './rules/faults.ts';
-import * as groupRules from './rules/groups.ts';
-import { lostRecords, NO_RECORDS_LOST, RECORDS_LOST } from './rules/lost-records.ts';
-import { droppedDeadLetters, refusedDeadLetters, returningRecords } from './rules/share-groups.ts';
-import { notReady } from './rules/streams.ts';
-import { verdictFindings, verdictStates } from './rules/verdicts.ts';
-
+import type { Need } from './rule.ts';
+import { INSIDE_RULES, RULES, undenied } from './rules/index.ts';
 import type { Finding } from './types.ts';
-
-type ClusterRule = (facts: Facts) => Iterable<Finding>;
-
-/** Rules about the cluster, by their healthy state. Some read the metadata, which may be old without an active controller. */
-const CLUSTER_RULES: readonly (readonly [string, ClusterRule, 'metadata'?])[] = [
-  ['a controller leads the cluster', clusterRules.missingLeader],
-  ['all brokers answer', clusterRules.missingBrokers],
-  ['every partition has a leader', clusterRules.offlinePartitions, 'metadata'],
-  ['producers with acks=all can write', clusterRules.tooFewInSync, 'metadata'],
-  ['all copies of partitions are in sync', clusterRules.replicasOutOfSync, 'metadata'],
-  ['disks have space', clusterRules.disks],
-  [NO_RECORDS_LOST, lostRecords],
-  ['all controllers follow', clusterRules.missingControllers],
-];
-
-type GroupRule = (group: ExaminedGroup, facts: Facts) => Iterable<Finding>;
-
-interface GroupRuleTraits {
-  /** Only a broker itself can check the rule. */
-  readonly isInside?: true;
-  /** The types of groups for which the rule is not true. Members of a share group share partitions and commit no offsets. */
-  readonly notFor?: readonly string[];
-}
-
-/** Rules about single groups, by their healthy state. The first finding is the most likely reason when a group stands still. */
-const GROUP_RULES: readonly (readonly [string | undefined, GroupRule, GroupRuleTraits?])[] = [
-  ['groups read topics that exist', groupRules.missingTopics],
-  ['streams groups are ready', notReady],
-  ['no group reads a topic with a misspelled name', groupRules.misspelledTopics],
-  ['groups can reach their partitions', groupRules.unreadablePartitions],
-  ['committed offsets lead to existing records', groupRules.offsetsOutOfRange, { notFor: ['share'] }],
-  ['dead-letter topics allow dead letters', droppedDeadLetters],
-  ['brokers can write dead letters', refusedDeadLetters, { isInside: true }],
-  ['no record keeps coming back to a share group', returningRecords, { isInside: true }],
-  [undefined, (group, facts) => verdictFindings(facts.verdicts.get(group.groupId), facts.nowMs)],
-  ['all members have partitions', groupRules.idleMembers, { notFor: ['share', 'streams'] }],
-  ['members of a group read the same topics', groupRules.differentSubscriptions],
-];
-
-/** The names of the rules that only a broker itself can check. */
-export const INSIDE_RULES: ReadonlySet<string> = new Set([
-  ...Object.keys(CLIENT_RULES),
-  RECORDS_LOST,
-  'dead-letters-refused',
-  'record-comes-back',
-]);
-
-/** The healthy states that only a broker itself can check. */
-export const INSIDE_STATES: ReadonlySet<string> = new Set([
-  ...Object.values(CLIENT_RULES),
-  NO_RECORDS_LOST,
-  ...GROUP_RULES.flatMap(([healthy, , traits]) => (traits?.isInside ? (healthy ?? []) : [])),
-]);
 
 const UNKNOWN_CLUSTER: ClusterFacts = {
   nodes: new Map(),
@@ -134,19 +74,10 @@ export class Doctor {
     const groupIds = groupId === undefined ? await this.#groupIds(patience?.timeoutMs) : [groupId];
     const groups = await collectGroups(client, groupIds, () => Promise.resolve(cluster.topics), patience);
     const facts = await this.#facts(cluster, groups, patience);
-    const untrue = new Set<string>();
-    const findings = CLUSTER_RULES.flatMap(([healthy, find]) => {
-      const found = [...find(facts)];
-      if (found.length > 0) untrue.add(healthy);
-      return found;
-    });
-    for (const finding of [...faultFindings(facts), ...clientFindings(facts), ...kindnessFindings(facts)]) {
-      findings.push(finding);
-      untrue.add(CLIENT_RULES[finding.rule] ?? '');
-    }
+    const findings = RULES.flatMap((rule) => [...(rule.find?.(facts) ?? [])]);
     let sliceEndMs = this.#nowMs() + SLICE_MS;
     for (const group of groups) {
-      findings.push(...findingsOf(group, facts, untrue));
+      findings.push(...findingsOf(group, facts));
       if (this.#nowMs() < sliceEndMs) continue;
       await client.sleep(0);
       sliceEndMs = this.#nowMs() + SLICE_MS;
@@ -156,7 +87,7 @@ export class Doctor {
       hidden === undefined
         ? findings
         : [...(await withoutHiddenTopics(client, findings, cluster)), hiddenFinding(hidden, facts.terminal)];
-    return { findings: sorted(condensed(seen)), checked: healthyStates(facts, findings, untrue, hidden), facts };
+    return { findings: sorted(condensed(seen)), checked: undenied(checkableStates(facts, hidden), findings), facts };
   }
 
   /** Inside a broker the doctor sees everything. */
@@ -245,44 +176,32 @@ export class Doctor {
   }
 }
 
-/** The healthy states that are known to be true. */
-function healthyStates(
-  { cluster, inside, evidence }: Facts,
-  findings: readonly Finding[],
-  untrue: ReadonlySet<string>,
-  hidden: Hidden | undefined,
-): string[] {
+/** The healthy states of the rules that had all that they need. */
+function checkableStates({ cluster, inside, evidence }: Facts, hidden: Hidden | undefined): string[] {
   const { quorum, logDirs, silent } = cluster;
   const seesTopics = hidden === undefined || (!hidden.isCluster && hidden.topicCount === 0);
-  const isKnown = (rule: ClusterRule, source: 'metadata' | undefined): boolean => {
-    if (rule === lostRecords) return true;
-    if (rule === clusterRules.disks) return logDirs !== undefined;
-    if (rule === clusterRules.tooFewInSync && hidden?.hasConfigs === true) return false;
-    if (source === 'metadata') return seesTopics && (quorum === undefined || quorum.leader !== undefined);
-    return rule === clusterRules.missingBrokers || quorum?.leader !== undefined;
+  const has: Record<Need, boolean> = {
+    metadata: seesTopics && (quorum === undefined || quorum.leader !== undefined),
+    quorum: quorum?.leader !== undefined,
+    disks: logDirs !== undefined,
+    configs: hidden?.hasConfigs !== true,
+    // The groups of a broker that does not answer are not known.
+    groups: silent.size === 0 && seesTopics && (hidden?.groupCount ?? 0) === 0,
+    history: evidence.every(({ account }) => account !== null),
+    inside: inside !== undefined,
   };
-  const states = CLUSTER_RULES.flatMap(([healthy, rule, source]) => (isKnown(rule, source) ? healthy : []));
-  // The groups of a broker that does not answer are not known.
-  if (silent.size === 0 && seesTopics && (hidden?.groupCount ?? 0) === 0) {
-    const hasAccounts = evidence.every(({ account }) => account !== null);
-    states.push(...GROUP_RULES.flatMap(([healthy]) => healthy ?? verdictStates(findings, hasAccounts)));
-  }
-  if (inside !== undefined) states.push(...Object.values(CLIENT_RULES));
-  return states.filter((state) => !untrue.has(state) && (inside !== undefined || !INSIDE_STATES.has(state)));
+  return RULES.flatMap(({ needs, healthy }) => (needs.every((need) => has[need]) ? (healthy ?? []) : []));
 }
 
 function isEmpty({ partitions }: ExaminedGroup, topic: string): boolean {
   return partitions.every((entry) => entry.topic !== topic || entry.log?.endOffset === 0);
 }
 
-/** The findings of all rules about a group. Adds the healthy states that are not true to `untrue`. */
-function findingsOf(group: ExaminedGroup, facts: Facts, untrue = new Set<string>()): Finding[] {
-  return GROUP_RULES.flatMap(([healthy, find, { notFor = [] } = {}]) => {
-    if (notFor.includes(group.groupType)) return [];
-    const found = [...find(group, facts)];
-    if (found.length > 0 && healthy !== undefined) untrue.add(healthy);
-    return found;
-  });
+/** The findings of all rules about a group. */
+function findingsOf(group: ExaminedGroup, facts: Facts): Finding[] {
+  return RULES.flatMap((rule) =>
+    rule.notFor?.includes(group.groupType) ? [] : [...(rule.findInGroup?.(group, facts) ?? [])],
+  );
 }
 
 /** Adds the findings that only brokers know. Several brokers may tell the same. */
@@ -307,8 +226,9 @@ function condensed(findings: readonly Finding[]): Finding[] {
     if (first === undefined || similar.length <= MAX_SIMILAR) return similar;
     const others = similar.slice(MAX_SIMILAR - 1);
     const names = [...new Set(others.flatMap(({ about }) => about.group ?? about.topic ?? []))];
-    const summary = {
-      ...first,
+    const summary: Finding = {
+      rule: first.rule,
+      severity: first.severity,
       about: {},
       sentence: `There are ${others.length} more findings of the kind "${first.rule}". They are shown when the others are mended.`,
       evidence: names.length === 0 ? [] : [`about ${listed(names, nameText)}`],

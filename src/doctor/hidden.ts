@@ -102,6 +102,7 @@ export function hiddenFinding({ isCluster, topicCount, groupCount, hasConfigs }:
     about: {},
     sentence: `This user may not see the whole cluster, so the doctor cannot tell whether all is well. Run the doctor as a super user, or ask an administrator for this command${forName}.`,
     evidence: evidence.map((text, i) => (i === 0 ? `not seen: ${text}` : text)),
+    commandPurpose: 'To let the user see the whole cluster',
     command: commandLine(ofAdministrator, 'acls', '--add', '--allow-principal', principal, ...operations, ...resources),
   };
 }

@@ -1,9 +1,12 @@
+import type { Offer } from '../inspect/offer.ts';
 import type { Verdict } from '../inspect/verdict/kinds.ts';
 
 /** A finding of the doctor. The page, `ottla doctor` and other tools show the same findings. */
-export interface Finding {
+export type Finding<Name extends string = string> = FindingFields<Name> & Offer;
+
+interface FindingFields<Name extends string> {
   /** The name of the rule, such as `more-members-than-partitions`. */
-  readonly rule: string;
+  readonly rule: Name;
   /** `problem`: something does not work. `warning`: it will not work later, or not as expected. `note`: all is well, but it helps to know. */
   readonly severity: 'problem' | 'warning' | 'note';
   /** The subjects of the finding. The page links to them and shows the finding beside them. */
@@ -18,8 +21,6 @@ export interface Finding {
   readonly sentence: string;
   /** The facts that led to the finding: names, offsets, times. */
   readonly evidence: readonly string[];
-  /** A command that mends it, ready to paste; null when there is none. */
-  readonly command: string | null;
 }
 
 /** GET /_/doctor (with `?now` always a new examination), and GET /_/doctor/groups/GROUP with the findings about one group. */

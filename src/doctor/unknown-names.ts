@@ -4,6 +4,7 @@ import { OFFSETS_TOPIC } from '../base/internal-topics.ts';
 import { similarName } from '../base/text/closest.ts';
 import { listGroups } from '../client/admin/groups/list-groups.ts';
 import type { KafkaClient } from '../client/index.ts';
+import { NO_OFFER, offer } from '../inspect/offer.ts';
 import { commandLine, nameText } from '../inspect/words.ts';
 import { QUESTION_MS } from './collect-cluster.ts';
 import type { Facts } from './facts.ts';
@@ -18,7 +19,7 @@ function noSuch(kind: 'group' | 'topic', name: string, names: Iterable<string>, 
     about: {},
     sentence: `There is no ${kind} ${nameText(name)}${similar === undefined ? '.' : `; did you mean ${nameText(similar)}?`}`,
     evidence: [],
-    command: similar === undefined ? commandLine(terminal, `${kind}s`) : null,
+    ...(similar === undefined ? offer(`To list the ${kind}s`, commandLine(terminal, `${kind}s`)) : NO_OFFER),
   };
 }
 
@@ -30,6 +31,7 @@ function notAllowed(kind: 'group' | 'topic', name: string, { terminal }: Facts):
     about: {},
     sentence: `This user may not describe ${kind} ${nameText(name)}, so the doctor cannot examine it. An administrator allows it with this command, with your user for NAME.`,
     evidence: [],
+    commandPurpose: `To let the user describe the ${kind}`,
     command: commandLine(terminal, 'acls', ...grant),
   };
 }
@@ -48,8 +50,8 @@ export async function unknownGroup(client: KafkaClient, groupId: string | undefi
   const listing = silent.size > 0 || isOffline ? undefined : await listGroups(client, { timeoutMs: QUESTION_MS });
   if (listing === undefined || listing.errors.length > 0) {
     const sentence = `Group ${nameText(groupId)} was not found, but some brokers do not answer. One of them may have it.`;
-    const command = commandLine(facts.terminal, 'doctor');
-    return [{ rule: 'group-not-examined', severity: 'problem', about: {}, sentence, evidence: [], command }];
+    const help = offer('To see which brokers do not answer', commandLine(facts.terminal, 'doctor'));
+    return [{ rule: 'group-not-examined', severity: 'problem', about: {}, sentence, evidence: [], ...help }];
   }
   if ((await refusedGroups(client, [groupId])).length > 0) return [notAllowed('group', groupId, facts)];
   const groupIds = listing.groups.map((group) => group.groupId);

@@ -1,7 +1,8 @@
 import type { BrokerView, ClientProblem, ConnectionView } from '../broker/broker-view.ts';
 import { AddressCheck } from '../doctor/addresses.ts';
-import { Doctor, INSIDE_STATES, sorted, withInsideFindings } from '../doctor/diagnose.ts';
+import { Doctor, sorted, withInsideFindings } from '../doctor/diagnose.ts';
 import type { InsideFacts } from '../doctor/facts.ts';
+import { INSIDE_STATES } from '../doctor/rules/index.ts';
 import { getJson } from '../http/client.ts';
 import { CLUSTER_NAME } from '../protocol/acls.ts';
 import { operationBit } from '../security/acls/authorizer.ts';

@@ -222,9 +222,9 @@ test('clients with a wrong login, without one, and with one that is not needed',
   await expect(connection.send(metadataRequest, metadataResponse, 9, { topics: [] })).rejects.toThrow('closed');
   const problems = await problemsOf(broker);
   expect(problems.map(({ rule, about }) => [about.client, rule])).toEqual([
+    ['raw', 'missing-login'],
     ['needless', 'needless-login'],
     ['wrong', 'wrong-password'],
-    ['raw', 'missing-login'],
   ]);
 });
 

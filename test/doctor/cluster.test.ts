@@ -4,9 +4,8 @@ import { expect, test } from 'vitest';
 import { createTopics } from '../../src/client/admin/topics/topic-changes.ts';
 import { countReplicas } from '../../src/cluster/status.ts';
 import type { Facts } from '../../src/doctor/facts.ts';
-import { offlinePartitions } from '../../src/doctor/rules/cluster.ts';
 import { clusters, settle, THREE_COMBINED } from '../broker/cluster-harness.ts';
-import { findingOf, practice } from './harness.ts';
+import { findingOf, foundBy, practice } from './harness.ts';
 
 const { startAll } = clusters();
 const { call } = practice();
@@ -57,5 +56,7 @@ test("the user's partitions are listed before internal ones", () => {
   const partitions = [{ leader: -1, replicas: [], isr: [] }];
   const topics = new Map(['__consumer_offsets', 'orders'].map((name) => [name, { name, id: name, partitions }]));
   const facts = { cluster: { topics }, terminal: { command: 'ottla', bootstrapServers: '' } } as unknown as Facts;
-  expect([...offlinePartitions(facts)]).toMatchObject([{ evidence: ['orders-0 and __consumer_offsets-0'] }]);
+  expect(foundBy('partition-without-leader', facts)).toMatchObject([
+    { evidence: ['orders-0 and __consumer_offsets-0'] },
+  ]);
 });

@@ -4,6 +4,8 @@ import { systemClock } from '../../src/base/clock.ts';
 import { KafkaClient } from '../../src/client/index.ts';
 import { accountsOf, BROKER_HANDLE } from '../../src/control/remote.ts';
 import { Doctor } from '../../src/doctor/diagnose.ts';
+import type { Facts } from '../../src/doctor/facts.ts';
+import { RULES } from '../../src/doctor/rules/index.ts';
 import type { Finding } from '../../src/doctor/types.ts';
 import type { Broker } from '../../src/index.ts';
 import { GroupObserver } from '../../src/inspect/verdict/observer.ts';
@@ -79,4 +81,9 @@ export function barrier(offset: number) {
 /** Examines again until a rule has a finding. */
 export function findingOf(rule: string, examine: () => Promise<readonly Finding[]>): Promise<Finding> {
   return until(`the doctor finds ${rule}`, async () => (await examine()).find((finding) => finding.rule === rule));
+}
+
+/** The findings of one rule about the whole cluster. */
+export function foundBy(name: string, facts: Facts): Finding[] {
+  return [...(RULES.find(({ names }) => names.includes(name))?.find?.(facts) ?? [])];
 }

@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import type { ReplicaLoss } from '../../src/broker/broker-view.ts';
 import type { Facts } from '../../src/doctor/facts.ts';
-import { lostRecords } from '../../src/doctor/rules/lost-records.ts';
 import { startBroker } from '../../src/index.ts';
 import { removeFolder, temporaryFolder } from '../support/processes.ts';
 import { until } from '../support/wait.ts';
+import { foundBy } from './harness.ts';
 
 test('a single broker whose folder was removed, until the topic is deleted', async () => {
   const dataDir = temporaryFolder();
@@ -42,7 +42,7 @@ test.each<[ReplicaLoss['state'], number[], string, string]>([
 ])('in a cluster: %s, for the brokers %j', (state, awaited, severity, outcome) => {
   const losses = [4, 0].map((partition) => ({ topic: 't', partition, formerEndOffset: undefined, state, awaited }));
   const facts = { inside: { nodeId: 2, lostReplicas: () => losses } } as unknown as Facts;
-  const [finding, ...others] = lostRecords(facts);
+  const [finding, ...others] = foundBy('records-lost', facts);
   expect(others).toEqual([]);
   expect(finding).toMatchObject({ severity, about: { topic: 't', node: 2 }, evidence: [] });
   expect(finding?.sentence).toMatch(/^Broker 2 has lost records of t-0 and t-4: /);

@@ -1,9 +1,11 @@
 import { isNamedLikeStreamsTopic } from '../../base/internal-topics.ts';
 import { counted } from '../../base/text/counts.ts';
 import { durationText } from '../../base/text/durations.ts';
-import type { Quota } from '../../broker/broker-view.ts';
+import type { ClientProblemKind, Quota } from '../../broker/broker-view.ts';
+import { offer } from '../../inspect/offer.ts';
 import { commandLine, type Terminal, verbLine } from '../../inspect/words.ts';
 import type { Facts } from '../facts.ts';
+import type { Rule } from '../rule.ts';
 import type { Finding } from '../types.ts';
 import { remedyOf } from './permissions.ts';
 import { INTERNAL_TOPIC_ADVICE } from './streams.ts';
@@ -23,33 +25,44 @@ function containerCommand({ command }: Terminal, nodeCount: number): string {
   return `${command} ${nodeCount > 1 ? 'cluster start' : 'serve'} --containers`;
 }
 
-/** Rules that need the broker's own memory, with their healthy state. */
-export const CLIENT_RULES: Readonly<Record<string, string>> = {
-  fault: 'no fault is active',
-  'tls-client': 'clients and listeners agree on TLS',
-  'old-client': 'no client is too old for Kafka 4',
-  'missing-login': 'clients log in where they must',
-  'needless-login': 'no client logs in where there are no logins',
-  'wrong-mechanism': 'clients log in with a mechanism that their listener has',
-  'wrong-password': 'no client has a wrong password',
-  'not-allowed': 'no client is refused for a missing permission',
-  'unknown-topic': 'no client looks for a topic that does not exist',
-  'other-broker-expected': 'each address leads to the broker that clients expect',
-  throttled: 'no quota slows a client down',
-  starved: 'no batch is too large for the quota of a consumer',
-  'fenced-member': 'each group.instance.id has one process',
-  'relies-on-kindness': 'no client is seen to rely on an answer that Apache Kafka does not give',
-  'unreachable-address': 'clients can reach the addresses that they are told',
-};
+/** The rule for one kind of the problems that a broker remembers of its clients. */
+function clientRule(kind: ClientProblemKind, healthy: string): Rule {
+  return { names: [kind], needs: ['inside'], healthy, find: (facts) => clientFindings(kind, facts) };
+}
+
+export const CLIENT_RULES: readonly Rule[] = [
+  clientRule('tls-client', 'clients and listeners agree on TLS'),
+  clientRule('old-client', 'no client is too old for Kafka 4'),
+  clientRule('missing-login', 'clients log in where they must'),
+  clientRule('needless-login', 'no client logs in where there are no logins'),
+  clientRule('wrong-mechanism', 'clients log in with a mechanism that their listener has'),
+  clientRule('wrong-password', 'no client has a wrong password'),
+  clientRule('not-allowed', 'no client is refused for a missing permission'),
+  clientRule('unknown-topic', 'no client looks for a topic that does not exist'),
+  clientRule('other-broker-expected', 'each address leads to the broker that clients expect'),
+  clientRule('throttled', 'no quota slows a client down'),
+  clientRule('starved', 'no batch is too large for the quota of a consumer'),
+  clientRule('fenced-member', 'each group.instance.id has one process'),
+  {
+    names: ['relies-on-kindness'],
+    needs: ['inside'],
+    healthy: 'no client is seen to rely on an answer that Apache Kafka does not give',
+    find: kindnessFindings,
+  },
+  clientRule('unreachable-address', 'clients can reach the addresses that they are told'),
+];
 
 /** The problems that still last. */
-export function* clientFindings({ nowMs, terminal, cluster, similarTopic, inside }: Facts): Generator<Finding> {
+function* clientFindings(
+  wanted: ClientProblemKind,
+  { nowMs, terminal, cluster, similarTopic, inside }: Facts,
+): Generator<Finding> {
   const problems = (inside?.clientProblems() ?? []).filter(({ lastMs }) => nowMs - lastMs <= RECENT_MS);
   const grants = new Set<string>();
   for (const problem of problems) {
     const { kind, subject, sentence, clientId, firstMs, lastMs, count } = problem;
     const { denied, quota, kindness } = subject;
-    if (kindness !== undefined) continue;
+    if (kind !== wanted || kindness !== undefined) continue;
     const topic = denied?.resourceType === 'TOPIC' ? denied.name : subject.topic;
     const group = denied?.resourceType === 'GROUP' ? denied.name : subject.group;
     if (clientId === DOCTOR_CLIENT_ID && ['not-allowed', 'unknown-topic', 'missing-login'].includes(kind)) continue;
@@ -73,14 +86,13 @@ export function* clientFindings({ nowMs, terminal, cluster, similarTopic, inside
       },
       sentence: `${sentence.charAt(0).toUpperCase()}${sentence.slice(1)}${similar === undefined ? '' : `; ${similar} exists`}.${isInternal ? ` ${INTERNAL_TOPIC_ADVICE}` : ''}${remedy?.explanation ?? ''}${subject.isAddressLocal === true ? CONTAINER_ADVICE : ''}`,
       evidence: [count === 1 ? last : times],
-      command:
-        isSearch && !isInternal && similar === undefined
-          ? verbLine(terminal, 'topic', 'create', topic)
-          : subject.isAddressLocal === true
-            ? containerCommand(terminal, cluster.nodes.size)
-            : quota === undefined
-              ? (remedy?.command ?? null)
-              : raiseQuotaCommand(terminal, quota),
+      ...(isSearch && !isInternal && similar === undefined
+        ? offer('To create the topic', verbLine(terminal, 'topic', 'create', topic))
+        : subject.isAddressLocal === true
+          ? offer('To start ottla with an address for containers', containerCommand(terminal, cluster.nodes.size))
+          : quota === undefined
+            ? offer('To grant the permission', remedy?.command)
+            : offer('To make the quota ten times as large', raiseQuotaCommand(terminal, quota))),
     };
   }
 }
@@ -89,7 +101,7 @@ export function* clientFindings({ nowMs, terminal, cluster, similarTopic, inside
  * Clients that would have failed on Apache Kafka. Nothing is wrong here, so these are notes. They do not expire, because a client
  * creates its topic only once.
  */
-export function* kindnessFindings({ nowMs, inside }: Facts): Generator<Finding> {
+function* kindnessFindings({ nowMs, inside }: Facts): Generator<Finding> {
   for (const { kind, subject, sentence, clientId, lastMs } of inside?.clientProblems() ?? []) {
     const { topic, group, kindness } = subject;
     if (kindness === undefined) continue;

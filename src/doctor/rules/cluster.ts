@@ -2,6 +2,7 @@ import { getOrInsert } from '../../base/get-or-insert.ts';
 import { internalLast } from '../../base/internal-topics.ts';
 import { counted, plural } from '../../base/text/counts.ts';
 import { durationText } from '../../base/text/durations.ts';
+import { NO_OFFER, offer } from '../../inspect/offer.ts';
 import type { PartitionFacts, TopicFacts } from '../../inspect/topics.ts';
 import {
   brokersText,
@@ -12,7 +13,8 @@ import {
   quorumText,
 } from '../../inspect/trouble/facts.ts';
 import { commandLine, listed, nameText, verbLine } from '../../inspect/words.ts';
-import type { ClusterFacts, Facts } from '../facts.ts';
+import type { ClusterFacts } from '../facts.ts';
+import { type Rule, rule } from '../rule.ts';
 import type { Finding } from '../types.ts';
 
 /** A controller that has not had all records for this long does not take part. */
@@ -58,25 +60,6 @@ function hasNoLeader({ quorum }: ClusterFacts): boolean {
   return quorum !== undefined && quorum.leader === undefined;
 }
 
-/** Nobody can change the metadata while no controller leads. */
-export function* missingLeader({ cluster, inside }: Facts): Generator<Finding> {
-  if (!hasNoLeader(cluster)) return;
-  const ids = inside?.controllers() ?? [];
-  const processes = inside?.processes();
-  // Without the launcher, nobody knows which controllers run.
-  const present = ids.filter((id) => processes?.unavailable.has(id) === false);
-  const isCounted = processes !== undefined && present.length < majorityOf(ids.length);
-  const reason = quorumText(ids.length, isCounted ? present.length : undefined);
-  yield {
-    rule: 'no-active-controller',
-    severity: 'problem',
-    about: {},
-    sentence: `No controller leads the cluster: ${reason}. Until then topics, leaders and configs cannot change, and what the cluster tells about itself may be old.`,
-    evidence: isCounted ? [`missing: ${listed(ids.filter((id) => !present.includes(id)))}`] : [],
-    command: processes?.recoveryCommand(ids) ?? null,
-  };
-}
-
 /** The state of a fenced broker, as the end of a sentence. */
 function fencedText({ fenced }: ClusterFacts, id: number): string {
   const dirs = fenced?.get(id);
@@ -94,56 +77,6 @@ function isStopping({ topics, minInsyncReplicas }: ClusterFacts): boolean {
   );
 }
 
-/** Brokers that have stopped or do not answer, and the partitions that lack a copy because of that. */
-export function* missingBrokers({ cluster, inside }: Facts): Generator<Finding> {
-  const { nodes, silent } = cluster;
-  const missing = [...nodes.values()].filter(({ id, isFenced }) => isFenced || silent.has(id));
-  if (missing.length === 0) return;
-  const processes = inside?.processes();
-  const thin = outOfSync(cluster);
-  const isEnough = silent.size === 0 && !hasNoLeader(cluster) && !isStopping(cluster) ? ' Clients go on working.' : '';
-  for (const { id, address, isFenced } of missing) {
-    const led = isFenced ? [] : partitionsWith(cluster, ({ leader }) => leader === id);
-    const copies = thin.get(id) ?? [];
-    const has = plural(copies.length, 'has', 'have');
-    const [rule, state] = isFenced ? ['broker-missing', fencedText(cluster, id)] : ['broker-silent', 'does not answer'];
-    const effect =
-      led.length > 0
-        ? `so ${counted(led.length, 'partition')} cannot be written or read`
-        : copies.length > 0
-          ? `so ${counted(copies.length, 'partition')} ${has} one copy less than planned`
-          : 'but it belongs to the cluster';
-    yield {
-      rule,
-      severity: led.length > 0 ? 'problem' : 'warning',
-      about: { node: id },
-      sentence: `Broker ${id} ${state}, ${effect}.${led.length === 0 && copies.length > 0 ? isEnough : ''}`,
-      evidence: [
-        `its address is ${address}`,
-        ...(led.length + copies.length > 0 ? [names(led.length > 0 ? led : copies)] : []),
-      ],
-      command: processes?.recoveryCommand([id]) ?? null,
-    };
-  }
-}
-
-/** Partitions without a leader. */
-export function* offlinePartitions({ cluster, terminal }: Facts): Generator<Finding> {
-  const offline = partitionsWith(cluster, ({ leader }) => leader < 0);
-  if (offline.length === 0) return;
-  const missing = [...new Set(offline.flatMap(({ replicas }) => replicas))].filter(isMissingFrom(cluster)).sort();
-  const [them, their] = offline.length === 1 ? ['it', 'Its'] : ['them', 'Their'];
-  const reason = missing.length === 0 ? '' : ` ${their} records are on ${brokersText(missing)}, which must come back.`;
-  yield {
-    rule: 'partition-without-leader',
-    severity: 'problem',
-    about: about(offline),
-    sentence: `${counted(offline.length, 'partition')} cannot be written or read, because no broker leads ${them}.${reason}`,
-    evidence: [names(offline)],
-    command: commandLine(terminal, 'topics', '--describe', '--unavailable-partitions'),
-  };
-}
-
 /** The partitions with a leader that lack a copy, by the broker that should have it. */
 function outOfSync(cluster: ClusterFacts): Map<number, PlacedPartition[]> {
   const byBroker = new Map<number, PlacedPartition[]>();
@@ -158,99 +91,210 @@ function outOfSync(cluster: ClusterFacts): Map<number, PlacedPartition[]> {
   return byBroker;
 }
 
-/** Copies that are behind although their broker is there. {@link missingBrokers} tells of the others. */
-export function* replicasOutOfSync({ cluster, terminal }: Facts): Generator<Finding> {
-  const { nodes, silent } = cluster;
-  for (const [id, partitions] of [...outOfSync(cluster)].sort(([a], [b]) => a - b)) {
-    if (nodes.get(id)?.isFenced === true || silent.has(id)) continue;
-    const state = nodes.has(id) ? 'has not caught up' : 'is not there';
-    const has = plural(partitions.length, 'has', 'have');
-    yield {
-      rule: 'replica-out-of-sync',
-      severity: 'warning',
-      about: { ...about(partitions), node: id },
-      sentence: `Broker ${id} ${state}, so ${counted(partitions.length, 'partition')} ${has} one copy less than planned.${hasNoLeader(cluster) ? '' : ' Clients go on working.'}`,
-      evidence: [names(partitions)],
-      command: commandLine(terminal, 'topics', '--describe', '--under-replicated-partitions'),
-    };
-  }
-}
-
-/** Partitions that refuse producers with acks=all. */
-export function* tooFewInSync({ cluster, terminal }: Facts): Generator<Finding> {
-  for (const [name, required] of internalLast([...cluster.minInsyncReplicas], ([topic]) => topic)) {
-    const topic = cluster.topics.get(name);
-    const topics = topic === undefined ? new Map() : new Map([[name, topic]]);
-    const thin = partitionsWith({ topics }, ({ leader, isr }) => leader >= 0 && isr.length < required);
-    const [first] = thin;
-    if (first === undefined) continue;
-    const missing = [
-      ...new Set(thin.flatMap(({ replicas, isr }) => replicas.filter((id) => !isr.includes(id)))),
-    ].sort();
-    const isImpossible = first.replicas.length < required;
-    const reason = isImpossible
-      ? `its replication factor is only ${first.replicas.length}`
-      : `${brokersText(missing)} ${plural(missing.length, 'is', 'are')} missing`;
-    yield {
-      rule: 'too-few-in-sync',
-      severity: 'problem',
-      about: about(thin),
-      sentence: `Producers with acks=all cannot write to ${nameText(name)}: min.insync.replicas is ${required}, and ${reason}.`,
-      evidence: thin
-        .slice(0, 5)
-        .map(({ partition, isr }) => `partition ${partition}: in sync ${isr.join(', ') || 'none'}`),
-      command: isImpossible
-        ? verbLine(terminal, 'topic', 'alter', name, '-c', `min.insync.replicas=${first.replicas.length}`)
-        : null,
-    };
-  }
-}
-
-export function* disks({ cluster }: Facts): Generator<Finding> {
-  for (const dir of [...(cluster.logDirs ?? []), ...[...(cluster.fenced?.values() ?? [])].flat()]) {
-    const { node, path } = dir;
-    const state = diskState(dir);
-    if (state === undefined) continue;
-    const finding = { about: { node }, command: null };
-    if (state === 'failed') {
-      const sentence = `Broker ${node} cannot use its folder ${path}, because the disk failed. It tries again when it is restarted.`;
-      yield { ...finding, rule: 'disk-failed', severity: 'problem', sentence, evidence: [] };
-      continue;
-    }
-    const isFull = state === 'full';
-    yield {
-      ...finding,
-      rule: 'disk-full',
-      severity: isFull ? 'problem' : 'warning',
-      sentence: `The disk of broker ${node} is ${isFull ? 'full, so it refuses new records' : 'almost full'}. Delete topics or other files, or shorten retention.ms.`,
-      evidence: [freeSpaceText(dir), path],
-    };
-  }
-}
-
-/** Controllers that do not follow the one that leads. */
-export function* missingControllers({ cluster }: Facts): Generator<Finding> {
-  const { quorum } = cluster;
-  if (quorum?.leader === undefined) return;
-  const { leader, voters } = quorum;
-  const isMissing = isMissingFrom(cluster);
-  // After an election the leader knows nothing about the others yet. A node that answers as a broker will follow soon.
-  const behind = voters.filter(({ id, behindMs }) =>
-    behindMs === undefined ? isMissing(id) : behindMs > MAX_BEHIND_MS,
-  );
-  if (behind.length === 0) return;
-  const spare = Math.ceil(voters.length / 2) - 1 - behind.length;
-  const ids = listed(behind, ({ id }) => String(id));
-  yield {
-    rule: 'controller-missing',
-    severity: 'warning',
-    about: { node: behind[0]?.id ?? -1 },
-    sentence: `${plural(behind.length, 'Controller')} ${ids} of ${voters.length} ${plural(behind.length, 'does', 'do')} not follow. ${spare > 0 ? 'The others go on.' : 'If another one stops, topics cannot be created and leaders not be elected.'}`,
-    evidence: behind.map(({ id, behindMs }) =>
-      behindMs === undefined
-        ? `controller ${id} has not followed since controller ${leader} leads`
-        : `controller ${id}: ${durationText(behindMs)} behind`,
-    ),
-    command: null,
-  };
-}
+export const CLUSTER_RULES: readonly Rule[] = [
+  // Nobody can change the metadata while no controller leads.
+  rule({
+    names: ['no-active-controller'],
+    needs: ['quorum'],
+    healthy: 'a controller leads the cluster',
+    *find({ cluster, inside }) {
+      if (!hasNoLeader(cluster)) return;
+      const ids = inside?.controllers() ?? [];
+      const processes = inside?.processes();
+      // Without the launcher, nobody knows which controllers run.
+      const present = ids.filter((id) => processes?.unavailable.has(id) === false);
+      const isCounted = processes !== undefined && present.length < majorityOf(ids.length);
+      const reason = quorumText(ids.length, isCounted ? present.length : undefined);
+      yield {
+        rule: 'no-active-controller',
+        severity: 'problem',
+        about: {},
+        sentence: `No controller leads the cluster: ${reason}. Until then topics, leaders and configs cannot change, and what the cluster tells about itself may be old.`,
+        evidence: isCounted ? [`missing: ${listed(ids.filter((id) => !present.includes(id)))}`] : [],
+        ...offer('To bring the controllers back', processes?.recoveryCommand(ids)),
+      };
+    },
+  }),
+  // Brokers that have stopped or do not answer, and the partitions that lack a copy because of that.
+  rule({
+    names: ['broker-missing', 'broker-silent'],
+    needs: [],
+    healthy: 'all brokers answer',
+    *find({ cluster, inside }) {
+      const { nodes, silent } = cluster;
+      const missing = [...nodes.values()].filter(({ id, isFenced }) => isFenced || silent.has(id));
+      if (missing.length === 0) return;
+      const processes = inside?.processes();
+      const thin = outOfSync(cluster);
+      const isEnough =
+        silent.size === 0 && !hasNoLeader(cluster) && !isStopping(cluster) ? ' Clients go on working.' : '';
+      for (const { id, address, isFenced } of missing) {
+        const led = isFenced ? [] : partitionsWith(cluster, ({ leader }) => leader === id);
+        const copies = thin.get(id) ?? [];
+        const has = plural(copies.length, 'has', 'have');
+        const state = isFenced ? fencedText(cluster, id) : 'does not answer';
+        const effect =
+          led.length > 0
+            ? `so ${counted(led.length, 'partition')} cannot be written or read`
+            : copies.length > 0
+              ? `so ${counted(copies.length, 'partition')} ${has} one copy less than planned`
+              : 'but it belongs to the cluster';
+        yield {
+          rule: isFenced ? ('broker-missing' as const) : ('broker-silent' as const),
+          severity: led.length > 0 ? 'problem' : 'warning',
+          about: { node: id },
+          sentence: `Broker ${id} ${state}, ${effect}.${led.length === 0 && copies.length > 0 ? isEnough : ''}`,
+          evidence: [
+            `its address is ${address}`,
+            ...(led.length + copies.length > 0 ? [names(led.length > 0 ? led : copies)] : []),
+          ],
+          ...offer('To bring the broker back', processes?.recoveryCommand([id])),
+        };
+      }
+    },
+  }),
+  // Partitions without a leader.
+  rule({
+    names: ['partition-without-leader'],
+    needs: ['metadata'],
+    healthy: 'every partition has a leader',
+    *find({ cluster, terminal }) {
+      const offline = partitionsWith(cluster, ({ leader }) => leader < 0);
+      if (offline.length === 0) return;
+      const missing = [...new Set(offline.flatMap(({ replicas }) => replicas))].filter(isMissingFrom(cluster)).sort();
+      const [them, their] = offline.length === 1 ? ['it', 'Its'] : ['them', 'Their'];
+      const reason =
+        missing.length === 0 ? '' : ` ${their} records are on ${brokersText(missing)}, which must come back.`;
+      yield {
+        rule: 'partition-without-leader',
+        severity: 'problem',
+        about: about(offline),
+        sentence: `${counted(offline.length, 'partition')} cannot be written or read, because no broker leads ${them}.${reason}`,
+        evidence: [names(offline)],
+        ...offer(
+          'To list the partitions without a leader',
+          commandLine(terminal, 'topics', '--describe', '--unavailable-partitions'),
+        ),
+      };
+    },
+  }),
+  // Partitions that refuse producers with acks=all.
+  rule({
+    names: ['too-few-in-sync'],
+    needs: ['metadata', 'configs'],
+    healthy: 'producers with acks=all can write',
+    *find({ cluster, terminal }) {
+      for (const [name, required] of internalLast([...cluster.minInsyncReplicas], ([topic]) => topic)) {
+        const topic = cluster.topics.get(name);
+        const topics = topic === undefined ? new Map() : new Map([[name, topic]]);
+        const thin = partitionsWith({ topics }, ({ leader, isr }) => leader >= 0 && isr.length < required);
+        const [first] = thin;
+        if (first === undefined) continue;
+        const missing = [
+          ...new Set(thin.flatMap(({ replicas, isr }) => replicas.filter((id) => !isr.includes(id)))),
+        ].sort();
+        const isImpossible = first.replicas.length < required;
+        const reason = isImpossible
+          ? `its replication factor is only ${first.replicas.length}`
+          : `${brokersText(missing)} ${plural(missing.length, 'is', 'are')} missing`;
+        yield {
+          rule: 'too-few-in-sync',
+          severity: 'problem',
+          about: about(thin),
+          sentence: `Producers with acks=all cannot write to ${nameText(name)}: min.insync.replicas is ${required}, and ${reason}.`,
+          evidence: thin
+            .slice(0, 5)
+            .map(({ partition, isr }) => `partition ${partition}: in sync ${isr.join(', ') || 'none'}`),
+          ...(isImpossible
+            ? offer(
+                'To lower min.insync.replicas',
+                verbLine(terminal, 'topic', 'alter', name, '-c', `min.insync.replicas=${first.replicas.length}`),
+              )
+            : NO_OFFER),
+        };
+      }
+    },
+  }),
+  // Copies that are behind although their broker is there. The rule `broker-missing` tells of the others.
+  rule({
+    names: ['replica-out-of-sync'],
+    needs: ['metadata'],
+    healthy: 'all copies of partitions are in sync',
+    *find({ cluster, terminal }) {
+      const { nodes, silent } = cluster;
+      for (const [id, partitions] of [...outOfSync(cluster)].sort(([a], [b]) => a - b)) {
+        if (nodes.get(id)?.isFenced === true || silent.has(id)) continue;
+        const state = nodes.has(id) ? 'has not caught up' : 'is not there';
+        const has = plural(partitions.length, 'has', 'have');
+        yield {
+          rule: 'replica-out-of-sync',
+          severity: 'warning',
+          about: { ...about(partitions), node: id },
+          sentence: `Broker ${id} ${state}, so ${counted(partitions.length, 'partition')} ${has} one copy less than planned.${hasNoLeader(cluster) ? '' : ' Clients go on working.'}`,
+          evidence: [names(partitions)],
+          ...offer(
+            'To list the partitions that lack a copy',
+            commandLine(terminal, 'topics', '--describe', '--under-replicated-partitions'),
+          ),
+        };
+      }
+    },
+  }),
+  rule({
+    names: ['disk-full', 'disk-failed'],
+    needs: ['disks'],
+    healthy: 'disks have space',
+    *find({ cluster }) {
+      for (const dir of [...(cluster.logDirs ?? []), ...[...(cluster.fenced?.values() ?? [])].flat()]) {
+        const { node, path } = dir;
+        const state = diskState(dir);
+        if (state === undefined) continue;
+        const finding = { about: { node }, command: null };
+        if (state === 'failed') {
+          const sentence = `Broker ${node} cannot use its folder ${path}, because the disk failed. It tries again when it is restarted.`;
+          yield { ...finding, rule: 'disk-failed', severity: 'problem', sentence, evidence: [] };
+          continue;
+        }
+        const isFull = state === 'full';
+        yield {
+          ...finding,
+          rule: 'disk-full',
+          severity: isFull ? 'problem' : 'warning',
+          sentence: `The disk of broker ${node} is ${isFull ? 'full, so it refuses new records' : 'almost full'}. Delete topics or other files, or shorten retention.ms.`,
+          evidence: [freeSpaceText(dir), path],
+        };
+      }
+    },
+  }),
+  // Controllers that do not follow the one that leads.
+  rule({
+    names: ['controller-missing'],
+    needs: ['quorum'],
+    healthy: 'all controllers follow',
+    *find({ cluster }) {
+      const { quorum } = cluster;
+      if (quorum?.leader === undefined) return;
+      const { leader, voters } = quorum;
+      const isMissing = isMissingFrom(cluster);
+      // After an election the leader knows nothing about the others yet. A node that answers as a broker will follow soon.
+      const behind = voters.filter(({ id, behindMs }) =>
+        behindMs === undefined ? isMissing(id) : behindMs > MAX_BEHIND_MS,
+      );
+      if (behind.length === 0) return;
+      const spare = Math.ceil(voters.length / 2) - 1 - behind.length;
+      const ids = listed(behind, ({ id }) => String(id));
+      yield {
+        rule: 'controller-missing',
+        severity: 'warning',
+        about: { node: behind[0]?.id ?? -1 },
+        sentence: `${plural(behind.length, 'Controller')} ${ids} of ${voters.length} ${plural(behind.length, 'does', 'do')} not follow. ${spare > 0 ? 'The others go on.' : 'If another one stops, topics cannot be created and leaders not be elected.'}`,
+        evidence: behind.map(({ id, behindMs }) =>
+          behindMs === undefined
+            ? `controller ${id} has not followed since controller ${leader} leads`
+            : `controller ${id}: ${durationText(behindMs)} behind`,
+        ),
+        command: null,
+      };
+    },
+  }),
+];

@@ -1,30 +1,37 @@
 import { counted } from '../../base/text/counts.ts';
 import { offeredCommand } from '../../base/text/offered-command.ts';
 import { actionsOf } from '../../protocol/fault-actions.ts';
-import type { Facts } from '../facts.ts';
-import type { Finding } from '../types.ts';
+import { type Rule, rule } from '../rule.ts';
 
-/** The faults that disturb clients. All brokers of a cluster say the same sentence, so it is shown once. */
-export function* faultFindings({ inside, terminal }: Facts): Generator<Finding> {
-  for (const fault of inside?.faults() ?? []) {
-    const { id, description, hits, isActive, topic, group, clientId, node } = fault;
-    const [action] = actionsOf(fault);
-    if (!isActive && action !== 'silence') continue;
-    const state = isActive ? 'is active' : 'is used up, but a client may still wait for its answer';
-    const { command, bootstrapServers, options = [] } = terminal;
-    const remove = ['fault', 'remove', String(id), '--bootstrap-server', bootstrapServers, ...options];
-    yield {
-      rule: 'fault',
-      severity: action === undefined ? 'note' : 'warning',
-      about: {
-        ...(topic !== undefined && { topic }),
-        ...(group !== undefined && { group }),
-        ...(clientId !== undefined && { client: clientId }),
-        ...(node !== undefined && { node }),
-      },
-      sentence: `Fault ${id} ${state}: it ${description}.`,
-      evidence: [counted(hits, 'hit')],
-      command: offeredCommand(command, remove),
-    };
-  }
-}
+export const FAULT_RULES: readonly Rule[] = [
+  // The faults that disturb clients. All brokers of a cluster say the same sentence, so it is shown once.
+  rule({
+    names: ['fault'],
+    needs: ['inside'],
+    healthy: 'no fault is active',
+    *find({ inside, terminal }) {
+      for (const fault of inside?.faults() ?? []) {
+        const { id, description, hits, isActive, topic, group, clientId, node } = fault;
+        const [action] = actionsOf(fault);
+        if (!isActive && action !== 'silence') continue;
+        const state = isActive ? 'is active' : 'is used up, but a client may still wait for its answer';
+        const { command, bootstrapServers, options = [] } = terminal;
+        const remove = ['fault', 'remove', String(id), '--bootstrap-server', bootstrapServers, ...options];
+        yield {
+          rule: 'fault',
+          severity: action === undefined ? 'note' : 'warning',
+          about: {
+            ...(topic !== undefined && { topic }),
+            ...(group !== undefined && { group }),
+            ...(clientId !== undefined && { client: clientId }),
+            ...(node !== undefined && { node }),
+          },
+          sentence: `Fault ${id} ${state}: it ${description}.`,
+          evidence: [counted(hits, 'hit')],
+          commandPurpose: 'To remove the fault',
+          command: offeredCommand(command, remove),
+        };
+      }
+    },
+  }),
+];

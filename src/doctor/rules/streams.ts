@@ -1,9 +1,9 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import { count, counted } from '../../base/text/counts.ts';
 import { type Subtopology, topicsReadBy } from '../../client/admin/groups/streams-groups.ts';
-import type { GroupFacts } from '../../inspect/groups.ts';
 import { commandLine, listed, nameText, verbLine } from '../../inspect/words.ts';
 import type { Facts } from '../facts.ts';
+import { type Rule, rule } from '../rule.ts';
 import type { Finding } from '../types.ts';
 
 /** The advice about a missing internal topic. A topic that a person creates gets the wrong number of partitions. */
@@ -51,38 +51,6 @@ function internalTopics(subtopologies: readonly Subtopology[], countOf: (topic: 
   });
 }
 
-/** Streams groups that get no tasks. The rule `topic-missing` reports missing source topics. */
-export function* notReady(group: GroupFacts, facts: Facts): Generator<Finding> {
-  const { groupId, state, subtopologies = [] } = group;
-  if (state !== 'NotReady') return;
-  const countOf = (topic: string): number => facts.cluster.topics.get(topic)?.partitions.length ?? 0;
-  const sources = subtopologies.flatMap(({ sourceTopics }) => sourceTopics);
-  if (sources.some((topic) => countOf(topic) === 0)) return;
-  const internal = internalTopics(subtopologies, countOf);
-  const wrong = internal.filter(
-    ({ name, neededCount }) => neededCount > 0 && ![0, neededCount].includes(countOf(name)),
-  );
-  const wrongNames = new Set(wrong.map(({ name }) => name));
-  // A wrong topic makes the topics after it look wrong, too.
-  const causes = wrong.filter(({ inputs }) => !inputs.some((input) => wrongNames.has(input)));
-  for (const topic of causes) yield mismatch(groupId, topic, countOf, facts);
-  if (causes.length > 0) return;
-  // A first start is not ready from the creation of the internal topics until the next heartbeat, 5 seconds later.
-  const isLasting = facts.verdicts.get(groupId)?.kind === 'standing';
-  const reason = isLasting
-    ? "An internal topic cannot be created or does not fit, or joined topics have different numbers of partitions. The application's log names the topic."
-    : 'That is normal for some seconds at the first start, while the broker creates its internal topics.';
-  const topics = [...new Set([...sources, ...internal.map(({ name }) => name)])];
-  yield {
-    rule: 'streams-not-ready',
-    severity: isLasting ? 'warning' : 'note',
-    about: { group: groupId },
-    sentence: `Streams group ${nameText(groupId)} is not ready and runs no tasks. ${reason}`,
-    evidence: [listed(topics, (topic) => partitionCountText(topic, countOf(topic)))],
-    command: null,
-  };
-}
-
 function partitionCountText(topic: string, partitionCount: number): string {
   return `${nameText(topic)} ${partitionCount === 0 ? 'does not exist' : `has ${counted(partitionCount, 'partition')}`}`;
 }
@@ -92,7 +60,7 @@ function mismatch(
   topic: InternalTopic,
   countOf: (topic: string) => number,
   { terminal }: Facts,
-): Finding {
+): Finding<'streams-topic-mismatch'> {
   const { name, neededCount, inputs, isChangelog } = topic;
   const advice = isChangelog
     ? 'The topic holds the state of a store. Stop the application, delete its state directory and reset it; it then reads all its input again.'
@@ -110,8 +78,50 @@ function mismatch(
         .slice(0, 5)
         .map((input) => partitionCountText(input, countOf(input))),
     ],
+    commandPurpose: isChangelog
+      ? 'To reset the application and delete its internal topics'
+      : 'To delete the topic with its records',
     command: isChangelog
       ? commandLine(terminal, 'streams-groups', ...reset, '--delete-all-internal-topics', '--execute')
       : verbLine(terminal, 'topic', 'delete', name),
   };
 }
+
+export const STREAMS_RULES: readonly Rule[] = [
+  // Streams groups that get no tasks. The rule `topic-missing` reports missing source topics.
+  rule({
+    names: ['streams-topic-mismatch', 'streams-not-ready'],
+    needs: ['groups'],
+    healthy: 'streams groups are ready',
+    *findInGroup(group, facts) {
+      const { groupId, state, subtopologies = [] } = group;
+      if (state !== 'NotReady') return;
+      const countOf = (topic: string): number => facts.cluster.topics.get(topic)?.partitions.length ?? 0;
+      const sources = subtopologies.flatMap(({ sourceTopics }) => sourceTopics);
+      if (sources.some((topic) => countOf(topic) === 0)) return;
+      const internal = internalTopics(subtopologies, countOf);
+      const wrong = internal.filter(
+        ({ name, neededCount }) => neededCount > 0 && ![0, neededCount].includes(countOf(name)),
+      );
+      const wrongNames = new Set(wrong.map(({ name }) => name));
+      // A wrong topic makes the topics after it look wrong, too.
+      const causes = wrong.filter(({ inputs }) => !inputs.some((input) => wrongNames.has(input)));
+      for (const topic of causes) yield mismatch(groupId, topic, countOf, facts);
+      if (causes.length > 0) return;
+      // A first start is not ready from the creation of the internal topics until the next heartbeat, 5 seconds later.
+      const isLasting = facts.verdicts.get(groupId)?.kind === 'standing';
+      const reason = isLasting
+        ? "An internal topic cannot be created or does not fit, or joined topics have different numbers of partitions. The application's log names the topic."
+        : 'That is normal for some seconds at the first start, while the broker creates its internal topics.';
+      const topics = [...new Set([...sources, ...internal.map(({ name }) => name)])];
+      yield {
+        rule: 'streams-not-ready',
+        severity: isLasting ? 'warning' : 'note',
+        about: { group: groupId },
+        sentence: `Streams group ${nameText(groupId)} is not ready and runs no tasks. ${reason}`,
+        evidence: [listed(topics, (topic) => partitionCountText(topic, countOf(topic)))],
+        command: null,
+      };
+    },
+  }),
+];

@@ -47,6 +47,7 @@ function judge(open: OpenTransaction, usualMs: number, nowMs: number, terminal: 
     transactionalId,
     severity: openMs > DEFAULT_TIMEOUT_MS ? 'problem' : 'warning',
     sentence: `${told.sentence} If its producer is dead, abort it.`,
+    commandPurpose: 'To abort the transaction',
     command: commandLine(terminal, 'transactions', ...words),
   } as const;
 }

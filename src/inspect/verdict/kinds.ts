@@ -1,4 +1,5 @@
-/** The form of a verdict. The browser shares it, so this file imports nothing. */
+/** The form of a verdict. The browser shares it, so this file imports only types. */
+import type { Offer } from '../offer.ts';
 
 export type VerdictKind =
   | 'caught-up'
@@ -13,7 +14,9 @@ export type VerdictKind =
   | 'unknown';
 
 /** The verdict on a group. The waits, the doctor, `ottla topics` and the page all show these words. */
-export interface Verdict {
+export type Verdict = VerdictFields & Offer;
+
+export interface VerdictFields {
   readonly group: string;
   readonly kind: VerdictKind;
   /** `note`: nothing is known to be wrong. */
@@ -33,8 +36,6 @@ export interface Verdict {
   readonly topics: readonly string[];
   /** The transaction that holds the group back. */
   readonly transactionalId: string | null;
-  /** The one command that helps. */
-  readonly command: string | null;
   /** The records that wait for the group, and the age of the oldest of them; null when that is not known. */
   readonly lag: number;
   readonly lagMs: number | null;
@@ -53,26 +54,39 @@ export interface Place {
   readonly offset: number;
 }
 
-/** The names under which the doctor shows verdicts. */
-const RULES = [
-  'group-at-the-end',
-  'group-working',
-  'group-rebalancing',
-  'group-reads-with-assign',
-  'group-unclear',
-  'lag-grows',
-  'group-stands-still',
-  'nothing-committed',
-  'member-does-not-fetch',
-  'member-crashes',
-  'member-dead',
-  'group-rebalances-often',
-  'held-by-transaction',
-  'offsets-in-transaction',
-  'group-without-members',
+/**
+ * The doctor's rules that show verdicts, in the form of `doctor/rule.ts`. A verdict with one of the `names` denies the `healthy` state.
+ * Only a broker's `history` can confirm some states.
+ */
+export const RULES_OF_VERDICTS = [
+  { names: ['held-by-transaction'], needs: ['groups'], healthy: 'no transaction holds back a group' },
+  { names: ['offsets-in-transaction'], needs: ['groups'], healthy: 'no transaction holds offsets of a group' },
+  {
+    names: ['group-without-members', 'group-reads-with-assign'],
+    needs: ['groups'],
+    healthy: 'groups with waiting records have members',
+  },
+  {
+    names: ['member-crashes', 'member-dead', 'group-rebalances-often'],
+    needs: ['groups', 'history'],
+    healthy: 'members stay',
+  },
+  { names: ['member-does-not-fetch', 'member-dead'], needs: ['groups', 'history'], healthy: 'members ask for records' },
+  {
+    names: ['group-stands-still', 'nothing-committed', 'lag-grows', 'group-unclear', 'member-crashes'],
+    needs: ['groups'],
+    healthy: 'groups advance',
+  },
+  {
+    names: ['group-rebalancing', 'group-rebalances-often'],
+    needs: ['groups'],
+    healthy: 'groups are not dividing their partitions',
+  },
+  { names: [], needs: ['groups'], healthy: 'groups read to the end' },
+  { names: ['group-at-the-end', 'group-working'], needs: ['groups'], healthy: null },
 ] as const;
 
-export type VerdictRule = (typeof RULES)[number];
+export type VerdictRule = (typeof RULES_OF_VERDICTS)[number]['names'][number];
 
 /** The headline of a diagnosis without problems and warnings. */
 export function quietHeadline(findings: readonly { readonly rule: string }[]): string {
@@ -81,4 +95,4 @@ export function quietHeadline(findings: readonly { readonly rule: string }[]): s
     : 'All is well';
 }
 
-export const VERDICT_RULES: ReadonlySet<string> = new Set(RULES);
+export const VERDICT_RULES: ReadonlySet<string> = new Set(RULES_OF_VERDICTS.flatMap(({ names }) => names));

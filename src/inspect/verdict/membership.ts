@@ -108,7 +108,7 @@ export function crashing(
       topics: say.topicsOf(suspects),
       sentence: `${say.groupText(evidence)} crashes at offset ${count(place.offset)} of ${say.partitionText(place)}: ${say.clientText(last)} ${deed}. ${cause}${say.elsewhereText(suspects, loop.partition)}`,
       evidence: [...facts, say.waitingText(waiting, nowMs)],
-      command: say.showRecordCommand(terminal, place),
+      ...say.showRecordCommand(terminal, place),
     };
   }
   const isOver = waiting.length === 0 || maxOf(partitions, lastMoveMs) > last.endMs;
@@ -118,7 +118,7 @@ export function crashing(
     ...base,
     sentence: `${say.groupText(evidence)} has lost the member ${say.clientText(last)} ${times}. The application crashes again and again, or it works on a record for longer than the session lasts. Its own log says why.`,
     evidence: facts,
-    command: next === undefined ? null : say.showRecordCommand(terminal, next),
+    ...(next !== undefined && say.showRecordCommand(terminal, next)),
   };
 }
 
@@ -158,7 +158,7 @@ export function storm(evidence: GroupEvidence, terminal: Terminal): Judgement | 
       client,
       sentence: `${say.groupText(evidence)} rebalances again and again, ${times === rebalancesMs.length ? 'at least ' : ''}${count(times)} times in ${durationText(nowMs - sinceMs)}: ${cause} Each time the others have to wait, and may read records twice.`,
       evidence: facts,
-      command: say.describeCommand(terminal, evidence),
+      ...say.describeCommand(terminal, evidence),
     };
   };
   if (first && last && row.length >= (hasWitness ? ROUNDS : ROLLING_ROUNDS) && goesOn(row, STORM_OVER_MS, nowMs)) {
@@ -206,6 +206,7 @@ export function died(evidence: GroupEvidence, dead: readonly DeadMember[], termi
       ...(waiting.length === 0 ? [] : [say.waitingText(waiting, nowMs)]),
       'the command needs --allow-control on a broker that keeps its data',
     ],
+    commandPurpose: 'To remove the dead member now',
     command: commandLine(
       terminal,
       'force',

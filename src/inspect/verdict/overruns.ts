@@ -64,7 +64,7 @@ export function overrunsOften(
     topics: say.topicsOf(waiting),
     sentence: `${say.groupText(evidence)} rebalances again and again: ${say.clientText(last)} ${CAUSES[last.cause]}. It has lost its partitions ${count(row.length)} times in ${durationText(nowMs - first.endMs)}, and may read records twice. Let it take fewer records at once, or raise ${limit}.`,
     evidence: [`the last one ${last.reason}`, say.nextText(waiting), say.waitingText(waiting, nowMs)],
-    command: say.showRecordCommand(terminal, say.placeOf(next)),
+    ...say.showRecordCommand(terminal, say.placeOf(next)),
   };
 }
 
@@ -106,6 +106,6 @@ export function putOut(
     topics: say.topicsOf(held),
     sentence: `${say.stoodText(evidence, place, sinceMs)}. Its client ${say.clientText(life)} is still connected, but no member any more: it ${CAUSES[cause]}.${say.elsewhereText(held, first)}`,
     evidence: [say.waitingText(waiting, nowMs), say.nextText(waiting)],
-    command: say.showRecordCommand(terminal, place),
+    ...say.showRecordCommand(terminal, place),
   };
 }

@@ -114,8 +114,8 @@ export function fallingBehind(
       counted(members.length, 'member'),
       counted(partitions.length, 'partition'),
     ],
-    command: needsPartitions
+    ...(needsPartitions
       ? say.addPartitionsCommand(terminal, topic, 2 * partitionCount)
-      : say.describeCommand(terminal, evidence),
+      : say.describeCommand(terminal, evidence)),
   };
 }

@@ -213,7 +213,7 @@ function judgementOf(
     client: reader.clientId,
     topics: say.topicsOf(stalled),
     evidence: [`${scope}${say.waitingText(stalled, nowMs)}`, say.nextText(stalled)],
-    command: say.showRecordCommand(terminal, place),
+    ...say.showRecordCommand(terminal, place),
   };
   if (result !== 'standing' && cause === 'fetches' && !hasCommits && nowMs - sinceMs >= RARE_COMMIT_MS) {
     const meaning =
@@ -249,7 +249,7 @@ function judgementOf(
     : '';
   return {
     ...base,
-    ...(isAhead && { command: say.showRecordCommand(terminal, { ...place, offset: place.offset - 1 }, 2) }),
+    ...(isAhead && say.showRecordCommand(terminal, { ...place, offset: place.offset - 1 }, 2)),
     kind: 'standing',
     severity: nowMs - sinceMs > LONG_PAUSE_MS ? 'problem' : 'warning',
     rule: hasCommits ? 'group-stands-still' : 'nothing-committed',

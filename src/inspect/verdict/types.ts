@@ -1,14 +1,16 @@
 /** The evidence about a group. It is plain JSON; all times are those of the wall clock. */
 import type { CoordinatedGroup, Mark, SeenReading } from '../../broker/operations.ts';
 import type { TopicPartition } from '../../client/index.ts';
+import type { Offer } from '../offer.ts';
 import type { OpenTransaction } from '../transactions.ts';
-import type { Verdict } from './kinds.ts';
+import type { VerdictFields } from './kinds.ts';
 
 export type { Place, Verdict, VerdictKind } from './kinds.ts';
 
 /** The part of a verdict that differs from case to case. */
-export type Judgement = Pick<Verdict, 'kind' | 'severity' | 'rule' | 'sentence'> &
-  Partial<Omit<Verdict, 'group' | 'lag' | 'lagMs'>>;
+export type Judgement = Pick<VerdictFields, 'kind' | 'severity' | 'rule' | 'sentence'> &
+  Partial<Omit<VerdictFields, 'group' | 'lag' | 'lagMs'>> &
+  (Offer | { readonly command?: never; readonly commandPurpose?: never });
 
 export interface MemberEvidence {
   readonly memberId: string;

@@ -183,7 +183,7 @@ function withoutOwner(
     topics: say.topicsOf(left),
     sentence: `${say.stoodText(evidence, place, sinceMs)}. ${cause}`,
     evidence: [say.waitingText(left, nowMs), say.nextText(left)],
-    command: say.describeCommand(terminal, evidence),
+    ...say.describeCommand(terminal, evidence),
   };
 }
 
@@ -247,7 +247,7 @@ function withoutReaders(evidence: GroupEvidence, waiting: readonly Waiting[], te
       ? `${group} has no members, and ${records}. Its application is stopped, or it reads with assign() and commits later.`
       : `${group} has no members, so it is stopped${gone}. ${records}.`,
     evidence: [`in ${listed(waiting, say.partitionText)}`],
-    command: say.showRecordCommand(terminal, say.placeOf(first)),
+    ...say.showRecordCommand(terminal, say.placeOf(first)),
   };
 }
 

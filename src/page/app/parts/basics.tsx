@@ -206,7 +206,12 @@ export function Findings({ findings }: { readonly findings: readonly Finding[] }
             {finding.evidence.join(' · ')}
             <Subjects about={finding.about} />
           </p>
-          {finding.command !== null && <Command text={finding.command} />}
+          {finding.command !== null && (
+            <>
+              <p class="faint">{finding.commandPurpose}:</p>
+              <Command text={finding.command} />
+            </>
+          )}
         </li>
       ))}
     </ul>

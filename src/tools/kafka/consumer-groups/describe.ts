@@ -152,14 +152,21 @@ const MAX_EXPLAINED = 10;
 
 /** Tells a person why a group does not advance. */
 async function explain({ client, io }: GroupsContext, groupId: string): Promise<void> {
-  const [{ Doctor, INSIDE_RULES, sorted }, { insideFindings }, { findingText }, { GroupObserver }, { localAccounts }] =
-    await Promise.all([
-      import('../../../doctor/diagnose.ts'),
-      import('../../ottla/doctor/inside.ts'),
-      import('../../ottla/doctor/print.ts'),
-      import('../../../inspect/verdict/observer.ts'),
-      import('../../shared/local-nodes/local-accounts.ts'),
-    ]);
+  const [
+    { Doctor, sorted },
+    { INSIDE_RULES },
+    { insideFindings },
+    { findingText },
+    { GroupObserver },
+    { localAccounts },
+  ] = await Promise.all([
+    import('../../../doctor/diagnose.ts'),
+    import('../../../doctor/rules/index.ts'),
+    import('../../ottla/doctor/inside.ts'),
+    import('../../ottla/doctor/print.ts'),
+    import('../../../inspect/verdict/observer.ts'),
+    import('../../shared/local-nodes/local-accounts.ts'),
+  ]);
   const target = notedTarget(io);
   if (target?.isNamed === true) (await import('../../../inspect/guest.ts')).makeGuest(client);
   const options = target === undefined ? [] : loginOptionsOf(target);

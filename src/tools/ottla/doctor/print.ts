@@ -1,6 +1,7 @@
 import { counted } from '../../../base/text/counts.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import type { Finding } from '../../../doctor/types.ts';
+import { offerLines } from '../../../inspect/offer.ts';
 import { quietHeadline } from '../../../inspect/verdict/kinds.ts';
 import { wrappedLines } from '../../shared/terminal/table-width.ts';
 import { draw, loadChalk } from '../../shared/terminal/terminal.ts';
@@ -12,7 +13,8 @@ const MAX_WIDTH = 100;
 const INDENT = '  ';
 
 /** The sentence of a finding, its evidence and its command, indented and as wide as the window. */
-export async function findingText({ sentence, evidence, command }: Finding, io: ToolIo): Promise<string> {
+export async function findingText(finding: Finding, io: ToolIo): Promise<string> {
+  const { sentence, evidence } = finding;
   const chalk = await loadChalk();
   const isTerminal = io.terminal.stdout;
   const width = Math.min(MAX_WIDTH, isTerminal ? io.columns : MAX_WIDTH) - INDENT.length;
@@ -22,7 +24,7 @@ export async function findingText({ sentence, evidence, command }: Finding, io: 
     lines.push(...indented(evidence.join('; ')).map((line) => (isTerminal ? chalk.dim(line) : line)));
   }
   // A command stays on one line, so that it can be copied.
-  if (command !== null) lines.push('', `${INDENT}${safeLine(command)}`);
+  if (finding.command !== null) lines.push('', ...offerLines(finding).map((line) => INDENT + safeLine(line)));
   return `${lines.join('\n')}\n`;
 }
 

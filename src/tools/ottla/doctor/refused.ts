@@ -2,10 +2,11 @@
 
 import { causesOf } from '../../../base/errors.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
+import type { ConnectionRule } from '../../../doctor/rules/examination.ts';
 import { TlsError } from '../../../network/errors.ts';
 
 /** A rule of the doctor with its sentence. */
-export type Refusal = readonly [rule: string, sentence: string];
+export type Refusal = readonly [rule: ConnectionRule, sentence: string];
 
 const LOGIN_SETTINGS = 'sasl.mechanism and sasl.jaas.config';
 const SETTINGS_FILE = 'into a file and name it with --command-config';

@@ -2,7 +2,9 @@ import { lookup } from 'node:dns/promises';
 import { causesOf } from '../../../base/errors.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { parseHostPort } from '../../../client/connections/bootstrap.ts';
+import type { ConnectionRule } from '../../../doctor/rules/examination.ts';
 import type { Finding } from '../../../doctor/types.ts';
+import { NO_OFFER, offer } from '../../../inspect/offer.ts';
 import { hasReason, PeerError } from '../../../network/errors.ts';
 import { protocolAt } from '../../shared/connection/port-protocol.ts';
 import { javaMessageOf } from '../../shared/java/errors.ts';
@@ -29,18 +31,13 @@ export async function unreachable(addresses: string, attempt: FailedAttempt, io:
 
 async function examineAddress(address: string, attempt: FailedAttempt, io: ToolIo): Promise<Finding> {
   const { error } = attempt;
-  const finding = (
-    rule: string,
-    sentence: string,
-    command: string | null = null,
-    evidence: string[] = [],
-  ): Finding => ({
+  const finding = (rule: ConnectionRule, sentence: string, help = NO_OFFER, evidence: string[] = []): Finding => ({
     rule,
     severity: 'problem',
     about: {},
     sentence,
     evidence,
-    command,
+    ...help,
   });
   const place = parseHostPort(address);
   if (place === undefined)
@@ -52,13 +49,23 @@ async function examineAddress(address: string, attempt: FailedAttempt, io: ToolI
     const node = absentNodeAt({ host, port }, io.env);
     if (node !== undefined) {
       const evidence = node.addresses === '' ? [] : [`clients can use ${node.addresses}`];
-      return finding('nothing-listens', `Nothing listens at ${address}: ${node.text}.`, node.command, evidence);
+      return finding(
+        'nothing-listens',
+        `Nothing listens at ${address}: ${node.text}.`,
+        offer('To start it again', node.command),
+        evidence,
+      );
     }
     const others = runningNodes(io.env).filter(({ roles }) => roles.includes('broker'));
     const elsewhere = others.map(({ bootstrapServers }) => `another broker runs at ${bootstrapServers}`);
     const command = LOCAL_HOST.test(host) && others.length === 0 ? serveCommand(port) : null;
     const evidence = command === null ? elsewhere : [protectionReminder(io.env) ?? []].flat();
-    return finding('nothing-listens', `Nothing listens at ${address}: the broker does not run.`, command, evidence);
+    return finding(
+      'nothing-listens',
+      `Nothing listens at ${address}: the broker does not run.`,
+      offer('To start a broker', command),
+      evidence,
+    );
   }
   const reason = javaMessageOf(error);
   const peerError = causesOf(error).find((cause) => cause instanceof PeerError);
@@ -76,7 +83,11 @@ async function examineAddress(address: string, attempt: FailedAttempt, io: ToolI
   if (refusal !== undefined) {
     const lacksSettings = ['tls-port', 'missing-login', 'certificate-untrusted'].includes(refusal[0]);
     const command = lacksSettings ? localExportLine([address], io) : undefined;
-    return finding(...refusal, command, refusal[0] === 'wrong-mechanism' ? [reason] : []);
+    return finding(
+      ...refusal,
+      offer('To give the commands in this shell the settings for that broker', command),
+      refusal[0] === 'wrong-mechanism' ? [reason] : [],
+    );
   }
   // The port of an ottla broker speaks HTTP, too.
   if (protocol === 'HTTP' && !isAboutSettings(error)) {
@@ -91,7 +102,7 @@ async function examineAddress(address: string, attempt: FailedAttempt, io: ToolI
   return finding(
     'no-answer',
     `${address} accepts connections, but does not answer as a broker does. ${advice}.`,
-    null,
+    NO_OFFER,
     [reason],
   );
 }
