@@ -98,6 +98,9 @@ export class KafkaClient {
     this.config = config;
     this.environment = environment;
     this.network = new Network(config, environment);
+    // A dead broker stays in the metadata, and another cluster may get its port. A port that the user has named is taken as it is.
+    this.network.clusterOf = (node) =>
+      bootstrap.some(({ port }) => port === node.port) ? undefined : (this.metadata.clusterId ?? undefined);
     const { answered } = environment.logger;
     if (answered !== undefined) {
       this.network.onResponse = (apiName, request, response) => answered({ client: this, apiName, request, response });
@@ -285,7 +288,7 @@ export class KafkaClient {
   async #chooseNode(choice: NodeChoice, deadlineMs: number): Promise<Node | undefined> {
     if (typeof choice === 'number') {
       const known = this.metadata.brokers.get(choice);
-      if (known === undefined) await this.#tryRefresh(deadlineMs);
+      if (known === undefined || this.network.isMisrouted(known)) await this.#tryRefresh(deadlineMs);
       return this.metadata.brokers.get(choice);
     }
     if (this.config.usesControllers && !this.metadata.isReady) await this.#tryRefresh(deadlineMs);

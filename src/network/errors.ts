@@ -17,6 +17,8 @@ export type FailureReason =
   // The broker has sent a TLS alert about the client's certificate, or only hangs up after it.
   | 'client-certificate-refused'
   | 'client-certificate-suspected'
+  // The address of a broker leads to another broker.
+  | 'other-broker'
   | 'no-token'
   | 'token-refused'
   | 'no-broker-to-list'

@@ -18,14 +18,17 @@ export const SOFTWARE = { clientSoftwareName: 'ottla', clientSoftwareVersion: '0
  * Requests the API versions of a node and stores them in the connection. It starts with the newest ApiVersions version
  * and falls back to an older one that the node supports, as Kafka's clients do (KIP-511). `done` gets an error when the
  * node does not answer correctly.
+ * @param clusterId with it, a broker that is not this node of this cluster refuses the connection (KIP-1242)
  */
 export function negotiateVersions(
   connection: Connection,
   timeoutMs: number,
   done: (error: KafkaError | undefined) => void,
+  clusterId?: string,
   version = apiVersionsRequest.versions.max,
 ): void {
-  connection.requestRaw(apiVersionsRequest, version, SOFTWARE, timeoutMs, (failure, frame) => {
+  const body = clusterId === undefined ? SOFTWARE : { ...SOFTWARE, clusterId, nodeId: connection.node.id };
+  connection.requestRaw(apiVersionsRequest, version, body, timeoutMs, (failure, frame) => {
     if (frame === undefined) return done(failure);
     let response: ApiVersionsResponse;
     try {
@@ -36,9 +39,19 @@ export function negotiateVersions(
     }
     if (response.errorCode === ErrorCode.UNSUPPORTED_VERSION && version > 0) {
       const supported = response.apiKeys.find((api) => api.apiKey === apiVersionsRequest.apiKey);
-      return negotiateVersions(connection, timeoutMs, done, Math.min(supported?.maxVersion ?? 0, version - 1));
+      return negotiateVersions(
+        connection,
+        timeoutMs,
+        done,
+        clusterId,
+        Math.min(supported?.maxVersion ?? 0, version - 1),
+      );
     }
     const error = errorOf(response.errorCode);
+    if (response.errorCode === ErrorCode.REBOOTSTRAP_REQUIRED) {
+      const { id, host, port } = connection.node;
+      return done(disconnectError(`${host}:${port} leads to another broker than node ${id}`, error, 'other-broker'));
+    }
     if (error !== undefined) {
       const text = `Received error ${error.errorName} from node ${connection.node.id} when making an ApiVersionsRequest. Disconnecting.`;
       return done(disconnectError(text, error));

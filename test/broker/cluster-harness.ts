@@ -59,15 +59,16 @@ export function clusters() {
     const folder = temporaryFolder();
     folders.push(folder);
     const controllers = nodes.filter(({ roles }) => roles.includes('controller'));
+    // A stopped node stays in the metadata. With port 0, a broker of another test could get its port, and answer in its place.
     const ports = new Map<number, number>();
-    for (const { id } of controllers) ports.set(id, await freePort());
+    for (const { id } of nodes) ports.set(id, await freePort());
     const initialControllers = controllers.map(({ id }, i) => {
       return { id, host: 'localhost', port: ports.get(id) ?? 0, directoryId: DIRECTORY_IDS[i] ?? '' };
     });
     const servers = initialControllers.map(({ host, port }) => `${host}:${port}`).join(',');
     const voters = initialControllers.map(({ id, host, port }) => `${id}@${host}:${port}`).join(',');
     const propertiesOf = ({ id, roles, properties = {} }: TestNode): Map<string, string> => {
-      const broker = roles.includes('broker') ? ['PLAINTEXT://localhost:0'] : [];
+      const broker = roles.includes('broker') ? [`PLAINTEXT://localhost:${(ports.get(id) ?? 0) + 1}`] : [];
       const controller = roles.includes('controller') ? [`CONTROLLER://localhost:${ports.get(id)}`] : [];
       return new Map(
         Object.entries({

@@ -40,6 +40,8 @@ interface Link {
 export class Network {
   /** Sees the responses on all connections that are opened afterwards. */
   onResponse: Connection['onResponse'];
+  /** Gives the cluster to which a node must belong, or undefined when any broker at its address will do. */
+  clusterOf: (node: Node) => string | undefined = () => undefined;
   readonly #config: ClientConfig;
   readonly #environment: ClientEnvironment;
   readonly #reconnectBackoff: ExponentialBackoff;
@@ -75,6 +77,11 @@ export class Network {
     const link = this.#links.get(node.id);
     if (link === undefined || link.connection !== undefined) return 0;
     return Math.max(0, link.retryAtMs - this.#environment.clock.monotonicMs());
+  }
+
+  /** True when the last attempt to connect to the node has met another broker at its address. */
+  isMisrouted(node: Node): boolean {
+    return this.backoffMs(node) > 0 && hasReason(this.#links.get(node.id)?.lastError, 'other-broker');
   }
 
   /**
@@ -177,7 +184,7 @@ export class Network {
         link.isAccepted = true;
         this.#report(link.node, 'accepted');
       };
-      const attempt = { setupTimeoutMs, onTaken, signal: abort.signal };
+      const attempt = { setupTimeoutMs, onTaken, signal: abort.signal, clusterId: this.clusterOf(link.node) };
       if (link.suspicion !== undefined) await unlessAborted(abort.signal, this.#examine(link, link.suspicion, attempt));
       const connection = await unlessAborted(
         abort.signal,

@@ -28,6 +28,8 @@ export interface Attempt {
   readonly signal: AbortSignal;
   /** Called when the node has accepted the connection. */
   readonly onTaken: () => void;
+  /** The cluster to which the node must belong. */
+  readonly clusterId?: string | undefined;
 }
 
 /**
@@ -63,7 +65,8 @@ export async function openConnection(
   try {
     await new Promise<void>((resolve, reject) => {
       const { requestTimeoutMs } = config;
-      negotiateVersions(connection, requestTimeoutMs, (error) => (error === undefined ? resolve() : reject(error)));
+      const done = (error?: KafkaError): void => (error === undefined ? resolve() : reject(error));
+      negotiateVersions(connection, requestTimeoutMs, done, attempt.clusterId);
     });
     if (login !== undefined) {
       const { authenticate } = await import('../../network/login/sasl.ts');

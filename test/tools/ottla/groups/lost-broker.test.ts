@@ -1,5 +1,6 @@
 /** Goal: when a broker is lost, `ottla topics` and `ottla groups` show what the others know, agree, and change nothing in part. */
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
+import { startBroker } from '../../../../src/index.ts';
 import { runNamed } from '../../../../src/tools/main.ts';
 import { clusters, settle } from '../../../broker/cluster-harness.ts';
 import { TestIo } from '../../../support/tool-io.ts';
@@ -7,9 +8,10 @@ import { TestIo } from '../../../support/tool-io.ts';
 const { startAll } = clusters();
 
 test.each([
-  ['has died, and is still in the metadata', 'false', 'Broker 2 does not answer'],
-  ['has left', 'true', 'No broker leads orders-1'],
-])('a broker that %s', async (_, isClean, remark) => {
+  ['has died, and is still in the metadata', 'false', 'Broker 2 does not answer', false],
+  ['has died, and whose port leads to another cluster now', 'false', 'Broker 2 does not answer', true],
+  ['has left', 'true', 'No broker leads orders-1', false],
+])('a broker that %s', async (_, isClean, remark, isPortTaken) => {
   const properties = { 'controlled.shutdown.enable': isClean, 'broker.session.timeout.ms': '3600000' };
   const nodes = await startAll([
     { id: 1, roles: 'broker,controller', properties },
@@ -27,7 +29,10 @@ test.each([
   await settle(nodes.values());
   for (const partition of [0, 1]) await ottla(`produce orders -p ${partition}`, 'a\nb\n');
   await ottla('groups reset billing --create -t orders --to start -y');
+  const port = nodes.get(2)?.port() ?? 0;
   await nodes.get(2)?.close();
+  const stranger = isPortTaken ? await startBroker({ port }) : undefined;
+  onTestFinished(() => stranger?.close());
   await settle([1].flatMap((id) => nodes.get(id) ?? []));
 
   const refusals = await Promise.all(
@@ -38,7 +43,11 @@ test.each([
       code: 1,
       stderr: expect.stringMatching(/no leader answers for orders-1, so nothing was \w+: broker 2 does not answer/),
     });
-  await ottla('topics create copies -r 1');
+  expect(await ottla('topics create copies -r 1')).toMatchObject({
+    code: 0,
+    stdout: expect.stringMatching(/^Created/),
+  });
+  expect((await stranger?.topics()) ?? []).toEqual([]);
   expect((await ottla('topics alter copies -r 2')).stderr).toContain(
     '2 replicas need 2 brokers, and the cluster has 1',
   );
