@@ -71,7 +71,7 @@ export function buildDispatcher(
         return parts.transactions.get().verifier;
       },
     },
-    monitoring: { loggers, telemetry: parts.telemetry, kindnessNotes: parts.kindnessNotes },
+    monitoring: { loggers, telemetry: parts.telemetry, kindnessNotes: parts.kindnessNotes, refusals: parts.refusals },
   });
   return dispatcher;
 }

@@ -25,6 +25,7 @@ import { BrokerChannels } from './peers/broker-channel.ts';
 import { endOffsetsThrough } from './peers/end-offsets.ts';
 import { producerIdsFrom } from './peers/producer-ids.ts';
 import { KindnessNotes } from './requests/kindness-notes.ts';
+import { Refusals } from './requests/refusals/refusals.ts';
 import { ClientTelemetry } from './requests/telemetry/client-telemetry.ts';
 import { nodeAuthorizer } from './security/authorizer.ts';
 import type { NodeSecurity } from './security/node-security.ts';
@@ -203,8 +204,11 @@ function buildFeatures(
     brokers.close();
   };
   const kindnessNotes = new KindnessNotes({ image, replicaManager, problems: listeners.problems });
+  const refusals = new Refusals(clock, image, context.loggers.of('requests'));
+  context.loader.addPublisher((_, { deletedTopics }) => refusals.topicsDeleted(deletedTopics.values()));
+  const notes = { kindnessNotes, refusals };
   const topics = { autoTopics, internalReplicas, coordinatorPartitions };
-  return { transactions, producerIds, ...topics, kindnessNotes, shareState, groups, shareDelivery, stopCoordinators };
+  return { transactions, producerIds, ...topics, ...notes, shareState, groups, shareDelivery, stopCoordinators };
 }
 
 function persisterOf(state: Lazy<ShareState>): Persister {

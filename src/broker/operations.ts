@@ -48,7 +48,6 @@ export function brokerOperations(
 ): BrokerOperations {
   const { clock } = context;
   const { listeners } = parts;
-  let forgottenMs = 0;
   const ofCoordinators = coordinatorOperations(
     clock,
     parts.groups.coordinator,
@@ -74,11 +73,10 @@ export function brokerOperations(
       faults.hindered.clear();
       parts.groups.coordinator.events.accounts.forgetPast();
       listeners.closedReaders.all = [];
-      forgottenMs = clock.nowMs();
+      parts.kindnessNotes.decideAll();
+      listeners.problems.forget();
+      parts.refusals.forget();
     },
-    clientProblems: () =>
-      listeners.problems
-        .all()
-        .flatMap(({ kind, sentence, lastMs }) => (lastMs > forgottenMs ? { kind, sentence } : [])),
+    clientProblems: () => listeners.problems.all().map(({ kind, sentence }) => ({ kind, sentence })),
   };
 }

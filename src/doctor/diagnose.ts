@@ -69,11 +69,12 @@ export class Doctor {
   /** Examines the cluster and its groups. Throws KafkaError when no broker answers. */
   async examine(groupId?: string): Promise<Examination> {
     const client = this.#client;
-    const cluster = await collectCluster(client, this.#options.inside);
+    const { inside } = this.#options;
+    const [cluster, refusals] = await Promise.all([collectCluster(client, inside), inside?.refusals()]);
     const patience = this.#patienceWith(cluster);
     const groupIds = groupId === undefined ? await this.#groupIds(patience?.timeoutMs) : [groupId];
     const groups = await collectGroups(client, groupIds, () => Promise.resolve(cluster.topics), patience);
-    const facts = await this.#facts(cluster, groups, patience);
+    const facts = { ...(await this.#facts(cluster, groups, patience)), refusals };
     const findings = RULES.flatMap((rule) => [...(rule.find?.(facts) ?? [])]);
     let sliceEndMs = this.#nowMs() + SLICE_MS;
     for (const group of groups) {

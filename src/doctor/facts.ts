@@ -1,5 +1,6 @@
 import type { ClientProblem, ReplicaLoss } from '../broker/broker-view.ts';
 import type { FaultState } from '../broker/faults/types.ts';
+import type { SeenRefusal } from '../broker/operations.ts';
 import type { GroupFacts } from '../inspect/groups.ts';
 import type { TopicFacts } from '../inspect/topics.ts';
 import type { LogDirFacts, NodeFacts } from '../inspect/trouble/facts.ts';
@@ -72,6 +73,8 @@ export interface InsideFacts {
   processes(): ProcessFacts | undefined;
   /** The problems of clients that the broker remembers and that may still last. */
   clientProblems(): readonly ClientProblem[];
+  /** The refusals that this broker and the others in its cluster have given. */
+  refusals(): Promise<readonly SeenRefusal[]>;
   /** The replicas that the broker has found without records that they had. */
   lostReplicas(): readonly ReplicaLoss[];
   /** The rules that hurt requests on purpose. */
@@ -99,6 +102,8 @@ export interface Facts {
   readonly verdicts: ReadonlyMap<string, Verdict>;
   /** The topic that was probably meant with a misspelled name. */
   readonly similarTopic: (name: string) => string | undefined;
+  /** The refusals of all brokers; only a doctor inside a broker has them. */
+  readonly refusals?: readonly SeenRefusal[] | undefined;
   /** Undefined when the doctor does not work inside a broker. */
   readonly inside: InsideFacts | undefined;
 }

@@ -23,6 +23,7 @@ export async function readAccounts(source: AccountSource, question: Partial<Acco
     shares: all.flatMap(({ shares }) => shares),
     newcomers: all.flatMap(({ newcomers }) => newcomers),
     hindered: all.flatMap(({ hindered }) => hindered),
+    refusals: all.flatMap(({ refusals = [] }) => refusals),
   };
 }
 

@@ -4,13 +4,14 @@ import { Doctor, sorted, withInsideFindings } from '../doctor/diagnose.ts';
 import type { InsideFacts } from '../doctor/facts.ts';
 import { INSIDE_STATES } from '../doctor/rules/index.ts';
 import { getJson } from '../http/client.ts';
+import { readAccounts } from '../inspect/accounts.ts';
 import { CLUSTER_NAME } from '../protocol/acls.ts';
 import { operationBit } from '../security/acls/authorizer.ts';
 import type { Diagnosis } from './api.ts';
 import { processFacts } from './cluster/process-facts.ts';
 import type { PageContext, PagePart } from './context.ts';
 import { otherPages } from './hello.ts';
-import { observerOf } from './verdicts.ts';
+import { accountSource, observerOf } from './verdicts.ts';
 
 const MIN_AGE_MS = 5000;
 /** The part of the processor's time that diagnoses may take. In large clusters they come less often. */
@@ -176,6 +177,7 @@ function insideFacts(broker: BrokerView, context: PageContext, addresses: Addres
     controllers: () => broker.quorum().voters.map(({ id }) => id),
     processes: () => processFacts(context),
     clientProblems,
+    refusals: async () => (await readAccounts(accountSource(context), { wantsRefusals: true })).refusals ?? [],
     lostReplicas: broker.lostReplicas,
     faults: () => context.own?.operations.faults() ?? [],
     deliveries: broker.shareDeliveries,

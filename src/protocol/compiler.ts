@@ -1,4 +1,5 @@
 import { KafkaError } from '../base/kafka-error.ts';
+import { isErrorCodeField } from './outcomes.ts';
 import { nullArray, type Reader } from './reader.ts';
 import type { Field, Fields, MessageSchema, UnknownTaggedField } from './schema.ts';
 import { includesVersion } from './versions.ts';
@@ -227,6 +228,7 @@ return items;
         if (!field.ignorable) lines.push(this.#refuseUnlessDefault(name, field, path));
       } else if (!this.#isTagged(field)) {
         lines.push(`{ let x = v.${name}; if (x === undefined) x = ${this.#defaultExpression(field)};`);
+        if (isErrorCodeField(name, field)) lines.push('if (x !== 0) w.hasErrors = true;');
         lines.push(`${this.#writeStatement(field, `${path}.${name}`)} }`);
       }
     }
@@ -272,6 +274,7 @@ return items;
         ? this.#differs(`(v.${name} ?? null)`, { ...field, defaultValue: undefined })
         : `v.${name} !== undefined && ${this.#differs(`v.${name}`, field)}`;
       lines.push(`const has${i} = ${has}; if (has${i}) tags++;`);
+      if (isErrorCodeField(name, field)) lines.push(`if (has${i}) w.hasErrors = true;`);
     });
     lines.push('w.uvarint(tags);');
     tagged.forEach(([name, field], i) => {

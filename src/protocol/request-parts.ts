@@ -113,3 +113,15 @@ export const NODE_APIS: ReadonlySet<string> = new Set([
   ...['InitializeShareGroupState', 'ReadShareGroupState', 'WriteShareGroupState', 'DeleteShareGroupState'],
   'ReadShareGroupStateSummary',
 ]);
+
+/** AddPartitionsToTxn is a request of brokers from this version on. */
+const FIRST_VERSION_WITH_SEVERAL_TRANSACTIONS = 4;
+
+/** True for a request that only a node sends, whatever its client id is. Nodes of Apache Kafka may be in the cluster. */
+export function isFromNode(api: string, version: number, body: Readonly<Record<string, unknown>>): boolean {
+  if (api === 'AddPartitionsToTxn') return version >= FIRST_VERSION_WITH_SEVERAL_TRANSACTIONS;
+  if (api !== 'Fetch') return NODE_APIS.has(api);
+  return (
+    Number(body['replicaId']) >= 0 || Number((body['replicaState'] as typeof body | undefined)?.['replicaId']) >= 0
+  );
+}

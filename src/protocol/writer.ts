@@ -18,6 +18,8 @@ const MAX_SHORT_STRING = 48;
  * between the written parts, for a single gathered write.
  */
 export class Writer {
+  /** An encoder sets this when it writes an error code other than NONE. */
+  hasErrors = false;
   #buffer: Buffer;
   #position = 0;
   /** The start of the part of #buffer that is not in #chunks yet. */

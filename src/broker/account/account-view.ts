@@ -4,15 +4,18 @@ import { STEP_MS, stepOf } from '../../base/recent-values.ts';
 import type { GroupAccount, Life } from '../../groups/group-accounts.ts';
 import type { GroupCoordinator } from '../../groups/group-coordinator.ts';
 import { movesOf } from '../../groups/offsets/recent-commits.ts';
+import { ALWAYS, allowanceOf } from '../../protocol/normal-refusals.ts';
 import type { NodeContext } from '../config/node-context.ts';
 import type { Faults } from '../faults/faults.ts';
 import type { ConnectionInfo } from '../listeners/connection-info.ts';
 import type { Listeners } from '../listeners/listeners.ts';
 import type { Reader } from '../listeners/readings.ts';
 import type { ReplicaManager } from '../partitions/replica-manager.ts';
+import type { SeenRefusal } from '../requests/refusals/refusal-account.ts';
+import type { Refusals } from '../requests/refusals/refusals.ts';
 import type { ShareDelivery } from '../share/share-delivery.ts';
 
-export type { Life };
+export type { Life, SeenRefusal };
 
 /** The ends of partitions are told for five minutes. */
 const ARRIVAL_STEPS = 60;
@@ -23,6 +26,7 @@ const MAX_READINGS = 20_000;
 
 interface Parts {
   readonly listeners: Listeners;
+  readonly refusals: Refusals;
   readonly replicaManager: ReplicaManager;
   readonly groups: { readonly coordinator: GroupCoordinator };
   readonly shareDelivery: { readonly ifBuilt: ShareDelivery | undefined };
@@ -34,6 +38,8 @@ export interface AccountQuestion {
   readonly topics: readonly string[];
   /** The topics whose past ends are wanted. */
   readonly growingTopics: readonly string[];
+  /** True when the refusals of all clients are wanted. */
+  readonly wantsRefusals?: boolean;
 }
 
 /** An offset at a time. All times of an account are those of the wall clock. */
@@ -88,13 +94,15 @@ export interface BrokerAccount {
   readonly newcomers: readonly Life[];
   /** The clients whose questions for offsets a fault has hit, and the end of its effect. */
   readonly hindered: readonly (Client & { readonly untilMs: number })[];
+  /** The refusals of the last minutes, without those that are always normal. A broker of an earlier release has none. */
+  readonly refusals?: readonly SeenRefusal[];
 }
 
 export function viewAccount(
   context: NodeContext,
   parts: Parts,
   faults: Faults,
-  { groupIds, topics, growingTopics }: AccountQuestion,
+  { groupIds, topics, growingTopics, wantsRefusals }: AccountQuestion,
 ): BrokerAccount {
   const nowMs = context.clock.nowMs();
   const connections = Array.from(parts.listeners.connections(), ({ info }) => info);
@@ -106,6 +114,7 @@ export function viewAccount(
     shares: sharesOf(context, parts, groupIds),
     newcomers: topics.length === 0 ? [] : [...accounts.assignedSince(nowMs - NEWCOMER_MS)],
     hindered: [...faults.hindered.values()],
+    refusals: wantsRefusals ? parts.refusals.all().filter((seen) => allowanceOf(seen) !== ALWAYS) : [],
   };
 }
 

@@ -1,6 +1,6 @@
 /** The facts of a request by which rules and filters choose it. */
 
-import { API_PARTS, isAbout, NODE_APIS } from '../../protocol/request-parts.ts';
+import { API_PARTS, isAbout } from '../../protocol/request-parts.ts';
 import type { TopicNames } from '../../protocol/response-errors.ts';
 import type { FetchPartition } from '../requests/fetch-partitions.ts';
 import type { RegisteredHandler } from '../requests/handler.ts';
@@ -30,15 +30,6 @@ export interface ClientRequest {
 const APIS_WITH_PARTITIONS = new Set([...API_PARTS.keys()].filter((api) => isAbout(api, 'partitions')));
 const GROUP_KEY = 0;
 const TRANSACTION_KEY = 1;
-/** AddPartitionsToTxn is a request of brokers from this version on. */
-const FIRST_VERSION_WITH_SEVERAL_TRANSACTIONS = 4;
-
-/** True for a request that only a node sends, whatever its client id is. Nodes of Apache Kafka may be in the cluster. */
-export function isFromNode(api: string, version: number, body: Struct): boolean {
-  if (api === 'AddPartitionsToTxn') return version >= FIRST_VERSION_WITH_SEVERAL_TRANSACTIONS;
-  if (api !== 'Fetch') return NODE_APIS.has(api);
-  return Number(body['replicaId']) >= 0 || Number((body['replicaState'] as Struct)['replicaId']) >= 0;
-}
 
 /** True when a choice fits everything of a request but its parts. */
 export function fitsSender(choice: RequestChoice, request: ClientRequest, nodeId: number): boolean {

@@ -1,12 +1,13 @@
 import { soon, type Timer } from '../../base/clock.ts';
 import { CONTROL_CLIENT_ID, isOwnClientId } from '../../base/own-clients.ts';
+import { isFromNode } from '../../protocol/request-parts.ts';
 import { THIS_NODE } from '../../security/principal.ts';
 import type { FromNode } from '../config/node-context.ts';
 import type { Purgatory } from '../partitions/purgatory.ts';
 import { type Dispatcher, type ServeRequest, serveRequest } from '../requests/dispatch.ts';
 import type { RegisteredHandler } from '../requests/handler.ts';
 import { requestReader } from '../requests/request-reader.ts';
-import { type ClientRequest, clientRequestOf, fitsSender, isFromNode } from './client-request.ts';
+import { type ClientRequest, clientRequestOf, fitsSender } from './client-request.ts';
 import { failsParts, HinderedClients, HitRequest } from './hit-request.ts';
 import { type Journal, ownJournal, SharedJournal } from './journal.ts';
 import { covers, type Part, type Struct, touches } from './parts.ts';

@@ -78,7 +78,10 @@ export class HitRequest {
   }
 
   run(): void {
-    const { link } = this.#options.context;
+    const { context } = this.#options;
+    const { link } = context;
+    const failing = [...this.#partial, ...(this.#whole?.action === 'error' ? [this.#whole] : [])];
+    context.injectedCodes = failing.map(({ fields }) => errorCodeOfRule(fields));
     if (this.#delays.length > 0 || this.#whole?.action === 'silence') this.#waitedMs = link.readAhead?.() ?? 0;
     const whole = this.#whole;
     const before = this.#delays.filter(({ isAfter }) => !isAfter);
@@ -139,7 +142,7 @@ export class HitRequest {
     const sink: ResponseSink = {
       send: (chunks) => this.#answer(chunks),
       nothing: () => this.#answer(undefined),
-      disconnect: (reason) => this.#options.sink.disconnect(reason),
+      disconnect: (...cause) => this.#options.sink.disconnect(...cause),
     };
     const before = this.#partial.filter(({ isAfter }) => !isAfter || request.api === 'Fetch');
     let rest: Buffer | undefined = frame;

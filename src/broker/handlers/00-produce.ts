@@ -53,7 +53,10 @@ interface UnverifiedBatch extends WriteToVerify {
   readonly answer: MutableAnswer;
 }
 
-type MutableAnswer = { -readonly [K in keyof PartitionAnswer]: PartitionAnswer[K] };
+type MutableAnswer = { -readonly [K in keyof PartitionAnswer]: PartitionAnswer[K] } & {
+  /** The cause of an error for the account of refusals. Kafka's response does not carry it. */
+  reason?: string | null;
+};
 
 /** The first records of a log take over a millisecond, because they create and sync files. Further ones wait for a later turn. */
 const MAX_FIRST_WRITES_PER_TURN = 64;
@@ -312,6 +315,7 @@ class ProduceCall {
     this.#hasError = true;
     const code = errorCodeOf(error);
     const answer = failedAnswer(index, code);
+    if (error instanceof KafkaError) answer.reason = error.detail;
     if (code === ErrorCode.NOT_LEADER_OR_FOLLOWER) this.#addLeader(answer, topic, index);
     if (!(error instanceof KafkaError)) this.#services.logger.error(`appending to ${topic}-${index} failed`, error);
     else if (code === ErrorCode.KAFKA_STORAGE_ERROR) {
@@ -323,6 +327,7 @@ class ProduceCall {
         batchIndexErrorMessage: message,
       }));
       answer.errorMessage = error.message;
+      answer.reason = error.recordErrors[0]?.message ?? error.message;
     }
     return answer;
   }
@@ -352,7 +357,7 @@ class ProduceCall {
     if (this.#request.acks !== 0) {
       this.#reply({ responses: this.#answers, nodeEndpoints: this.#leaders.endpoints });
     } else if (this.#hasError) {
-      this.#reply.disconnect('a Produce request with acks=0 failed');
+      this.#reply.disconnect('a Produce request with acks=0 failed', { responses: this.#answers });
     } else {
       this.#reply.nothing();
     }

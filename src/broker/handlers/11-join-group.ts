@@ -8,7 +8,6 @@
 import { joinGroupRequest, joinGroupResponse } from '../../protocol/messages/11-join-group.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { checked, onGroup } from '../requests/needs.ts';
-import { noteFencing } from './fenced-members.ts';
 
 const FIRST_VERSION_WITH_NULLABLE_PROTOCOL_NAME = 7;
 
@@ -19,14 +18,13 @@ export const joinGroup = defineHandler({
   // The join of a classic member can renew the patterns of a consumer group, which match only visible topics.
   needs: [onGroup('READ'), checked('DESCRIBE', 'TOPIC')],
   handle(services, request, context, reply) {
-    const { groupId, groupInstanceId: instanceId } = request;
+    const { groupId } = request;
     const { accounts } = services.groups.events;
     context.connection.groupId = groupId;
     services.groups.beforeJoin?.({ groupId, memberId: request.memberId, classicClient: context.connection });
     services.groups.joinGroup(request, context, (response) => {
       if (response.memberId) context.connection.memberId = response.memberId;
       accounts.heard(groupId, response.memberId ?? '', context.connection, false);
-      noteFencing(services, context, { groupId, instanceId }, response.errorCode);
       reply(response);
     });
     accounts.rejoins(groupId, request.memberId, context.connection);

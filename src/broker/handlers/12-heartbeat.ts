@@ -7,7 +7,6 @@
 import { heartbeatRequest, heartbeatResponse } from '../../protocol/messages/12-heartbeat.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { onGroup } from '../requests/needs.ts';
-import { noteFencing } from './fenced-members.ts';
 
 export const heartbeat = defineHandler({
   request: heartbeatRequest,
@@ -15,11 +14,10 @@ export const heartbeat = defineHandler({
   listeners: ['broker'],
   needs: [onGroup('READ')],
   handle(services, request, context, reply) {
-    const { groupId, groupInstanceId: instanceId } = request;
+    const { groupId } = request;
     context.connection.groupId = groupId;
     services.groups.heartbeat(request, context, (response) => {
       services.groups.events.accounts.heard(groupId, request.memberId, context.connection, !response.errorCode);
-      noteFencing(services, context, { groupId, instanceId }, response.errorCode);
       reply(response);
     });
   },

@@ -13,7 +13,6 @@ import {
 import { expectedHeartbeatMs } from '../groups/join-cost.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { checked, onGroup } from '../requests/needs.ts';
-import { noteFencing } from './fenced-members.ts';
 import { requireConsumerGroups } from './group-features.ts';
 import { requireVisibleTopics } from './group-permissions.ts';
 import { noteHeartbeat } from './heartbeats.ts';
@@ -31,7 +30,6 @@ export const consumerGroupHeartbeat = defineHandler({
     if (request.memberEpoch === 0) services.groups.beforeJoin?.({ ...request, topics: request.subscribedTopicNames });
     services.groups.consumerGroupHeartbeat(request, context, (response) => {
       noteHeartbeat(services, context, request, response);
-      noteFencing(services, context, request, response.errorCode);
       reply(response);
     });
   },

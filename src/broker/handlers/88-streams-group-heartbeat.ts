@@ -18,7 +18,6 @@ import { expectedHeartbeatMs } from '../groups/join-cost.ts';
 import { defineHandler } from '../requests/handler.ts';
 import { type Access, checked, onGroup } from '../requests/needs.ts';
 import type { BrokerServices } from '../requests/services.ts';
-import { noteFencing } from './fenced-members.ts';
 import { requireStreamsGroups } from './group-features.ts';
 import { requireVisibleTopics, topicsOfTopology } from './group-permissions.ts';
 import { noteHeartbeat } from './heartbeats.ts';
@@ -43,7 +42,6 @@ export const streamsGroupHeartbeat = defineHandler({
     if (request.memberEpoch === 0) services.groups.beforeJoin?.(request);
     services.groups.streams.heartbeat(request, context, (result) => {
       noteHeartbeat(services, context, request, result);
-      noteFencing(services, context, request, result.errorCode);
       reply(createMissingTopics(services, context.access, result));
     });
   },

@@ -2,6 +2,7 @@ import type { Clock } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { KindnessId } from '../../configs/kindnesses.ts';
 import type { Operation, ResourceType } from '../../protocol/acls.ts';
+import { REMEMBERED_MS } from '../../protocol/normal-refusals.ts';
 import type { Quota } from '../../security/quotas/quota-table.ts';
 import type { ConnectionInfo } from './connection-info.ts';
 
@@ -13,10 +14,8 @@ export type ClientProblemKind =
   | 'needless-login'
   | 'wrong-mechanism'
   | 'wrong-password'
-  | 'unknown-topic'
   | 'not-allowed'
   | 'other-broker-expected'
-  | 'fenced-member'
   | 'throttled'
   | 'starved'
   | 'relies-on-kindness'
@@ -34,7 +33,6 @@ export interface Denied {
 export interface ProblemSubject {
   readonly topic?: string;
   readonly group?: string;
-  readonly instance?: string;
   /** True when the client was told an address that works from this machine. */
   readonly isAddressLocal?: boolean;
   /** The address that a client on this machine was told. */
@@ -78,8 +76,6 @@ const MAX_NAME_LENGTH = 100;
 /** A client can use a new name each time, so the warnings in a minute are limited for each kind of problem. */
 const MAX_WARNINGS = 20;
 const WARNING_PERIOD_MS = 60_000;
-/** A client that fails this many times is in a loop, and does not only start too early. */
-export const LOOP_COUNT = 3;
 
 /**
  * Remembers the problems of clients for the doctor. It is written only where a request is refused or unusual, never while all
@@ -89,6 +85,7 @@ export class ClientProblems {
   readonly #clock: Clock;
   /** The problem that happened last is the last entry. */
   readonly #problems = new Map<string, ClientProblem>();
+  readonly #dropped = new Map<ClientProblemKind, ClientProblem>();
   readonly #warnings = new Map<ClientProblemKind, { readonly untilMs: number; count: number }>();
 
   constructor(clock: Clock) {
@@ -126,20 +123,28 @@ export class ClientProblems {
         : { ...known, lastMs: nowMs, count: known.count + 1 };
     this.#problems.set(key, problem);
     if (this.#problems.size > MAX_PROBLEMS) {
-      for (const oldest of this.#problems.keys()) {
-        this.#problems.delete(oldest);
+      for (const [oldestKey, oldest] of this.#problems) {
+        this.#problems.delete(oldestKey);
+        this.#countDropped(oldest, nowMs);
         break;
       }
     }
     return problem;
   }
 
+  /** A problem that has to make room is still counted. A guess is not, because the doctor could no longer check it. */
+  #countDropped({ kind, subject, firstMs, lastMs }: ClientProblem, nowMs: number): void {
+    if (kind === 'unreachable-address' || subject.kindness !== undefined || nowMs - lastMs > REMEMBERED_MS) return;
+    const last = this.#dropped.get(kind);
+    const known = last !== undefined && nowMs - last.lastMs <= REMEMBERED_MS ? last : { firstMs, count: 0 };
+    const sentence = `more clients have a problem of the kind "${kind}" than a broker can list`;
+    const nameless = { kind, clientId: '', address: '', subject: { isGuess: true }, sentence };
+    this.#dropped.set(kind, { ...nameless, firstMs: known.firstMs, lastMs, count: known.count + 1 });
+  }
+
   /** Notes that a request was refused for a missing permission. */
   noteDenial(client: ClientIdentity, clientId: string, request: string, denied: Denied): ClientProblem {
-    const { principal, operation, resourceType, name } = denied;
-    const kind = resourceType.toLowerCase().replace('_', ' ');
-    const resource = resourceType === 'CLUSTER' ? 'the cluster' : `${kind} ${quoted(name)}`;
-    const describe = () => `is refused ${request}: ${quoted(principal)} may not ${operation} ${resource}`;
+    const describe = () => `is refused ${request}: ${denialText(denied)}`;
     return this.note('not-allowed', client, clientId, describe, { denied, request });
   }
 
@@ -164,15 +169,20 @@ export class ClientProblems {
     if (this.#problems.size > 0) this.#problems.delete(keyOf('unreachable-address', remoteAddress, clientId, {}));
   }
 
+  forget(): void {
+    this.#problems.clear();
+    this.#dropped.clear();
+  }
+
   /** The remembered problems, the newest last. */
   all(): ClientProblem[] {
-    return [...this.#problems.values()];
+    return [...this.#dropped.values(), ...this.#problems.values()];
   }
 }
 
 function keyOf(kind: ClientProblemKind, address: string, clientId: string, subject: ProblemSubject): string {
-  const { topic, group, instance, refusal, denied = {} } = subject;
-  const names = [clientId, topic, group, instance, refusal, ...Object.values<string>(denied)];
+  const { topic, group, refusal, denied = {} } = subject;
+  const names = [clientId, topic, group, refusal, ...Object.values<string>(denied)];
   return JSON.stringify([kind, address, subject.quota, subject.tlsFailure, ...names.map(cut)]);
 }
 
@@ -185,8 +195,17 @@ export function quoted(name: string): string {
   return JSON.stringify(cut(name));
 }
 
+/** A missing permission in words: `"User:bob" may not READ topic "orders"`. */
+export function denialText({ principal, operation, resourceType, name }: Denied): string {
+  const kind = resourceType.toLowerCase().replace('_', ' ');
+  return `${quoted(principal)} may not ${operation} ${resourceType === 'CLUSTER' ? 'the cluster' : `${kind} ${quoted(name)}`}`;
+}
+
 /** A client in words: `client "billing" (librdkafka 2.3.0) at 10.0.0.7`. */
-function clientText({ clientSoftwareName, clientSoftwareVersion, remoteAddress }: ClientIdentity, clientId: string) {
+export function clientText(
+  { clientSoftwareName, clientSoftwareVersion, remoteAddress }: ClientIdentity,
+  clientId: string,
+) {
   const name = clientId === '' ? 'a client' : `client ${quoted(clientId)}`;
   const software =
     clientSoftwareName === 'unknown' ? '' : ` (${cut(clientSoftwareName)} ${cut(clientSoftwareVersion)})`;

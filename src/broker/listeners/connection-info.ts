@@ -1,3 +1,4 @@
+import type { KafkaError } from '../../base/kafka-error.ts';
 import type { KafkaPrincipal } from '../../security/principal.ts';
 import type { Login } from '../../security/sasl/login.ts';
 import type { Readings } from './readings.ts';
@@ -81,12 +82,22 @@ export interface PeerLink {
   closeWhenSent?(): void;
 }
 
+/** A response before its encoding, for the account of refusals. */
+export interface EncodedResponse {
+  readonly body: object;
+  /** False when all its error codes are NONE. */
+  readonly hasErrors: boolean;
+  /** The cause of an error of the whole request. Many responses have no field for it. */
+  readonly reason?: string | null;
+}
+
 /** Takes the response to one request. */
 export interface ResponseSink {
   /** Sends a complete response, including its size and header. */
-  send(chunks: Uint8Array[]): void;
+  send(chunks: Uint8Array[], encoded?: EncodedResponse): void;
   nothing(): void;
-  disconnect(reason: string): void;
+  /** @param refusal the response or the error that the client does not get */
+  disconnect(reason: string, refusal?: EncodedResponse | KafkaError): void;
   /** Called before an error response is made. True when the error is already dealt with and no response is needed. */
   takesError?(error: unknown): boolean;
 }

@@ -11,6 +11,7 @@ import type { ConnectionInfo, ListenerType, PeerLink, ResponseSink } from '../li
 import { serveByController } from './forwarding.ts';
 import type { RegisteredHandler } from './handler.ts';
 import { Access } from './needs.ts';
+import { ResponseExit } from './refusals/response-exit.ts';
 import { reportDenial, unsupportedText } from './refused-clients.ts';
 import type { ForwardedClient, RequestContext } from './request-context.ts';
 import { requestReader } from './request-reader.ts';
@@ -88,18 +89,21 @@ export class Dispatcher {
   readonly handleFrame = (frame: Buffer, connection: ConnectionInfo, sink: ResponseSink, link: PeerLink): void => {
     const reader = requestReader(this.#services, frame);
     const header = readRequestHeader(reader);
+    const { refusals } = this.#services.monitoring;
     const handler = this.#table.lookup(header.apiKey, connection.listener.type);
     if (handler === undefined) {
       const listener = connection.listener.name;
       throw new KafkaError('INVALID_REQUEST', `the ${listener} listener serves no request with key ${header.apiKey}`);
     }
     if (!includesVersion(handler.versions, header.apiVersion)) {
-      if (header.apiKey !== API_VERSIONS_KEY) {
-        throw new KafkaError(
-          'UNSUPPORTED_VERSION',
-          unsupportedText(this.#services.listeners.problems, handler, header, connection),
-        );
-      }
+      const { problems } = this.#services.listeners;
+      const text =
+        header.apiKey === API_VERSIONS_KEY ? undefined : unsupportedText(problems, handler, header, connection);
+      const error = new KafkaError('UNSUPPORTED_VERSION', text);
+      // A version that is too old is among the problems of clients.
+      if (header.apiVersion > handler.versions.max)
+        refusals.closed(handler.name, header.clientId ?? '', connection, error);
+      if (header.apiKey !== API_VERSIONS_KEY) throw error;
       sink.send(unsupportedApiVersions(handler, header));
       return;
     }
@@ -118,9 +122,15 @@ export class Dispatcher {
       this.#services.clock.monotonicMs(),
       link,
     );
-    if (connection.login?.state === 'refused') {
-      handler.decode(reader, context).refuse(this.#services, duringLogin(handler), sink);
-    } else this.serve(handler, this.#services, reader, context, sink);
+    const exit = new ResponseExit(this.#services, handler.response, context, sink);
+    try {
+      if (connection.login?.state === 'refused') {
+        handler.decode(reader, context).refuse(this.#services, duringLogin(handler), exit);
+      } else this.serve(handler, this.#services, reader, context, exit);
+    } catch (error) {
+      if (error instanceof KafkaError) refusals.closed(handler.name, context.clientId, connection, error);
+      throw error;
+    }
     context.meter?.pause();
   };
 
@@ -177,6 +187,7 @@ class DispatchContext implements RequestContext {
   readonly link: PeerLink;
   readonly access: Access;
   readonly meter: RequestMeter | undefined;
+  body: object | undefined;
   readonly #client: ForwardedClient | undefined;
 
   constructor(

@@ -14,7 +14,7 @@
  *     });
  */
 
-import { KafkaError, withoutStackTraces } from '../../base/kafka-error.ts';
+import { invalidRequest, KafkaError, withoutStackTraces } from '../../base/kafka-error.ts';
 import type { Logger } from '../../base/logger.ts';
 import { errorCodeOf, errorNameOf } from '../../protocol/error-codes.ts';
 import { encodeResponse } from '../../protocol/header.ts';
@@ -22,8 +22,8 @@ import type { Reader } from '../../protocol/reader.ts';
 import { errorsIn } from '../../protocol/response-errors.ts';
 import type { DecodedFields, Fields, InputFields, MessageSchema } from '../../protocol/schema.ts';
 import type { VersionRange } from '../../protocol/versions.ts';
-import { ShorteningWriter, StringTooLongError } from '../../protocol/writer.ts';
-import type { ListenerType, ResponseSink } from '../listeners/connection-info.ts';
+import { ShorteningWriter, StringTooLongError, Writer } from '../../protocol/writer.ts';
+import type { EncodedResponse, ListenerType, ResponseSink } from '../listeners/connection-info.ts';
 import { type Access, type DeclaredOperations, declaredOperations, type Need } from './needs.ts';
 import type { RequestContext } from './request-context.ts';
 import type { BrokerServices } from './services.ts';
@@ -40,8 +40,8 @@ export interface Reply<P extends Fields> {
   fail(error: unknown): void;
   /** Sends nothing (Produce with acks=0). */
   nothing(): void;
-  /** Closes the connection without a response. */
-  disconnect(reason: string): void;
+  /** Closes the connection without a response. `unsent` is the response with the errors; the default is INVALID_REQUEST. */
+  disconnect(reason: string, unsent?: InputFields<P>): void;
 }
 
 /** The error for the response that {@link ApiHandler.errorResponse} builds. */
@@ -144,10 +144,13 @@ export function defineHandler<Q extends Fields, P extends Fields>(
     isIntroduction: INTRODUCTIONS.has(handler.request.apiKey),
     isFlexible: (version) => handler.request.isFlexible(version),
     serve(services, reader, context, sink) {
-      run(handler, services, handler.request.decode(reader, context.apiVersion), context, sink);
+      const request = handler.request.decode(reader, context.apiVersion);
+      context.body = request;
+      run(handler, services, request, context, sink);
     },
     decode(reader, context) {
       const request = handler.request.decode(reader, context.apiVersion);
+      context.body = request;
       return {
         body: request,
         handle: (services, sink) => run(handler, services, request, context, sink),
@@ -206,18 +209,15 @@ function makeReply<Q extends Fields, P extends Fields>(
   let isDone = false;
   const { meter } = context;
   let throttleTimeMs: number | undefined;
-  const encode = (response: InputFields<P>, error?: unknown): Uint8Array[] => {
+  const encode = (response: InputFields<P>, error?: unknown): Encoded => {
     if (meter === undefined) return encodeFitting(handler.response, context, response);
     throttleTimeMs ??= throttle(services, context, meter, error);
-    const chunks = encodeFitting(
-      handler.response,
-      context,
-      throttleTimeMs > 0 ? { ...response, throttleTimeMs } : response,
-    );
-    meter.finish(chunks);
-    return chunks;
+    const body = throttleTimeMs > 0 ? { ...response, throttleTimeMs } : response;
+    const encoded = encodeFitting(handler.response, context, body);
+    meter.finish(encoded.chunks);
+    return encoded;
   };
-  const encodeRefusal = (cause: unknown): Uint8Array[] => {
+  const encodeRefusal = (cause: unknown): Encoded => {
     const refusal = handlerError(cause);
     try {
       return encode(handler.errorResponse(refusal, request, context), cause);
@@ -235,7 +235,8 @@ function makeReply<Q extends Fields, P extends Fields>(
     services.logger.debug?.(refusalText(name, context, [handlerError(error).name]));
     if (!(error instanceof KafkaError)) services.logger.error(`${name} failed unexpectedly`, error);
     try {
-      sink.send(encodeRefusal(error));
+      const encoded = encodeRefusal(error);
+      sink.send(encoded.chunks, { ...encoded, reason: handlerError(error).message });
     } catch (encodeError) {
       services.logger.error(`the error response of ${name} v${context.apiVersion} cannot be encoded`, encodeError);
       sink.disconnect('the response could not be encoded');
@@ -247,16 +248,16 @@ function makeReply<Q extends Fields, P extends Fields>(
       fail(response);
       return;
     }
-    let chunks: Uint8Array[];
+    let encoded: Encoded;
     try {
-      chunks = encode(response);
+      encoded = encode(response);
     } catch (error) {
       fail(error);
       return;
     }
     isDone = true;
     reportErrors(services.logger, handler.request.name, context, response);
-    sink.send(chunks);
+    sink.send(encoded.chunks, encoded);
   };
   const nothing = (): void => {
     if (isDone) return;
@@ -264,23 +265,32 @@ function makeReply<Q extends Fields, P extends Fields>(
     if (meter !== undefined) throttleUnanswered(services, context, meter);
     sink.nothing();
   };
-  const disconnect = (reason: string): void => {
+  const disconnect = (reason: string, body?: InputFields<P>): void => {
     if (isDone) return;
     isDone = true;
     if (meter !== undefined) throttleUnanswered(services, context, meter);
-    sink.disconnect(reason);
+    sink.disconnect(reason, body === undefined ? invalidRequest(reason) : { body, hasErrors: true });
   };
   return Object.assign(reply, { fail, nothing, disconnect });
 }
 
+interface Encoded extends EncodedResponse {
+  readonly chunks: Uint8Array[];
+}
+
 /** Encodes a response. Strings that are too long for it are shortened. */
-function encodeFitting<P extends Fields>(schema: MessageSchema<P>, context: RequestContext, response: InputFields<P>) {
-  const { apiVersion, header } = context;
+function encodeFitting<P extends Fields>(
+  schema: MessageSchema<P>,
+  context: RequestContext,
+  body: InputFields<P>,
+  writer = new Writer(),
+): Encoded {
   try {
-    return encodeResponse(schema, apiVersion, header.correlationId, response);
+    const chunks = encodeResponse(schema, context.apiVersion, context.header.correlationId, body, writer);
+    return { chunks, body, hasErrors: writer.hasErrors };
   } catch (error) {
-    if (!(error instanceof StringTooLongError)) throw error;
-    return encodeResponse(schema, apiVersion, header.correlationId, response, new ShorteningWriter());
+    if (!(error instanceof StringTooLongError) || writer instanceof ShorteningWriter) throw error;
+    return encodeFitting(schema, context, body, new ShorteningWriter());
   }
 }
 

@@ -1,7 +1,7 @@
 import type { Operation, ResourceType } from '../../protocol/acls.ts';
 import type { RequestHeader } from '../../protocol/header.ts';
 import { principalText } from '../../security/principal.ts';
-import type { ClientProblems } from '../listeners/client-problems.ts';
+import { type ClientProblems, denialText } from '../listeners/client-problems.ts';
 import type { ConnectionInfo } from '../listeners/connection-info.ts';
 import type { RegisteredHandler } from './handler.ts';
 import type { RequestContext } from './request-context.ts';
@@ -43,12 +43,15 @@ export function unsupportedText(
 export function reportDenial(
   { listeners: { problems }, monitoring }: BrokerServices,
   requestName: string,
-  { connection, clientId, principal, clientHost }: RequestContext,
+  context: RequestContext,
   operation: Operation,
   resourceType: ResourceType,
   name: string,
 ): void {
+  const { connection, clientId, principal, clientHost } = context;
   const denied = { principal: principalText(principal), operation, resourceType, name };
+  context.denials ??= new Map();
+  context.denials.set(name, denialText(denied));
   const client = { ...connection, remoteAddress: clientHost.slice(1) };
   const problem = problems.noteDenial(client, clientId, requestName, denied);
   problems.log(monitoring.loggers.of('authorizer'), problem);

@@ -34,6 +34,12 @@ export interface RequestContext {
   readonly receivedAtMs: number;
   /** Tells whether the connection is still open. */
   readonly link: PeerLink;
+  /** The decoded request, for the account of refusals. */
+  body?: object | undefined;
+  /** The permissions that the request lacks, in words, by the name of their resource. */
+  denials?: Map<string, string>;
+  /** The error codes with which faults answer the request. */
+  injectedCodes?: readonly number[];
   /** The error that a fault gives to a partition of a fetch or an acknowledgement. Only set when a fault has hit the request. */
   faultOf?: (topic: string, partition: number) => number | undefined;
 }

@@ -1,20 +1,14 @@
-import { isNamedLikeStreamsTopic } from '../../base/internal-topics.ts';
 import { counted } from '../../base/text/counts.ts';
 import { durationText } from '../../base/text/durations.ts';
 import type { ClientProblemKind, Quota } from '../../broker/broker-view.ts';
 import { offer } from '../../inspect/offer.ts';
-import { commandLine, type Terminal, verbLine } from '../../inspect/words.ts';
+import { commandLine, type Terminal } from '../../inspect/words.ts';
+import { REMEMBERED_MS } from '../../protocol/normal-refusals.ts';
 import type { Facts } from '../facts.ts';
 import type { Rule } from '../rule.ts';
 import type { Finding } from '../types.ts';
 import { remedyOf } from './permissions.ts';
-import { INTERNAL_TOPIC_ADVICE } from './streams.ts';
 
-/** An older problem is probably over. */
-const RECENT_MS = 300_000;
-/** A client that still looks for a topic asks several times a minute. */
-const RECENT_SEARCH_MS = 60_000;
-const LOOP_COUNT = 3;
 /** The client id of `ottla doctor`. It asks for things that it may not see or that do not exist, and says so itself. */
 export const DOCTOR_CLIENT_ID = 'ottla-doctor';
 
@@ -38,11 +32,9 @@ export const CLIENT_RULES: readonly Rule[] = [
   clientRule('wrong-mechanism', 'clients log in with a mechanism that their listener has'),
   clientRule('wrong-password', 'no client has a wrong password'),
   clientRule('not-allowed', 'no client is refused for a missing permission'),
-  clientRule('unknown-topic', 'no client looks for a topic that does not exist'),
   clientRule('other-broker-expected', 'each address leads to the broker that clients expect'),
   clientRule('throttled', 'no quota slows a client down'),
   clientRule('starved', 'no batch is too large for the quota of a consumer'),
-  clientRule('fenced-member', 'each group.instance.id has one process'),
   {
     names: ['relies-on-kindness'],
     needs: ['inside'],
@@ -53,11 +45,8 @@ export const CLIENT_RULES: readonly Rule[] = [
 ];
 
 /** The problems that still last. */
-function* clientFindings(
-  wanted: ClientProblemKind,
-  { nowMs, terminal, cluster, similarTopic, inside }: Facts,
-): Generator<Finding> {
-  const problems = (inside?.clientProblems() ?? []).filter(({ lastMs }) => nowMs - lastMs <= RECENT_MS);
+function* clientFindings(wanted: ClientProblemKind, { nowMs, terminal, cluster, inside }: Facts): Generator<Finding> {
+  const problems = (inside?.clientProblems() ?? []).filter(({ lastMs }) => nowMs - lastMs <= REMEMBERED_MS);
   const grants = new Set<string>();
   for (const problem of problems) {
     const { kind, subject, sentence, clientId, firstMs, lastMs, count } = problem;
@@ -65,15 +54,10 @@ function* clientFindings(
     if (kind !== wanted || kindness !== undefined) continue;
     const topic = denied?.resourceType === 'TOPIC' ? denied.name : subject.topic;
     const group = denied?.resourceType === 'GROUP' ? denied.name : subject.group;
-    if (clientId === DOCTOR_CLIENT_ID && ['not-allowed', 'unknown-topic', 'missing-login'].includes(kind)) continue;
-    const isSearch = kind === 'unknown-topic' && topic !== undefined;
-    if (isSearch && nowMs - lastMs > RECENT_SEARCH_MS) continue;
-    if (isSearch && (count < LOOP_COUNT || cluster.topics.has(topic))) continue;
+    if (clientId === DOCTOR_CLIENT_ID && ['not-allowed', 'missing-login'].includes(kind)) continue;
     const remedy = denied && remedyOf(problem, denied, problems, terminal);
     if (denied !== undefined && (remedy === undefined || grants.has(remedy.command ?? ''))) continue;
     if (remedy?.command) grants.add(remedy.command);
-    const similar = isSearch ? similarTopic(topic) : undefined;
-    const isInternal = isSearch && isNamedLikeStreamsTopic(topic);
     const last = `${durationText(nowMs - lastMs)} ago`;
     const times = `${counted(count, 'time')} in ${durationText(lastMs - firstMs)}, the last time ${last}`;
     yield {
@@ -84,15 +68,13 @@ function* clientFindings(
         ...(group === undefined ? {} : { group }),
         ...(clientId === '' ? {} : { client: clientId }),
       },
-      sentence: `${sentence.charAt(0).toUpperCase()}${sentence.slice(1)}${similar === undefined ? '' : `; ${similar} exists`}.${isInternal ? ` ${INTERNAL_TOPIC_ADVICE}` : ''}${remedy?.explanation ?? ''}${subject.isAddressLocal === true ? CONTAINER_ADVICE : ''}`,
+      sentence: `${sentence.charAt(0).toUpperCase()}${sentence.slice(1)}.${remedy?.explanation ?? ''}${subject.isAddressLocal === true ? CONTAINER_ADVICE : ''}`,
       evidence: [count === 1 ? last : times],
-      ...(isSearch && !isInternal && similar === undefined
-        ? offer('To create the topic', verbLine(terminal, 'topic', 'create', topic))
-        : subject.isAddressLocal === true
-          ? offer('To start ottla with an address for containers', containerCommand(terminal, cluster.nodes.size))
-          : quota === undefined
-            ? offer('To grant the permission', remedy?.command)
-            : offer('To make the quota ten times as large', raiseQuotaCommand(terminal, quota))),
+      ...(subject.isAddressLocal === true
+        ? offer('To start ottla with an address for containers', containerCommand(terminal, cluster.nodes.size))
+        : quota === undefined
+          ? offer('To grant the permission', remedy?.command)
+          : offer('To make the quota ten times as large', raiseQuotaCommand(terminal, quota))),
     };
   }
 }

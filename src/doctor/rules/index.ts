@@ -6,6 +6,7 @@ import { FAULT_RULES } from './faults.ts';
 import { GROUP_RULES } from './groups.ts';
 import { LOST_RECORD_RULES } from './lost-records.ts';
 import { MEMBER_RULES } from './members.ts';
+import { REFUSAL_RULES } from './refusals.ts';
 import { SHARE_GROUP_RULES } from './share-groups.ts';
 import { STREAMS_RULES } from './streams.ts';
 import { RULES_FROM_VERDICTS } from './verdicts.ts';
@@ -16,6 +17,7 @@ export const RULES: readonly Rule[] = [
   ...LOST_RECORD_RULES,
   ...FAULT_RULES,
   ...CLIENT_RULES,
+  ...REFUSAL_RULES,
   ...GROUP_RULES,
   ...STREAMS_RULES,
   ...SHARE_GROUP_RULES,

@@ -59,6 +59,7 @@ export interface Place {
  * Only a broker's `history` can confirm some states.
  */
 export const RULES_OF_VERDICTS = [
+  { names: ['group-refused'], needs: ['groups', 'history'], healthy: 'no refusal stops a group' },
   { names: ['held-by-transaction'], needs: ['groups'], healthy: 'no transaction holds back a group' },
   { names: ['offsets-in-transaction'], needs: ['groups'], healthy: 'no transaction holds offsets of a group' },
   {

@@ -17,6 +17,7 @@ import { Looks } from './looks.ts';
 import { firstArrival, isWaiting, maxOf } from './marks.ts';
 import { topicsOf } from './phrases.ts';
 import { isOpenedBy, livesById } from './readers.ts';
+import { withRefusals } from './refused.ts';
 import type { GroupEvidence, PartitionEvidence, Verdict } from './types.ts';
 import { verdictOf } from './verdict.ts';
 
@@ -73,7 +74,10 @@ export class GroupObserver {
     const options = { timeoutMs };
     // The offsets of the groups were read before. A verdict must not count the time that the questions take.
     const nowMs = client.environment.clock.nowMs();
-    const coordinated = await readAccounts(this.#source, { groupIds: groups.map(({ groupId }) => groupId) });
+    const coordinated = await readAccounts(this.#source, {
+      groupIds: groups.map(({ groupId }) => groupId),
+      wantsRefusals: true,
+    });
     const had = await withAllPartitions(client, groups, coordinated, timeoutMs, silent);
     const partitions = had.flatMap((group) => group.partitions);
     const hasRecords = ({ log, lag }: GroupPartitionFacts): boolean =>
@@ -87,7 +91,7 @@ export class GroupObserver {
     };
     const accounts = new Map(coordinated.groups.map((account) => [account.groupId, account]));
     const found = had.map((group) => {
-      const evidence = evidenceOf(group, accounts.get(group.groupId), seen, nowMs);
+      const evidence = withRefusals(evidenceOf(group, accounts.get(group.groupId), seen, nowMs), coordinated);
       const hasShareMoved = coordinated.shares.some((it) => it.groupId === group.groupId && it.hasMoved);
       return evidence.account === null ? this.#looks.add(evidence) : { ...evidence, hasShareMoved };
     });

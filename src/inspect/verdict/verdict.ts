@@ -8,6 +8,7 @@ import { overrunsOften, putOut } from './overruns.ts';
 import { fallingBehind } from './pace.ts';
 import * as say from './phrases.ts';
 import { type GroupReader, readersOf } from './readers.ts';
+import { explainedByRefusal } from './refused.ts';
 import { rhythmOf } from './rhythm.ts';
 import { deadMembers } from './runs.ts';
 import { standing, WATCH_MS } from './standing.ts';
@@ -39,7 +40,7 @@ const LABELS: Readonly<Record<VerdictKind, string>> = {
 /** The verdict on a group. It depends on nothing but its arguments. */
 export function verdictOf(evidence: GroupEvidence, terminal: Terminal): Verdict {
   const uncommitted = evidence.partitions.filter(isWaiting);
-  const judged = judge(evidence, uncommitted, terminal);
+  const judged = explainedByRefusal(judge(evidence, uncommitted, terminal), evidence, terminal);
   // The records of a program that reads without commits do not wait.
   const waiting = judged.rule === 'nothing-committed' && judged.severity === 'note' ? [] : uncommitted;
   const { kind, place = null } = judged;

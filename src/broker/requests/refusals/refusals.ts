@@ -1,0 +1,186 @@
+import type { Clock } from '../../../base/clock.ts';
+import { getOrInsert } from '../../../base/get-or-insert.ts';
+import type { KafkaError } from '../../../base/kafka-error.ts';
+import type { Logger } from '../../../base/logger.ts';
+import { isOwnClientId } from '../../../base/own-clients.ts';
+import { similarName } from '../../../base/text/closest.ts';
+import type { Uuid } from '../../../base/uuid.ts';
+import type { MetadataReader, TopicImage } from '../../../metadata/metadata-image.ts';
+import { type ErrorName, errorCodeOf, errorNameOf } from '../../../protocol/error-codes.ts';
+import {
+  allowanceOf,
+  type Circumstance,
+  FENCINGS,
+  LOST_MEMBERSHIPS,
+  LOST_SEQUENCES,
+  MISSING_TOPICS,
+} from '../../../protocol/normal-refusals.ts';
+import { type Subject, visitOutcomes } from '../../../protocol/outcomes.ts';
+import { isFromNode } from '../../../protocol/request-parts.ts';
+import type { MessageSchema } from '../../../protocol/schema.ts';
+import { THIS_NODE } from '../../../security/principal.ts';
+import { clientText, quoted } from '../../listeners/client-problems.ts';
+import type { ConnectionInfo, EncodedResponse } from '../../listeners/connection-info.ts';
+import type { RequestContext } from '../request-context.ts';
+import { type Refusal, RefusalAccount, type SeenRefusal, thingOf } from './refusal-account.ts';
+
+type Struct = Record<string, unknown>;
+
+/** A request for the metadata of more topics comes from a tool or a page, and not from a client that reads or writes them. */
+export const MAX_TOPICS_OF_A_CLIENT = 10;
+const MAX_PARTITIONS = 5;
+const MAX_DELETED_TOPICS = 2000;
+/** `restore` and `clear` cause these when they expire members, abort transactions and remove records. */
+const LOST_STATES: ReadonlySet<ErrorName> = new Set([
+  ...LOST_MEMBERSHIPS,
+  ...LOST_SEQUENCES,
+  ...FENCINGS,
+  ...(['INVALID_TXN_STATE', 'OFFSET_OUT_OF_RANGE', 'INVALID_RECORD_STATE'] as const),
+]);
+
+/** Reads the responses of a broker into its account of refusals. */
+export class Refusals {
+  readonly account: RefusalAccount;
+  readonly #clock: Clock;
+  readonly #image: MetadataReader;
+  readonly #logger: Logger;
+  /** The last deleted topics, oldest first. Clients still use their ids. */
+  readonly #deletedNames = new Map<Uuid, string>();
+  /** The names of those topics; true for one that was deleted before {@link forget}. */
+  readonly #deleted = new Map<string, boolean>();
+  #forgottenMs = Number.NEGATIVE_INFINITY;
+
+  constructor(clock: Clock, image: MetadataReader, logger: Logger) {
+    this.account = new RefusalAccount(clock);
+    this.#clock = clock;
+    this.#image = image;
+    this.#logger = logger;
+  }
+
+  topicsDeleted(topics: Iterable<TopicImage>): void {
+    for (const { id, name } of topics) {
+      this.#deletedNames.set(id, name);
+      this.#deleted.delete(name);
+      this.#deleted.set(name, false);
+    }
+    for (const map of [this.#deletedNames, this.#deleted])
+      for (const oldest of map.keys()) if (map.size <= MAX_DELETED_TOPICS || !map.delete(oldest)) break;
+  }
+
+  /** Forgets all refusals. The clients that are connected now are excused when they miss something that was removed before. */
+  forget(): void {
+    this.account.clear();
+    this.#forgottenMs = this.#clock.nowMs();
+    for (const name of this.#deleted.keys()) this.#deleted.set(name, true);
+  }
+
+  /** The refusals of the last minutes. The search for a topic has ended when the topic exists. */
+  all(): SeenRefusal[] {
+    return this.account
+      .all()
+      .map((seen) => (isSearch(seen) && this.#image.topic(seen.topic ?? '') ? { ...seen, hasEnded: true } : seen));
+  }
+
+  /** Counts the errors of a response, and ends the refusals that its other parts make a thing of the past. */
+  read(schema: MessageSchema, context: RequestContext, { body, reason }: EncodedResponse): void {
+    const { clientId, connection, apiVersion } = context;
+    const { name: api } = schema;
+    const request = (context.body ?? {}) as Struct;
+    const found = new Map<string, { code: number; subject: Subject; message: string | null; partitions: number[] }>();
+    const successes: Subject[] = [];
+    visitOutcomes(schema, apiVersion, request, body, {
+      topicName: (id) => this.#image.topicById(id)?.name ?? this.#deletedNames.get(id) ?? id,
+      outcome(code, subject, message) {
+        if (code === 0) return void successes.push(subject);
+        const first = () => ({ code, subject, message, partitions: [] });
+        const { partitions } = getOrInsert(found, `${code} ${thingOf(subject)}`, first);
+        if (subject.partition !== null && partitions.length < MAX_PARTITIONS) partitions.push(subject.partition);
+      },
+    });
+    const refused = new Set(Array.from(found.values(), ({ subject }) => thingOf(subject)));
+    for (const subject of successes)
+      if (refused.size === 0 || !refused.has(thingOf(subject)))
+        this.account.succeeded(api, clientId, subject, connection);
+    const instance = request['groupInstanceId'] ?? request['instanceId'];
+    const epoch = request['producerEpoch'] ?? request['v3AndBelowProducerEpoch'];
+    for (const { code, subject, message, partitions } of found.values()) {
+      const { topic, group, transactionalId } = subject;
+      const error = errorNameOf(code);
+      const denial = error.endsWith('_AUTHORIZATION_FAILED') ? denialOf(context, subject) : undefined;
+      const refusal: Refusal = {
+        ...{ api, error, clientId, topic, partitions, group, transactionalId },
+        circumstance: circumstanceOf(api, code, context, request),
+        instanceId: typeof instance === 'string' ? instance : null,
+        reason: denial ?? message ?? reason ?? null,
+        isDenial: denial !== undefined,
+      };
+      const leftover: Refusal = { ...refusal, circumstance: 'leftover' };
+      const counted = this.#isLeftover(leftover, connection) ? leftover : refusal;
+      this.#log(this.account.add(counted, connection, typeof epoch === 'number' ? epoch : undefined), connection);
+    }
+  }
+
+  /** Counts a request for which the connection is closed in the place of a response. */
+  closed(api: string, clientId: string, connection: ConnectionInfo, cause: KafkaError): void {
+    const nothing = { topic: null, partitions: [], group: null, transactionalId: null, instanceId: null };
+    const circumstance = isOwn(clientId, connection) ? 'own' : 'closed';
+    const error = errorNameOf(errorCodeOf(cause));
+    this.account.add(
+      { ...nothing, api, error, clientId, circumstance, reason: cause.detail, isDenial: false },
+      connection,
+    );
+  }
+
+  #isLeftover(refusal: Refusal, connection: ConnectionInfo): boolean {
+    if (connection.connectedMs > this.#forgottenMs) return false;
+    if (MISSING_TOPICS.includes(refusal.error)) return this.#deleted.get(refusal.topic ?? '') === true;
+    return LOST_STATES.has(refusal.error) && !this.account.hasEnded(refusal, connection);
+  }
+
+  /** Warns of two mistakes that clients keep quiet about. */
+  #log(seen: Omit<SeenRefusal, 'isConnected'>, connection: ConnectionInfo): void {
+    const { clientId, topic, group, instanceId, error, count } = seen;
+    if (count === 1 && instanceId !== null && (error === 'FENCED_INSTANCE_ID' || error === 'UNRELEASED_INSTANCE_ID')) {
+      const cause = `because another process has the same group.instance.id, ${nameText(instanceId)}`;
+      if (allowanceOf(seen) === null)
+        this.#logger.warn(`${clientText(connection, clientId)} is refused by group ${nameText(group ?? '')}, ${cause}`);
+    }
+    const allowance = count <= 3 && isSearch(seen) ? allowanceOf(seen) : null;
+    if (topic === null || allowance?.forMs !== 0 || count !== allowance.times + 1) return;
+    const similar = similarName(
+      topic,
+      Array.from(this.#image.topics(), ({ name }) => name),
+    );
+    const hint = similar === undefined ? '' : `; ${similar} exists`;
+    this.#logger.warn(
+      `${clientText(connection, clientId)} asks for topic ${nameText(topic)}, which does not exist${hint}`,
+    );
+  }
+}
+
+function isSearch({ api, error }: Refusal): boolean {
+  return api === 'Metadata' && error === 'UNKNOWN_TOPIC_OR_PARTITION';
+}
+
+/** Clients choose these names, and a line break in one would begin a new line of the log. */
+function nameText(name: string): string {
+  return /^[\w.:-]+$/.test(name) ? name : quoted(name);
+}
+
+function isOwn(clientId: string, { principal, listener }: ConnectionInfo): boolean {
+  return principal === THIS_NODE || listener.type === 'controller' || isOwnClientId(clientId);
+}
+
+function circumstanceOf(api: string, code: number, context: RequestContext, request: Struct): Circumstance | null {
+  if (context.injectedCodes?.includes(code)) return 'fault';
+  if (isOwn(context.clientId, context.connection) || isFromNode(api, context.apiVersion, request)) return 'own';
+  if (request['validateOnly'] === true) return 'dry-run';
+  if (request['acks'] === 0) return 'unanswered';
+  const { topics } = request;
+  return api === 'Metadata' && Array.isArray(topics) && topics.length > MAX_TOPICS_OF_A_CLIENT ? 'survey' : null;
+}
+
+/** The missing permission for a thing, or else the first one of the request. */
+function denialOf({ denials }: RequestContext, { topic, group }: Subject): string | undefined {
+  return denials?.get(topic ?? group ?? '') ?? denials?.values().next().value;
+}

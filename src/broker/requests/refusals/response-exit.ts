@@ -1,0 +1,66 @@
+import type { KafkaError } from '../../../base/kafka-error.ts';
+import { readResponseHeader } from '../../../protocol/header.ts';
+import { Reader } from '../../../protocol/reader.ts';
+import type { MessageSchema } from '../../../protocol/schema.ts';
+import type { EncodedResponse, ResponseSink } from '../../listeners/connection-info.ts';
+import type { RequestContext } from '../request-context.ts';
+import type { BrokerServices } from '../services.ts';
+
+const SIZE_BYTES = 4;
+
+/**
+ * The one place where the response to a request leaves the broker, and where its errors are counted. A sender that does not say what it
+ * has encoded, such as a fault or another controller, has its bytes decoded again. So no sender can get an error past the account.
+ */
+export class ResponseExit implements ResponseSink {
+  readonly #services: BrokerServices;
+  readonly #schema: MessageSchema;
+  readonly #context: RequestContext;
+  readonly #sink: ResponseSink;
+
+  constructor(services: BrokerServices, schema: MessageSchema, context: RequestContext, sink: ResponseSink) {
+    this.#services = services;
+    this.#schema = schema;
+    this.#context = context;
+    this.#sink = sink;
+  }
+
+  send(chunks: Uint8Array[], encoded?: EncodedResponse): void {
+    const { account } = this.#services.monitoring.refusals;
+    if (encoded?.hasErrors !== false || account.awaitsSuccess(this.#schema.name, this.#context.clientId))
+      this.#count(encoded ?? chunks);
+    this.#sink.send(chunks);
+  }
+
+  nothing(): void {
+    this.#sink.nothing();
+  }
+
+  disconnect(reason: string, refusal?: EncodedResponse | KafkaError): void {
+    const { clientId, connection } = this.#context;
+    if (refusal instanceof Error)
+      this.#services.monitoring.refusals.closed(this.#schema.name, clientId, connection, refusal);
+    else if (refusal !== undefined) this.#count(refusal);
+    this.#sink.disconnect(reason);
+  }
+
+  #count(response: EncodedResponse | Uint8Array[]): void {
+    const { monitoring, logger } = this.#services;
+    try {
+      monitoring.refusals.read(
+        this.#schema,
+        this.#context,
+        Array.isArray(response) ? this.#decode(response) : response,
+      );
+    } catch (error) {
+      logger.error(`the errors of a ${this.#schema.name} response cannot be counted`, error);
+    }
+  }
+
+  #decode(chunks: Uint8Array[]): EncodedResponse {
+    const { apiVersion } = this.#context;
+    const reader = new Reader(Buffer.concat(chunks), SIZE_BYTES);
+    readResponseHeader(this.#schema, apiVersion, reader);
+    return { body: this.#schema.decode(reader, apiVersion), hasErrors: true };
+  }
+}

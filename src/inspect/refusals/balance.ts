@@ -1,0 +1,93 @@
+/** Joins the refusals of all brokers, and keeps those that are not part of normal work. */
+import type { SeenRefusal } from '../../broker/operations.ts';
+import { groupBy } from '../../client/admin/by-topic.ts';
+import type { ErrorName } from '../../protocol/error-codes.ts';
+import { allowanceOf, FENCINGS, MISSING_TOPICS, ONE_COMMAND, RUN_GAP_MS } from '../../protocol/normal-refusals.ts';
+
+/** The refusals of one client with one error for one thing, on all brokers. The details are those of the first one, so
+ * that all brokers find the same words. */
+export interface OpenRefusal extends SeenRefusal {
+  readonly apis: readonly string[];
+  readonly topics: readonly string[];
+  /** The reason why the refusal is not normal. */
+  readonly ground: 'never-normal' | 'lost-records' | 'lasts' | 'repeated-fencing' | 'failed-change';
+}
+
+/** A client that has not been refused for this long, or for three of its usual pauses, has got over a passing error. */
+const MIN_QUIET_MS = 10_000;
+/** A person's command ends within this time after its error. */
+const COMMAND_MS = 5000;
+/** A success does not mend these, because it belongs to the other process. */
+const RIVALRIES: readonly ErrorName[] = ['FENCED_INSTANCE_ID'];
+
+/** The refusals that are findings, the oldest first. */
+export function openRefusals(all: readonly SeenRefusal[], nowMs: number): OpenRefusal[] {
+  const fencings = fencingCounts(all.filter((seen) => isFencing(seen) && nowMs - seen.lastMs <= RUN_GAP_MS));
+  const open = all.flatMap((seen) => {
+    const isRepeated = isFencing(seen) && (fencings.get(seen.transactionalId) ?? 0) > 1;
+    const ground = isRepeated ? 'repeated-fencing' : groundOf(seen, nowMs);
+    return ground === undefined
+      ? []
+      : { ...seen, ground, apis: [seen.api], topics: seen.topic === null ? [] : [seen.topic] };
+  });
+  return [...groupBy(open, identityOf).values()].flatMap(joined).sort((a, b) => a.firstMs - b.firstMs);
+}
+
+function isFencing({ error, transactionalId }: SeenRefusal): boolean {
+  return transactionalId !== null && FENCINGS.includes(error);
+}
+
+/** The number of fenced producers for each transactional id. One producer is refused in several APIs, and by several brokers. */
+function fencingCounts(fencings: readonly SeenRefusal[]): Map<string | null, number> {
+  const counts = new Map<string | null, number>();
+  for (const own of groupBy(fencings, (it) => JSON.stringify([it.transactionalId, it.host, it.clientId])).values()) {
+    const id = own[0]?.transactionalId ?? null;
+    counts.set(id, (counts.get(id) ?? 0) + Math.max(...own.map(({ producerCount }) => producerCount)));
+  }
+  return counts;
+}
+
+function groundOf(seen: SeenRefusal, nowMs: number): OpenRefusal['ground'] | undefined {
+  const { api, error, hasEnded, runCount, runSinceMs, lastMs } = seen;
+  const allowance = allowanceOf(seen);
+  const quietMs = nowMs - lastMs;
+  if (allowance === null) {
+    // A producer waits for a disk, and gives up its records after any other of these errors.
+    const isLoss = api === 'Produce' && (error !== 'KAFKA_STORAGE_ERROR' || seen.circumstance === 'unanswered');
+    if (isLoss) return 'lost-records';
+    const comesBack = quietMs <= RUN_GAP_MS && (seen.relapseCount > 1 || RIVALRIES.includes(error));
+    return !hasEnded || comesBack ? 'never-normal' : undefined;
+  }
+  if (hasEnded || quietMs > RUN_GAP_MS) return undefined;
+  const lastedMs = lastMs - runSinceMs;
+  const hasLasted = runCount > allowance.times && lastedMs >= allowance.forMs;
+  if (allowance === ONE_COMMAND)
+    return hasLasted || (seen.isConnected && nowMs - runSinceMs >= COMMAND_MS) ? 'failed-change' : undefined;
+  // A success on another broker is not seen here, so a refusal must still be going on.
+  const goesOn = allowance.forMs === 0 || quietMs <= Math.max(MIN_QUIET_MS, (3 * lastedMs) / runCount);
+  return hasLasted && goesOn ? 'lasts' : undefined;
+}
+
+/** Equal for the refusals that make one finding. */
+function identityOf(refusal: OpenRefusal): string {
+  const { clientId, host, error, topic, group, transactionalId, ground } = refusal;
+  if (ground === 'repeated-fencing') return JSON.stringify([ground, transactionalId]);
+  if (MISSING_TOPICS.includes(error)) return JSON.stringify([clientId, host, MISSING_TOPICS[0], topic]);
+  return JSON.stringify([clientId, host, error, group ?? topic ?? transactionalId]);
+}
+
+function joined(same: readonly OpenRefusal[]): OpenRefusal | [] {
+  const [first] = same.toSorted((a, b) => a.firstMs - b.firstMs || a.host.localeCompare(b.host));
+  if (first === undefined) return [];
+  return {
+    ...first,
+    apis: [...new Set(same.map(({ api }) => api))].sort(),
+    topics: [...new Set(same.flatMap(({ topics }) => topics))].sort(),
+    partitions: [...new Set(same.flatMap(({ topic, partitions }) => (topic === first.topic ? partitions : [])))].sort(
+      (a, b) => a - b,
+    ),
+    count: same.reduce((sum, { count }) => sum + count, 0),
+    lastMs: Math.max(...same.map(({ lastMs }) => lastMs)),
+    isConnected: same.some(({ isConnected }) => isConnected),
+  };
+}

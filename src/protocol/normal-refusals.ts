@@ -1,0 +1,192 @@
+/**
+ * The one table of the refusals that are part of normal work, and for how long. Every refusal without a row is a finding.
+ * docs/reference/doctor.md has the table in words.
+ */
+import { isNamedLikeStreamsTopic } from '../base/internal-topics.ts';
+import type { ErrorName } from './error-codes.ts';
+
+/** A fact about a refusal that its error code does not tell. */
+export type Circumstance =
+  /** The client is a node, or a part of ottla that watches or controls a broker. */
+  | 'own'
+  /** A fault rule has made the error. */
+  | 'fault'
+  /** The request only asks whether it would succeed. */
+  | 'dry-run'
+  /** `restore` or `clear` has taken something away from a client that was connected before. */
+  | 'leftover'
+  /** The request asks for the metadata of many topics, like that of a tool. */
+  | 'survey'
+  /** The producer uses acks=0, so it never hears of the error. */
+  | 'unanswered'
+  /** The broker has closed the connection in the place of a response. */
+  | 'closed';
+
+export interface RefusalKind {
+  readonly api: string;
+  readonly error: ErrorName;
+  readonly clientId: string;
+  readonly topic: string | null;
+  readonly circumstance: Circumstance | null;
+}
+
+/** A refusal is normal until it has come more than `times` times in a row, and has lasted for `forMs`. */
+export interface Allowance {
+  readonly times: number;
+  readonly forMs: number;
+}
+
+interface Row {
+  readonly errors?: readonly ErrorName[];
+  readonly apis?: RegExp;
+  readonly when?: (refusal: RefusalKind) => boolean;
+  /** null when the refusal is never normal. */
+  readonly allowance: Allowance | null;
+}
+
+/** Two refusals that are further apart do not come "in a row". */
+export const RUN_GAP_MS = 60_000;
+/** A refusal is forgotten after this time. */
+export const REMEMBERED_MS = 300_000;
+
+export const ALWAYS: Allowance = { times: Number.POSITIVE_INFINITY, forMs: Number.POSITIVE_INFINITY };
+/** The allowance of a person's command. It does not hold for a program that stays connected after the refusal. */
+export const ONE_COMMAND: Allowance = { times: 4, forMs: 0 };
+const seconds = (count: number): Allowance => ({ times: 2, forMs: count * 1000 });
+
+/** A producer gets these when another one has taken its transactional id, or its transaction has timed out. */
+export const FENCINGS: readonly ErrorName[] = [
+  'PRODUCER_FENCED',
+  'INVALID_PRODUCER_EPOCH',
+  'INVALID_PRODUCER_ID_MAPPING',
+];
+export const MISSING_TOPICS: readonly ErrorName[] = [
+  'UNKNOWN_TOPIC_OR_PARTITION',
+  'UNKNOWN_TOPIC_ID',
+  'INCONSISTENT_TOPIC_ID',
+];
+/** A member gets these when its group has gone on without it. */
+export const LOST_MEMBERSHIPS: readonly ErrorName[] = [
+  'UNKNOWN_MEMBER_ID',
+  'ILLEGAL_GENERATION',
+  'FENCED_MEMBER_EPOCH',
+  'STALE_MEMBER_EPOCH',
+  'GROUP_ID_NOT_FOUND',
+];
+export const LOST_SEQUENCES: readonly ErrorName[] = [
+  'OUT_OF_ORDER_SEQUENCE_NUMBER',
+  'DUPLICATE_SEQUENCE_NUMBER',
+  'UNKNOWN_PRODUCER_ID',
+];
+
+const EXCUSES: ReadonlySet<Circumstance | null> = new Set(['own', 'fault', 'dry-run', 'leftover'] as const);
+const QUESTIONS = /^(?:Describe|List(?!Offsets))|Describe$/;
+const CHANGES = /^(?:Create|Delete|Alter|Incremental|Elect|Update|Unregister|Renew|Expire)|RaftVoter$|^OffsetDelete$/;
+/** Kafka Streams gives these ids to its clients (ClientUtils). */
+const STREAMS_CLIENT_ID = /-(?:StreamThread|StateUpdater)-\d|-admin$/;
+
+/** The first row that fits counts. */
+const TABLE: readonly Row[] = [
+  { when: ({ circumstance }) => EXCUSES.has(circumstance), allowance: ALWAYS },
+
+  // Clients agree on versions and on telemetry by trying.
+  { apis: /^ApiVersions$/, errors: ['UNSUPPORTED_VERSION', 'REBOOTSTRAP_REQUIRED'], allowance: ALWAYS },
+  { apis: /Telemetry/, errors: ['UNKNOWN_SUBSCRIPTION_ID', 'THROTTLING_QUOTA_EXCEEDED'], allowance: ALWAYS },
+  // No client tries these again.
+  { when: ({ circumstance }) => circumstance === 'unanswered' || circumstance === 'closed', allowance: null },
+  // The rules for logins tell more about these than the code does.
+  { errors: ['SASL_AUTHENTICATION_FAILED', 'UNSUPPORTED_SASL_MECHANISM', 'ILLEGAL_SASL_STATE'], allowance: ALWAYS },
+  // Another part of the same response has the cause.
+  { errors: ['OPERATION_NOT_ATTEMPTED'], allowance: ALWAYS },
+
+  // "There is none" answers a question, and "it is so already" answers a change that a program makes at each start.
+  {
+    when: ({ api }) => QUESTIONS.test(api) || /Delete|^OffsetFetch$|^LeaveGroup$/.test(api),
+    errors: [
+      ...MISSING_TOPICS,
+      'GROUP_ID_NOT_FOUND',
+      'UNKNOWN_MEMBER_ID',
+      'TRANSACTIONAL_ID_NOT_FOUND',
+      'RESOURCE_NOT_FOUND',
+    ],
+    allowance: ALWAYS,
+  },
+  {
+    apis: QUESTIONS,
+    errors: [
+      'UNSUPPORTED_VERSION',
+      'SECURITY_DISABLED',
+      'DELEGATION_TOKEN_AUTH_DISABLED',
+      'DELEGATION_TOKEN_REQUEST_NOT_ALLOWED',
+    ],
+    allowance: ALWAYS,
+  },
+  { errors: ['TOPIC_ALREADY_EXISTS', 'ELECTION_NOT_NEEDED', 'NO_REASSIGNMENT_IN_PROGRESS'], allowance: ALWAYS },
+  { apis: /^CreatePartitions$/, errors: ['INVALID_PARTITIONS'], allowance: ALWAYS },
+
+  // A client may ask for a topic before it is created. ottla's commands tell their user themselves.
+  {
+    apis: /^Metadata$/,
+    errors: MISSING_TOPICS,
+    when: ({ clientId }) => clientId.startsWith('ottla-'),
+    allowance: ALWAYS,
+  },
+  {
+    errors: MISSING_TOPICS,
+    when: ({ topic, clientId, circumstance }) =>
+      circumstance === 'survey' || (isNamedLikeStreamsTopic(topic ?? '') && STREAMS_CLIENT_ID.test(clientId)),
+    allowance: seconds(60),
+  },
+  { apis: /^Metadata$/, errors: ['UNKNOWN_TOPIC_OR_PARTITION'], allowance: seconds(0) },
+  { apis: CHANGES, errors: MISSING_TOPICS, allowance: ONE_COMMAND },
+  { errors: MISSING_TOPICS, allowance: seconds(10) },
+
+  // Leaders and coordinators move. A cluster needs some seconds to notice a dead broker.
+  {
+    errors: [
+      ...(['NOT_LEADER_OR_FOLLOWER', 'LEADER_NOT_AVAILABLE', 'REPLICA_NOT_AVAILABLE', 'BROKER_NOT_AVAILABLE'] as const),
+      ...(['FENCED_LEADER_EPOCH', 'UNKNOWN_LEADER_EPOCH', 'OFFSET_NOT_AVAILABLE', 'FENCED_STATE_EPOCH'] as const),
+      ...(['NOT_COORDINATOR', 'COORDINATOR_NOT_AVAILABLE', 'COORDINATOR_LOAD_IN_PROGRESS', 'NOT_CONTROLLER'] as const),
+      ...([
+        'NOT_ENOUGH_REPLICAS',
+        'NOT_ENOUGH_REPLICAS_AFTER_APPEND',
+        'REQUEST_TIMED_OUT',
+        'NETWORK_EXCEPTION',
+      ] as const),
+      ...(['PREFERRED_LEADER_NOT_AVAILABLE', 'REBOOTSTRAP_REQUIRED'] as const),
+    ],
+    allowance: seconds(30),
+  },
+  // A client opens a new session.
+  {
+    errors: [
+      ...(['FETCH_SESSION_ID_NOT_FOUND', 'INVALID_FETCH_SESSION_EPOCH', 'FETCH_SESSION_TOPIC_ID_ERROR'] as const),
+      ...(['SHARE_SESSION_NOT_FOUND', 'INVALID_SHARE_SESSION_EPOCH'] as const),
+    ],
+    allowance: seconds(30),
+  },
+  // A consumer follows its auto.offset.reset.
+  { apis: /^Fetch$/, errors: ['OFFSET_OUT_OF_RANGE'], allowance: seconds(10) },
+
+  // A rebalance may wait for max.poll.interval.ms, which is five minutes by default.
+  { errors: ['MEMBER_ID_REQUIRED', 'REBALANCE_IN_PROGRESS'], allowance: seconds(330) },
+  // A member joins again.
+  { errors: LOST_MEMBERSHIPS, when: ({ api }) => !CHANGES.test(api), allowance: seconds(10) },
+
+  // A producer sends its batches again after one of them has failed, or aborts its transaction.
+  { errors: [...LOST_SEQUENCES, 'CONCURRENT_TRANSACTIONS', 'TRANSACTION_ABORTABLE'], allowance: seconds(30) },
+  // A restarted producer fences its old process. A second fencing of the same id is not normal.
+  { errors: FENCINGS, allowance: seconds(10) },
+  // A transaction may stay open for a minute by default, and a quota makes a client wait.
+  { errors: ['UNSTABLE_OFFSET_COMMIT', 'THROTTLING_QUOTA_EXCEEDED'], allowance: seconds(90) },
+
+  // A person reads the error of a mistyped command.
+  { when: ({ api }) => QUESTIONS.test(api) || CHANGES.test(api), allowance: ONE_COMMAND },
+];
+
+/** Tells for how long a refusal is part of normal work; null when it never is. */
+export function allowanceOf(refusal: RefusalKind): Allowance | null {
+  const fits = ({ errors, apis, when }: Row): boolean =>
+    (errors?.includes(refusal.error) ?? true) && (apis?.test(refusal.api) ?? true) && (when?.(refusal) ?? true);
+  return TABLE.find(fits)?.allowance ?? null;
+}
