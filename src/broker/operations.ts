@@ -10,13 +10,14 @@ import { faultOperations } from './faults/operations.ts';
 import type { FaultOperations, SavedRule } from './faults/types.ts';
 import { type CoordinatorOperations, coordinatorOperations } from './force/coordinator-operations.ts';
 import { type LogOperations, logOperations } from './force/log-operations.ts';
-import { type Yielding, YieldingMembers } from './force/yielding-members.ts';
+import { type Doubt, type SomeMembers, type Yielding, YieldingMembers } from './force/yielding-members.ts';
 import type { ClientProblemKind } from './listeners/client-problems.ts';
 import type { NodeParts } from './node-parts.ts';
 import { type StateView, viewState } from './state-view.ts';
 
 export type * from './account/account-view.ts';
 export type { CleanedPartition, LogStart, PartitionView, TopicView } from './force/log-operations.ts';
+export type { Doubt } from './force/yielding-members.ts';
 export type * from './state-view.ts';
 
 interface BrokerCondition {
@@ -36,6 +37,10 @@ export interface BrokerOperations extends CoordinatorOperations, LogOperations, 
   account(question: AccountQuestion): BrokerAccount;
   /** Expires members as soon as another one joins their group. This operation is for the coordinator. */
   letMembersYield(input: Yielding): void;
+  /** Tells which of some members may be forgotten consumers. One of their heartbeats within `armMs` begins a probe. */
+  doubtMembers(input: SomeMembers & { readonly armMs: number }): Doubt | undefined;
+  /** Ends the doubt about some members. */
+  trustMembers(input: SomeMembers): void;
   /** The problems of clients since {@link forget}, the newest last. */
   clientProblems(): { readonly kind: ClientProblemKind; readonly sentence: string }[];
 }
@@ -54,7 +59,7 @@ export function brokerOperations(
     parts.transactions,
     parts.shareDelivery,
   );
-  const yielding = new YieldingMembers(parts.groups.coordinator, ofCoordinators.expireMember);
+  const yielding = new YieldingMembers(clock, parts.groups.coordinator, ofCoordinators);
   return {
     ...ofCoordinators,
     ...logOperations(context, parts.replicaManager, parts.logManager, parts.coordinatorPartitions),
@@ -67,7 +72,10 @@ export function brokerOperations(
     }),
     account: (question) => viewAccount(context, parts, faults, question),
     letMembersYield: (input) => yielding.note(input),
+    doubtMembers: (input) => yielding.doubt(input),
+    trustMembers: (input) => yielding.trust(input),
     forget(rules = []) {
+      yielding.returnedMs = clock.nowMs();
       faults.clear();
       for (const rule of rules) faults.book.write(rule);
       faults.hindered.clear();

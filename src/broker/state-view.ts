@@ -57,6 +57,8 @@ export interface GroupView {
   readonly state: string;
   /** In the order in which they have joined. One that yields may be a consumer that an earlier test has forgotten. */
   readonly members: readonly { readonly memberId: string; readonly clientId: string; readonly yields: boolean }[];
+  /** The members that have yielded, and are known to be polled. */
+  readonly trustedIds: readonly string[];
   /** The existing topics that its members read. */
   readonly topics: readonly string[];
   /** Empty for a share group, whose offsets another coordinator keeps. */
@@ -103,6 +105,8 @@ export interface StateView extends MetadataView {
   readonly transactionalIds: readonly string[];
   /** True when a connected application has fetched records. */
   readonly hasReaders: boolean;
+  /** The ids of the clients that have connected since the last return to a state, and have neither joined a group nor fetched. */
+  readonly startingClientIds: readonly string[];
   readonly loggers: readonly (readonly [name: string, level: string])[];
   /** Empty when the broker has only one data dir. */
   readonly folders: readonly ReplicaFolder[];
@@ -123,6 +127,11 @@ export function viewState(
   const { runtime } = parts.groups.coordinator;
   const transactions = parts.transactions.ifBuilt?.coordinator;
   const { logs, folders, isServed } = viewLogs(context, parts);
+  const clients = [...parts.listeners.connections()].flatMap(({ info }) => (isOwnClientId(info.clientId) ? [] : info));
+  const starting = clients.filter(
+    ({ connectedMs, groupId, lastFetchMs }) =>
+      connectedMs >= yielding.returnedMs && groupId === undefined && lastFetchMs < 0,
+  );
   faults.book.catchUp();
   return {
     ...{ ...viewMetadata(image, loader.lastAppliedOffset), nodeId, logs, folders },
@@ -132,14 +141,11 @@ export function viewState(
       transactions?.runtime.isLoading !== true &&
       runtime.activeStates.every(isSettled),
     groups: runtime.activeStates.flatMap((shard) =>
-      Array.from(shard.groups.keys(), (groupId) =>
-        viewGroup(image, shard, findGroup(shard, groupId), yielding.of(groupId)),
-      ),
+      Array.from(shard.groups.keys(), (groupId) => viewGroup(image, shard, findGroup(shard, groupId), yielding)),
     ),
     transactionalIds: [...(transactions?.list() ?? [])].flatMap(([id, { state }]) => (UNFINISHED.has(state) ? id : [])),
-    hasReaders: [...parts.listeners.connections()].some(
-      ({ info }) => info.lastFetchMs >= 0 && !isOwnClientId(info.clientId),
-    ),
+    hasReaders: clients.some(({ lastFetchMs }) => lastFetchMs >= 0),
+    startingClientIds: [...new Set(starting.map(({ clientId }) => clientId))],
     loggers: [...loggers.levels],
     faults: Array.from(faults.book.rules.values(), ({ saved }) => saved),
     sharesFaults: faults.isShared,
@@ -215,9 +221,10 @@ function viewGroup(
   image: MetadataImage,
   { offsets }: GroupShard,
   group: AnyGroup,
-  yieldingIds: readonly string[],
+  yielding: YieldingMembers,
 ): GroupView {
   const { groupId, type, state, isEmpty } = group;
+  const yieldingIds = yielding.of(groupId);
   return {
     ...{ groupId, type, state },
     members: membersOf(group).map(({ memberId, clientId }) => ({
@@ -225,6 +232,7 @@ function viewGroup(
       clientId,
       yields: yieldingIds.includes(memberId),
     })),
+    trustedIds: yielding.trustedIn(groupId).filter((memberId) => group.members.has(memberId)),
     topics: isEmpty ? [] : [...image.topics()].flatMap(({ name }) => (group.isSubscribedTo(name) ? name : [])),
     offsets: [...(offsets.ofGroup(groupId) ?? [])].flatMap(([topic, slots]) =>
       [...slots].flatMap(([partition, { committed }]) => {

@@ -18,6 +18,7 @@ import { readLogOffsets, readTopics } from '../inspect/topics.ts';
 import { listed } from '../inspect/words.ts';
 import { accountsOf } from './remote.ts';
 import type { Session } from './session.ts';
+import { Leftovers } from './states/leftovers.ts';
 import { waitUntil } from './waiting.ts';
 
 /** The expected state of a group. */
@@ -60,6 +61,7 @@ export function waitForGroup(
   let reached: { readonly status: GroupStatus; readonly sinceMs: number } | undefined;
   return session.withClient((client) => {
     const source = accountSource(session, client, clock.monotonicMs() + timeoutMs);
+    const leftovers = new Leftovers(session, client, timeoutMs);
     const look = async (): Promise<GroupStatus | undefined> => {
       const group = await readGroup(client, groupId);
       if (expected.lag !== undefined)
@@ -68,6 +70,11 @@ export function waitForGroup(
       if (!isExpected(status, expected)) {
         reached = undefined;
         found = statusText(groupId, status, expected, group?.partitions.some((it) => it.committed === null) ?? false);
+        return undefined;
+      }
+      if (await leftovers.holdUp(group, expected.members !== undefined)) {
+        reached = undefined;
+        found = `the group ${groupId} lacks a member of this test`;
         return undefined;
       }
       const { sinceMs } = reached ?? { sinceMs: clock.nowMs() };
@@ -91,7 +98,8 @@ export function waitForGroup(
       client,
       timeoutMs,
       about: { group: groupId },
-      missing: () => `${found ?? `no broker answered about the group ${groupId}`} after ${waitText(timeoutMs)}`,
+      missing: () =>
+        `${found ?? `no broker answered about the group ${groupId}`} after ${waitText(timeoutMs)}${leftovers.remark}`,
       atTheLimit: () => reached?.status,
       verdict: () => session.withClient((other) => verdictSentence(session, other, groupId)),
       attempt: async () => (await look()) ?? client.sleep(POLL_MS).then(() => undefined),

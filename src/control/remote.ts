@@ -43,6 +43,8 @@ export const OPERATIONS: Readonly<Record<keyof BrokerOperations, 'open' | 'guard
   rebalance: 'guarded',
   expireMember: 'guarded',
   letMembersYield: 'guarded',
+  doubtMembers: 'guarded',
+  trustMembers: 'guarded',
   deleteGroups: 'guarded',
   expireTransaction: 'guarded',
   expireLocks: 'guarded',

@@ -74,6 +74,14 @@ export interface Join {
   readonly classicClient?: { readonly memberId?: string };
 }
 
+/** A heartbeat of a classic group or of a consumer group. Only the latter has an epoch and partitions. */
+export interface MemberBeat {
+  readonly groupId: string;
+  readonly memberId: string;
+  readonly memberEpoch?: number;
+  readonly topicPartitions?: readonly { readonly partitions: readonly number[] }[] | null;
+}
+
 /** The group coordinator of one broker. Its methods never throw; an error is in the response. */
 export class GroupCoordinator {
   /** Loads and drops the partitions of `__consumer_offsets`, and finds the partition of a group. */
@@ -83,6 +91,8 @@ export class GroupCoordinator {
   readonly recentCommits: RecentCommits;
   /** The handlers call this before a request with which a member may join. It may throw KafkaError. Only the calls for tests set it. */
   beforeJoin: ((join: Join) => void) | undefined;
+  /** The handlers call this before a heartbeat. Only the calls for tests set it. */
+  beforeHeartbeat: ((beat: MemberBeat) => void) | undefined;
   readonly #options: GroupCoordinatorOptions;
   #streams: StreamsRequests | undefined;
   #share: ShareRequests | undefined;

@@ -1,16 +1,31 @@
 /**
  * Members that have joined during a test, and that nobody has closed. Such a member is a forgotten consumer, or belongs to an
  * application that lives through many tests. A broker cannot tell which, because both send heartbeats and fetch. So it may be in its
- * group, but never in the way of another member.
+ * group, but never in the way of another member. A wait doubts it, until it is known that a program polls it.
  */
+import type { Clock } from '../../base/clock.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { findGroup, membersOf } from '../../groups/forced.ts';
 import type { GroupCoordinator, Join } from '../../groups/group-coordinator.ts';
 import type { CoordinatorOperations } from './coordinator-operations.ts';
+import { PollProbes, type PollSign } from './poll-probes.ts';
 
-export interface Yielding {
+export interface SomeMembers {
   readonly groupId: string;
   readonly memberIds: readonly string[];
+}
+
+/** The members among some that may be forgotten consumers. */
+export interface Doubt {
+  readonly memberIds: readonly string[];
+  readonly sign: PollSign;
+  /** True when their clients were starting before the test in which they joined. */
+  readonly wereStarting: boolean;
+}
+
+export interface Yielding extends SomeMembers {
+  /** The members among them whose clients were starting when the state was remembered. */
+  readonly startingIds: readonly string[];
   /** True when the members are about to be expired. Their clients then yield for good, also those that a program still polls. */
   readonly areExpelled: boolean;
   /** The topics that the group reads. */
@@ -22,6 +37,9 @@ export interface Yielding {
 interface Noted {
   memberIds: readonly string[];
   expelledIds: readonly string[];
+  readonly startingIds: readonly string[];
+  /** The members that a program polls. They still yield, unless they have committed newer records. */
+  trustedIds: readonly string[];
   readonly topics: readonly string[];
   /** By `topic-partition`. */
   readonly ends: Map<string, number>;
@@ -30,22 +48,30 @@ interface Noted {
 const MAX_NOTED_MEMBERS = 1000;
 
 export class YieldingMembers {
+  /** The time of the last return to a state. A client that has connected since then may be starting. */
+  returnedMs = 0;
+  readonly #probes: PollProbes;
   readonly #coordinator: GroupCoordinator;
   readonly #expireMember: CoordinatorOperations['expireMember'];
   readonly #groups = new Map<string, Noted>();
   /** The connections of expelled members of the classic protocol, which get a new id when they join again. */
   readonly #expelledClients = new WeakSet<object>();
 
-  constructor(coordinator: GroupCoordinator, expireMember: CoordinatorOperations['expireMember']) {
+  constructor(clock: Clock, coordinator: GroupCoordinator, operations: CoordinatorOperations) {
+    this.#probes = new PollProbes(clock, coordinator, operations);
     this.#coordinator = coordinator;
-    this.#expireMember = expireMember;
+    this.#expireMember = operations.expireMember;
   }
 
   /** Throws KafkaError when this broker does not coordinate the group. */
-  note({ groupId, memberIds, areExpelled, topics, logs }: Yielding): void {
-    const { expelledIds = [] } = this.#groups.get(groupId) ?? {};
+  note({ groupId, memberIds, startingIds, areExpelled, topics, logs }: Yielding): void {
+    const yielding = this.of(groupId);
+    const { expelledIds = [], trustedIds = [], startingIds: earlierIds = [] } = this.#groups.get(groupId) ?? {};
+    this.#probes.forget(groupId);
     this.#groups.set(groupId, {
-      memberIds: [...this.of(groupId), ...memberIds].slice(-MAX_NOTED_MEMBERS),
+      memberIds: [...yielding, ...memberIds].slice(-MAX_NOTED_MEMBERS),
+      startingIds: [...earlierIds, ...startingIds].slice(-MAX_NOTED_MEMBERS),
+      trustedIds: trustedIds.filter((id) => !areExpelled || !memberIds.includes(id)),
       expelledIds: [...expelledIds, ...(areExpelled ? memberIds : [])].slice(-MAX_NOTED_MEMBERS),
       topics,
       ends: new Map(logs.map(({ topic, partition, end }) => [`${topic}-${partition}`, end])),
@@ -60,9 +86,36 @@ export class YieldingMembers {
     const present = this.#memberIds(groupId);
     const hasWorked = this.#commits(groupId).some(([name, offset]) => offset > (noted.ends.get(name) ?? 0));
     // Only then it is certain that the commit is theirs.
-    if (hasWorked && present.every((id) => noted.memberIds.includes(id)))
+    if (hasWorked && present.every((id) => noted.memberIds.includes(id))) {
+      this.trust({ groupId, memberIds: present });
       noted.memberIds = noted.memberIds.filter((id) => !present.includes(id) || noted.expelledIds.includes(id));
+    }
     return noted.memberIds;
+  }
+
+  /** The ids of those that have yielded, and are known to be polled. */
+  trustedIn(groupId: string): readonly string[] {
+    return this.#groups.get(groupId)?.trustedIds ?? [];
+  }
+
+  trust({ groupId, memberIds }: SomeMembers): void {
+    const noted = this.#groups.get(groupId);
+    if (noted !== undefined)
+      noted.trustedIds = [...new Set([...noted.trustedIds, ...memberIds])].slice(-MAX_NOTED_MEMBERS);
+  }
+
+  /** Throws KafkaError when this broker no longer coordinates the group. */
+  doubt({ groupId, memberIds: askedIds, armMs }: SomeMembers & { readonly armMs: number }): Doubt | undefined {
+    const yielding = this.of(groupId);
+    const { trustedIds = [], startingIds = [] } = this.#groups.get(groupId) ?? {};
+    const memberIds = askedIds.filter((id) => yielding.includes(id) && !trustedIds.includes(id));
+    if (memberIds.length === 0) return undefined;
+    const present = this.#memberIds(groupId);
+    // The caller may have seen the group just before another member has replaced them.
+    const sign = memberIds.every((id) => present.includes(id))
+      ? this.#probes.sign(groupId, memberIds, armMs)
+      : 'unpolled';
+    return { memberIds, sign, wereStarting: memberIds.every((id) => startingIds.includes(id)) };
   }
 
   #memberIds(groupId: string): string[] {
@@ -84,6 +137,7 @@ export class YieldingMembers {
     if (classicClient !== undefined && noted.expelledIds.includes(classicClient.memberId ?? ''))
       this.#expelledClients.add(classicClient);
     if (!(classicClient === undefined ? yielding.includes(memberId) : this.#expelledClients.has(classicClient))) {
+      this.#probes.forget(groupId);
       // They go before the join is decided, because it may be refused for their protocols.
       for (const other of present.filter((id) => yielding.includes(id)))
         this.#expireMember({ groupId, choice: { memberId: other } }).catch(() => {});

@@ -16,6 +16,7 @@ export const heartbeat = defineHandler({
   handle(services, request, context, reply) {
     const { groupId } = request;
     context.connection.groupId = groupId;
+    services.groups.beforeHeartbeat?.(request);
     services.groups.heartbeat(request, context, (response) => {
       services.groups.events.accounts.heard(groupId, request.memberId, context.connection, !response.errorCode);
       reply(response);

@@ -28,6 +28,7 @@ export const consumerGroupHeartbeat = defineHandler({
     requireVisibleTopics(context.access, request.subscribedTopicNames);
     context.connection.groupId = request.groupId;
     if (request.memberEpoch === 0) services.groups.beforeJoin?.({ ...request, topics: request.subscribedTopicNames });
+    else services.groups.beforeHeartbeat?.(request);
     services.groups.consumerGroupHeartbeat(request, context, (response) => {
       noteHeartbeat(services, context, request, response);
       reply(response);

@@ -7,7 +7,8 @@ import { pollUntil } from '../../base/waiting/deadline.ts';
 import type { GroupView } from '../../broker/operations.ts';
 import { partitionName } from '../../client/types.ts';
 import { readGroupStatus } from '../groups.ts';
-import type { RememberedGroup, State } from './state.ts';
+import type { Target } from '../target.ts';
+import { isSame, type RememberedGroup, readMemo, type State, writeMemo } from './state.ts';
 import type { ClusterView, Visit } from './visit.ts';
 
 const POLL_MS = 5;
@@ -50,6 +51,17 @@ function joinedSince({ brokers }: ClusterView, state: State) {
   );
 }
 
+function startingClients(target: Target): readonly unknown[] {
+  const clientIds = readMemo(target, 'starting', '');
+  return Array.isArray(clientIds) ? clientIds : [];
+}
+
+/** Notes the clients that are starting when a state is remembered. They are not a part of it, because they would change its id. */
+export function noteStartingClients({ view, session: { target } }: Visit): void {
+  const clientIds = [...new Set(view.brokers.flatMap(({ view }) => view.startingClientIds))].sort();
+  if (!isSame(clientIds, startingClients(target))) writeMemo(target, 'starting', '', clientIds);
+}
+
 export async function expireNewMembers(visit: Visit, state: State): Promise<void> {
   const found = joinedSince(visit.view, state);
   // Some clients join again by themselves.
@@ -71,13 +83,15 @@ export async function expireNewMembers(visit: Visit, state: State): Promise<void
 }
 
 /** Tells the coordinators to expire the new members when another one joins. */
-export async function letNewMembersYield({ view }: Visit, state: State, areExpelled = false): Promise<void> {
+export async function letNewMembersYield({ view, session }: Visit, state: State, areExpelled = false): Promise<void> {
   for (const { operations, group, members } of joinedSince(view, state)) {
+    const starting = startingClients(session.target);
     const logs = view.logs.filter(({ topic }) => group.topics.includes(topic));
     const { groupId, topics } = group;
     await operations.letMembersYield({
       groupId,
       memberIds: members.map(({ memberId }) => memberId),
+      startingIds: members.flatMap(({ memberId, clientId }) => (starting.includes(clientId) ? memberId : [])),
       areExpelled,
       topics,
       logs,

@@ -3,6 +3,7 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import type { Session } from '../session.ts';
 import { offsetsOf } from './groups.ts';
 import { ownShapes } from './guest.ts';
+import { noteStartingClients } from './members.ts';
 import { nodesOf } from './nodes.ts';
 import { seedsOf } from './seeds.ts';
 import { settingsOf } from './settings.ts';
@@ -33,6 +34,7 @@ async function readPresent(session: Session): Promise<State> {
 
 async function readCluster(visit: Visit): Promise<Partial<State>> {
   const view = await visit.look();
+  noteStartingClients(visit);
   const groups = view.groups.map(async (group) => {
     const { groupId, type, members } = group;
     // The offsets of a group with members belong to these.

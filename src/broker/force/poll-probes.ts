@@ -1,0 +1,89 @@
+/**
+ * Finds out if a program still polls a member. Heartbeats and fetches do not show that, because many clients send them in the
+ * background. But only a program that polls takes partitions. So a probe makes the member take its partitions again.
+ */
+import type { Clock } from '../../base/clock.ts';
+import { findGroup } from '../../groups/forced.ts';
+import type { GroupCoordinator, MemberBeat } from '../../groups/group-coordinator.ts';
+import type { CoordinatorOperations } from './coordinator-operations.ts';
+
+/**
+ * - `polled`: it has answered a probe.
+ * - `unpolled`: it has not answered a probe, or sends no heartbeats.
+ * - `unasked`: a probe can begin with its next heartbeat.
+ * - `unaskable`: no probe works for this group.
+ */
+export type PollSign = 'polled' | 'unpolled' | 'unasked' | 'unaskable';
+
+/** No usual client leaves this much time between two heartbeats. */
+const SILENCE_MS = 15_000;
+
+interface Probe {
+  readonly memberIds: readonly string[];
+  /** The monotonic time until which a heartbeat begins the probe. */
+  readonly armedUntilMs: number;
+  stage: 'armed' | 'asked' | 'answered';
+}
+
+export class PollProbes {
+  readonly #clock: Clock;
+  readonly #coordinator: GroupCoordinator;
+  readonly #operations: Pick<CoordinatorOperations, 'expireMember' | 'rebalance'>;
+  readonly #probes = new Map<string, Probe>();
+
+  constructor(clock: Clock, coordinator: GroupCoordinator, operations: CoordinatorOperations) {
+    this.#clock = clock;
+    this.#coordinator = coordinator;
+    this.#operations = operations;
+  }
+
+  /**
+   * Tells what is known of some members.
+   * @param armMs the time in which a heartbeat begins a probe. The member then learns of it at once, so it ends while the caller waits.
+   */
+  sign(groupId: string, memberIds: readonly string[], armMs: number): PollSign {
+    const { type, state, members } = findGroup(this.#coordinator.runtime.stateFor(groupId), groupId);
+    const probe = this.#probes.get(groupId);
+    if (probe !== undefined && probe.stage !== 'armed' && memberIds.some((id) => probe.memberIds.includes(id))) {
+      // A classic group is stable again only when all its members have joined again.
+      if (type === 'classic' && state === 'Stable') probe.stage = 'answered';
+      return probe.stage === 'answered' ? 'polled' : 'unpolled';
+    }
+    if (!this.#isHeard(groupId, memberIds)) return 'unpolled';
+    // Other members must not be disturbed. With the consumer protocol, only a single member is sure to get partitions again.
+    const isAskable = type === 'classic' || (type === 'consumer' && members.size === 1);
+    if (!isAskable || members.size !== memberIds.length) return 'unaskable';
+    const armedUntilMs = Math.max(probe?.armedUntilMs ?? 0, this.#clock.monotonicMs() + armMs);
+    this.#probes.set(groupId, { memberIds, armedUntilMs, stage: 'armed' });
+    this.#coordinator.beforeHeartbeat = (beat) => this.#beforeHeartbeat(beat);
+    return 'unasked';
+  }
+
+  forget(groupId: string): void {
+    this.#probes.delete(groupId);
+  }
+
+  #isHeard(groupId: string, memberIds: readonly string[]): boolean {
+    const sinceMs = this.#clock.nowMs() - SILENCE_MS;
+    const { lives } = this.#coordinator.events.accounts.of(groupId);
+    return lives.some(
+      ({ memberId, end, closedMs, heardMs }) =>
+        memberIds.includes(memberId) && end === null && closedMs === null && heardMs > sinceMs,
+    );
+  }
+
+  #beforeHeartbeat({ groupId, memberId, memberEpoch, topicPartitions }: MemberBeat): void {
+    const probe = this.#probes.get(groupId);
+    if (probe === undefined || !probe.memberIds.includes(memberId)) return;
+    if (probe.stage === 'asked' && topicPartitions?.some(({ partitions }) => partitions.length > 0))
+      probe.stage = 'answered';
+    if (probe.stage !== 'armed' || this.#clock.monotonicMs() >= probe.armedUntilMs) return;
+    probe.stage = 'asked';
+    // A rebalance of the consumer protocol leaves a single member as it is. After an expiry it comes back with the same id.
+    const asking =
+      memberEpoch === undefined
+        ? this.#operations.rebalance(groupId)
+        : this.#operations.expireMember({ groupId, choice: { memberId } });
+    asking.catch(() => this.forget(groupId));
+  }
+}
