@@ -50,9 +50,16 @@ export async function clear(session: Session, options: ClearOptions): Promise<vo
   await inTurn(session, async () => {
     if (options.reseed) await (await import('./seeds/reseed.ts')).reseed(session, options);
     else await session.withClient((client) => clearWith(session, client, options));
+    // The doctor must blame no test for the records that are gone, or for the offsets of a seed.
+    if (use === undefined) await forgetEverywhere(session);
     // No start may bring back the seeds of an earlier call now.
     dropPending(session.target);
   });
+}
+
+/** A broker that cannot be reached by HTTP has no faults: it has just stopped, or it never got any. */
+async function forgetEverywhere({ target }: Session): Promise<void> {
+  await Promise.allSettled(target.brokers().map(({ operations }) => operations.forget()));
 }
 
 /** The work of {@link clear} without a reseed. */
@@ -67,11 +74,7 @@ export async function clearWith(
     await Promise.all([removeOwnRecords(session), clearOwnGroups(client, target, target.use)]);
     return;
   }
-  // A broker that cannot be reached by HTTP has no faults: it has just stopped, or it never got any.
-  const forgotten = Promise.allSettled(
-    keepsFaults ? [] : target.brokers().map(({ operations }) => operations.forget()),
-  );
-  const [disks] = await Promise.all([fullDisks(session), forgotten]);
+  const [disks] = await Promise.all([fullDisks(session), keepsFaults || forgetEverywhere(session)]);
   await makeRoom(session, disks);
   try {
     // This asks every broker, so it also waits until the cluster has noticed a killed one.

@@ -7,7 +7,7 @@ import { safeLine } from '../base/text/escape.ts';
 import { pollUntil, WITHOUT_PAUSE, within } from '../base/waiting/deadline.ts';
 import { listTopics } from '../client/admin/topics/list-topics.ts';
 import type { Finding } from '../doctor/types.ts';
-import { findings, isRefusal, isVerdict, refusalsAmong } from './findings.ts';
+import { findings, isAboutMissedRecords, isRefusal, isVerdict, refusalsAmong } from './findings.ts';
 import type { Closable, Session } from './session.ts';
 
 /** The time limit of a wait. */
@@ -92,7 +92,9 @@ async function explanation(session: Session, { timeoutMs, about, verdict }: Wait
   const refusals = await refusalsAmong(session, found).catch(() => []);
   const isAbout = ({ about: { topic, group } }: Finding): boolean =>
     (topic !== undefined && topic === about.topic) || (group !== undefined && group === about.group);
-  const others = found.filter((finding) => !isAbout(finding) && finding.severity !== 'note');
+  const others = found.filter(
+    (finding) => !isAbout(finding) && (finding.severity !== 'note' || isAboutMissedRecords(finding)),
+  );
   const sentencesOf = (some: readonly Finding[]): string[] => some.flatMap((it) => (isRefusal(it) ? [] : it.sentence));
   // The notes on healthy groups that read the topic must not take the room of trouble.
   const isHarmless = (finding: Finding): boolean => isVerdict(finding) && finding.severity === 'note';

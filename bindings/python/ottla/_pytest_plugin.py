@@ -22,6 +22,7 @@ LISTS = {
 TEXTS = {
     "seed": "a seed file that is written again before each test",
     "brokers": "the number of brokers of kafka_cluster (default: 3)",
+    "restore_timeout_ms": "the longest wait for the work of applications after a test (default: 10000)",
     "start_early": "broker or cluster: start it before conftest.py is imported, and set its variables for the run",
 }
 

@@ -21,6 +21,7 @@ TOPIC_IN_A_LIST = re.compile(r"[^\s,:]+(?::[^\s,:]*){0,2}(?::\S*[^\s,]|:)?|:\S*"
 """A comma separates topics, except among the configs behind the third colon."""
 
 SHOWN_GROUP_NOTES = 3
+RESTORE_TIMEOUT_MS = 10_000
 
 
 @dataclass(eq=False)
@@ -39,6 +40,7 @@ class Run:
         self._borrower: pytest.Item | None = None
         self._scopes: dict[object, Scope] = {}
         self._last_test = ""
+        self._timeout_ms = RESTORE_TIMEOUT_MS
         self._unreported: list[tuple[str, str]] = []
         self._recent: list[tuple[str, str]] = []
         self._may_have_records = self._has_passed = False
@@ -53,10 +55,17 @@ class Run:
             raise KafkaError("INVALID_CONFIG", f"each line of {option} needs a name, {separator!r} and a value")
         return {name.strip(): value.strip() for name, _, value in parts}
 
+    def _restore_timeout_ms(self) -> int:
+        text = str(self._config.getini("ottla_restore_timeout_ms") or RESTORE_TIMEOUT_MS)
+        if not re.fullmatch(r"[0-9]{1,9}", text):
+            raise KafkaError("INVALID_CONFIG", f"ottla_restore_timeout_ms must be a whole number, not {text!r}")
+        return int(text)
+
     def _running(self) -> Broker:
         """Starts it, also after a test has closed or killed it."""
         if self._broker is None or not self._broker._process.is_running():
             option = self._config.getini
+            self._timeout_ms = self._restore_timeout_ms()
             folder = self._config.inipath.parent if self._config.inipath else self._config.rootpath
             options = {name: option(f"ottla_{name}") for name in _Switches.__annotations__}
             options |= {"config": self._pairs("ottla_config", "="), "users": self._pairs("ottla_users", ":")}
@@ -162,7 +171,9 @@ class Run:
 
     def _restore(self, broker: Broker, state: str, *, keep_members: bool, keep_records: bool = False) -> None:
         try:
-            self._add_notes(broker.restore(state, keep_members=keep_members, keep_records=keep_records))
+            self._add_notes(
+                broker.restore(state, keep_members=keep_members, keep_records=keep_records, timeout_ms=self._timeout_ms)
+            )
         except BaseException:
             broker.close()  # The next test gets a new one.
             raise

@@ -24,6 +24,7 @@ ottla_users =
 ottla_variables = SHOP_KAFKA, BILLING_KAFKA
 ottla_seed = seed.yaml
 ottla_brokers = 2
+ottla_restore_timeout_ms = 20000
 ottla_like_kafka = true
 ottla_tls = true
 ottla_acls = true
@@ -39,6 +40,11 @@ def test_options(request, fixture, brokers):
     kafka = request.getfixturevalue(fixture)
     assert os.environ["SHOP_KAFKA"] == os.environ["BILLING_KAFKA"] == kafka.bootstrap_servers
     assert len(kafka.bootstrap_servers.split(",")) == brokers
+    restore = kafka.restore
+    def checked_restore(state, **options):
+        assert options["timeout_ms"] == 20000
+        return restore(state, **options)
+    kafka.restore = checked_restore
     inside = kafka.containers.bootstrap_servers
     assert re.fullmatch(",".join([r"host\\.docker\\.internal:\\d+"] * brokers), inside)
     assert os.environ["OTTLA_CONTAINER_BOOTSTRAP_SERVERS"] == inside

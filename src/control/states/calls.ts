@@ -31,7 +31,9 @@ export const RETURN_CALLS = {
       keepRecords: v.optional(
         flag('Leaves the records in the topics that stay, unless a later seed has written there.'),
       ),
-      timeoutMs: v.optional(wholeNumber('The longest wait for work in flight. The default is 10000.')),
+      timeoutMs: v.optional(
+        wholeNumber('The longest wait for work in flight. The default is 10000, or 3500 while nothing moves.'),
+      ),
     },
     output: v.object({
       notes: v.pipe(v.array(v.string()), v.description('A sentence for each thing that could affect the next test.')),

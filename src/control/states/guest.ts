@@ -7,12 +7,12 @@ import { readGroupStatus } from '../groups.ts';
 import { removeOwnRecords } from '../records/removal.ts';
 import { findTopics, restoreShapes } from '../seeds/writing/topics.ts';
 import { deleteOwnTopics, ownTopics } from '../use/ownership.ts';
-import { awaitRest, type Work } from './members.ts';
 import { restoreSeedMemory, topicsSeededSince, writeSeeds } from './seeds.ts';
 import type { State } from './state.ts';
 import { isNeeded } from './topics.ts';
 import type { RestoreOptions } from './types.ts';
 import type { Visit } from './visit.ts';
+import { awaitRest, noteBusyGroups, type Work } from './work.ts';
 
 async function ownNames(visit: Visit): Promise<string[]> {
   return [...((await ownTopics(await visit.client(), visit.session.target))?.keys() ?? [])];
@@ -54,9 +54,11 @@ export async function restoreOwn(
       hasTransactions: false,
       isStirred: false,
       progress: JSON.stringify([...lags]),
+      // Another Kafka does not tell who has fetched a record, nor which members a test has left.
+      findHolders: async () => [],
     };
   };
-  await awaitRest(visit, readWork, timeoutMs);
+  noteBusyGroups(visit, await awaitRest(visit, readWork, timeoutMs));
   const seeded = topicsSeededSince(target, state);
   await (keepRecords ? removeOwnRecords(session, seeded) : clearWith(session, client, {}));
   const added = own.filter((name) => !state.ownTopics.has(name) && !isNeeded(name, readers, visit.notes));

@@ -13,7 +13,7 @@ import type { Session } from '../session.ts';
 import { inTurn } from '../turns.ts';
 import { restoreGroups } from './groups.ts';
 import { restoreOwn } from './guest.ts';
-import { awaitRest, expireNewMembers, letNewMembersYield, readWork } from './members.ts';
+import { expireNewMembers, letNewMembersYield } from './members.ts';
 import { breakNodes, repairNodes } from './nodes.ts';
 import { restoreSeedMemory, topicsSeededSince, type WrittenSeeds, writeSeeds } from './seeds.ts';
 import { restoreSettings } from './settings.ts';
@@ -22,6 +22,7 @@ import { restoreSubjects } from './subjects.ts';
 import { empty, filledIn, restoreTopics } from './topics.ts';
 import type { Restored, RestoreOptions } from './types.ts';
 import { type ClusterView, Visit } from './visit.ts';
+import { awaitRest, DEFAULT_HOLDING_MS, noteBusyGroups, readWork } from './work.ts';
 
 /** A restore frees a full disk when a broker has not served for this long. */
 const FULL_DISK_MS = 500;
@@ -69,21 +70,34 @@ async function restoreRepaired(visit: Visit, id: string, state: State, options: 
   // The requests that a rule has held have their effect now.
   const mayHaveHeld = rules.some(({ add, chosenCount }) => chosenCount > 0 && add.delayMs !== undefined);
   if (!keepMembers) await expireNewMembers(visit, state);
-  await awaitRest(visit, (isAgain) => readWork(visit, isAgain, mayHaveHeld), timeoutMs);
+  await endWork(visit, state, mayHaveHeld, timeoutMs);
+  await restoreSettings(visit, state);
+  const present = visit.view.topics.map(({ name }) => name);
+  const only = keepRecords ? topicsToRefill(visit, state) : undefined;
+  const work = { kind: 'restore', state: id, present, only } as const;
+  await restoreData(visit, state, work, { timeoutMs, afterNewTopics: () => restoreSettings(visit, state) });
+  if (keepMembers) await letNewMembersYield(visit, state);
+  // The brokers forget only now, so that the doctor blames no test for the changes above.
+  await setFaults(visit.view, [...state.faults.values()]);
+  await breakNodes(visit.session.target, state);
+}
+
+/** Lets the applications finish, and aborts the transactions that stay open. */
+async function endWork(visit: Visit, state: State, isStirred: boolean, timeoutMs: number | undefined): Promise<void> {
+  const { clock } = visit.session;
+  const startMs = clock.monotonicMs();
+  let lags = await awaitRest(visit, (isAgain) => readWork(visit, state, isAgain, isStirred), timeoutMs);
   if (visit.view.transactionalIds.length > 0) {
     for (const transactionalId of await abortTransactions(await visit.client()))
       visit.notes.push(
         `the transaction ${safeLine(transactionalId)} was still open; ottla has aborted it, which fences its producer`,
       );
     await visit.look();
+    // The transaction may only have held a group up. That group gets the records behind it now.
+    const leftMs = Math.max(0, (timeoutMs ?? DEFAULT_HOLDING_MS) - (clock.monotonicMs() - startMs));
+    if (lags.size > 0) lags = await awaitRest(visit, (isAgain) => readWork(visit, state, isAgain), leftMs);
   }
-  await restoreSettings(visit, state);
-  const present = visit.view.topics.map(({ name }) => name);
-  const only = keepRecords ? topicsToRefill(visit, state) : undefined;
-  await restoreData(visit, state, { kind: 'restore', state: id, present, only }, () => restoreSettings(visit, state));
-  if (keepMembers) await letNewMembersYield(visit, state);
-  await setFaults(visit.view, [...state.faults.values()]);
-  await breakNodes(visit.session.target, state);
+  noteBusyGroups(visit, lags);
 }
 
 /** The topics that lose their records although the others keep theirs: those that are created again, or may have half a seed. */
@@ -101,15 +115,18 @@ function topicsToRefill({ view, session: { target } }: Visit, state: State): str
   return [...created, ...halves, ...topicsSeededSince(target, state)];
 }
 
-/**
- * The steps between which a seed is not whole.
- * @param afterNewTopics runs when topics were deleted or created. One that a client has caused in the meantime lacks its configs.
- */
+interface DataOptions {
+  readonly timeoutMs?: number | undefined;
+  /** Runs when topics were deleted or created. One that a client has caused in the meantime lacks its configs. */
+  readonly afterNewTopics?: () => Promise<void>;
+}
+
+/** The steps between which a seed is not whole. */
 function restoreData(
   visit: Visit,
   state: State,
   work: PendingRestore,
-  afterNewTopics?: () => Promise<void>,
+  { timeoutMs, afterNewTopics }: DataOptions = {},
 ): Promise<void> {
   const steps = async (): Promise<void> => {
     const { view } = visit;
@@ -118,7 +135,7 @@ function restoreData(
     await restoreSubjects(visit, state);
     const keptIds = new Set(view.topics.map(({ id }) => id));
     const created = visit.view.topics.flatMap(({ name, id }) => (keptIds.has(id) ? [] : name));
-    await restoreContent(visit, state, work.only && [...work.only, ...created]);
+    await restoreContent(visit, state, work.only && [...work.only, ...created], timeoutMs);
   };
   return withPending(visit.session, work, steps, state.seeds.size > 0);
 }
@@ -147,7 +164,7 @@ async function setFaults({ brokers }: ClusterView, faults: readonly RememberedFa
  * Removes the records, brings back the offsets of groups, and writes the seeds.
  * @param only the topics to empty and to seed; the default is all
  */
-async function restoreContent(visit: Visit, state: State, only?: readonly string[]): Promise<void> {
+async function restoreContent(visit: Visit, state: State, only?: readonly string[], timeoutMs?: number): Promise<void> {
   const { target } = visit.session;
   const seeds = [...state.seeds.values()];
   const seededIds = new Set(seeds.flatMap(({ written }) => written?.groups ?? []));
@@ -168,7 +185,7 @@ async function restoreContent(visit: Visit, state: State, only?: readonly string
   if (only !== undefined) return;
   await visit.look();
   if (isWorkUnwanted(visit.view, written)) {
-    await awaitRest(visit, (isAgain) => readWork(visit, isAgain));
+    noteBusyGroups(visit, await awaitRest(visit, (isAgain) => readWork(visit, state, isAgain), timeoutMs));
     await empty(visit, (topic) => !written.topics.includes(topic));
     await visit.look();
   }

@@ -1,5 +1,7 @@
 /** The public types of `remember` and `restore`. */
 
+export const RESTORE_TIMEOUT_MS = 10_000;
+
 /** Options of `remember`, for scopes that do not nest in time. It then returns the state `base` plus the changes from `since` to `until`. */
 export interface RememberOptions {
   readonly base?: string | undefined;
@@ -17,7 +19,10 @@ export interface RestoreOptions {
   readonly keepMembers?: boolean | undefined;
   /** True to leave the records in the topics that stay. Only a topic with a seed that the state does not have is emptied. */
   readonly keepRecords?: boolean | undefined;
-  /** The longest wait for the work in flight of the remaining members. The default is 10,000. */
+  /**
+   * The longest wait for the work in flight of the remaining members. Without it, the wait ends after 10 s, or after 3.5 s in which
+   * nothing moves.
+   */
   readonly timeoutMs?: number | undefined;
 }
 

@@ -1,9 +1,12 @@
 /** The option `restore` of vitest and jest: hooks that give back all that a test or a file has changed. */
+import { isAboutMissedRecords } from '../../control/findings.ts';
 import { warnProcess } from '../options.ts';
 import type { SuiteHelpers } from '../suite-helpers.ts';
 
 /** A return waits for work in flight, so it may take longer than a runner allows its hooks. */
-const HOOK_TIMEOUT_MS = 120_000;
+const HOOK_MARGIN_MS = 110_000;
+/** The longest delay of a timer. */
+const MAX_HOOK_MS = 0x7fffffff;
 
 /** The part of vitest's test that the hooks read. jest tells them nothing about a test. */
 interface Task {
@@ -23,10 +26,12 @@ export interface Runner {
 }
 
 /** These hooks are the first of a file, so they run before the user's own, and after these. */
-export function addReturns(broker: SuiteHelpers, runner: Runner): void {
+export function addReturns(broker: SuiteHelpers, runner: Runner, timeoutMs: number): void {
+  // A return with seeds may wait twice.
+  const hookMs = Math.min(MAX_HOOK_MS, 2 * timeoutMs + HOOK_MARGIN_MS);
   const shown = new Set<string>();
   const restore = async (state: string | undefined, keepMembers: boolean, when: string): Promise<void> => {
-    for (const note of state === undefined ? [] : (await broker.restore(state, { keepMembers })).notes) {
+    for (const note of state === undefined ? [] : (await broker.restore(state, { keepMembers, timeoutMs })).notes) {
       if (!shown.has(note)) warnProcess(`${when}: ${note}`);
       shown.add(note);
     }
@@ -35,7 +40,7 @@ export function addReturns(broker: SuiteHelpers, runner: Runner): void {
   let ofTest: string | undefined;
   runner.beforeAll(async () => {
     ofFile = await broker.remember();
-  }, HOOK_TIMEOUT_MS);
+  }, hookMs);
   runner.beforeEach(async () => {
     const test = runner.currentTest();
     if (test?.concurrent === true)
@@ -43,11 +48,15 @@ export function addReturns(broker: SuiteHelpers, runner: Runner): void {
     ofTest = await broker.remember();
     // A beforeAll may have written records. Each test begins without them, not only the second one.
     await restore(ofTest, true, `before the test "${test?.name}"`);
-  }, HOOK_TIMEOUT_MS);
+  }, hookMs);
   runner.afterEach(async () => {
     const [state, test] = [ofTest, runner.currentTest()];
     ofTest = undefined;
-    await restore(state, test?.result?.state !== 'fail', `after the test "${test?.name}"`);
-  }, HOOK_TIMEOUT_MS);
-  runner.afterAll(() => restore(ofFile, false, 'after a test file'), HOOK_TIMEOUT_MS);
+    const hasFailed = test?.result?.state === 'fail';
+    // The return makes the doctor forget, and a record that a group never got explains many failures.
+    for (const { sentence } of hasFailed ? (await broker.doctor().catch(() => [])).filter(isAboutMissedRecords) : [])
+      warnProcess(`in the test "${test?.name}": ${sentence}`);
+    await restore(state, !hasFailed, `after the test "${test?.name}"`);
+  }, hookMs);
+  runner.afterAll(() => restore(ofFile, false, 'after a test file'), hookMs);
 }

@@ -3,8 +3,10 @@ import { systemClock } from '../../base/clock.ts';
 import { systemRandom } from '../../base/random.ts';
 import type { ContainerAddresses } from '../../cluster/container-addresses.ts';
 import { type ClearOptions, checkClear } from '../../control/clear.ts';
+import { shown } from '../../control/options.ts';
 import { operationsBy, sendOperation } from '../../control/remote.ts';
 import { Session } from '../../control/session.ts';
+import { RESTORE_TIMEOUT_MS } from '../../control/states/types.ts';
 import type { AsyncOperations, BrokerHandle, Target } from '../../control/target.ts';
 import { realKafkaTarget, settingsOf } from '../../control/use/real-kafka.ts';
 import { notWithRealKafka } from '../../control/use/refusal.ts';
@@ -21,6 +23,8 @@ export interface RunOptions extends Omit<StartBrokerOptions, 'logger' | 'onFatal
   readonly per?: 'file' | 'run';
   /** True to give back all that a test has changed, with `remember` before it and `restore` after it. The default is false. */
   readonly restore?: boolean;
+  /** The longest time for which the option `restore` waits for work in flight. The default is 10,000. */
+  readonly restoreTimeoutMs?: number;
 }
 
 /** The broker of a test file. */
@@ -56,10 +60,12 @@ let seedOfRun: RunOptions['seed'];
 
 /** Keeps the options until the run starts. Runners load their configuration earlier, in the same process. */
 export function rememberOptions({ seed, ...options }: RunOptions): void {
-  const { per = 'file', restore = false } = options;
+  const { per = 'file', restore = false, restoreTimeoutMs = 0 } = options;
   if (per !== 'file' && per !== 'run') throw new Error(`per must be "file" or "run", received ${JSON.stringify(per)}`);
   if (typeof restore !== 'boolean')
     throw new Error(`restore must be true or false, received ${JSON.stringify(restore)}`);
+  if (!Number.isInteger(restoreTimeoutMs) || restoreTimeoutMs < 0 || restoreTimeoutMs > NO_LIMIT_MS)
+    throw new Error(`restoreTimeoutMs must be a whole number of milliseconds, received ${shown(restoreTimeoutMs)}`);
   process.env[OPTIONS] = JSON.stringify(options);
   seedOfRun = seed;
 }
@@ -78,7 +84,7 @@ interface WatchedProject {
 
 /** Starts the host of a run. Returns the function that ends the run. */
 export async function startRun(project: WatchedProject = {}): Promise<() => Promise<void>> {
-  const { per, restore: _, ...options }: RunOptions = JSON.parse(process.env[OPTIONS] ?? '{}');
+  const { per, restore: _, restoreTimeoutMs: __, ...options }: RunOptions = JSON.parse(process.env[OPTIONS] ?? '{}');
   // Only the main process of the run needs the code of a broker.
   const { RunHost } = await import('./run-host.ts');
   const host = new RunHost({ ...options, ...(seedOfRun !== undefined && { seed: seedOfRun }) }, per === 'run');
@@ -207,5 +213,6 @@ Object.defineProperty(broker, 'containers', { enumerable: false });
 
 /** Adds the hooks of the option `restore` to the next test file. */
 export function restoreEachTest(runner: Runner): void {
-  addReturns(broker, runner);
+  const { restoreTimeoutMs = RESTORE_TIMEOUT_MS }: RunOptions = JSON.parse(process.env[OPTIONS] ?? '{}');
+  addReturns(broker, runner, restoreTimeoutMs);
 }

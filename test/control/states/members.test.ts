@@ -105,7 +105,7 @@ test('work in flight ends before the records go, or its group is named', async (
     open = resolve;
   });
   await broker.produce('orders', ['stuck']);
-  const { notes } = await broker.restore(state).finally(open);
+  const { notes } = await broker.restore(state, { timeoutMs: 300 }).finally(open);
   expect(notes).toEqual([expect.stringContaining('the group billing was still busy: it had not committed 1 record.')]);
 });
 

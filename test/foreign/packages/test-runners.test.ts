@@ -112,7 +112,7 @@ test.each([1, 2])('test %i starts clean', async (partitions) => {
 `;
 
 test('with the option restore, each test and each file of jest and vitest starts clean', async () => {
-  const options = `{ ...${SEEDED}, per: 'run', restore: true }`;
+  const options = `{ ...${SEEDED}, per: 'run', restore: true, restoreTimeoutMs: 20000 }`;
   mkdirSync(join(project, 'restore'));
   for (const name of ['a', 'b']) {
     const own = CHANGING.replaceAll('of-file', `of-${name}`);

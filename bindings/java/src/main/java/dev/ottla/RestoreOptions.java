@@ -10,6 +10,6 @@ public final class RestoreOptions extends Fields<RestoreOptions> {
     public RestoreOptions keepMembers() { return set("keepMembers", true); }
     /** Keeps the records of the topics that stay. */
     public RestoreOptions keepRecords() { return set("keepRecords", true); }
-    /** The longest wait for the work in flight; the default is 10 s. */
+    /** The longest wait for the work in flight; the default is 10 s, or 3.5 s while nothing moves. */
     public RestoreOptions timeout(Duration timeout) { return set("timeoutMs", timeout.toMillis()); }
 }

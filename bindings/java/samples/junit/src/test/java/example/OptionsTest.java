@@ -65,6 +65,9 @@ class OptionsTest {
     @Ottla(count = 2, ports = {9092, 9093})
     static class PortsOfCluster extends Wrong {}
 
+    @Ottla(restoreTimeoutMs = -1)
+    static class NegativeTimeout extends Wrong {}
+
     @Ottla(ports = 70000)
     static class LargePort extends Wrong {}
 
@@ -78,6 +81,7 @@ class OptionsTest {
         return Stream.of(Map.entry(NoPartitions.class, "partitions of @Ottla must be at least 1, received 0"),
                 Map.entry(TwoCounts.class, "another name for brokers"),
                 Map.entry(PortsOfCluster.class, "a cluster takes free ports"),
+                Map.entry(NegativeTimeout.class, "restoreTimeoutMs of @Ottla must not be negative"),
                 Map.entry(LargePort.class, "70000"),
                 Map.entry(Placeholder.class, "the topic ${topic:orders} of @Ottla has a placeholder without a value"),
                 Map.entry(Resource.class, "needs spring-core"));

@@ -47,6 +47,8 @@ public @interface Ottla {
     String[] arguments() default {};
     /** Undoes the work of each test and class at its end. Parallel tests of one broker then take turns. */
     boolean clear() default true;
+    /** The longest time, in milliseconds, for which {@link #clear()} waits for the work of applications. */
+    int restoreTimeoutMs() default 10_000;
     /** In a Spring test: names of beans, and beginnings of names of properties, that keep their own Kafka or registry. */
     String[] untouched() default {};
 

@@ -3,6 +3,7 @@ package dev.ottla.junit;
 import dev.ottla.OttlaBroker;
 import dev.ottla.RestoreOptions;
 import dev.ottla.Results.State;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -33,6 +34,7 @@ final class Scopes {
     /** The scope that ends with the broker. */
     final Scope root = new Scope(null);
     private final OttlaBroker broker;
+    private final Duration timeout;
     private final Runnable afterReturn;
     private final ReentrantLock turn = new ReentrantLock(true);
     private final Set<String> shownNotes = new HashSet<>();
@@ -44,8 +46,9 @@ final class Scopes {
     private Thread instanceThread;
     private volatile List<String> lastNotes = List.of();
 
-    Scopes(OttlaBroker broker, Runnable afterReturn) {
+    Scopes(OttlaBroker broker, Duration timeout, Runnable afterReturn) {
         this.broker = broker;
+        this.timeout = timeout;
         this.afterReturn = afterReturn;
     }
 
@@ -115,7 +118,7 @@ final class Scopes {
     private void returnTo(Scope scope, State state, boolean keepMembers, String name) {
         // A test may close its broker, and Spring may have closed the context.
         if (broker.isClosed()) return;
-        List<String> notes = broker.restore(state, keepMembers ? new RestoreOptions().keepMembers() : new RestoreOptions());
+        List<String> notes = broker.restore(state, keepMembers ? options().keepMembers() : options());
         for (String note : notes) if (shownNotes.add(note)) System.err.println("ottla: after " + name + ": " + note);
         lastNotes = notes.stream().map(note -> "after " + name + ": " + note).toList();
         setActive(scope);
@@ -123,9 +126,11 @@ final class Scopes {
         afterReturn.run();
     }
 
+    private RestoreOptions options() { return new RestoreOptions().timeout(timeout); }
+
     private State cleanState() {
         State state = broker.remember();
-        if (!isClean) broker.restore(state, new RestoreOptions().keepMembers());
+        if (!isClean) broker.restore(state, options().keepMembers());
         return state;
     }
 
@@ -137,7 +142,7 @@ final class Scopes {
             scope.parent.state = scope.state = before != null ? before : broker.remember();
         } else if (scope != active) {
             active.state = broker.remember();
-            broker.restore(scope.state, new RestoreOptions().keepMembers());
+            broker.restore(scope.state, options().keepMembers());
         }
         setActive(scope);
     }

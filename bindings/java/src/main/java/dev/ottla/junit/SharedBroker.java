@@ -1,6 +1,7 @@
 package dev.ottla.junit;
 
 import dev.ottla.OttlaBroker;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.Set;
 import java.util.WeakHashMap;
@@ -20,9 +21,10 @@ final class SharedBroker {
 
     SharedBroker(Start start) {
         options = start.options;
+        if (options.restoreTimeoutMs() < 0) throw new IllegalArgumentException("restoreTimeoutMs of @Ottla must not be negative");
         broker = start.builder().start();
         embedded = Embedded.IS_AVAILABLE ? EmbeddedAdapter.of(broker, start) : null;
-        scopes = new Scopes(broker, embedded == null ? () -> {} : embedded::forgetRemovedTopics);
+        scopes = new Scopes(broker, Duration.ofMillis(options.restoreTimeoutMs()), embedded == null ? () -> {} : embedded::forgetRemovedTopics);
         STARTED.add(broker);
     }
 
