@@ -59,6 +59,8 @@ export interface BrokerView {
   replica(topic: string, partition: number): ReplicaView | undefined;
   /** The replicas that this process has found without records that they had. */
   lostReplicas(): ReplicaLoss[];
+  /** True when this process has created the topic because a client named it. */
+  isAutoCreated(topic: string): boolean;
   readonly traffic: Pick<TopicTraffic, 'topics' | 'total'>;
   /** The last 15 minutes. */
   readonly recent: RecentView;

@@ -38,6 +38,7 @@ export function brokerView(context: NodeContext, parts: NodeParts): BrokerView {
     onlineDataDirs: () => [...logManager.directoryIds.keys()],
     replicas: () => replicaManager.partitions(),
     replica: (topic, partition) => replicaManager.get(topic, partition),
+    isAutoCreated: (topic) => parts.autoTopics.hasCreated(topic),
     lostReplicas: () => replicaManager.replication.lost.list(),
     traffic: replicaManager.traffic,
     recent: recentView(image, parts),

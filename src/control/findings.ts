@@ -15,16 +15,26 @@ const REFUSALS: ReadonlySet<string> = new Set<ClientProblemKind>([
   'not-allowed',
 ]);
 
-/** The findings of the doctors of all running brokers, each once. A broker that does not answer in time is left out. */
+/** The note in the place of the findings of a broker that does not answer in time. */
+export const SILENT_DOCTOR: Finding = {
+  rule: 'not-examined',
+  severity: 'note',
+  about: {},
+  sentence: 'The doctor of a broker has not answered in time, so findings may be missing.',
+  evidence: [],
+  command: null,
+};
+
+/** The findings of the doctors of all running brokers, each once. */
 export async function findings(session: Session, patienceMs = PATIENCE_MS): Promise<Finding[]> {
   const { target, clock } = session;
   let giveUp = (): void => {};
   const none = new Promise<readonly Finding[]>((resolve) => {
-    giveUp = () => resolve([]);
+    giveUp = () => resolve([SILENT_DOCTOR]);
   });
   const doctors = target.examine === undefined ? target.brokers() : [{ findings: target.examine }];
   const timer = clock.schedule(patienceMs, giveUp);
-  const ask = () => Promise.all(doctors.map((it) => Promise.race([it.findings().catch(() => []), none])));
+  const ask = () => Promise.all(doctors.map((it) => Promise.race([it.findings().catch(() => [SILENT_DOCTOR]), none])));
   const found = await session.using({ close: giveUp }, ask).finally(() => timer.cancel());
   // All brokers judge all groups, each a moment later than the other.
   const keyOf = (it: Finding): string => (isVerdict(it) ? `${it.rule} ${it.about.group}` : it.sentence);

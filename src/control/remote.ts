@@ -64,9 +64,12 @@ export function localOperations(operations: BrokerOperations): AsyncOperations {
 }
 
 /** Asks brokers for their accounts. One that is down, is older, or does not let the user see them is left out. */
-export function accountsOf(brokers: readonly Pick<BrokerHandle, 'operations'>[]): AccountSource {
+export function accountsOf(
+  brokers: readonly Pick<BrokerHandle, 'operations'>[],
+  onMissing: (error: unknown) => [] = () => [],
+): AccountSource {
   return async (question) =>
-    (await Promise.all(brokers.map(({ operations }) => operations.account(question).catch(() => [])))).flat();
+    (await Promise.all(brokers.map(({ operations }) => operations.account(question).catch(onMissing)))).flat();
 }
 
 /** The error in an answer of `/ottla/v1` or of an operation. */
@@ -94,7 +97,8 @@ export async function sendOperation(receiver: Receiver, path: string, input: unk
   const isReading = OPERATIONS[path as keyof BrokerOperations] === 'open';
   const response = await sendRequest(target, { ...call, isReading }).catch((error) => {
     if (hasReason(error, 'read-only')) throw error;
-    throw new KafkaError('BROKER_NOT_AVAILABLE', `${name} does not answer by HTTP: ${messageOf(error)}`);
+    const failure = new KafkaError('BROKER_NOT_AVAILABLE', `${name} does not answer by HTTP: ${messageOf(error)}`);
+    throw Object.assign(failure, { cause: error });
   });
   if (response.status !== 200) throw errorIn(response.body);
   return parseObject(response.body)?.['output'];
@@ -111,7 +115,9 @@ export function remoteBroker(id: number, reach: () => Promise<HttpTarget>, key =
     operations: operationsBy(send),
     async findings() {
       const { json } = await getJson(await reach(), '/_/doctor?now&own', DOCTOR_TIMEOUT_MS);
-      return (json as Diagnosis | undefined)?.findings ?? [];
+      if (json === undefined)
+        throw new KafkaError('BROKER_NOT_AVAILABLE', `the doctor of broker ${id} does not answer`);
+      return (json as Diagnosis).findings;
     },
   };
 }

@@ -3,11 +3,12 @@
 import { sleep } from '../base/clock.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { similarName } from '../base/text/closest.ts';
+import { counted } from '../base/text/counts.ts';
 import { safeLine } from '../base/text/escape.ts';
 import { pollUntil, WITHOUT_PAUSE, within } from '../base/waiting/deadline.ts';
 import { listTopics } from '../client/admin/topics/list-topics.ts';
 import type { Finding } from '../doctor/types.ts';
-import { findings, isAboutMissedRecords, isRefusal, isVerdict, refusalsAmong } from './findings.ts';
+import { findings, isAboutMissedRecords, isRefusal, isVerdict, refusalsAmong, SILENT_DOCTOR } from './findings.ts';
 import type { Closable, Session } from './session.ts';
 
 /** The time limit of a wait. */
@@ -104,10 +105,22 @@ async function explanation(session: Session, { timeoutMs, about, verdict }: Wait
     ...own,
     ...sentencesOf([...others, ...near.filter(isHarmless)]),
   ];
+  const silence = all.flatMap(({ sentence }) => (sentence === SILENT_DOCTOR.sentence ? sentence : []));
   return (
-    listed(`; the ${session.target.kind} has refused clients:`, refusals.slice(-SHOWN_REFUSALS)) +
-    listed('\nThe doctor finds:', sentences.slice(0, SHOWN_FINDINGS))
+    listed(
+      `; the ${session.target.kind} has refused clients:`,
+      withCount(refusals.slice(-SHOWN_REFUSALS), refusals, 'earlier refusal'),
+    ) +
+    listed('\nThe doctor finds:', [
+      ...withCount(sentences.slice(0, SHOWN_FINDINGS), sentences, 'more finding'),
+      ...silence,
+    ])
   );
+}
+
+/** The sentences that are shown, and the number of the others. */
+function withCount(shown: readonly string[], all: readonly string[], noun: string): readonly string[] {
+  return all.length === shown.length ? shown : [...shown, `and ${counted(all.length - shown.length, noun)}`];
 }
 
 function listed(heading: string, sentences: readonly string[]): string {

@@ -4,12 +4,12 @@ import { describeMetadataQuorum, type QuorumInfo } from '../client/admin/cluster
 import { ConfigResourceType, describeConfigs } from '../client/admin/configs.ts';
 import type { KafkaClient } from '../client/index.ts';
 import { ALL_ALLOWED, type Allowed, allowedTo } from '../client/refusals/allowed.ts';
-import { ifAnswered } from '../client/results.ts';
+import { ifAnswered, resultOf } from '../client/results.ts';
+import { silentAmong } from '../inspect/silent-brokers.ts';
 import { readAllTopics, type TopicFacts } from '../inspect/topics.ts';
-import { type LogDirFacts, logDirFacts, readNodes } from '../inspect/trouble/facts.ts';
+import { isOnlyController, type LogDirFacts, logDirFacts, ROLE_CONFIGS, readNodes } from '../inspect/trouble/facts.ts';
 import { askFenced } from '../inspect/trouble/fenced.ts';
 import { PeerError } from '../network/errors.ts';
-import { metadataRequest, metadataResponse } from '../protocol/messages/03-metadata.ts';
 import type { ClusterFacts, InsideFacts, QuorumFacts } from './facts.ts';
 
 /** The time limit of each question. A broker that does not answer must not hold up the diagnosis. */
@@ -23,34 +23,46 @@ const MAX_ASKED_FOR_LEADER = 10;
 /** The topics whose min.insync.replicas is asked for. */
 const MAX_TOPICS_WITH_CONFIGS = 200;
 
-/** Asks all brokers for their disks. This also shows which of them answer. */
-async function collectLogDirs(
-  client: KafkaClient,
-  ids: readonly number[],
-): Promise<Pick<ClusterFacts, 'logDirs' | 'silent'>> {
-  const described = await describeLogDirs(client, ids, { timeoutMs: SILENCE_MS, includeReplicas: false });
-  const silent = new Set<number>();
-  const dirs: LogDirFacts[] = [];
-  for (const [node, result] of described) {
-    if (result instanceof KafkaError) {
-      if (result.errorName === 'REQUEST_TIMED_OUT') silent.add(node);
-      continue;
-    }
-    dirs.push(...result.map((dir) => logDirFacts(node, dir)));
-  }
-  return { logDirs: dirs.length === 0 ? undefined : dirs, silent };
+/** A slow or distant cluster gets this many times as long as its first answers took. */
+const PATIENCE_FACTOR = 3;
+
+interface BrokerAnswers extends Pick<ClusterFacts, 'logDirs' | 'silent'> {
+  readonly hasLateDisks: boolean;
 }
 
-/** Finds the brokers that do not answer, for a user who may not ask for disks. */
-async function collectSilent(client: KafkaClient, ids: readonly number[]): ReturnType<typeof collectLogDirs> {
+/** Finds the brokers that do not answer the simplest question, and asks the others for their disks. */
+async function collectBrokers(
+  client: KafkaClient,
+  ids: readonly number[],
+  asksForDisks: boolean,
+  timeoutMs: number,
+): Promise<BrokerAnswers> {
   const silent = new Set<number>();
-  const question = { name: 'listNodes', timeoutMs: SILENCE_MS, request: metadataRequest, response: metadataResponse };
-  await Promise.all(
-    ids.map((node) =>
-      client.request({ ...question, node, body: () => ({ topics: [] }) }).catch(() => silent.add(node)),
-    ),
+  let hasLateDisks = false;
+  const dirsOf = async (node: number): Promise<LogDirFacts[]> => {
+    if ((await silentAmong(client, [node], timeoutMs)).size > 0) silent.add(node);
+    if (silent.has(node) || !asksForDisks) return [];
+    const result = (await describeLogDirs(client, [node], { timeoutMs, includeReplicas: false })).get(node) ?? [];
+    if (!(result instanceof KafkaError)) return result.map((dir) => logDirFacts(node, dir));
+    hasLateDisks ||= result.errorName === 'REQUEST_TIMED_OUT';
+    return [];
+  };
+  const dirs = (await Promise.all(ids.map(dirsOf))).flat();
+  return { logDirs: dirs.length === 0 ? undefined : dirs, silent, hasLateDisks };
+}
+
+/**
+ * True when a broker has kept the question for the quorum because it knows no leader. A broker that is slow with other questions too,
+ * or that is itself the only controller, was only late.
+ */
+async function lacksLeader(client: KafkaClient, node: number, brokerCount: number): Promise<boolean> {
+  const resource = { type: ConfigResourceType.BROKER, name: String(node) };
+  const answer = await resultOf(
+    describeConfigs(client, [resource], { timeoutMs: SECOND_LOOK_MS, names: ROLE_CONFIGS }),
   );
-  return { logDirs: undefined, silent };
+  const [described] = answer instanceof KafkaError ? [{ error: answer, entries: [] }] : answer;
+  if (described?.error?.errorName === 'REQUEST_TIMED_OUT') return false;
+  return brokerCount > 1 || !isOnlyController(new Map(described?.entries.map(({ name, value }) => [name, value])));
 }
 
 /** The answers of brokers to the question for the quorum. */
@@ -62,11 +74,7 @@ interface QuorumAnswers {
 }
 
 /** Asks all brokers for the quorum, because some may be cut off. Some Kafkas refuse to answer or do not know the question. */
-async function collectQuorum(
-  client: KafkaClient,
-  ids: readonly number[],
-  timeoutMs = SILENCE_MS,
-): Promise<QuorumAnswers> {
+async function collectQuorum(client: KafkaClient, ids: readonly number[], timeoutMs: number): Promise<QuorumAnswers> {
   const quorums: QuorumInfo[] = [];
   const keptBy: number[] = [];
   const askBroker = async (node: number): Promise<void> => {
@@ -94,18 +102,15 @@ function quorumFacts({ leaderId, voters }: QuorumInfo): QuorumFacts {
   };
 }
 
-/** Asks only for topics where the config can matter: those that more than one replica must have, or that lack replicas. */
+/** Asks only for topics where the config can matter: first those that lack a copy, then those with a single replica. */
 async function collectMinInsync(
   client: KafkaClient,
-  topics: Iterable<TopicFacts>,
+  topics: readonly TopicFacts[],
   allowed: Allowed,
-): Promise<Pick<ClusterFacts, 'minInsyncReplicas' | 'hasHiddenConfigs'>> {
-  const isThin = ({ partitions }: TopicFacts) =>
-    partitions.some(({ isr, replicas }) => isr.length < replicas.length || replicas.length === 1);
-  const names: string[] = [];
-  for (const topic of topics) {
-    if (names.length < MAX_TOPICS_WITH_CONFIGS && isThin(topic)) names.push(topic.name);
-  }
+): Promise<Pick<ClusterFacts, 'minInsyncReplicas' | 'hasHiddenConfigs'> & { readonly hasLateConfigs: boolean }> {
+  const thin = topics.filter(({ partitions }) => partitions.some(({ isr, replicas }) => isr.length < replicas.length));
+  const single = topics.filter(({ partitions }) => partitions.some(({ replicas }) => replicas.length === 1));
+  const names = [...new Set([...thin, ...single])].slice(0, MAX_TOPICS_WITH_CONFIGS).map(({ name }) => name);
   const resources = names
     .filter((name) => allowed.onTopic('DESCRIBE_CONFIGS', name))
     .map((name) => ({ type: ConfigResourceType.TOPIC, name }));
@@ -117,37 +122,61 @@ async function collectMinInsync(
   );
   const hasHiddenConfigs =
     resources.length < names.length || described.some(({ error }) => error?.errorName === 'TOPIC_AUTHORIZATION_FAILED');
-  return { minInsyncReplicas, hasHiddenConfigs };
+  const hasLateConfigs = !hasHiddenConfigs && thin.some(({ name }) => !minInsyncReplicas.has(name));
+  return { minInsyncReplicas, hasHiddenConfigs, hasLateConfigs };
 }
 
-/**
- * Asks the cluster about itself. Throws KafkaError when no broker answers.
- * @param inside has the nodes and topics, so that they need not be asked for
- */
-export async function collectCluster(client: KafkaClient, inside?: InsideFacts): Promise<ClusterFacts> {
+/** The help that a doctor gets from ottla's own brokers. */
+interface BrokerHelp {
+  /** Has the nodes and topics, so that they need not be asked for. */
+  readonly inside?: InsideFacts | undefined;
+  readonly knowsController?: () => Promise<boolean>;
+}
+
+/** Asks the cluster about itself. Throws KafkaError when no broker answers. */
+export async function collectCluster(
+  client: KafkaClient,
+  { inside, knowsController }: BrokerHelp,
+): Promise<ClusterFacts> {
+  const { clock } = client.environment;
   const nodes = inside?.nodes() ?? (await readNodes(client, { timeoutMs: QUESTION_MS }));
+  const askedMs = clock.monotonicMs();
   const topics = inside?.topics() ?? (await readAllTopics(client, { timeoutMs: QUESTION_MS }));
+  // In a cluster, that time may include an attempt at a broker that does not answer.
+  const slowMs = nodes.size === 1 ? Math.round(PATIENCE_FACTOR * (clock.monotonicMs() - askedMs)) : 0;
+  const timeoutMs = Math.max(SILENCE_MS, slowMs);
   const alive = [...nodes.values()].filter(({ isFenced }) => !isFenced).map(({ id }) => id);
   const allowed = inside === undefined ? await allowedTo(client, { timeoutMs: QUESTION_MS }) : ALL_ALLOWED;
   const isHidden = !allowed.onCluster('DESCRIBE');
-  const [{ logDirs, silent }, firstLook, configs, fenced] = await Promise.all([
-    isHidden ? collectSilent(client, alive) : collectLogDirs(client, alive),
-    collectQuorum(client, isHidden ? [] : alive),
-    collectMinInsync(client, topics.values(), allowed),
+  const [brokers, firstLook, { hasLateConfigs, ...configs }, fenced] = await Promise.all([
+    collectBrokers(client, alive, !isHidden, timeoutMs),
+    collectQuorum(client, isHidden ? [] : alive, timeoutMs),
+    collectMinInsync(client, [...topics.values()], allowed),
     askFenced(client, nodes, !isHidden),
   ]);
+  // A doctor inside a broker proves by its own work that this broker runs.
+  const silent = new Set([...brokers.silent].filter((id) => id !== inside?.nodeId));
   // A controller that has just lost the others still believes for some seconds that it leads.
   const isDoubtful = silent.size > 0 && firstLook.quorum !== undefined;
   const answering = alive.filter((id) => !silent.has(id));
   const { quorum, keptBy } = isDoubtful ? await collectQuorum(client, answering, SECOND_LOOK_MS) : firstLook;
   // A frozen broker takes any question and does not answer, so it tells nothing about the controllers.
-  const hasNoLeader = quorum === undefined && keptBy.some((id) => !silent.has(id));
+  const keeper = quorum === undefined ? keptBy.find((id) => !brokers.silent.has(id)) : undefined;
+  const hasNoLeader =
+    keeper !== undefined &&
+    (silent.size > 0 || ((await lacksLeader(client, keeper, nodes.size)) && (await knowsController?.()) !== true));
+  const late = new Set<'quorum' | 'disks' | 'configs'>();
+  if (quorum === undefined && !hasNoLeader && keptBy.some((id) => !silent.has(id))) late.add('quorum');
+  if (brokers.hasLateDisks || silent.size < brokers.silent.size) late.add('disks');
+  if (hasLateConfigs) late.add('configs');
+  const { logDirs } = brokers;
   return {
     nodes,
     topics,
     isHidden,
     logDirs,
     silent,
+    late,
     fenced,
     quorum: hasNoLeader ? { leader: undefined } : quorum,
     ...configs,

@@ -1,6 +1,7 @@
+import { KafkaError } from '../base/kafka-error.ts';
 import { type KafkaClient, partitionName, type TopicPartition } from '../client/index.ts';
 import { succeeded } from '../client/results.ts';
-import { type DescribedGroup, describeGroups, withOffsets } from '../inspect/groups.ts';
+import { type DescribedGroup, describeGroups, isOtherType, withOffsets } from '../inspect/groups.ts';
 import { withLags } from '../inspect/lag.ts';
 import { type LogOffsets, readLogOffsets, type TopicFacts } from '../inspect/topics.ts';
 import { QUESTION_MS } from './collect-cluster.ts';
@@ -10,6 +11,8 @@ import type { ExaminedGroup } from './facts.ts';
 /** The number of groups or partitions in one request, so that a broker answers it in a moment. */
 const GROUPS_AT_ONCE = 10;
 const PARTITIONS_AT_ONCE = 100;
+/** After this many requests without any answer, the other groups are not asked for. */
+const MAX_LATE_PARTS = 2;
 
 type Topics = ReadonlyMap<string, TopicFacts>;
 
@@ -29,18 +32,33 @@ function* inParts<T>(items: readonly T[], size: number): Generator<T[]> {
   for (let at = 0; at < items.length; at += size) yield items.slice(at, at + size);
 }
 
-/** The groups with their members and offsets. Groups that do not exist, and those of other protocols such as Connect, are left out. */
+/**
+ * The groups with their members and offsets, and the ids of those without an answer. Groups that do not exist, hidden ones, and those of
+ * other protocols such as Connect are in neither list.
+ */
 export async function collectGroups(
   client: KafkaClient,
   groupIds: readonly string[],
   topicsOf: (names: readonly string[]) => Promise<Topics>,
   patience = PATIENT,
-): Promise<ExaminedGroup[]> {
+): Promise<{ groups: ExaminedGroup[]; unanswered: string[] }> {
   const options = { timeoutMs: patience.timeoutMs };
   const groups: ExaminedGroup[] = [];
+  const unanswered: string[] = [];
+  let lateParts = 0;
   for (const ids of inParts(groupIds, GROUPS_AT_ONCE)) {
-    if (client.environment.clock.monotonicMs() > patience.endMs) break;
-    const described = [...succeeded(await describeGroups(client, ids, options)).values()].filter(readsRecords);
+    if (client.environment.clock.monotonicMs() > patience.endMs || lateParts >= MAX_LATE_PARTS) {
+      unanswered.push(...ids);
+      continue;
+    }
+    const results = await describeGroups(client, ids, options);
+    const failures = [...results].filter(
+      ([, result]) =>
+        result instanceof KafkaError && !isOtherType(result) && !result.errorName.endsWith('_AUTHORIZATION_FAILED'),
+    );
+    unanswered.push(...failures.map(([groupId]) => groupId));
+    if (failures.length === ids.length) lateParts++;
+    const described = [...succeeded(results).values()].filter(readsRecords);
     const found = await withOffsets(client, described, options);
     const all = found.flatMap(({ partitions }) => partitions);
     const topics = await topicsOf([...new Set(all.map(({ topic }) => topic))]);
@@ -57,7 +75,7 @@ export async function collectGroups(
     });
     groups.push(...(await withLags(client, await Promise.all(examined), logs)));
   }
-  return groups;
+  return { groups, unanswered };
 }
 
 /** Old brokers describe a group that does not exist as Dead. */
@@ -67,11 +85,11 @@ function readsRecords({ state, members, groupType, protocolType }: DescribedGrou
 }
 
 /** The offsets of partitions. */
-async function collectLogs(
+export async function collectLogs(
   client: KafkaClient,
   topics: Topics,
   partitions: readonly TopicPartition[],
-  { timeoutMs, silent }: Patience,
+  { timeoutMs, silent } = PATIENT,
 ) {
   const unique = new Map(partitions.map((entry) => [partitionName(entry.topic, entry.partition), entry]));
   // A partition without a leader would not answer.

@@ -1,22 +1,24 @@
 import { OFFSETS_TOPIC } from '../base/internal-topics.ts';
 import { similarName } from '../base/text/closest.ts';
-import { groupBy } from '../client/admin/by-topic.ts';
 import { listGroups } from '../client/admin/groups/list-groups.ts';
 import type { KafkaClient } from '../client/index.ts';
+import { ifAnswered } from '../client/results.ts';
 import { NO_ACCOUNTS } from '../inspect/accounts.ts';
 import type { GroupFacts } from '../inspect/groups.ts';
 import { readAllTopics, readTopics } from '../inspect/topics.ts';
 import { GroupObserver } from '../inspect/verdict/observer.ts';
 import type { GroupEvidence } from '../inspect/verdict/types.ts';
 import { verdictOf } from '../inspect/verdict/verdict.ts';
-import { listed, nameText, type Terminal } from '../inspect/words.ts';
+import type { Terminal } from '../inspect/words.ts';
 import { collectCluster, QUESTION_MS } from './collect-cluster.ts';
-import { collectGroups, type Patience } from './collect-groups.ts';
+import { collectGroups, collectLogs, type Patience } from './collect-groups.ts';
+import { sorted } from './diagnosis.ts';
 import type { ClusterFacts, ExaminedGroup, Facts, InsideFacts } from './facts.ts';
 import { collectHidden, type Hidden, hiddenFinding, withoutHiddenTopics } from './hidden.ts';
-import type { Need } from './rule.ts';
-import { INSIDE_RULES, RULES, undenied } from './rules/index.ts';
+import { topicsToLookInto } from './rules/groups.ts';
+import { RULES, undenied } from './rules/index.ts';
 import type { Finding } from './types.ts';
+import { checkableStates, gapNotes, gapsOf } from './unseen.ts';
 
 const UNKNOWN_CLUSTER: ClusterFacts = {
   nodes: new Map(),
@@ -27,10 +29,8 @@ const UNKNOWN_CLUSTER: ClusterFacts = {
   quorum: undefined,
 };
 
-const SEVERITIES: readonly Finding['severity'][] = ['problem', 'warning', 'note'];
-/** The number of groups and of similar findings in one diagnosis. */
+/** The number of groups in one examination. */
 const MAX_GROUPS = 500;
-const MAX_SIMILAR = 8;
 /** Looking for similar names takes time with thousands of topics. */
 const MAX_SIMILAR_TOPICS = 50;
 /** Other work runs after this time. */
@@ -45,10 +45,16 @@ export interface DoctorOptions {
   readonly inside?: InsideFacts | undefined;
   /** Gathers the evidence about groups. The default has no accounts of brokers. */
   readonly observer?: GroupObserver;
+  /** The reason why the observer has missed a broker's account; undefined when it has not. */
+  readonly missingAccount?: () => string | undefined;
+  /** True when a broker itself knows an active controller. An unanswered question for the controllers was then only late. */
+  readonly knowsController?: () => Promise<boolean>;
 }
 
 export interface Examination {
   readonly findings: readonly Finding[];
+  /** The notes about the facts that the doctor could not get. */
+  readonly unseen: readonly Finding[];
   /** The healthy states that were checked and found, in words. */
   readonly checked: readonly string[];
   readonly facts: Facts;
@@ -69,11 +75,20 @@ export class Doctor {
   /** Examines the cluster and its groups. Throws KafkaError when no broker answers. */
   async examine(groupId?: string): Promise<Examination> {
     const client = this.#client;
-    const { inside } = this.#options;
-    const [cluster, refusals] = await Promise.all([collectCluster(client, inside), inside?.refusals()]);
+    const [cluster, refusals] = await Promise.all([
+      collectCluster(client, this.#options),
+      this.#options.inside?.refusals(),
+    ]);
     const patience = this.#patienceWith(cluster);
-    const groupIds = groupId === undefined ? await this.#groupIds(patience?.timeoutMs) : [groupId];
-    const groups = await collectGroups(client, groupIds, () => Promise.resolve(cluster.topics), patience);
+    const { ids, isPartial } =
+      groupId === undefined ? await this.#listGroups(patience?.timeoutMs) : { ids: [groupId], isPartial: false };
+    const groupIds = ids.slice(0, MAX_GROUPS);
+    const { groups, unanswered } = await collectGroups(
+      client,
+      groupIds,
+      () => Promise.resolve(cluster.topics),
+      patience,
+    );
     const facts = { ...(await this.#facts(cluster, groups, patience)), refusals };
     const findings = RULES.flatMap((rule) => [...(rule.find?.(facts) ?? [])]);
     let sliceEndMs = this.#nowMs() + SLICE_MS;
@@ -88,7 +103,10 @@ export class Doctor {
       hidden === undefined
         ? findings
         : [...(await withoutHiddenTopics(client, findings, cluster)), hiddenFinding(hidden, facts.terminal)];
-    return { findings: sorted(condensed(seen)), checked: undenied(checkableStates(facts, hidden), findings), facts };
+    const missed = { isListPartial: isPartial, beyondLimitCount: ids.length - groupIds.length, unanswered };
+    const gaps = gapsOf(facts, hidden, missed, this.#options.missingAccount?.());
+    const checked = undenied(checkableStates(gaps), findings);
+    return { findings: sorted(seen), unseen: gaps.flatMap(gapNotes), checked, facts };
   }
 
   /** Inside a broker the doctor sees everything. */
@@ -109,7 +127,9 @@ export class Doctor {
     let topics = this.#options.inside?.topics();
     const known = topics;
     const options = { timeoutMs: QUESTION_MS };
-    const [found] = await collectGroups(client, [groupId], async (names) => {
+    const {
+      groups: [found],
+    } = await collectGroups(client, [groupId], async (names) => {
       topics = known ?? (await readTopics(client, [...names, OFFSETS_TOPIC], options));
       return topics;
     });
@@ -130,7 +150,7 @@ export class Doctor {
   /** The evidence on which the verdict on a group rests; null when there is no such group. */
   async evidenceOf(groupId: string): Promise<GroupEvidence | null> {
     const client = this.#client;
-    const groups = await collectGroups(client, [groupId], (names) =>
+    const { groups } = await collectGroups(client, [groupId], (names) =>
       readTopics(client, names, { timeoutMs: QUESTION_MS }),
     );
     return (await this.#observer.evidence(client, groups))[0] ?? null;
@@ -146,19 +166,29 @@ export class Doctor {
     return { timeoutMs: HURRIED_QUESTION_MS, endMs: this.#nowMs() + HURRIED_GROUPS_MS, silent };
   }
 
-  async #groupIds(timeoutMs = QUESTION_MS): Promise<string[]> {
-    const { groups } = await listGroups(this.#client, { timeoutMs });
-    // Groups with members come first, in case that there are too many.
+  /** The ids of all groups. Groups with members come first, in case that there are too many. */
+  async #listGroups(timeoutMs = QUESTION_MS): Promise<{ ids: string[]; isPartial: boolean }> {
+    const listing = await ifAnswered(listGroups(this.#client, { timeoutMs }));
+    const groups = listing?.groups ?? [];
     const isActive = ({ groupState }: (typeof groups)[number]) => groupState !== 'Empty' && groupState !== 'Dead';
-    return [...groups.filter(isActive), ...groups.filter((group) => !isActive(group))]
-      .slice(0, MAX_GROUPS)
-      .map(({ groupId }) => groupId);
+    const ids = [...groups.filter(isActive), ...groups.filter((group) => !isActive(group))].map((it) => it.groupId);
+    return { ids, isPartial: listing === undefined || listing.errors.length > 0 };
   }
 
   async #facts(cluster: ClusterFacts, groups: readonly ExaminedGroup[], patience?: Patience): Promise<Facts> {
     const { terminal, inside } = this.#options;
     const evidence = await this.#observer.evidence(this.#client, groups, patience ?? { timeoutMs: QUESTION_MS });
     const similar = new Map<string, string | undefined>();
+    const similarTopic = (name: string): string | undefined => {
+      if (!similar.has(name) && similar.size < MAX_SIMILAR_TOPICS)
+        similar.set(name, similarName(name, cluster.topics.keys()));
+      return similar.get(name);
+    };
+    const others = groups.flatMap((group) => topicsToLookInto(group, similarTopic));
+    const partitions = [...new Set(others)].flatMap((topic) =>
+      (cluster.topics.get(topic)?.partitions ?? []).map((_, partition) => ({ topic, partition })),
+    );
+    const logs = await collectLogs(this.#client, cluster.topics, partitions, patience);
     return {
       nowMs: this.#client.environment.clock.nowMs(),
       terminal,
@@ -167,31 +197,10 @@ export class Doctor {
       evidence,
       verdicts: new Map(evidence.map((it) => [it.groupId, verdictOf(it, terminal)])),
       inside,
-      similarTopic: (name) => {
-        if (!similar.has(name) && similar.size < MAX_SIMILAR_TOPICS) {
-          similar.set(name, similarName(name, cluster.topics.keys()));
-        }
-        return similar.get(name);
-      },
+      similarTopic,
+      logs,
     };
   }
-}
-
-/** The healthy states of the rules that had all that they need. */
-function checkableStates({ cluster, inside, evidence }: Facts, hidden: Hidden | undefined): string[] {
-  const { quorum, logDirs, silent } = cluster;
-  const seesTopics = hidden === undefined || (!hidden.isCluster && hidden.topicCount === 0);
-  const has: Record<Need, boolean> = {
-    metadata: seesTopics && (quorum === undefined || quorum.leader !== undefined),
-    quorum: quorum?.leader !== undefined,
-    disks: logDirs !== undefined,
-    configs: hidden?.hasConfigs !== true,
-    // The groups of a broker that does not answer are not known.
-    groups: silent.size === 0 && seesTopics && (hidden?.groupCount ?? 0) === 0,
-    history: evidence.every(({ account }) => account !== null),
-    inside: inside !== undefined,
-  };
-  return RULES.flatMap(({ needs, healthy }) => (needs.every((need) => has[need]) ? (healthy ?? []) : []));
 }
 
 function isEmpty({ partitions }: ExaminedGroup, topic: string): boolean {
@@ -203,38 +212,4 @@ function findingsOf(group: ExaminedGroup, facts: Facts): Finding[] {
   return RULES.flatMap((rule) =>
     rule.notFor?.includes(group.groupType) ? [] : [...(rule.findInGroup?.(group, facts) ?? [])],
   );
-}
-
-/** Adds the findings that only brokers know. Several brokers may tell the same. */
-export function withInsideFindings(findings: readonly Finding[], ofBrokers: readonly Finding[]): Finding[] {
-  const all = [...findings];
-  for (const finding of ofBrokers) {
-    if (INSIDE_RULES.has(finding.rule) && !all.some(({ sentence }) => sentence === finding.sentence)) all.push(finding);
-  }
-  return all;
-}
-
-/** Problems first. Findings of one severity keep their order. */
-export function sorted(findings: readonly Finding[]): Finding[] {
-  return SEVERITIES.flatMap((severity) => findings.filter((finding) => finding.severity === severity));
-}
-
-/** Replaces many findings of one rule by the first ones and a summary. */
-function condensed(findings: readonly Finding[]): Finding[] {
-  const byRule = groupBy(findings, ({ rule, severity }) => `${rule} ${severity}`);
-  return [...byRule.values()].flatMap((similar) => {
-    const [first] = similar;
-    if (first === undefined || similar.length <= MAX_SIMILAR) return similar;
-    const others = similar.slice(MAX_SIMILAR - 1);
-    const names = [...new Set(others.flatMap(({ about }) => about.group ?? about.topic ?? []))];
-    const summary: Finding = {
-      rule: first.rule,
-      severity: first.severity,
-      about: {},
-      sentence: `There are ${others.length} more findings of the kind "${first.rule}". They are shown when the others are mended.`,
-      evidence: names.length === 0 ? [] : [`about ${listed(names, nameText)}`],
-      command: null,
-    };
-    return [...similar.slice(0, MAX_SIMILAR - 1), summary];
-  });
 }

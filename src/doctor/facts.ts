@@ -2,7 +2,7 @@ import type { ClientProblem, ReplicaLoss } from '../broker/broker-view.ts';
 import type { FaultState } from '../broker/faults/types.ts';
 import type { SeenRefusal } from '../broker/operations.ts';
 import type { GroupFacts } from '../inspect/groups.ts';
-import type { TopicFacts } from '../inspect/topics.ts';
+import type { LogOffsets, TopicFacts } from '../inspect/topics.ts';
 import type { LogDirFacts, NodeFacts } from '../inspect/trouble/facts.ts';
 import type { FencedBrokers } from '../inspect/trouble/fenced.ts';
 import type { GroupEvidence, Verdict } from '../inspect/verdict/types.ts';
@@ -32,6 +32,8 @@ export interface ClusterFacts {
   readonly topics: ReadonlyMap<string, TopicFacts>;
   /** `min.insync.replicas` of the topics that have few replicas in sync. */
   readonly minInsyncReplicas: ReadonlyMap<string, number>;
+  /** The questions whose answers did not come in time. */
+  readonly late?: ReadonlySet<'quorum' | 'disks' | 'configs'>;
   /** True when the user may not describe the cluster. */
   readonly isHidden?: boolean;
   /** True when the user may not read that config of some topics. */
@@ -67,6 +69,8 @@ export interface InsideFacts {
   /** All topics. A broker has them in its memory; the answer to a client would take it a while. */
   topics(): ReadonlyMap<string, TopicFacts>;
   nodes(): ReadonlyMap<number, NodeFacts>;
+  /** True when a client has made this broker create the topic, only by naming it. */
+  isAutoCreated(topic: string): boolean;
   /** The ids of the controllers that vote. */
   controllers(): readonly number[];
   /** The processes of the nodes, when ottla has started the cluster. */
@@ -104,6 +108,8 @@ export interface Facts {
   readonly similarTopic: (name: string) => string | undefined;
   /** The refusals of all brokers; only a doctor inside a broker has them. */
   readonly refusals?: readonly SeenRefusal[] | undefined;
+  /** The offsets of the topics that `topicsToLookInto` names, by the names of their partitions. */
+  readonly logs: ReadonlyMap<string, LogOffsets>;
   /** Undefined when the doctor does not work inside a broker. */
   readonly inside: InsideFacts | undefined;
 }

@@ -28,6 +28,12 @@ export interface Diagnosis {
   readonly findings: readonly Finding[];
   /** The healthy states that were checked, in words: `every partition has a leader`. */
   readonly checked: readonly string[];
+  /** The healthy states that could not be checked. */
+  readonly unchecked?: readonly string[];
+  /** `All is well`, or a weaker sentence when something was not seen; null when there are problems or warnings. */
+  readonly headline?: string | null;
+  /** The number of problems and warnings that `--group` or `--topic` has left out. */
+  readonly leftOutCount?: number;
   /** The verdict on each examined group. */
   readonly verdicts?: readonly Verdict[];
 }

@@ -137,12 +137,12 @@ export async function getJson(
   target: HttpTarget,
   path: string,
   timeoutMs: number,
-): Promise<{ status: number; json?: unknown; error?: string; refusal?: RefusalKind | undefined }> {
+): Promise<{ status: number; json?: unknown; error?: string; refusal?: RefusalKind | undefined; isLate?: boolean }> {
   try {
     const { status, body, refusal } = await sendRequest(target, { path, timeoutMs });
     const json: unknown = body.startsWith('{') || status === 200 ? JSON.parse(body) : { error: body.trim() };
     return status === 200 ? { status, json } : { status, refusal, error: String((json as { error?: unknown }).error) };
-  } catch {
-    return { status: 0 };
+  } catch (error) {
+    return { status: 0, isLate: error instanceof HttpTimeout };
   }
 }

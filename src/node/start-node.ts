@@ -122,7 +122,8 @@ export async function startNode(options: NodeOptions): Promise<StartedNode> {
     if (ephemeral !== undefined) ephemeral.path = broker.node.logDirs[0];
     await http?.openRegistryPorts();
     const findings = async () => (await http?.findings()) ?? [];
-    const node = { broker, operations, findings, http: options.http && http, access: secured?.accessOf(server), close };
+    const served = options.http === undefined || options.http.isOnlyForTools ? undefined : http;
+    const node = { broker, operations, findings, http: served, access: secured?.accessOf(server), close };
     const own = { view: broker, gateway: server.gateway, operations, findings };
     await options.prepare?.(broker, async () => (await import('./own-target.ts')).ownTarget(own, clock));
     await options.announce?.(node);

@@ -1,8 +1,8 @@
 import type { BrokerView, ClientProblem, ConnectionView } from '../broker/broker-view.ts';
 import { AddressCheck } from '../doctor/addresses.ts';
-import { Doctor, sorted, withInsideFindings } from '../doctor/diagnose.ts';
+import { Doctor } from '../doctor/diagnose.ts';
+import { concluded, condensed, withBrokers } from '../doctor/diagnosis.ts';
 import type { InsideFacts } from '../doctor/facts.ts';
-import { INSIDE_STATES } from '../doctor/rules/index.ts';
 import { getJson } from '../http/client.ts';
 import { readAccounts } from '../inspect/accounts.ts';
 import { CLUSTER_NAME } from '../protocol/acls.ts';
@@ -30,7 +30,9 @@ export const doctor: PagePart = (context) => {
       path: '/_/doctor',
       handle: async ({ query }) => {
         const own = diagnoses.diagnosis(query.has('now'));
-        return { json: await (query.has('own') ? own : withOtherBrokers(own, context)) };
+        if (query.has('own')) return { json: await own };
+        const diagnosis = concluded(await withOtherBrokers(own, context));
+        return { json: { ...diagnosis, findings: condensed(diagnosis.findings) } };
       },
     },
     {
@@ -58,20 +60,8 @@ async function withOtherBrokers(own: Promise<Diagnosis>, context: PageContext): 
     if (other === undefined || broker.metadata.brokers.get(nodeId)?.fenced) return [];
     return getJson(other, '/_/doctor?own', OTHER_BROKER_MS);
   });
-  const [{ findings, checked, verdicts = [] }, ...answered] = await Promise.all([own, ...answers]);
-  const others = answered.map(({ json }) => json as Diagnosis | undefined);
-  return {
-    verdicts,
-    findings: sorted(
-      withInsideFindings(
-        findings,
-        others.flatMap((other) => other?.findings ?? []),
-      ),
-    ),
-    checked: checked.filter(
-      (state) => !INSIDE_STATES.has(state) || others.every((other) => other?.checked.includes(state)),
-    ),
-  };
+  const [diagnosis, ...answered] = await Promise.all([own, ...answers]);
+  return withBrokers(diagnosis, [diagnosis, ...answered.map(({ json }) => json as Diagnosis | undefined)]);
 }
 
 const shared = new WeakMap<PageContext, Diagnoses>();
@@ -103,6 +93,7 @@ export class Diagnoses {
     this.#doctor ??= new Doctor(client, {
       terminal,
       observer: observerOf(this.#context),
+      knowsController: async () => broker?.activeController() !== undefined,
       inside: broker === undefined ? undefined : insideFacts(broker, this.#context, this.#addresses),
     });
     return this.#doctor;
@@ -124,8 +115,8 @@ export class Diagnoses {
     const start = process.cpuUsage();
     try {
       const examine = async (): Promise<Diagnosis> => {
-        const { findings, checked, facts } = await (await this.doctor()).examine();
-        return { findings, checked, verdicts: [...facts.verdicts.values()] };
+        const { findings, unseen, checked, facts } = await (await this.doctor()).examine();
+        return { findings: [...findings, ...unseen], checked, verdicts: [...facts.verdicts.values()] };
       };
       const diagnosis = await (this.#addresses?.diagnose(examine) ?? examine());
       // A diagnosis mostly waits while a broker does not answer. That is no load.
@@ -174,6 +165,7 @@ function insideFacts(broker: BrokerView, context: PageContext, addresses: Addres
           return [id, { id, address, isFenced }];
         }),
       ),
+    isAutoCreated: broker.isAutoCreated,
     controllers: () => broker.quorum().voters.map(({ id }) => id),
     processes: () => processFacts(context),
     clientProblems,

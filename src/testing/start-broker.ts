@@ -148,13 +148,17 @@ function nodeOptions(options: StartOptions, properties: ReadonlyMap<string, stri
   const { dataDir, config = {}, keepAlive = false, logger = silentLogger } = options;
   const hasHttp = options.page === true || options.schemaRegistry === true;
   const command = (): string => commandName(process.env, process.cwd());
+  const forTools =
+    options.page === false
+      ? undefined
+      : { isForEverybody: false, isOnlyForTools: true, allowedHosts: [], command: () => 'ottla' };
   const hasShortFetch = !keepAlive && kindnessesOf(options.likeKafka).has('short-fetch');
   const hasData = dataDirsOf(properties).some((directory) => existsSync(join(directory, 'meta.properties')));
   return nodeOptionsOf(options, {
     properties,
     folder: { path: dataDir, isEphemeral: options.ephemeral ?? (dataDir === undefined && !hasData) },
     security: { namesListeners: 'listeners' in config, wording: 'library' },
-    http: hasHttp ? { isForEverybody: true, allowedHosts: otherHostsOf(options), command } : undefined,
+    http: hasHttp ? { isForEverybody: true, allowedHosts: otherHostsOf(options), command } : forTools,
     isForTests: !keepAlive,
     isInBackground: !keepAlive,
     environment: { logger, ...(hasShortFetch && { maxFetchWaitMs: MAX_FETCH_WAIT_MS }) },

@@ -23,7 +23,9 @@ test('a broker that stopped: copies, producers with acks=all, partitions and the
   ]);
   await settle(nodes.values());
   const examine = async () => (await doctor.examine()).findings;
-  expect((await examine()).map(({ rule, about }) => [rule, about.topic])).toEqual([['too-few-in-sync', 'impossible']]);
+  expect((await examine()).map(({ rule, about }) => [rule, about.topic])).toEqual([
+    ['min-insync-above-replicas', 'impossible'],
+  ]);
 
   await nodes.get(3)?.close();
   await settle([1, 2].flatMap((id) => nodes.get(id) ?? []));
@@ -44,6 +46,7 @@ test('a broker that stopped: copies, producers with acks=all, partitions and the
     'Producers with acks=all cannot write to strict: min.insync.replicas is 3, and broker 3 is missing.',
   );
   const impossible = findings.find(({ about }) => about.topic === 'impossible');
+  expect(impossible?.severity, 'the topic takes records').toBe('note');
   expect(impossible?.command).toContain('-c min.insync.replicas=1');
   expect(findings.filter(({ rule }) => rule === 'replica-out-of-sync')).toEqual([]);
   const quorum = await findingOf('controller-missing', examine);

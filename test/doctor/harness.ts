@@ -24,7 +24,7 @@ export function practice() {
   const consume = async (
     { bootstrapServers }: Broker,
     groupId: string,
-    topic: string,
+    topic: string | RegExp,
     eachMessage: EachMessageHandler = async () => {},
   ): Promise<Consumer> => {
     const kafka = new Kafka({ clientId: 'billing', brokers: [bootstrapServers], logLevel: logLevel.NOTHING });

@@ -115,7 +115,7 @@ describe('a doctor that is let in', () => {
     expect(findings[0]?.command).toContain('--command-config ADMIN.properties --add --allow-principal User:bob ');
     await runAsAdmin(findings[0]?.command);
     const granted = await diagnose('bob');
-    expect(granted.rules).toEqual(['clients-not-examined']);
+    expect(granted.rules).toEqual(['clients-not-examined', 'history-not-examined']);
     expect(granted.findings[0]?.evidence).toEqual(['only the users in super.users may see them']);
   });
 

@@ -77,6 +77,7 @@ class Finding:
     sentence: str
     evidence: list[str]
     command: str | None
+    command_purpose: str | None = None
 
 
 @dataclass(frozen=True)

@@ -72,6 +72,9 @@ export class AutoTopics {
   /** The topics whose last creation failed because the disk cannot have their folders. */
   readonly #unstorable = new Set<string>();
 
+  /** The ids of the last topics that were created here, by their names. */
+  readonly #created = new Map<string, string>();
+
   constructor(options: AutoTopicsOptions) {
     this.#options = options;
   }
@@ -118,6 +121,20 @@ export class AutoTopics {
     return this.#unstorable.has(name);
   }
 
+  /** True when this broker has created the topic on first use, and still remembers that. */
+  hasCreated(name: string): boolean {
+    return this.#created.has(name) && this.#created.get(name) === this.#options.image.topic(name)?.id;
+  }
+
+  #noteCreated(names: readonly string[]): void {
+    for (const name of names) {
+      const [oldest = ''] = this.#created.keys();
+      if (this.#created.size >= MAX_REFUSALS) this.#created.delete(oldest);
+      const topic = this.#options.image.topic(name);
+      if (topic !== undefined) this.#created.set(name, topic.id);
+    }
+  }
+
   #isMissing(name: string): boolean {
     return this.#options.image.topic(name) === undefined && !this.#inFlight.has(name);
   }
@@ -155,7 +172,11 @@ export class AutoTopics {
         onRefused?.(name, reason);
         if (errorCode === ErrorCode.INVALID_TOPIC_EXCEPTION) invalidNames.push(name);
       }
-      purgatory.waitOrComplete({ isReady, complete: settle }, [image], MAX_WAIT_MS);
+      const complete = (): void => {
+        this.#noteCreated(missing.filter((name) => !failed.has(name)));
+        settle();
+      };
+      purgatory.waitOrComplete({ isReady, complete }, [image], MAX_WAIT_MS);
     });
   }
 

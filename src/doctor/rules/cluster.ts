@@ -1,8 +1,8 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
-import { internalLast } from '../../base/internal-topics.ts';
+import { internalLast, isInternalTopic } from '../../base/internal-topics.ts';
 import { counted, plural } from '../../base/text/counts.ts';
 import { durationText } from '../../base/text/durations.ts';
-import { NO_OFFER, offer } from '../../inspect/offer.ts';
+import { offer } from '../../inspect/offer.ts';
 import type { PartitionFacts, TopicFacts } from '../../inspect/topics.ts';
 import {
   brokersText,
@@ -19,6 +19,8 @@ import type { Finding } from '../types.ts';
 
 /** A controller that has not had all records for this long does not take part. */
 const MAX_BEHIND_MS = 5000;
+const MAX_EVIDENCE = 5;
+export const CONTROLLER_LEADS = 'a controller leads the cluster';
 
 interface PlacedPartition extends PartitionFacts {
   readonly topic: TopicFacts;
@@ -67,13 +69,22 @@ function fencedText({ fenced }: ClusterFacts, id: number): string {
   return diskTrouble(dirs) === 'full' ? 'is fenced because its disk is full' : 'runs but is fenced';
 }
 
+/** True when a partition refuses producers with acks=all. Apache Kafka 4 and ottla ask for no more replicas than it has. */
+function refusesWrites({ isr, replicas }: PartitionFacts, minInsync: number): boolean {
+  return isr.length < Math.min(minInsync, replicas.length);
+}
+
+/** The name of a topic, or `2 partitions of orders` when its other partitions work. */
+function partOf(name: string, some: readonly PlacedPartition[], topic: TopicFacts | undefined): string {
+  return some.length === topic?.partitions.length
+    ? nameText(name)
+    : `${counted(some.length, 'partition')} of ${nameText(name)}`;
+}
+
 /** True when some partition has no leader, or refuses producers with acks=all for lack of a copy. */
 function isStopping({ topics, minInsyncReplicas }: ClusterFacts): boolean {
   return [...topics.values()].some(({ name, partitions }) =>
-    partitions.some(
-      ({ leader, isr, replicas }) =>
-        leader < 0 || isr.length < Math.min(minInsyncReplicas.get(name) ?? 1, replicas.length),
-    ),
+    partitions.some((partition) => partition.leader < 0 || refusesWrites(partition, minInsyncReplicas.get(name) ?? 1)),
   );
 }
 
@@ -96,7 +107,7 @@ export const CLUSTER_RULES: readonly Rule[] = [
   rule({
     names: ['no-active-controller'],
     needs: ['quorum'],
-    healthy: 'a controller leads the cluster',
+    healthy: CONTROLLER_LEADS,
     *find({ cluster, inside }) {
       if (!hasNoLeader(cluster)) return;
       const ids = inside?.controllers() ?? [];
@@ -183,34 +194,52 @@ export const CLUSTER_RULES: readonly Rule[] = [
     names: ['too-few-in-sync'],
     needs: ['metadata', 'configs'],
     healthy: 'producers with acks=all can write',
-    *find({ cluster, terminal }) {
+    *find({ cluster }) {
       for (const [name, required] of internalLast([...cluster.minInsyncReplicas], ([topic]) => topic)) {
         const topic = cluster.topics.get(name);
         const topics = topic === undefined ? new Map() : new Map([[name, topic]]);
-        const thin = partitionsWith({ topics }, ({ leader, isr }) => leader >= 0 && isr.length < required);
-        const [first] = thin;
-        if (first === undefined) continue;
+        const thin = partitionsWith(
+          { topics },
+          (partition) => partition.leader >= 0 && refusesWrites(partition, required),
+        );
+        if (thin.length === 0) continue;
         const missing = [
           ...new Set(thin.flatMap(({ replicas, isr }) => replicas.filter((id) => !isr.includes(id)))),
         ].sort();
-        const isImpossible = first.replicas.length < required;
-        const reason = isImpossible
-          ? `its replication factor is only ${first.replicas.length}`
-          : `${brokersText(missing)} ${plural(missing.length, 'is', 'are')} missing`;
+        const shown = thin.slice(0, MAX_EVIDENCE);
         yield {
           rule: 'too-few-in-sync',
           severity: 'problem',
           about: about(thin),
-          sentence: `Producers with acks=all cannot write to ${nameText(name)}: min.insync.replicas is ${required}, and ${reason}.`,
-          evidence: thin
-            .slice(0, 5)
-            .map(({ partition, isr }) => `partition ${partition}: in sync ${isr.join(', ') || 'none'}`),
-          ...(isImpossible
-            ? offer(
-                'To lower min.insync.replicas',
-                verbLine(terminal, 'topic', 'alter', name, '-c', `min.insync.replicas=${first.replicas.length}`),
-              )
-            : NO_OFFER),
+          sentence: `Producers with acks=all cannot write to ${partOf(name, thin, topic)}: min.insync.replicas is ${required}, and ${brokersText(missing)} ${plural(missing.length, 'is', 'are')} missing.`,
+          evidence: [
+            ...shown.map(({ partition, isr }) => `partition ${partition}: in sync ${isr.join(', ') || 'none'}`),
+            ...(thin.length > shown.length ? [`and ${counted(thin.length - shown.length, 'more partition')}`] : []),
+          ],
+          command: null,
+        };
+      }
+    },
+  }),
+  // Topics that ask for more copies than they have. Writes succeed, but are less safe than the config suggests.
+  rule({
+    names: ['min-insync-above-replicas'],
+    needs: ['metadata', 'configs'],
+    healthy: null,
+    *find({ cluster, terminal }) {
+      for (const [topic, required] of cluster.minInsyncReplicas) {
+        const factor = cluster.topics.get(topic)?.partitions[0]?.replicas.length ?? required;
+        if (factor >= required || isInternalTopic(topic)) continue;
+        yield {
+          rule: 'min-insync-above-replicas',
+          severity: 'note',
+          about: { topic },
+          sentence: `Topic ${nameText(topic)} has min.insync.replicas=${required}, but only ${counted(factor, 'replica')}. ottla and Apache Kafka 4 then accept a write with acks=all when ${counted(factor, 'replica')} ${plural(factor, 'has', 'have')} it; old versions of Kafka refuse it.`,
+          evidence: [],
+          ...offer(
+            'To make the config fit the replicas',
+            verbLine(terminal, 'topic', 'alter', topic, '-c', `min.insync.replicas=${factor}`),
+          ),
         };
       }
     },
@@ -230,7 +259,7 @@ export const CLUSTER_RULES: readonly Rule[] = [
           rule: 'replica-out-of-sync',
           severity: 'warning',
           about: { ...about(partitions), node: id },
-          sentence: `Broker ${id} ${state}, so ${counted(partitions.length, 'partition')} ${has} one copy less than planned.${hasNoLeader(cluster) ? '' : ' Clients go on working.'}`,
+          sentence: `Broker ${id} ${state}, so ${counted(partitions.length, 'partition')} ${has} one copy less than planned.${hasNoLeader(cluster) || isStopping(cluster) ? '' : ' Clients go on working.'}`,
           evidence: [names(partitions)],
           ...offer(
             'To list the partitions that lack a copy',
@@ -260,7 +289,7 @@ export const CLUSTER_RULES: readonly Rule[] = [
           ...finding,
           rule: 'disk-full',
           severity: isFull ? 'problem' : 'warning',
-          sentence: `The disk of broker ${node} is ${isFull ? 'full, so it refuses new records' : 'almost full'}. Delete topics or other files, or shorten retention.ms.`,
+          sentence: `The disk of broker ${node} is ${isFull ? 'full, so it refuses new records, or will very soon' : 'almost full'}. Delete topics or other files, or shorten retention.ms.`,
           evidence: [freeSpaceText(dir), path],
         };
       }

@@ -38,6 +38,11 @@ export const EXAMINATION_RULES: readonly Rule[] = [
     needs: [],
     healthy: null,
   }),
-  // hidden.ts
-  rule({ names: ['not-examined', 'clients-not-examined'], needs: [], healthy: null }),
+  // hidden.ts and unseen.ts
+  rule({
+    names: ['not-examined', 'clients-not-examined', 'history-not-examined'],
+    needs: [],
+    healthy: null,
+    isDoubt: true,
+  }),
 ];

@@ -13,7 +13,12 @@ export const RULES_FROM_VERDICTS: readonly Rule[] = [
     names: [],
     needs: ['groups'],
     healthy: null,
-    findInGroup: ({ groupId }, { verdicts, nowMs }) => verdictFindings(verdicts.get(groupId), nowMs),
+    findInGroup({ groupId, state }, { verdicts, nowMs }) {
+      const verdict = verdicts.get(groupId);
+      // Each group that cannot be judged is named. `streams-not-ready` names those that are not ready.
+      const isUnnamed = verdict?.kind === 'unknown' && verdict.rule === null && state !== 'NotReady';
+      return verdictFindings(isUnnamed ? { ...verdict, rule: 'group-unclear' } : verdict, nowMs);
+    },
   },
 ];
 

@@ -76,6 +76,15 @@ export function brokersText(ids: readonly number[]): string {
   return `${plural(ids.length, 'broker')} ${listed(ids)}`;
 }
 
+/** The configs of a broker that say whether it is a controller, and which controllers there are. */
+export const ROLE_CONFIGS = ['process.roles', 'controller.quorum.voters', 'controller.quorum.bootstrap.servers'];
+
+/** True for a broker that is its own and only controller. It needs no other node to lead. */
+export function isOnlyController(configs: ReadonlyMap<string, string | null>): boolean {
+  const [roles, ...lists] = ROLE_CONFIGS.map((name) => configs.get(name) ?? '');
+  return roles?.includes('controller') === true && lists.every((list) => !list.includes(','));
+}
+
 export function majorityOf(controllers: number): number {
   return Math.floor(controllers / 2) + 1;
 }

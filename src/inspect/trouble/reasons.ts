@@ -10,7 +10,15 @@ import type { Wait, WaitSubject } from '../../client/waits.ts';
 import { PeerError } from '../../network/errors.ts';
 import type { PartitionFacts } from '../topics.ts';
 import { listed } from '../words.ts';
-import { brokersText, diskState, diskTrouble, diskTroubleText, majorityOf, quorumText } from './facts.ts';
+import {
+  brokersText,
+  diskState,
+  diskTrouble,
+  diskTroubleText,
+  isOnlyController,
+  majorityOf,
+  quorumText,
+} from './facts.ts';
 import type { Survey } from './survey.ts';
 
 export interface Reason {
@@ -223,6 +231,10 @@ function lostQuorumText(survey: Survey, local: ControllerCount | undefined): str
   const isTooFew = present !== undefined && present < majorityOf(all);
   // A controller that has just lost the others still believes for some seconds that it leads.
   if (!isTooFew && (survey.quorum !== undefined || survey.keepsQuorumQuestion !== true)) return undefined;
+  // A single broker that is its own controller, or that is late with its configs too, is only slow.
+  const [only, ...others] = survey.answering.values();
+  const isAlone = others.length === 0 && survey.silent.size === 0 && (survey.nodes?.size ?? 1) === 1;
+  if (!isTooFew && isAlone && only !== undefined && (only.size === 0 || isOnlyController(only))) return undefined;
   return `no controller leads the cluster: ${quorumText(all, present)}`;
 }
 

@@ -10,7 +10,7 @@ import { resultOf, succeeded } from '../../client/results.ts';
 import type { Node } from '../../network/connection.ts';
 import { metadataRequest, metadataResponse } from '../../protocol/messages/03-metadata.ts';
 import { readAllTopics, readTopics, type TopicFacts } from '../topics.ts';
-import { type LogDirFacts, logDirFacts, type NodeFacts, readNodes } from './facts.ts';
+import { type LogDirFacts, logDirFacts, type NodeFacts, ROLE_CONFIGS, readNodes } from './facts.ts';
 import { askFenced, type FencedBrokers } from './fenced.ts';
 
 const SURVEY_MS = 1800;
@@ -21,9 +21,7 @@ const LEAST_PATIENCE_MS = 800;
 const PATIENCE_FACTOR = 3;
 const MAX_TOPICS_WITH_CONFIGS = 200;
 const BROKER_CONFIGS = [
-  'process.roles',
-  'controller.quorum.voters',
-  'controller.quorum.bootstrap.servers',
+  ...ROLE_CONFIGS,
   'offsets.topic.replication.factor',
   'transaction.state.log.replication.factor',
 ];

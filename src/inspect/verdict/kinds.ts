@@ -89,11 +89,4 @@ export const RULES_OF_VERDICTS = [
 
 export type VerdictRule = (typeof RULES_OF_VERDICTS)[number]['names'][number];
 
-/** The headline of a diagnosis without problems and warnings. */
-export function quietHeadline(findings: readonly { readonly rule: string }[]): string {
-  return findings.some(({ rule }) => rule === 'group-unclear' || rule === 'nothing-committed')
-    ? 'Nothing is known to be wrong'
-    : 'All is well';
-}
-
 export const VERDICT_RULES: ReadonlySet<string> = new Set(RULES_OF_VERDICTS.flatMap(({ names }) => names));

@@ -21,6 +21,8 @@ const NODE_BACKLOG = 511;
 export interface HttpOptions {
   /** True to serve HTTP also on listeners that other machines can reach. */
   readonly isForEverybody: boolean;
+  /** True to serve nothing but the broker's accounts and its doctor, and only to this machine. */
+  readonly isOnlyForTools?: boolean;
   /** Host names that browsers may use for this broker, beside those of this machine. */
   readonly allowedHosts: readonly string[];
   /** Returns the command that runs ottla in a terminal of the user: `ottla`, or a path to it. */
@@ -97,6 +99,10 @@ export class HttpEntry {
 
   /** Programs on this machine can always use the schema registry, and ask for health and metrics. */
   #accept(connection: Duplex, { listener, principal, remoteAddress, localAddress, localPort }: ConnectionView): void {
+    if (this.#options.isOnlyForTools && !isLoopback(remoteAddress)) {
+      connection.destroy();
+      return;
+    }
     const restriction = this.#servesPage(listener) ? undefined : PAGE_IS_OFF;
     const isLocal = isLoopback(remoteAddress) || remoteAddress === localAddress;
     if (restriction !== undefined && !isLocal && !this.#publishedPorts.has(localPort)) {

@@ -9,7 +9,7 @@ import type { BrokerView } from '../../broker/broker-view.ts';
 import type { BrokerOperations } from '../../broker/operations.ts';
 import { INTERNAL_LISTENER } from '../../cluster/spec/server-properties.ts';
 import type { Finding } from '../../doctor/types.ts';
-import type { RequestHead } from '../../http/answer.ts';
+import { HttpError, REFUSAL_HEADER, type RequestHead } from '../../http/answer.ts';
 import { Guard, type GuardedBroker } from '../../http/guard.ts';
 import type { Mount, Peer } from '../../http/mount.ts';
 import { HttpServer } from '../../http/server.ts';
@@ -18,6 +18,15 @@ import { pageAccess } from '../../page/access.ts';
 import { pageFiles } from '../../page/assets.ts';
 import type { RegistryAccess } from '../../registry/sources/http-client.ts';
 import type { Site } from './site.ts';
+
+const ONLY_FOR_TOOLS =
+  'This broker serves no page, schema registry or test calls by HTTP. Start it with startBroker({ page: true }) to get them.';
+
+/** True for the two questions of `ottla doctor`, `groups` and `topics`. Both only read. */
+function isQuestionOfTools({ method, path }: RequestHead): boolean {
+  if (method === 'POST') return path === '/_/steer/account';
+  return method === 'GET' && /^\/_\/doctor(?:\/groups\/[^/]+)?$/.test(path);
+}
 
 export interface ServedBroker extends GuardedBroker {
   readonly operations: BrokerOperations;
@@ -43,6 +52,8 @@ export interface HttpServiceOptions {
   readonly isInBackground?: boolean;
   /** Host names that browsers may use for this server, beside those of this machine. */
   readonly allowedHosts: readonly string[];
+  /** True to refuse all requests but those for the broker's accounts and its doctor. */
+  readonly isOnlyForTools?: boolean;
 }
 
 /**
@@ -85,6 +96,8 @@ export class HttpService {
   }
 
   async #mountOf(request: RequestHead): Promise<Mount> {
+    if (this.#options.isOnlyForTools && !isQuestionOfTools(request))
+      throw new HttpError(403, ONLY_FOR_TOOLS, { [REFUSAL_HEADER]: 'restricted' });
     return this.#files.owns(request) ? this.#files : (await this.#loadSite()).mountOf(request);
   }
 

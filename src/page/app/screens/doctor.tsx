@@ -1,7 +1,6 @@
 import type { JSX } from 'preact';
 import { counted } from '../../../base/text/counts.ts';
-import { quietHeadline } from '../../../inspect/verdict/kinds.ts';
-import type { Diagnosis, Finding, Hello } from '../../api.ts';
+import type { Diagnosis, Finding } from '../../api.ts';
 import { Failed, Findings } from '../parts/basics.tsx';
 import { useAnswer } from '../server.ts';
 
@@ -13,15 +12,14 @@ const TITLES: readonly (readonly [Finding['severity'], string])[] = [
 ];
 
 /** Everything that is wrong with the cluster, its groups and clients, with the commands that mend it. */
-export function Doctor({ hello }: { readonly hello: Hello }): JSX.Element {
+export function Doctor(): JSX.Element {
   const { value: diagnosis, problem } = useAnswer<Diagnosis>('/_/doctor', { everyMs: EXAMINE_MS });
   if (problem !== undefined) return <Failed problem={problem} />;
   if (diagnosis === undefined) return <p class="faint">Examining the cluster…</p>;
-  const { findings, checked } = diagnosis;
-  const isWell = findings.every(({ severity }) => severity === 'note');
+  const { findings, checked, unchecked = [], headline } = diagnosis;
   return (
     <div class="doctor">
-      {isWell && <h1>{quietHeadline(findings)}</h1>}
+      {headline && <h1>{headline}</h1>}
       {TITLES.map(([severity, title]) => {
         const found = findings.filter((finding) => finding.severity === severity);
         if (found.length === 0) return null;
@@ -39,10 +37,17 @@ export function Doctor({ hello }: { readonly hello: Hello }): JSX.Element {
             <li key={text}>{text}</li>
           ))}
         </ul>
-        {!hello.isInside && (
-          <p class="faint">A page that an ottla broker serves itself also sees what its clients do wrong.</p>
-        )}
       </details>
+      {unchecked.length > 0 && (
+        <details class="panel">
+          <summary>{counted(unchecked.length, 'check')} could not be made</summary>
+          <ul>
+            {unchecked.map((text) => (
+              <li key={text}>{text}</li>
+            ))}
+          </ul>
+        </details>
+      )}
     </div>
   );
 }

@@ -153,7 +153,8 @@ const MAX_EXPLAINED = 10;
 /** Tells a person why a group does not advance. */
 async function explain({ client, io }: GroupsContext, groupId: string): Promise<void> {
   const [
-    { Doctor, sorted },
+    { Doctor },
+    { sorted },
     { INSIDE_RULES },
     { insideFindings },
     { findingText },
@@ -161,6 +162,7 @@ async function explain({ client, io }: GroupsContext, groupId: string): Promise<
     { localAccounts },
   ] = await Promise.all([
     import('../../../doctor/diagnose.ts'),
+    import('../../../doctor/diagnosis.ts'),
     import('../../../doctor/rules/index.ts'),
     import('../../ottla/doctor/inside.ts'),
     import('../../ottla/doctor/print.ts'),
@@ -176,7 +178,9 @@ async function explain({ client, io }: GroupsContext, groupId: string): Promise<
     ifAnswered(new Doctor(client, { terminal, observer }).examineGroup(groupId)),
     ifAnswered(insideFindings(client, io, groupId)),
   ]);
-  const seenInside = (inside?.findings ?? []).filter(({ rule }) => INSIDE_RULES.has(rule));
+  const seenInside = (inside?.diagnoses ?? [])
+    .flatMap((it) => it?.findings ?? [])
+    .filter(({ rule }) => INSIDE_RULES.has(rule));
   const [finding] = sorted([...seenInside, ...(outside ?? [])]);
   if (finding !== undefined && finding.severity !== 'note') draw(io, `\n${await findingText(finding, io)}`);
 }

@@ -16,6 +16,11 @@ export class AdvertisedAddresses {
     if ('clusterId' in response && typeof response.clusterId === 'string') this.#clusterIds.add(response.clusterId);
   };
 
+  /** True when a broker has told its cluster, so the address and the login are right. */
+  get hasAnswered(): boolean {
+    return this.#clusterIds.size > 0;
+  }
+
   /** The finding when the given address and the advertised ones lead to different clusters. */
   otherCluster(addresses: string): Finding | undefined {
     if (this.#clusterIds.size < 2) return undefined;

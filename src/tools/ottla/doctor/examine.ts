@@ -3,15 +3,17 @@ import { silentLogger } from '../../../base/logger.ts';
 import type { NodeNews } from '../../../client/environment.ts';
 import { KafkaClient } from '../../../client/index.ts';
 import { withOwnDefaults } from '../../../client/own-defaults.ts';
-import { Doctor, type Examination, sorted, withInsideFindings } from '../../../doctor/diagnose.ts';
+import { Doctor, type Examination } from '../../../doctor/diagnose.ts';
+import { concluded, withBrokers } from '../../../doctor/diagnosis.ts';
 import { DOCTOR_CLIENT_ID } from '../../../doctor/rules/clients.ts';
-import { INSIDE_STATES } from '../../../doctor/rules/index.ts';
-import type { Finding } from '../../../doctor/types.ts';
+import { CONTROLLER_LEADS } from '../../../doctor/rules/cluster.ts';
+import type { Diagnosis, Finding } from '../../../doctor/types.ts';
 import { unknownGroup, unknownTopic } from '../../../doctor/unknown-names.ts';
+import { CLIENTS_NOT_EXAMINED } from '../../../doctor/unseen.ts';
 import { isWaiting } from '../../../inspect/verdict/marks.ts';
 import { GroupObserver } from '../../../inspect/verdict/observer.ts';
 import { WATCH_MS } from '../../../inspect/verdict/standing.ts';
-import type { GroupEvidence, Verdict } from '../../../inspect/verdict/types.ts';
+import type { GroupEvidence } from '../../../inspect/verdict/types.ts';
 import { isAnyListening, openTarget, timeoutsOf } from '../../shared/connection/ottla-session.ts';
 import { printJson } from '../../shared/json-output.ts';
 import { localAccounts } from '../../shared/local-nodes/local-accounts.ts';
@@ -20,8 +22,8 @@ import { loginOptionsOf } from '../../shared/targeting/target.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import { AdvertisedAddresses } from './advertised.ts';
 import type { DoctorCommandOptions } from './command.ts';
-import { CLIENTS_NOT_EXAMINED, insideFindings } from './inside.ts';
-import { printFindings } from './print.ts';
+import { type InsideAnswers, insideFindings } from './inside.ts';
+import { printDiagnosis } from './print.ts';
 
 /** A broker answers within milliseconds. */
 const TIMEOUT_MS = 5000;
@@ -33,16 +35,13 @@ export async function examine(options: DoctorCommandOptions, io: ToolIo): Promis
   const { target, settings } = await openTarget('ottla doctor', options, io);
   const { bootstrapServers: addresses } = target;
   const { output } = options;
-  const print = async (
-    findings: readonly Finding[],
-    checked: readonly string[],
-    verdicts: readonly Verdict[] = [],
-  ): Promise<void> => {
-    if (output === 'json') printJson(io, { findings, checked, verdicts });
-    else await printFindings(findings, checked, io);
+  const print = async (diagnosis: Required<Diagnosis>): Promise<void> => {
+    if (output === 'json') printJson(io, diagnosis);
+    else await printDiagnosis(diagnosis, io);
   };
   const properties = withOwnDefaults(timeoutsOf(TIMEOUT_MS), settings).set('client.id', DOCTOR_CLIENT_ID);
   let client: KafkaClient | undefined;
+  let second: KafkaClient | undefined;
   const hungUp = new Set<string>();
   const advertised = new AdvertisedAddresses();
   try {
@@ -60,45 +59,51 @@ export async function examine(options: DoctorCommandOptions, io: ToolIo): Promis
     });
     const more = loginOptionsOf(target);
     const terminal = { command: 'ottla', bootstrapServers: addresses, options: more, principal: principalOf(client) };
-    const observer = new GroupObserver(localAccounts(client, io), terminal);
+    const accounts = localAccounts(client, io);
+    // A late answer holds up all later ones on its connection, so the search for the brokers has its own.
+    second = client.another();
+    // The doctor must see when an advertised address leads to another cluster, which would otherwise refuse it.
+    for (const { network } of [client, second]) network.clusterOf = () => undefined;
+    const asked = insideFindings(second, io);
+    const doctor = new Doctor(client, {
+      terminal,
+      observer: new GroupObserver(accounts, terminal),
+      missingAccount: accounts.missing,
+      knowsController: async () => (await asked).diagnoses.some((it) => it?.checked.includes(CONTROLLER_LEADS)),
+    });
     // Both wait a while when a broker does not answer.
-    const [examination, inside] = await Promise.all([
-      examineTwice(client, new Doctor(client, { terminal, observer }), options.group, io),
-      insideFindings(client, io),
-    ]);
-    const findings = withInside(
-      examination.findings.map((finding) => advertised.explain(finding, examination.facts.cluster)),
-      inside?.findings ?? [],
-    );
+    const [examination, inside] = await Promise.all([examineTwice(client, doctor, options.group, io), asked]);
+    const { facts } = examination;
+    const findings = examination.findings.map((finding) => advertised.explain(finding, facts.cluster));
+    const all = withInside({ ...examination, findings }, inside);
     const otherCluster = advertised.otherCluster(addresses);
-    // A broker that cannot be reached has not refused anything.
-    const isReachable = examination.facts.cluster.silent.size === 0;
-    const shown = otherCluster
-      ? [otherCluster]
-      : sorted([
-          ...(await unknownGroup(client, options.group, examination.facts)),
-          ...(await unknownTopic(client, options.topic, examination.facts)),
-          ...findings.filter((finding) => finding.rule === 'not-examined' || isWanted(finding, options, examination)),
-          ...(inside?.findings ?? []).filter(({ rule }) => rule === CLIENTS_NOT_EXAMINED && isReachable),
-        ]);
-    const { checked, facts } = examination;
-    const isShown = ({ group }: Verdict): boolean => isWanted({ about: { group } }, options, examination);
-    const checkedInside = (inside?.checked ?? []).filter((state) => INSIDE_STATES.has(state));
-    await print(shown, [...checked, ...checkedInside], [...facts.verdicts.values()].filter(isShown));
-    return shown.some(({ severity }) => severity === 'problem') ? PROBLEMS : 0;
+    const unknown = otherCluster
+      ? []
+      : [...(await unknownGroup(client, options.group, facts)), ...(await unknownTopic(client, options.topic, facts))];
+    const wanted = concluded(all, (about) => isWanted({ about }, options, examination));
+    const shown = otherCluster ? [otherCluster] : [...unknown, ...wanted.findings];
+    const hasProblems = shown.some(({ severity }) => severity === 'problem');
+    await print({ ...wanted, findings: shown, headline: hasProblems ? null : wanted.headline });
+    return hasProblems ? PROBLEMS : 0;
   } catch (error) {
     if (!(error instanceof KafkaError)) throw error;
     const { unreachable } = await import('./unreachable.ts');
     const securityProtocol = client?.config.securityProtocol ?? 'PLAINTEXT';
-    await print(await unreachable(addresses, { error, securityProtocol, hungUp }, io), []);
+    const attempt = { error, securityProtocol, hungUp, hasAnswered: advertised.hasAnswered };
+    await print(concluded({ findings: await unreachable(addresses, attempt, io), checked: [] }));
     return UNREACHABLE;
   } finally {
     client?.close();
+    second?.close();
   }
 }
 
 /** Adds what only brokers know: their own findings, and the commands that start missing nodes again. */
-function withInside(findings: readonly Finding[], inside: readonly Finding[]): Finding[] {
+function withInside(
+  { findings, unseen, checked, facts }: Examination,
+  { diagnoses, refusal }: InsideAnswers,
+): Diagnosis {
+  const inside = diagnoses.flatMap((diagnosis) => diagnosis?.findings ?? []);
   const better = findings.map((finding) => {
     const isSame = ({ rule, about, command }: Finding): boolean =>
       command !== null && rule === finding.rule && about.node === finding.about.node;
@@ -106,7 +111,13 @@ function withInside(findings: readonly Finding[], inside: readonly Finding[]): F
       ? (inside.find(isSame) ?? finding)
       : finding;
   });
-  return withInsideFindings(better, inside);
+  const own = { findings: [...better, ...unseen], checked, verdicts: [...facts.verdicts.values()] };
+  // A broker that cannot be reached has not refused anything.
+  const warning = facts.cluster.silent.size === 0 ? refusal : undefined;
+  if (diagnoses.length === 0) return own;
+  const withoutGap = (some: readonly Finding[]): Finding[] => some.filter(({ rule }) => rule !== CLIENTS_NOT_EXAMINED);
+  const all = withBrokers({ ...own, findings: withoutGap(own.findings) }, diagnoses);
+  return warning === undefined ? all : { ...all, findings: [...withoutGap(all.findings), warning] };
 }
 
 /** Another Kafka keeps no account, and one look cannot tell whether a group advances. So the doctor looks again after some seconds. */

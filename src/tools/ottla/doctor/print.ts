@@ -1,8 +1,8 @@
-import { counted } from '../../../base/text/counts.ts';
+import { count, counted, plural } from '../../../base/text/counts.ts';
 import { safeLine } from '../../../base/text/escape.ts';
-import type { Finding } from '../../../doctor/types.ts';
+import { condensed } from '../../../doctor/diagnosis.ts';
+import type { Diagnosis, Finding } from '../../../doctor/types.ts';
 import { offerLines } from '../../../inspect/offer.ts';
-import { quietHeadline } from '../../../inspect/verdict/kinds.ts';
 import { wrappedLines } from '../../shared/terminal/table-width.ts';
 import { draw, loadChalk } from '../../shared/terminal/terminal.ts';
 import type { ToolIo } from '../../shared/tool.ts';
@@ -29,19 +29,19 @@ export async function findingText(finding: Finding, io: ToolIo): Promise<string>
 }
 
 /** Prints the findings for people: problems first, each with its evidence and the command to paste. */
-export async function printFindings(
-  findings: readonly Finding[],
-  checked: readonly string[],
-  io: ToolIo,
-): Promise<void> {
+export async function printDiagnosis(diagnosis: Required<Diagnosis>, io: ToolIo): Promise<void> {
+  const { findings, checked, unchecked, headline, leftOutCount } = diagnosis;
   const chalk = await loadChalk();
   const bold = (text: string) => (io.terminal.stdout ? chalk.bold(text) : text);
-  for (const finding of findings) {
+  for (const finding of condensed(findings)) {
     draw(io, `${bold(TITLES[finding.severity])}\n${await findingText(finding, io)}\n`);
   }
-  if (checked.length === 0 || findings.some(({ severity }) => severity !== 'note')) return;
-  draw(
-    io,
-    `${bold(`${quietHeadline(findings)}.`)} ${counted(checked.length, 'check')} passed; --output json lists them.\n`,
-  );
+  const open = unchecked.length === 0 ? '' : `, and ${count(unchecked.length)} could not be made`;
+  if (headline !== null)
+    draw(io, `${bold(`${headline}.`)} ${counted(checked.length, 'check')} passed${open}; --output json lists them.\n`);
+  if (leftOutCount > 0)
+    draw(
+      io,
+      `Without --group and --topic, the doctor shows ${count(leftOutCount)} more ${plural(leftOutCount, 'problem or warning', 'problems or warnings')}.\n`,
+    );
 }

@@ -21,6 +21,8 @@ export interface FailedAttempt {
   readonly securityProtocol: string;
   /** The addresses that answered like a broker and then hung up, as `host:port`. */
   readonly hungUp: ReadonlySet<string>;
+  /** True when a broker has let the doctor in, and has answered a question. */
+  readonly hasAnswered: boolean;
 }
 
 /** Explains why no broker answers at these addresses: one finding for each address. */
@@ -68,6 +70,10 @@ async function examineAddress(address: string, attempt: FailedAttempt, io: ToolI
     );
   }
   const reason = javaMessageOf(error);
+  if (attempt.hasAnswered) {
+    const sentence = `The broker at ${address} has answered at first, and then not in time. It or this machine is overloaded, or a fault holds up its answers.`;
+    return finding('no-answer', sentence, NO_OFFER, [reason]);
+  }
   const peerError = causesOf(error).find((cause) => cause instanceof PeerError);
   const isTold = peerError?.reason === 'speaks-tls' && peerError.address === `${host}:${port}`;
   const isSilent = peerError?.kind === 'silent';

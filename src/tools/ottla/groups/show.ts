@@ -6,11 +6,14 @@ import { partitionsByTopic } from '../../../client/admin/by-topic.ts';
 import type { GroupListing } from '../../../client/admin/groups/list-groups.ts';
 import { type GroupOverview, groupOverviews } from '../../../inspect/group-overview.ts';
 import { makeGuest } from '../../../inspect/guest.ts';
+import { offerLines } from '../../../inspect/offer.ts';
+import { stateWord } from '../../../inspect/state-words.ts';
 import { nameText } from '../../../inspect/words.ts';
 import { verbSuggestion } from '../../shared/daily/verbs.ts';
 import {
   countCell,
   estimatesNote,
+  historyNote,
   nextLook,
   paragraph,
   printNotes,
@@ -62,7 +65,7 @@ function lagText({ lag, isLagPartial, isLagEstimate }: GroupOverview): string {
 
 /** The place of a trouble is in the sentence below the table. */
 function verdictCell({ verdict, state }: GroupOverview, io: ToolIo): Cell {
-  if (verdict === null) return state.toLowerCase();
+  if (verdict === null) return stateWord(state);
   const { kind, label, place, severity } = verdict;
   const text = place !== null && (kind === 'standing' || kind === 'crashing') ? kind : label;
   if (!io.terminal.stdout) return text;
@@ -89,6 +92,7 @@ export async function listNamedGroups(run: GroupsRun): Promise<void> {
   const verdicts = groups.flatMap(({ verdict }) => verdict ?? []);
   const estimates = groups.some(({ isLagEstimate }) => isLagEstimate) ? estimatesNote(admin, io) : '';
   if (options.output !== 'json') printNotes(io, estimates + verdictsNote(verdicts, io));
+  else io.stderr.write(historyNote(io));
 }
 
 async function groupText(overview: GroupOverview, io: ToolIo): Promise<string> {
@@ -98,8 +102,10 @@ async function groupText(overview: GroupOverview, io: ToolIo): Promise<string> {
   const headline = `Group ${nameText(group)}: ${facts.join(', ')}${lag === null ? '' : `, lag ${lagText(overview)}`}`;
   const parts = [paragraph(headline, io) + (verdict === null ? '' : paragraph(verdict.sentence, io))];
   // A command stays on one line, so that it can be copied. The one that has just run is left out.
-  const command = verdict?.severity === 'note' ? null : verdict?.command;
-  if (command && !command.startsWith(`${COMMAND} describe `)) parts[0] += `  ${safeLine(command)}\n`;
+  if (verdict !== null && verdict.severity !== 'note' && !verdict.command?.startsWith(`${COMMAND} describe `))
+    parts[0] += offerLines(verdict)
+      .map((line) => `  ${safeLine(line)}\n`)
+      .join('');
   const clients = new Map(members.map(({ memberId, clientId }) => [memberId, clientId]));
   const positions = partitions.map(({ topic, partition, committed, endOffset, lag, memberId }) =>
     [topic, partition, committed, endOffset, lag, clients.get(memberId ?? '')].map((cell) => String(cell ?? '-')),
@@ -119,4 +125,6 @@ export async function describeNamedGroups(run: GroupsRun): Promise<void> {
   const groups = await read(run, await requireGroups(run, names, verbSuggestion(program, program.args[0] ?? '')));
   if (options.output === 'json') printJson(io, groups);
   else draw(io, (await Promise.all(groups.map((group) => groupText(group, io)))).join('\n'));
+  if (options.output === 'json') io.stderr.write(historyNote(io));
+  else printNotes(io, historyNote(io));
 }

@@ -1,5 +1,6 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
 import type { KafkaClient } from '../../../client/index.ts';
+import { SILENT_DOCTOR } from '../../../control/findings.ts';
 import { remoteBroker } from '../../../control/remote.ts';
 import { Session } from '../../../control/session.ts';
 import type { Finding } from '../../../doctor/types.ts';
@@ -16,10 +17,12 @@ import { sendCall } from './send-call.ts';
 /** ottla's brokers on this machine know their clients. Any other Kafka is examined from outside. */
 async function examine(client: KafkaClient, bootstrapServers: string, io: ToolIo): Promise<readonly Finding[]> {
   const pages = await localBrokers(client, io);
-  const inside = (await Promise.all(pages.map((page, i) => remoteBroker(i, async () => page).findings()))).flat();
-  if (inside.length > 0) return inside;
+  const answers = await Promise.allSettled(pages.map((page, i) => remoteBroker(i, async () => page).findings()));
+  const inside = answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
+  if (inside.length > 0) return [...inside.flat(), ...(inside.length < answers.length ? [SILENT_DOCTOR] : [])];
   const { Doctor } = await import('../../../doctor/diagnose.ts');
-  return (await new Doctor(client, { terminal: { command: 'ottla', bootstrapServers } }).examine()).findings;
+  const { findings, unseen } = await new Doctor(client, { terminal: { command: 'ottla', bootstrapServers } }).examine();
+  return [...findings, ...unseen];
 }
 
 /**

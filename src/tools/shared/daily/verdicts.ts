@@ -1,12 +1,13 @@
 /** Gets and prints the verdicts on groups for `ottla topics` and `ottla groups`. */
 
+import { counted, plural } from '../../../base/text/counts.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { isGuest } from '../../../inspect/guest.ts';
 import { RecordCounter } from '../../../inspect/record-counter.ts';
 import { GroupObserver } from '../../../inspect/verdict/observer.ts';
 import type { Verdict } from '../../../inspect/verdict/types.ts';
-import { localAccounts } from '../local-nodes/local-accounts.ts';
+import { type LocalAccounts, localAccounts } from '../local-nodes/local-accounts.ts';
 import { loginOptionsOf, type Target } from '../targeting/target.ts';
 import { wrappedLines } from '../terminal/table-width.ts';
 import type { ToolIo } from '../tool.ts';
@@ -15,7 +16,9 @@ const MOST_VERDICTS = 5;
 
 /** `--watch` runs a command again in this process, and then only the new records are read. */
 const counter = new RecordCounter();
-let last: { readonly clusterId: unknown; readonly observer: GroupObserver } | undefined;
+let last:
+  | { readonly clusterId: unknown; readonly observer: GroupObserver; readonly accounts: LocalAccounts }
+  | undefined;
 
 /** The counter of records and the observer of groups. Both go on from the last look at this cluster. */
 export function nextLook(
@@ -27,8 +30,9 @@ export function nextLook(
   const terminal = { command: 'ottla', bootstrapServers: admin.config.bootstrapServers.join(','), options };
   const { clusterId } = admin.metadata;
   const earlier = last?.clusterId === clusterId ? last?.observer : undefined;
-  const observer = new GroupObserver(localAccounts(admin, io), terminal, earlier);
-  last = { clusterId, observer };
+  const accounts = localAccounts(admin, io);
+  const observer = new GroupObserver(accounts, terminal, earlier);
+  last = { clusterId, observer, accounts };
   return { counter, observer };
 }
 
@@ -47,7 +51,17 @@ export function verdictsNote(verdicts: readonly Verdict[], io: ToolIo): string {
     ),
   );
   const lines = troubled.slice(0, MOST_VERDICTS).map(({ sentence }) => paragraph(sentence, io));
-  return lines.length === 0 ? '' : `${lines.join('')}"ottla doctor" tells more, with the commands that help.\n`;
+  const leftOut = troubled.length - lines.length;
+  if (leftOut > 0) lines.push(`${counted(leftOut, 'more group')} ${plural(leftOut, 'has', 'have')} trouble.\n`);
+  if (lines.length > 0) lines.push('"ottla doctor" tells more, with the commands that help.\n');
+  return lines.join('') + historyNote(io);
+}
+
+/** Says that the verdicts of the last look lack a broker's account; empty when they have all, or when there are no verdicts. */
+export function historyNote(io: ToolIo): string {
+  const reason = last?.accounts.missing();
+  if (reason === undefined) return '';
+  return paragraph(`The history of the groups was not seen, so a verdict may miss a trouble: ${reason}.`, io);
 }
 
 /** The number of a table. An estimate has `~` before it. */

@@ -1,32 +1,42 @@
-import { HTTP_SIGN } from '../../../base/own-clients.ts';
-import { describeCluster } from '../../../client/admin/cluster/cluster.ts';
-import { ConfigResourceType, describeConfigs } from '../../../client/admin/configs.ts';
+import { causesOf } from '../../../base/errors.ts';
+import { KafkaError } from '../../../base/kafka-error.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { accountsOf, remoteBroker } from '../../../control/remote.ts';
-import { isLoopback } from '../../../http/addresses.ts';
+import { HttpTimeout } from '../../../http/client.ts';
 import type { AccountSource } from '../../../inspect/accounts.ts';
 import type { ToolIo } from '../tool.ts';
 import { localBrokers } from './local-pages.ts';
 
-const SIGN_TIMEOUT_MS = 2000;
+export type LocalAccounts = AccountSource & {
+  /** The reason why an account was missing in an answer so far, as a clause; undefined when none was. */
+  missing(): string | undefined;
+};
 
-/** The brokers of the library leave no note on this machine, so they are asked. Another Kafka knows no such config. */
-async function servesHttp(client: KafkaClient): Promise<boolean> {
-  if (!(await describeCluster(client)).nodes.every(({ host }) => isLoopback(host))) return false;
-  const options = { names: [HTTP_SIGN], timeoutMs: SIGN_TIMEOUT_MS };
-  const [answer] = await describeConfigs(client, [{ type: ConfigResourceType.BROKER, name: '' }], options);
-  return answer?.entries.some(({ name }) => name === HTTP_SIGN) ?? false;
+const ONLY_LOCAL_OTTLA = 'only a broker of ottla on the same machine tells that, by HTTP and to a super user';
+const LATE = 'a broker has not answered in time';
+
+function reasonOf(error: unknown): string {
+  const isLate = causesOf(error).some(
+    (cause) => cause instanceof HttpTimeout || (cause instanceof KafkaError && cause.errorName === 'REQUEST_TIMED_OUT'),
+  );
+  if (isLate) return LATE;
+  const isAbsent = error instanceof KafkaError && error.errorName === 'BROKER_NOT_AVAILABLE';
+  return isAbsent ? 'a broker does not answer by HTTP, as with --no-page' : 'a broker does not tell it to this user';
 }
 
 /** The accounts of the cluster's brokers that ottla runs on this machine. They are looked for at the first question. */
-export function localAccounts(client: KafkaClient, io: ToolIo, isOttla = false): AccountSource {
+export function localAccounts(client: KafkaClient, io: ToolIo, isOttla = false): LocalAccounts {
   let pages: ReturnType<typeof localBrokers> | undefined;
-  const find = async (): ReturnType<typeof localBrokers> => {
-    const known = await localBrokers(client, io, isOttla);
-    return known.length === 0 && (await servesHttp(client)) ? localBrokers(client, io, true) : known;
+  let reason: string | undefined;
+  const miss = (error: unknown): [] => {
+    reason = reasonOf(error);
+    return [];
   };
-  return async (question) => {
-    pages ??= find().catch(() => []);
-    return accountsOf((await pages).map((page, i) => remoteBroker(i, async () => page)))(question);
+  const source: AccountSource = async (question) => {
+    pages ??= localBrokers(client, io, isOttla).catch(miss);
+    const brokers = (await pages).map((page, i) => remoteBroker(i, async () => page));
+    if (brokers.length === 0) reason ??= ONLY_LOCAL_OTTLA;
+    return accountsOf(brokers, miss)(question);
   };
+  return Object.assign(source, { missing: () => reason });
 }

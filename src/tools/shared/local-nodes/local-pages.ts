@@ -1,9 +1,28 @@
+import { KafkaError } from '../../../base/kafka-error.ts';
+import { HTTP_SIGN } from '../../../base/own-clients.ts';
 import { describeCluster } from '../../../client/admin/cluster/cluster.ts';
+import { ConfigResourceType, describeConfigs } from '../../../client/admin/configs.ts';
 import { parseHostPort } from '../../../client/connections/bootstrap.ts';
 import type { KafkaClient } from '../../../client/index.ts';
+import { allowedTo } from '../../../client/refusals/allowed.ts';
+import { resultOf } from '../../../client/results.ts';
+import { isLoopback } from '../../../http/addresses.ts';
 import { type HttpTarget, routeOf } from '../../../http/client.ts';
 import type { ToolIo } from '../tool.ts';
 import { EXEC_CLUSTER_VARIABLE, runningNodes } from './running-nodes.ts';
+
+const SIGN_TIMEOUT_MS = 2000;
+
+/** Asks the brokers whether they are ottla's and serve HTTP. Another Kafka knows no such config. Throws KafkaError without an answer. */
+async function servesHttp(client: KafkaClient): Promise<boolean> {
+  const options = { names: [HTTP_SIGN], timeoutMs: SIGN_TIMEOUT_MS };
+  // The broker would log the refusal, and it tells such a user nothing by HTTP either.
+  if (!(await allowedTo(client, options)).onCluster('DESCRIBE_CONFIGS')) return false;
+  const result = await resultOf(describeConfigs(client, [{ type: ConfigResourceType.BROKER, name: '' }], options));
+  const [answer] = result instanceof KafkaError ? [{ error: result, entries: [] }] : result;
+  if (answer?.error?.errorName === 'REQUEST_TIMED_OUT') throw answer.error;
+  return answer?.entries.some(({ name }) => name === HTTP_SIGN) ?? false;
+}
 
 /**
  * The pages of the cluster's brokers that ottla runs on this machine, with the TLS and the login of the client.
@@ -14,10 +33,15 @@ export async function localBrokers(client: KafkaClient, io: ToolIo, isOttla = fa
   const url = io.env['OTTLA_URL'];
   const isOfUrl = nodes.some(({ host, port }) => url?.replace(/\/$/, '').endsWith(`//${host}:${port}`));
   // The nodes of `ottla exec` and of the library leave no notes, so that the tools of other terminals do not take them.
-  const running =
-    isOttla || isOfUrl || io.env[EXEC_CLUSTER_VARIABLE] === clusterId
-      ? nodes.map(({ id, host, port }) => ({ nodeId: id, bootstrapServers: `${host}:${port}` }))
-      : runningNodes(io.env).filter((node) => node.clusterId === clusterId && node.roles.includes('broker'));
+  const isKnown = isOttla || isOfUrl || io.env[EXEC_CLUSTER_VARIABLE] === clusterId;
+  const noted = isKnown
+    ? []
+    : runningNodes(io.env).filter((node) => node.clusterId === clusterId && node.roles.includes('broker'));
+  const takesAll =
+    isKnown || (noted.length === 0 && nodes.every(({ host }) => isLoopback(host)) && (await servesHttp(client)));
+  const running = takesAll
+    ? nodes.map(({ id, host, port }) => ({ nodeId: id, bootstrapServers: `${host}:${port}` }))
+    : noted;
   if (running.length === 0) return [];
   const route = await routeOf(client);
   return running.flatMap(({ nodeId, bootstrapServers }) => {

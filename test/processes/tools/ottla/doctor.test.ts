@@ -55,18 +55,20 @@ describe('a broker that answers', () => {
     const { code, stdout } = await run(broker.bootstrapServers, ['--group', 'invoices']);
     expect(code).toBe(0);
     expect(stdout.replace(/\s+/g, ' ')).toMatch(
-      /^Warning Group invoices has no members, so it is stopped\. 2 records wait.*\. in orders-0 ottla consume .* --offset 0 --max 1 $/,
+      /^Warning Group invoices has no members, so it is stopped\. 2 records wait.*\. in orders-0 To see the record at offset 0: ottla consume .* --offset 0 --max 1 $/,
     );
     const told = await run(broker.bootstrapServers, ['--output', 'json']);
     expect(JSON.parse(told.stdout).verdicts).toMatchObject([
       { group: 'invoices', kind: 'stopped', lag: 2, sentence: expect.stringContaining('so it is stopped') },
     ]);
-    expect((await run(broker.bootstrapServers, ['--topic', 'payments'])).stdout).toMatch(/^All is well/);
+    expect((await run(broker.bootstrapServers, ['--topic', 'payments'])).stdout).toMatch(
+      /^All is well.*\nWithout --group and --topic, the doctor shows 1 more problem or warning\.\n$/,
+    );
     expect((await run(broker.bootstrapServers, ['--topic', 'orders'])).stdout).toContain('invoices');
   });
 
   test('a broker without its page does not invite HTTP, and the verdict says less', async () => {
-    const plain = await startBroker({ topics: [{ name: 'orders', records: ['a', 'b'] }] });
+    const plain = await startBroker({ page: false, topics: [{ name: 'orders', records: ['a', 'b'] }] });
     onTestFinished(() => plain.close());
     const client = await KafkaClient.create('admin', new Map([['bootstrap.servers', plain.bootstrapServers]]));
     await alterConsumerGroupOffsets(client, 'invoices', [{ topic: 'orders', partition: 0, offset: 0 }]);
@@ -145,7 +147,7 @@ describe('no broker answers: exit code 2, and the reason', () => {
     const { code, stdout } = await run(`localhost:${port}`);
     expect(code).toBe(2);
     expect(stdout).toBe(
-      `Problem\n  Nothing listens at localhost:${port}: the broker does not run.\n\n  ottla serve --port ${port}\n\n`,
+      `Problem\n  Nothing listens at localhost:${port}: the broker does not run.\n\n  To start a broker:\n  ottla serve --port ${port}\n\n`,
     );
   });
 
@@ -179,6 +181,8 @@ test.each([
   expect(code).toBe(1);
   expect(JSON.parse(stdout).findings).toMatchObject([
     { sentence: expect.stringContaining(`Broker 1 tells its clients to come to ${address}, but ${why}.`) },
+    { rule: 'not-examined', severity: 'note' },
+    { rule: 'clients-not-examined', severity: 'note' },
   ]);
 });
 

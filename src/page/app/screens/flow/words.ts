@@ -27,7 +27,7 @@ function topicNote({ offline, recordCount, isEstimate, recordsPerSecond }: FlowT
 }
 
 function applicationNote({ name, groups, programs, instanceCount, isConnected }: FlowApplication): string {
-  if (instanceCount === 0) return groups.length > 0 ? 'no members' : 'has ended';
+  if (instanceCount === 0) return groups.length > 0 ? 'stopped' : 'has ended';
   if (!isConnected) return counted(instanceCount, 'member');
   const program = programs.find((other) => other !== name) ?? 'running';
   return instanceCount > 1 ? counted(instanceCount, 'instance') : program;
@@ -85,7 +85,7 @@ export function labelOf(edges: readonly FlowEdge[]): string[] {
   if (edges.some(({ holdsReaders }) => holdsReaders)) return ['open', 'transaction'];
   const isBehind = edges.some(({ verdict }) => verdict?.kind === 'falling-behind');
   const isStuck = edges.some(({ stuck }) => stuck !== null);
-  const first = isStuck ? ['stuck'] : isBehind ? [`slow, ${short(rateOf(edges))}/s`] : rateLines(edges);
+  const first = isStuck ? ['stuck'] : isBehind ? ['falling behind'] : rateLines(edges);
   if (!edges.some(({ faults }) => faults.length > 0)) return [...first, ...lag];
   return isStuck ? ['stuck, fault', ...lag] : ['fault', lag[0] ?? `${short(rateOf(edges))}/s`];
 }

@@ -3,6 +3,7 @@ import type { JSX } from 'preact';
 import { about, count, counted } from '../../../../base/text/counts.ts';
 import { durationText } from '../../../../base/text/durations.ts';
 import { memberName } from '../../../../doctor/member-name.ts';
+import { stateWord } from '../../../../inspect/state-words.ts';
 import type {
   GroupDetail,
   GroupEvent,
@@ -28,13 +29,6 @@ const FIRST_PARTITIONS = 50;
 const MAX_MEMBERS = 100;
 const MAX_EVENTS = 2000;
 
-const STATES: Readonly<Record<string, string>> = {
-  Stable: 'active',
-  Empty: 'no members',
-  Dead: 'deleted',
-  NotReady: 'not ready',
-};
-
 /** True for groups with other requests than consumers. */
 function isOther({ type }: GroupSummary): boolean {
   return type === 'Share' || type === 'Streams';
@@ -42,7 +36,7 @@ function isOther({ type }: GroupSummary): boolean {
 
 /** The verdict, or else the state in plain words, with the type of groups that are no consumers. */
 export function stateText(group: GroupSummary): string {
-  const text = group.verdict?.label ?? STATES[group.state] ?? 'rebalancing';
+  const text = group.verdict?.label ?? stateWord(group.state);
   return isOther(group) ? `${group.type.toLowerCase()} group, ${text}` : text;
 }
 

@@ -15,8 +15,9 @@ public final class Results {
     public record State(String state) {}
     /** A group's state by Kafka's name, and the number of its members. */
     public record GroupStatus(String state, int members) {}
-    /** A finding of the doctor. The severity is {@code problem}, {@code warning} or {@code note}; the command mends it. */
-    public record Finding(String rule, String severity, About about, String sentence, List<String> evidence, String command) {}
+    /** A finding of the doctor. The severity is {@code problem}, {@code warning} or {@code note}; the command helps. */
+    public record Finding(String rule, String severity, About about, String sentence, List<String> evidence, String command,
+            String commandPurpose) {}
     /** The subject of a finding. */
     public record About(String topic, Integer partition, String group, String client, Integer node) {}
     /** The numbers of things in a seed. */

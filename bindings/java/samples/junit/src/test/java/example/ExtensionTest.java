@@ -133,7 +133,7 @@ class ExtensionTest {
         String healthy = "note: Group g\\d has read everything\\.";
         assertLinesMatch(
                 List.of("ottla doctor: warning: Group billing has no members, so it is stopped\\. 1 record waits.*",
-                        healthy, healthy, healthy, "note: doctor() has the notes on more groups."),
+                        healthy, healthy, healthy, "note: doctor() has the notes on 1 more of the groups."),
                 failure.getSuppressed()[0].toString().lines().toList());
     }
 

@@ -251,7 +251,7 @@ final class OttlaExtension implements ExecutionCondition, BeforeAllCallback, Tes
         ofGroups.sort(Comparator.comparing(note -> note.rule().equals("group-at-the-end")));
         ofGroups.stream().limit(SHOWN_GROUP_NOTES).forEach(shown::add);
         for (Finding finding : shown) lines.add(finding.severity() + ": " + finding.sentence());
-        if (ofGroups.size() > SHOWN_GROUP_NOTES) lines.add("note: doctor() has the notes on more groups.");
+        if (ofGroups.size() > SHOWN_GROUP_NOTES) lines.add("note: doctor() has the notes on " + (ofGroups.size() - SHOWN_GROUP_NOTES) + " more of the groups.");
         return lines;
     }
 

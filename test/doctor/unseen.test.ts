@@ -1,0 +1,115 @@
+/** Goal: the doctor says what it could not see, hides no finding without a count, and takes a late answer for no other cause. */
+import { describe, expect, test } from 'vitest';
+import { ConfigResourceType } from '../../src/client/admin/configs.ts';
+import { alterConsumerGroupOffsets } from '../../src/client/admin/groups/group-offsets.ts';
+import { concluded, withBrokers } from '../../src/doctor/diagnosis.ts';
+import type { Diagnosis } from '../../src/doctor/types.ts';
+import type { Broker } from '../../src/index.ts';
+import { listGroupsRequest, listGroupsResponse } from '../../src/protocol/messages/16-list-groups.ts';
+import { describeConfigsRequest, describeConfigsResponse } from '../../src/protocol/messages/32-describe-configs.ts';
+import { describeLogDirsRequest, describeLogDirsResponse } from '../../src/protocol/messages/35-describe-log-dirs.ts';
+import { describeQuorumRequest, describeQuorumResponse } from '../../src/protocol/messages/55-describe-quorum.ts';
+import { describeClusterRequest, describeClusterResponse } from '../../src/protocol/messages/60-describe-cluster.ts';
+import { tool as doctorTool } from '../../src/tools/ottla/doctor/command.ts';
+import { tool as groupsTool } from '../../src/tools/ottla/groups/command.ts';
+import { brokers } from '../broker/harness.ts';
+import { FakeCluster } from '../client/fake-cluster.ts';
+import { runCaptured } from '../support/tool-io.ts';
+import { practice } from './harness.ts';
+
+const { start } = brokers();
+const { call } = practice();
+const topics = [{ name: 'orders', records: ['a'] }];
+
+const run = ({ bootstrapServers }: Broker, ...words: string[]) =>
+  runCaptured(doctorTool, ['-b', bootstrapServers, ...words]);
+
+async function withGroups(broker: Broker, count: number, offset: number): Promise<void> {
+  const { client } = await call(broker);
+  const commit = (_: unknown, at: number) =>
+    alterConsumerGroupOffsets(client, `app${at}`, [{ topic: 'orders', partition: 0, offset }]);
+  await Promise.all(Array.from({ length: count }, commit));
+}
+
+describe('a broker of the library', () => {
+  test('gives the commands its accounts, and nothing else by HTTP', async () => {
+    const broker = await start({ topics });
+    await withGroups(broker, 1, 1);
+    expect((await run(broker)).stdout).toMatch(/All is well\. \d+ checks passed;/);
+    expect((await runCaptured(groupsTool, ['-b', broker.bootstrapServers])).stderr).toBe('');
+    const closed = [
+      'GET /',
+      'GET /metrics',
+      'GET /subjects',
+      'GET /_/topics',
+      'GET /ottla/v1',
+      'POST /ottla/v1/clear',
+      'POST /_/steer/forget',
+      'POST /_/steer/requests',
+    ];
+    for (const route of closed) {
+      const [method = '', path] = route.split(' ');
+      expect((await fetch(`http://${broker.bootstrapServers}${path}`, { method })).status, route).toBe(403);
+    }
+  });
+
+  test('without HTTP, all commands say what is missing', async () => {
+    const broker = await start({ topics, page: false });
+    await withGroups(broker, 1, 1);
+    const { findings, unchecked, headline }: Diagnosis = JSON.parse((await run(broker, '--output', 'json')).stdout);
+    expect(findings.map(({ rule }) => rule)).toEqual(
+      expect.arrayContaining(['history-not-examined', 'clients-not-examined']),
+    );
+    expect(unchecked).toEqual(expect.arrayContaining(['members stay', 'no fault is active']));
+    expect(headline).toBe('Nothing is known to be wrong');
+    const { stderr } = await runCaptured(groupsTool, ['-b', broker.bootstrapServers]);
+    expect(stderr).toContain('The history of the groups was not seen');
+  });
+
+  test('each of many findings is named or counted, and so are the groups beyond the limit', async () => {
+    const broker = await start({ topics });
+    await withGroups(broker, 503, 0);
+    const text = (await run(broker)).stdout.replace(/\s+/g, ' ');
+    expect(new Set(text.match(/Group app\d+ has no members/g)).size).toBe(7);
+    expect(text).toContain('There are 493 more findings of the kind "group-without-members"');
+    expect(text).toContain('The doctor could not see 3 more groups');
+    expect((await broker.doctor()).filter(({ rule }) => rule === 'group-without-members')).toHaveLength(500);
+    const { stderr } = await runCaptured(groupsTool, ['-b', broker.bootstrapServers]);
+    expect(stderr).toContain('498 more groups have trouble.');
+  });
+});
+
+test('a broker that does not tell its clients takes "All is well" away', async () => {
+  const own: Diagnosis = JSON.parse((await run(await start({}), '--output', 'json')).stdout);
+  expect(concluded(withBrokers(own, [own, own])).headline).toBe('All is well');
+  const { headline, findings } = concluded(withBrokers(own, [own, undefined]));
+  expect(headline).toBe('Nothing is known to be wrong');
+  expect(findings).toMatchObject([{ rule: 'clients-not-examined', sentence: expect.stringContaining('1 broker') }]);
+});
+
+test('late answers of a single broker are named, and are no lost controller and no dead broker', async ({
+  onTestFinished,
+}) => {
+  const cluster = await FakeCluster.start(1);
+  onTestFinished(() => cluster.close());
+  const broker = cluster.broker(1);
+  const nodes = [{ brokerId: 1, host: '127.0.0.1', port: broker.port }];
+  broker.on(describeClusterRequest, describeClusterResponse, () => ({
+    clusterId: 'c',
+    controllerId: 1,
+    brokers: nodes,
+  }));
+  broker.on(listGroupsRequest, listGroupsResponse, () => ({ groups: [] }));
+  broker.on(describeQuorumRequest, describeQuorumResponse, () => 'silence');
+  broker.on(describeLogDirsRequest, describeLogDirsResponse, () => 'silence');
+  const configs = [{ name: 'process.roles', value: 'broker,controller' }];
+  broker.on(describeConfigsRequest, describeConfigsResponse, () => ({
+    results: [{ resourceType: ConfigResourceType.BROKER, resourceName: '1', configs }],
+  }));
+  const { findings, unseen } = await (await call(cluster.bootstrap)).doctor.examine();
+  expect(findings).toEqual([]);
+  expect(unseen.filter(({ rule }) => rule === 'not-examined').map(({ sentence }) => sentence)).toEqual([
+    'The doctor could not see the state of the controllers: the answer did not come in time.',
+    'The doctor could not see the space on the disks: the answer did not come in time.',
+  ]);
+});
