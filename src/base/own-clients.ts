@@ -14,3 +14,8 @@ export function isOwnClientId(clientId: string): boolean {
 
 /** The client id with which the page reads. */
 export const PAGE_CLIENT_ID = 'ottla-page';
+
+/** True for a client that sets the offsets of groups and never reads for them: a part of ottla, or Kafka's admin client by its default id. */
+export function isOffsetTool(clientId: string): boolean {
+  return isOwnClientId(clientId) || clientId.startsWith('adminclient-');
+}

@@ -84,6 +84,7 @@ export function brokerOperations(
       parts.kindnessNotes.decideAll();
       listeners.problems.forget();
       parts.refusals.forget();
+      for (const { deliveries, log } of parts.replicaManager.partitions()) deliveries.floorOffset = log.logStartOffset;
     },
     clientProblems: () => listeners.problems.all().map(({ kind, sentence }) => ({ kind, sentence })),
   };

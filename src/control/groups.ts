@@ -1,51 +1,32 @@
-import { KafkaError } from '../base/kafka-error.ts';
 import { counted } from '../base/text/counts.ts';
 import { waitText } from '../base/text/durations.ts';
 import { within } from '../base/waiting/deadline.ts';
 import type { KafkaClient } from '../client/index.ts';
-import { succeeded } from '../client/results.ts';
-import {
-  type AccountSource,
-  missingPositions,
-  partitionsHad,
-  readAccounts,
-  wholeTopicsOf,
-} from '../inspect/accounts.ts';
-import { describeGroups, type GroupFacts, isOtherType, withOffsets } from '../inspect/groups.ts';
-import { totalLag, withLag, withLags } from '../inspect/lag.ts';
+import { type AccountSource, missingPositions, readAccounts } from '../inspect/accounts.ts';
 import { offerLines } from '../inspect/offer.ts';
-import { readLogOffsets, readTopics } from '../inspect/topics.ts';
 import { listed } from '../inspect/words.ts';
+import {
+  awaitsApplication,
+  type GroupExpectation,
+  type GroupLook,
+  type GroupStatus,
+  type GroupWaitResult,
+  groupWatch,
+  readGroup,
+  resultOf,
+} from './group-status.ts';
 import { accountsOf } from './remote.ts';
 import type { Session } from './session.ts';
 import { Leftovers } from './states/leftovers.ts';
 import { waitUntil } from './waiting.ts';
-
-/** The expected state of a group. */
-export interface GroupExpectation {
-  /** The expected number of members, with or without partitions. */
-  readonly members?: number;
-  /** The highest accepted number of uncommitted records. A partition without a commit counts with all its records. */
-  readonly lag?: number;
-}
-
-/** The present state of a group. */
-export interface GroupStatus {
-  /** The state by Kafka's name, e.g. `Stable`. */
-  readonly state: string;
-  readonly members: number;
-  /** Undefined when it was not requested, or when no partition is known. */
-  readonly lag: number | undefined;
-}
-
-/** A test waits for an exact number, so more is read than for a view. */
-const COUNT_LIMITS = { maxOffsets: 10_000_000, maxBytes: 256_000_000, maxTotalBytes: 256_000_000, timeoutMs: 10_000 };
 
 const POLL_MS = 10;
 /** A member that has not fetched this long after it got a partition is paused, or nobody polls it. */
 const ASKING_MS = 2500;
 /** Another Kafka does not tell who fetches. Clients find their position within this time. */
 const SETTLING_MS = 1000;
+/** The application of a group that only a seed has made gets this long to join. */
+const JOINING_MS = 5000;
 const LAST_LOOK_MS = 200;
 
 /** Waits until a group is in the expected state and its partitions have positions, and returns that state. */
@@ -54,22 +35,32 @@ export function waitForGroup(
   groupId: string,
   expected: GroupExpectation,
   timeoutMs: number,
-): Promise<GroupStatus> {
+): Promise<GroupWaitResult> {
   const { clock } = session;
+  const startMs = clock.nowMs();
   let found: string | undefined;
   /** The expected state, while only members that have not asked for their position are missing. */
-  let reached: { readonly status: GroupStatus; readonly sinceMs: number } | undefined;
-  return session.withClient((client) => {
+  let reached: { readonly result: GroupLook; readonly sinceMs: number } | undefined;
+  const waiting = session.withClient((client) => {
     const source = accountSource(session, client, clock.monotonicMs() + timeoutMs);
     const leftovers = new Leftovers(session, client, timeoutMs);
-    const look = async (): Promise<GroupStatus | undefined> => {
-      const group = await readGroup(client, groupId);
-      if (expected.lag !== undefined)
-        found ??= `the lag of the group ${groupId} is unknown, because not every leader has told the end of its partition,`;
-      const status = await statusOf(client, group, expected, source);
+    const watch = groupWatch(client, groupId, expected, source);
+    const look = async (): Promise<GroupLook | undefined> => {
+      const result = await watch();
+      const { group, status } = result;
       if (!isExpected(status, expected)) {
         reached = undefined;
-        found = statusText(groupId, status, expected, group?.partitions.some((it) => it.committed === null) ?? false);
+        const isUnread = expected.lag !== undefined && group?.partitions.some(({ log }) => log === undefined);
+        // The wait closes its client when the time is over, and an earlier look then knows more.
+        if (isUnread)
+          found ??= `the lag of the group ${groupId} is unknown, because not every leader has told the end of its partition,`;
+        else
+          found = statusText(
+            groupId,
+            status,
+            expected,
+            group?.partitions.some(({ account }) => account?.mayWait) ?? false,
+          );
         return undefined;
       }
       if (await leftovers.holdUp(group, expected.members !== undefined)) {
@@ -78,18 +69,24 @@ export function waitForGroup(
         return undefined;
       }
       const { sinceMs } = reached ?? { sinceMs: clock.nowMs() };
+      const mayAwait =
+        expected.lag !== undefined && expected.members === undefined && clock.nowMs() - startMs < JOINING_MS;
+      if (mayAwait && (await awaitsApplication(client, result))) {
+        reached = { result, sinceMs };
+        return undefined;
+      }
       const topics = [
         ...new Set(group?.partitions.flatMap((it) => (it.member && it.committed === null ? it.topic : []))),
       ];
-      if (group === undefined || topics.length === 0) return status;
+      if (group === undefined || topics.length === 0) return result;
       const account = await readAccounts(source, { groupIds: [groupId], topics });
       const nowMs = clock.nowMs();
       const missing = missingPositions(group, account).filter(({ assignedMs, hinderedMs }) =>
         assignedMs === undefined ? nowMs - sinceMs < SETTLING_MS : nowMs - Math.max(assignedMs, hinderedMs) < ASKING_MS,
       );
-      if (missing.length === 0) return status;
+      if (missing.length === 0) return result;
       const hindered = missing.filter(({ hinderedMs }) => nowMs - hinderedMs < ASKING_MS);
-      reached = hindered.length === 0 ? { status, sinceMs } : undefined;
+      reached = hindered.length === 0 ? { result, sinceMs } : undefined;
       const names = listed(hindered, ({ topic, partition }) => `${topic}-${partition}`);
       found = `a fault keeps the group ${groupId} from its position in ${names}, so it could miss the next record,`;
       return undefined;
@@ -100,11 +97,12 @@ export function waitForGroup(
       about: { group: groupId },
       missing: () =>
         `${found ?? `no broker answered about the group ${groupId}`} after ${waitText(timeoutMs)}${leftovers.remark}`,
-      atTheLimit: () => reached?.status,
+      atTheLimit: () => reached?.result,
       verdict: () => session.withClient((other) => verdictSentence(session, other, groupId)),
       attempt: async () => (await look()) ?? client.sleep(POLL_MS).then(() => undefined),
     });
   });
+  return waiting.then(resultOf);
 }
 
 /** The accounts of the target's brokers. A broker that does not answer must not use up the time of a wait. */
@@ -121,63 +119,11 @@ async function verdictSentence(session: Session, client: KafkaClient, groupId: s
     readGroup(client, groupId),
   ]);
   if (group === undefined) return undefined;
-  const groups = await withLags(client, [group], succeeded(await readLogOffsets(client, group.partitions)));
   const terminal = { command: 'ottla', bootstrapServers: session.target.forClients().bootstrapServers };
-  const verdict = (await new GroupObserver(accountSource(session, client), terminal).verdicts(client, groups)).get(
-    groupId,
-  );
+  const verdict = (
+    await new GroupObserver(accountSource(session, client), terminal).observe(client, [group])
+  ).verdicts.get(groupId);
   return verdict && [verdict.sentence, ...offerLines(verdict)].join('\n  ');
-}
-
-/** Undefined when there is no such group. */
-async function readGroup(client: KafkaClient, groupId: string): Promise<GroupFacts | undefined> {
-  const described = (await describeGroups(client, [groupId])).get(groupId);
-  if (described === undefined || isOtherType(described)) return undefined;
-  if (described instanceof KafkaError) throw described;
-  return (await withOffsets(client, [described]))[0];
-}
-
-/** Reads the state of a group, with the lag in the partitions that have a member or a commit. A missing group has no members. */
-export async function readGroupStatus(
-  client: KafkaClient,
-  groupId: string,
-  expected: GroupExpectation,
-): Promise<GroupStatus> {
-  return statusOf(client, await readGroup(client, groupId), expected);
-}
-
-/** @param source with it, the lag counts all partitions that the group has had */
-async function statusOf(
-  client: KafkaClient,
-  group: GroupFacts | undefined,
-  expected: GroupExpectation,
-  source?: AccountSource,
-): Promise<GroupStatus> {
-  if (group === undefined) return { state: 'Dead', members: 0, lag: undefined };
-  const { groupId, groupType, members } = group;
-  // A share group is Stable from its first member on. Every member gets partitions, but a little later.
-  const isAssigning = groupType === 'share' && members.some(({ assignment }) => assignment.length === 0);
-  const status = { state: isAssigning ? 'Assigning' : group.state, members: members.length, lag: undefined };
-  if (expected.lag === undefined) return status;
-  if (group.offsetsError !== undefined) throw group.offsetsError;
-  if (source === undefined) return { ...status, lag: await readLag(client, group, expected.lag) };
-  const whole = wholeTopicsOf(group, await readAccounts(source, { groupIds: [groupId] }));
-  const partitions = partitionsHad(group, whole, whole.length === 0 ? new Map() : await readTopics(client, whole));
-  return { ...status, lag: await readLag(client, { ...group, partitions }, expected.lag) };
-}
-
-async function readLag(client: KafkaClient, found: GroupFacts, acceptedLag: number): Promise<number | undefined> {
-  if (found.partitions.length === 0) return undefined;
-  // A test must not go on before the group has read a partition in which it has no commit yet.
-  const group = { ...found, partitions: found.partitions.map((at) => ({ ...at, committed: at.committed ?? 0 })) };
-  const results = await readLogOffsets(client, group.partitions);
-  // Records may wait in a partition whose leader has not told its end. A wait also closes the client when its time is over.
-  if ([...results.values()].some((result) => result instanceof KafkaError)) return undefined;
-  const logs = succeeded(results);
-  const highestLag = totalLag(withLag(group, logs));
-  return highestLag <= acceptedLag
-    ? highestLag
-    : (await withLags(client, [group], logs, COUNT_LIMITS)).map(totalLag)[0];
 }
 
 /** True when a group is in the expected state. */

@@ -2,6 +2,7 @@
 import * as v from 'valibot';
 import { packageVersion } from '../base/package-version.ts';
 import { describeCluster } from '../client/admin/cluster/cluster.ts';
+import { SKIP_CAUSES } from '../inspect/account/kinds.ts';
 import { defineCall } from './call.ts';
 import { clear } from './clear.ts';
 import { clientOptionsOf } from './client-options.ts';
@@ -19,6 +20,14 @@ const finding = v.object({
   evidence: v.array(v.string()),
   command: v.pipe(v.nullable(v.string()), v.description('A command that helps.')),
   commandPurpose: v.optional(v.pipe(v.string(), v.description('The purpose of the command, if there is one.'))),
+});
+
+const skippedRecords = v.object({
+  topic: v.string(),
+  partition: v.number(),
+  offset: wholeNumber('The first skipped offset.', 0, Number.MAX_SAFE_INTEGER),
+  count: wholeNumber('The number of records.', 1, Number.MAX_SAFE_INTEGER),
+  cause: oneOf('The cause: auto.offset.reset, a reset of the offsets, a seek, or a seed.', SKIP_CAUSES),
 });
 
 const settings = (meaning: string) => v.pipe(v.record(v.string(), v.string()), v.description(meaning));
@@ -66,11 +75,22 @@ export const STATE_CALLS = {
       ),
       timeoutMs,
     },
-    output: v.object({ state: name("The state by Kafka's name."), members: wholeNumber('The number of members.') }),
+    output: v.object({
+      state: name("The state by Kafka's name."),
+      members: wholeNumber('The number of members.'),
+      skipped: v.optional(
+        v.pipe(
+          v.array(skippedRecords),
+          v.description(
+            'With lag: the records that the group has gone past without getting them. Missing when there are none.',
+          ),
+        ),
+      ),
+    }),
     async run(session, { group, members, lag, timeoutMs }) {
       const expected = { ...(members !== undefined && { members }), ...(lag !== undefined && { lag }) };
-      const status = await waitForGroup(session, group, expected, timeoutMs);
-      return { state: status.state, members: status.members };
+      const { skipped, ...status } = await waitForGroup(session, group, expected, timeoutMs);
+      return { ...status, ...(skipped.length > 0 && { skipped }) };
     },
   }),
 

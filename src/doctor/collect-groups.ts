@@ -2,7 +2,6 @@ import { KafkaError } from '../base/kafka-error.ts';
 import { type KafkaClient, partitionName, type TopicPartition } from '../client/index.ts';
 import { succeeded } from '../client/results.ts';
 import { type DescribedGroup, describeGroups, isOtherType, withOffsets } from '../inspect/groups.ts';
-import { withLags } from '../inspect/lag.ts';
 import { type LogOffsets, readLogOffsets, type TopicFacts } from '../inspect/topics.ts';
 import { QUESTION_MS } from './collect-cluster.ts';
 import { collectShareConfigs } from './collect-share-configs.ts';
@@ -73,7 +72,13 @@ export async function collectGroups(
       });
       return { ...group, share, partitions };
     });
-    groups.push(...(await withLags(client, await Promise.all(examined), logs)));
+    for (const group of await Promise.all(examined)) {
+      const partitions = group.partitions.map((entry) => ({
+        ...entry,
+        log: logs.get(partitionName(entry.topic, entry.partition)),
+      }));
+      groups.push({ ...group, partitions });
+    }
   }
   return { groups, unanswered };
 }

@@ -8,7 +8,6 @@ import type { GroupFacts } from '../inspect/groups.ts';
 import { readAllTopics, readTopics } from '../inspect/topics.ts';
 import { GroupObserver } from '../inspect/verdict/observer.ts';
 import type { GroupEvidence } from '../inspect/verdict/types.ts';
-import { verdictOf } from '../inspect/verdict/verdict.ts';
 import type { Terminal } from '../inspect/words.ts';
 import { collectCluster, QUESTION_MS } from './collect-cluster.ts';
 import { collectGroups, collectLogs, type Patience } from './collect-groups.ts';
@@ -92,7 +91,7 @@ export class Doctor {
     const facts = { ...(await this.#facts(cluster, groups, patience)), refusals };
     const findings = RULES.flatMap((rule) => [...(rule.find?.(facts) ?? [])]);
     let sliceEndMs = this.#nowMs() + SLICE_MS;
-    for (const group of groups) {
+    for (const group of facts.groups) {
       findings.push(...findingsOf(group, facts));
       if (this.#nowMs() < sliceEndMs) continue;
       await client.sleep(0);
@@ -143,7 +142,8 @@ export class Doctor {
     const same = found.share?.startsAtEarliest ? undefined : shown;
     const group = { ...found, ...same };
     const cluster = { ...UNKNOWN_CLUSTER, topics };
-    const findings = findingsOf(group, await this.#facts(cluster, [group]));
+    const facts = await this.#facts(cluster, [group]);
+    const findings = facts.groups.flatMap((accounted) => findingsOf(accounted, facts));
     return sorted(known === undefined ? await withoutHiddenTopics(client, findings, cluster) : findings);
   }
 
@@ -153,7 +153,7 @@ export class Doctor {
     const { groups } = await collectGroups(client, [groupId], (names) =>
       readTopics(client, names, { timeoutMs: QUESTION_MS }),
     );
-    return (await this.#observer.evidence(client, groups))[0] ?? null;
+    return (await this.#observer.observe(client, groups)).evidence[0] ?? null;
   }
 
   #nowMs(): number {
@@ -175,9 +175,10 @@ export class Doctor {
     return { ids, isPartial: listing === undefined || listing.errors.length > 0 };
   }
 
-  async #facts(cluster: ClusterFacts, groups: readonly ExaminedGroup[], patience?: Patience): Promise<Facts> {
+  async #facts(cluster: ClusterFacts, found: readonly ExaminedGroup[], patience?: Patience): Promise<Facts> {
     const { terminal, inside } = this.#options;
-    const evidence = await this.#observer.evidence(this.#client, groups, patience ?? { timeoutMs: QUESTION_MS });
+    const options = { timeoutMs: QUESTION_MS, ...patience, topics: cluster.topics };
+    const { groups, evidence, verdicts } = await this.#observer.observe(this.#client, found, options);
     const similar = new Map<string, string | undefined>();
     const similarTopic = (name: string): string | undefined => {
       if (!similar.has(name) && similar.size < MAX_SIMILAR_TOPICS)
@@ -195,7 +196,7 @@ export class Doctor {
       cluster,
       groups,
       evidence,
-      verdicts: new Map(evidence.map((it) => [it.groupId, verdictOf(it, terminal)])),
+      verdicts,
       inside,
       similarTopic,
       logs,

@@ -1,6 +1,7 @@
 /** The coordinator's account of each group: who came and went, and why. It changes only with a request, and has no timer. */
 import type { Clock } from '../base/clock.ts';
 import type { AssignedPartitions, GroupEvent } from './group-events.ts';
+import { CommitHistory, type CommitSeries, type Committer } from './offsets/commit-series.ts';
 
 /** The limits of the account. The groups that were not heard of for the longest time are forgotten first. */
 const MAX_GROUPS = 5000;
@@ -56,6 +57,11 @@ export interface GroupAccount {
   readonly committer: { readonly clientId: string; readonly host: string } | null;
 }
 
+/** A member that has, or has had, partitions. */
+export interface Owner extends Pick<Life, 'clientId' | 'connectedMs' | 'assignedMs' | 'partitions'> {
+  readonly groupId: string;
+}
+
 interface Present {
   readonly life: Life;
   connection?: MemberConnection;
@@ -64,6 +70,7 @@ interface Present {
 class Account {
   readonly present = new Map<string, Present>();
   readonly topics = new Set<string>();
+  readonly commits = new CommitHistory();
   ended: Life[] = [];
   rebalancesMs: number[] = [];
   committer: GroupAccount['committer'] = null;
@@ -81,6 +88,13 @@ class Account {
     this.present.delete(memberId);
     this.ended = [...this.ended.slice(1 - MAX_PAST), { ...lifeOf(member), end }];
   }
+}
+
+function ownerOf(present: ReadonlyMap<string, Present>, topic: string, partition: number): Life | undefined {
+  for (const { life } of present.values())
+    if (present.size === 1 || life.partitions.some((own) => own.topic === topic && own.partitions.includes(partition)))
+      return life;
+  return undefined;
 }
 
 function lifeOf({ life, connection }: Present): Life {
@@ -139,6 +153,43 @@ export class GroupAccounts {
     this.#accountOf(groupId).committer = { clientId, host };
   }
 
+  /**
+   * Gives the function that notes each offset of an accepted commit.
+   * @param memberId empty for a client outside the group, and for a transaction that names no member
+   */
+  committing(groupId: string, memberId: string, connection: MemberConnection, isTransactional: boolean) {
+    const { present, commits } = this.#accountOf(groupId);
+    const nowMs = this.#clock.nowMs();
+    const named = present.get(memberId)?.life;
+    const { clientId, connectedMs } = connection;
+    // A member that this coordinator has not heard of may have read at any time.
+    const stranger = { memberId, clientId, connectedMs: memberId === '' ? connectedMs : 0, assignedMs: 0 };
+    return (topic: string, partition: number, before: number | null, offset: number): void => {
+      const committer: Committer | undefined =
+        named ?? (isTransactional && memberId === '' ? ownerOf(present, topic, partition) : undefined);
+      commits.add(topic, partition, committer ?? stranger, before, offset, nowMs);
+    };
+  }
+
+  seriesOf(groupId: string, topic: string, partition: number): CommitSeries[] {
+    return this.#accounts.get(groupId)?.commits.of(topic, partition) ?? [];
+  }
+
+  /** The present and the past members of all groups that have had partitions of some topics. */
+  ownersOf(topics: ReadonlySet<string>): Owner[] {
+    const owners: Owner[] = [];
+    for (const [groupId, { ended, present }] of this.#accounts) {
+      for (const { clientId, connectedMs, assignedMs, ...life } of [
+        ...ended,
+        ...Array.from(present.values(), ({ life }) => life),
+      ]) {
+        const partitions = life.partitions.filter(({ topic }) => topics.has(topic));
+        if (partitions.length > 0) owners.push({ groupId, clientId, connectedMs, assignedMs, partitions });
+      }
+    }
+    return owners;
+  }
+
   of(groupId: string): GroupAccount {
     const { present, ended, rebalancesMs, topics, committer } = this.#accounts.get(groupId) ?? new Account();
     const lives = [...ended, ...Array.from(present.values(), lifeOf)];
@@ -157,7 +208,10 @@ export class GroupAccounts {
   }
 
   forgetTopic(topic: string): void {
-    for (const { topics } of this.#accounts.values()) topics.delete(topic);
+    for (const { topics, commits } of this.#accounts.values()) {
+      topics.delete(topic);
+      commits.forgetTopic(topic);
+    }
   }
 
   /** Forgets all but the present members, so that one test is not blamed for another. */

@@ -220,7 +220,11 @@ export class GroupCoordinator {
       return { topics: answers.topics };
     };
     this.runtime.onKey(request.groupId, reply, fail, (shard, answer) => {
-      const { records, topics: results } = commitOffsets(shard, { ...request, topics }, apiVersion);
+      const { records, topics: results } = commitOffsets(
+        shard,
+        { ...request, topics, connection: context.connection },
+        apiVersion,
+      );
       const { splitsLargeCommits, messageMaxBytes } = this.#options.config;
       const done = (error?: KafkaError): void => {
         if (error !== undefined) {
@@ -238,11 +242,11 @@ export class GroupCoordinator {
 
   commitInTransaction(
     request: TxnOffsetCommitRequest,
-    { apiVersion, access }: GroupRequestContext,
+    { apiVersion, access, connection }: GroupRequestContext,
     verify: VerifyProducer,
     reply: Reply<TxnOffsetCommitResponseInput>,
   ): void {
-    const environment = { runtime: this.runtime, metadata: this.#options.metadata, access, verify };
+    const environment = { runtime: this.runtime, metadata: this.#options.metadata, access, verify, connection };
     commitInTransaction(environment, request, apiVersion, reply);
   }
 

@@ -5,6 +5,7 @@ import type { Random } from '../base/random.ts';
 import type { Uuid } from '../base/uuid.ts';
 import type { AppendRecords } from '../coordinator/types.ts';
 import type { Persister } from '../share/persister.ts';
+import type { MemberConnection } from './group-accounts.ts';
 import type { GroupCoordinatorConfig } from './group-config.ts';
 
 /** Data about a request besides its body. The broker's RequestContext has these fields. */
@@ -14,6 +15,7 @@ export interface GroupRequestContext {
   readonly clientId: string;
   /** The client's address in the form that group descriptions show: `/127.0.0.1`. */
   readonly clientHost: string;
+  readonly connection?: MemberConnection;
   readonly access: GroupAccess;
 }
 

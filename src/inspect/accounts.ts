@@ -1,8 +1,6 @@
-/** The accounts that ottla's brokers keep of groups, and the two facts that a wait takes from them. */
+/** The accounts that ottla's brokers keep of groups, and the positions that a wait takes from them. */
 import type { AccountQuestion, BrokerAccount } from '../broker/operations.ts';
-import { partitionName } from '../client/index.ts';
 import type { GroupFacts, GroupPartitionFacts } from './groups.ts';
-import type { TopicFacts } from './topics.ts';
 import { isSameClient, livesById, readingsOf } from './verdict/readers.ts';
 
 /** Asks all brokers of ottla that can be reached, and leaves out those that do not answer. Another Kafka has none. */
@@ -19,38 +17,15 @@ export async function readAccounts(source: AccountSource, question: Partial<Acco
   return {
     groups: all.flatMap(({ groups }) => groups),
     readings: all.flatMap(({ readings }) => readings),
+    // A broker of an earlier release tells neither of these two.
+    deliveries: all.flatMap(({ deliveries }) => deliveries ?? []),
+    owners: all.flatMap(({ owners }) => owners ?? []),
     ends: all.flatMap(({ ends }) => ends),
     shares: all.flatMap(({ shares }) => shares),
     newcomers: all.flatMap(({ newcomers }) => newcomers),
     hindered: all.flatMap(({ hindered }) => hindered),
     refusals: all.flatMap(({ refusals = [] }) => refusals),
   };
-}
-
-/** The topics of which a group reads all partitions. A reader with `assign()` has only those partitions in which it has committed. */
-export function wholeTopicsOf(group: GroupFacts, { groups }: Pick<BrokerAccount, 'groups'>): string[] {
-  const isOfMembers = group.groupType !== 'classic' || group.protocolType === 'consumer';
-  if (!isOfMembers) return [];
-  // A share group also lists partitions that it has never read.
-  const own = group.partitions.filter(({ committed, member }) => committed !== null || member !== undefined);
-  const earlier = groups.find(({ groupId }) => groupId === group.groupId)?.topics ?? [];
-  return [...new Set([...own.map(({ topic }) => topic), ...earlier])];
-}
-
-/** All partitions that a group has or has had. A member may end before its first commit in a partition. */
-export function partitionsHad(
-  group: GroupFacts,
-  wholeTopics: readonly string[],
-  topics: ReadonlyMap<string, TopicFacts>,
-): GroupPartitionFacts[] {
-  const own = group.partitions.filter(({ committed, member }) => committed !== null || member !== undefined);
-  const names = new Set(own.map(({ topic, partition }) => partitionName(topic, partition)));
-  const others = wholeTopics.flatMap((topic) =>
-    (topics.get(topic)?.partitions ?? []).flatMap((_, partition) =>
-      names.has(partitionName(topic, partition)) ? [] : { topic, partition, committed: null },
-    ),
-  );
-  return [...own, ...others];
 }
 
 /** An assigned partition in which the next record may still be skipped. */

@@ -2,12 +2,12 @@
 import { type GroupListing, listGroups } from '../client/admin/groups/list-groups.ts';
 import { comparePartitions, type KafkaClient, partitionName, type TopicPartition } from '../client/index.ts';
 import { succeeded } from '../client/results.ts';
+import { topicsOfGroup } from './account/account.ts';
+import type { RecordCounts } from './account/kinds.ts';
+import { type Totals, totalsOf } from './account/totals.ts';
 import { type GroupFacts, readListedGroups } from './groups.ts';
-import { isLagPartial, totalLag } from './lag.ts';
-import type { RecordCounter } from './record-counter.ts';
 import { type FirstLook, ledPartitions, silenceText } from './silent-brokers.ts';
 import { readLogOffsets } from './topics.ts';
-import { troubledTopics } from './verdict/kinds.ts';
 import type { GroupObserver } from './verdict/observer.ts';
 import type { Verdict } from './verdict/types.ts';
 
@@ -18,26 +18,21 @@ interface MemberOverview {
   readonly partitions: readonly TopicPartition[];
 }
 
-/** Each number is null when the group has committed nothing here, or when no leader tells it. */
+/** A field is null when it is not known. */
 interface PositionOverview extends TopicPartition {
   readonly committed: number | null;
   readonly endOffset: number | null;
   readonly lag: number | null;
   readonly memberId: string | null;
+  readonly records: RecordCounts | null;
 }
 
-export interface GroupOverview {
+export interface GroupOverview extends Totals {
   readonly group: string;
   /** `classic`, `consumer`, `share` or `streams`. */
   readonly type: string;
   readonly state: string;
   readonly topics: readonly string[];
-  /** The number of unread records; null when it is known for no partition. */
-  readonly lag: number | null;
-  /** Set when `lag` leaves out a partition that has no commit or no leader. */
-  readonly isLagPartial?: true;
-  /** Set when `lag` includes offsets that may have no record. */
-  readonly isLagEstimate?: true;
   /** Null for a group that reads no topics, such as the workers of Kafka Connect. */
   readonly verdict: Verdict | null;
   /** Null when the coordinator has not told them. */
@@ -85,46 +80,50 @@ export async function groupOverviews(
   admin: KafkaClient,
   listings: readonly GroupListing[],
   look: FirstLook,
-  { counter, observer }: { counter: RecordCounter; observer: GroupObserver },
+  observer: GroupObserver,
 ): Promise<GroupOverview[]> {
   const [found, silent] = await Promise.all([readVisibleGroups(admin, listings, look), look.silent]);
-  const names = new Set(found.flatMap(({ partitions }) => partitions.map(({ topic }) => topic)));
+  const names = new Set(found.flatMap((group) => [...topicsOfGroup(group)]));
   const topics = [...names].flatMap((name) => look.topics.get(name) ?? []);
   const partitions = ledPartitions(topics, silent);
   const logs = succeeded(await readLogOffsets(admin, partitions));
-  await counter.follow(
+  await observer.counter.follow(
     admin,
     partitions.flatMap((place) => {
       const log = logs.get(partitionName(place.topic, place.partition));
       return log === undefined ? [] : { ...place, ...log, sizeBytes: null };
     }),
   );
-  const groups = found.map((group) => counter.withLag(group, logs)).sort((a, b) => (a.groupId < b.groupId ? -1 : 1));
-  const verdicts = await observer.verdicts(admin, groups, { silent });
-  return groups.map((group) => overviewOf(group, verdicts.get(group.groupId), counter));
+  const sorted = found.toSorted((a, b) => (a.groupId < b.groupId ? -1 : 1));
+  const { groups, verdicts } = await observer.observe(admin, sorted, {
+    silent,
+    topics: look.topics,
+    logs,
+    isCounted: true,
+  });
+  return groups.map((group) => overviewOf(group, verdicts.get(group.groupId)));
 }
 
-function overviewOf(group: GroupFacts, verdict: Verdict | undefined, counter: RecordCounter): GroupOverview {
-  const { partitions } = group;
-  const lag = partitions.some((it) => it.lag !== undefined) ? totalLag(group) : null;
-  const isPartial = lag !== null && (isLagPartial(partitions) || partitions.some(({ log }) => log === undefined));
+function overviewOf(group: GroupFacts, verdict: Verdict | undefined): GroupOverview {
   const members = group.members.map(({ memberId, clientId, host, assignment }) => {
     return { memberId, clientId, host: host.replace(/^\//, ''), partitions: assignment.toSorted(comparePartitions) };
   });
-  const subscribed = group.members.flatMap(({ subscribedTopics }) => subscribedTopics);
   return {
     group: group.groupId,
     type: group.groupType,
     state: group.state,
-    topics: [...new Set([...partitions.map(({ topic }) => topic), ...subscribed, ...troubledTopics(verdict)])].sort(),
-    lag,
-    ...(isPartial && { isLagPartial: true as const }),
-    ...(counter.isLagEstimate(partitions) && { isLagEstimate: true as const }),
+    topics: [...new Set([...group.partitions.map(({ topic }) => topic), ...topicsOfGroup(group)])].sort(),
+    ...totalsOf(group.partitions),
     verdict: verdict ?? null,
     members: group.coordinator === undefined ? null : members,
-    partitions: partitions.toSorted(comparePartitions).map(({ topic, partition, committed, log, ...rest }) => {
-      const memberId = rest.member?.memberId ?? null;
-      return { topic, partition, committed, endOffset: log?.endOffset ?? null, lag: rest.lag ?? null, memberId };
-    }),
+    partitions: group.partitions.map(({ topic, partition, committed, log, lag, member, account }) => ({
+      topic,
+      partition,
+      committed,
+      endOffset: log?.endOffset ?? null,
+      lag: lag ?? null,
+      memberId: member?.memberId ?? null,
+      records: account?.counts ?? null,
+    })),
   };
 }

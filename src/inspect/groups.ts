@@ -1,4 +1,4 @@
-/** Reads groups of all types in one form: their members, and their position in each partition. `lag.ts` adds the lag. */
+/** Reads groups of all types in one form: their members, and their position in each partition. `account/` adds the lag. */
 import { KafkaError } from '../base/kafka-error.ts';
 import {
   type DescribeGroupsOptions,
@@ -19,6 +19,7 @@ import {
   type TopicPartition,
 } from '../client/index.ts';
 import { resultOf, succeeded } from '../client/results.ts';
+import type { PartitionAccount } from './account/kinds.ts';
 import { describeStreamsMembers } from './streams-groups.ts';
 import type { LogOffsets } from './topics.ts';
 
@@ -44,9 +45,10 @@ export interface GroupPartitionFacts extends TopicPartition {
   readonly member?: GroupMember;
   /** The broker's count of the records that a share group has not finished (KIP-1226). It finishes them in any order. */
   readonly unfinishedCount?: number | undefined;
-  /** Set by `withLags`; undefined when the partition does not exist or has no leader. */
+  /** `accountFor` sets this field and the next ones. They are undefined when the partition does not exist or has no leader. */
   readonly log?: LogOffsets | undefined;
-  /** The waiting records. Set by `withLags`; undefined without `committed` or `log`. */
+  readonly account?: PartitionAccount | undefined;
+  /** The waiting records; undefined when it is not known where the group goes on. */
   readonly lag?: number | undefined;
   /** True when the lag includes offsets that were not read. */
   readonly isLagEstimate?: true;

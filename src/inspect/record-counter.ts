@@ -1,5 +1,5 @@
 /**
- * Counts the records of whole logs for views that look again and again. It reads each batch once, and remembers the offsets that
+ * Counts the records between offsets, for all of ottla's own views and waits. It reads each batch once, and remembers the offsets that
  * have no record: markers, aborted records, and those that compaction has removed. Other logs are not read at all.
  * A guest reads none, and only finds out which counts are estimates.
  */
@@ -10,18 +10,8 @@ import { describeProducers } from '../client/admin/producers.ts';
 import { type KafkaClient, partitionName, type TopicPartition } from '../client/index.ts';
 import { type Allowed, allowedTo } from '../client/refusals/allowed.ts';
 import { ifAnswered } from '../client/results.ts';
-import {
-  type Backlog,
-  endsWithMarker,
-  fetchCommitted,
-  findGaps,
-  LAG_LIMITS,
-  offsetCount,
-  type RecordCount,
-} from './backlog.ts';
-import type { GroupFacts, GroupPartitionFacts } from './groups.ts';
+import { type Backlog, endsWithMarker, fetchCommitted, findGaps, offsetCount, type RecordCount } from './backlog.ts';
 import { isGuest, withoutForgottenProducers } from './guest.ts';
-import { type Logs, withLag } from './lag.ts';
 import { OffsetSet } from './offset-set.ts';
 import type { LogOffsets } from './topics.ts';
 import { QUICKLY } from './transactions.ts';
@@ -30,14 +20,23 @@ export interface CountedLog extends TopicPartition, LogOffsets {
   readonly topicId: string;
   /** Null when it is not known. */
   readonly sizeBytes: number | null;
+  /** The first offset that the caller will count. The default is the start of the log. */
+  readonly fromOffset?: number;
 }
 
-/** A counter reads this much at once, and after that only at the given speed. */
-const MAX_BYTES = 64_000_000;
+/** A log with more unread bytes or offsets is huge. Only its end is read, for rates and short lags. */
+export interface CountLimits {
+  /** A counter also reads this much at once, and after that only at a fixed speed. */
+  readonly maxBytes: number;
+  readonly maxOffsets: number;
+}
+
+const VIEW_LIMITS: CountLimits = { maxBytes: 64_000_000, maxOffsets: 2_000_000 };
 const BYTES_PER_MS = 2000;
 const READING_MS = 3000;
-/** A log with more unread bytes or offsets is huge. Only its end is read, for rates and short lags. */
-const MAX_OFFSETS = 2_000_000;
+const MAX_GAPS = 1_000_000;
+/** The end of a huge log. */
+const END_OFFSETS = 10_000;
 const END_BYTES = 4_000_000;
 const FETCH_BYTES = { maxBytes: 4_000_000, partitionMaxBytes: 1_000_000 };
 /** These limits let little else than a marker through. */
@@ -62,16 +61,21 @@ class Tally {
   checked: { readonly atMs: number; readonly log: CountedLog } | undefined;
   work: Promise<void> | undefined;
 
-  constructor(log: CountedLog) {
+  readonly #limits: CountLimits;
+  #fromOffset = Number.POSITIVE_INFINITY;
+
+  constructor(log: CountedLog, limits: CountLimits) {
+    this.#limits = limits;
     this.log = log;
   }
 
   see(log: CountedLog, nowMs: number): void {
     const before = this.log;
-    this.log = log;
+    this.log = log.fromOffset === undefined ? log : { ...log, sizeBytes: before.sizeBytes };
+    this.#fromOffset = Math.min(this.#fromOffset, log.fromOffset ?? 0);
     this.seenMs = nowMs;
     if (log.endOffset < before.endOffset) this.forgetFrom(log.endOffset);
-    else if (this.gaps.rangeCount > MAX_OFFSETS / 2) this.forgetFrom(0);
+    else if (this.gaps.rangeCount > MAX_GAPS) this.forgetFrom(0);
     else if (log.startOffset === before.startOffset && (log.sizeBytes ?? Number.NaN) < (before.sizeBytes ?? 0))
       this.checked = undefined;
   }
@@ -91,11 +95,13 @@ class Tally {
 
   /** The offsets from the first one that is still to be read. */
   unread(): Backlog {
-    const { topic, partition, startOffset, endOffset, sizeBytes } = this.log;
+    const { topic, partition, endOffset, sizeBytes } = this.log;
+    const { maxBytes, maxOffsets } = this.#limits;
+    const startOffset = Math.min(endOffset, Math.max(this.log.startOffset, this.#fromOffset));
     const unreadCount = endOffset - startOffset - this.read.sizeBetween(startOffset, endOffset);
-    const bytesPerOffset = (sizeBytes ?? 0) / Math.max(1, endOffset - startOffset);
-    const isHuge = unreadCount > MAX_OFFSETS || unreadCount * bytesPerOffset > MAX_BYTES;
-    const lastCount = Math.ceil(Math.min(LAG_LIMITS.maxOffsets, END_BYTES / bytesPerOffset));
+    const bytesPerOffset = (sizeBytes ?? 0) / Math.max(1, endOffset - this.log.startOffset);
+    const isHuge = unreadCount > maxOffsets || unreadCount * bytesPerOffset > maxBytes;
+    const lastCount = Math.ceil(Math.min(END_OFFSETS, maxOffsets, END_BYTES / bytesPerOffset));
     const offset = this.read.firstMissing(Math.max(startOffset, isHuge ? endOffset - lastCount : 0));
     return { topic, partition, offset, endOffset };
   }
@@ -106,15 +112,21 @@ const hasUnread = (tally: Tally): boolean => offsetCount(tally.unread()) > 0;
 
 export class RecordCounter {
   readonly #tallies = new Map<string, Tally>();
-  #budget = { bytes: MAX_BYTES, atMs: 0 };
+  readonly #limits: CountLimits;
+  #budget: { bytes: number; readonly atMs: number };
   #sweptMs = 0;
+
+  constructor(limits = VIEW_LIMITS) {
+    this.#limits = limits;
+    this.#budget = { bytes: limits.maxBytes, atMs: 0 };
+  }
 
   /** Reads what is new in the logs, as far as the limits allow. A broker that does not answer leaves estimates. */
   async follow(client: KafkaClient, logs: readonly CountedLog[]): Promise<void> {
     const nowMs = client.environment.clock.monotonicMs();
     const tallies = logs.map((log) => {
       const known = this.#tallies.get(nameOf(log));
-      const tally = known?.log.topicId === log.topicId ? known : new Tally(log);
+      const tally = known?.log.topicId === log.topicId ? known : new Tally(log, this.#limits);
       this.#tallies.set(nameOf(log), tally);
       tally.see(log, nowMs);
       return tally;
@@ -158,28 +170,6 @@ export class RecordCounter {
     return { count: counts.reduce((sum, { count }) => sum + count, 0), isExact: counts.every((it) => it.isExact) };
   }
 
-  /** Sets `log` and `lag` of a group's partitions, without a request. The broker counts for a share group. */
-  withLag<G extends GroupFacts>(group: G, logs: Logs): G {
-    const counted = withLag(
-      group,
-      logs,
-      group.groupType === 'share' ? offsetCount : (backlog) => this.count(backlog).count,
-    );
-    const partitions = counted.partitions.map((it) =>
-      this.isLagEstimate([it]) ? { ...it, isLagEstimate: true as const } : it,
-    );
-    return { ...counted, partitions };
-  }
-
-  /** True when a lag from {@link withLag} includes offsets that were not read. */
-  isLagEstimate(partitions: readonly GroupPartitionFacts[]): boolean {
-    return partitions.some(({ topic, partition, committed, log, unfinishedCount }) => {
-      if (committed === null || log === undefined || unfinishedCount !== undefined) return false;
-      const offset = Math.max(committed, log.startOffset);
-      return !this.count({ topic, partition, offset, endOffset: log.endOffset }).isExact;
-    });
-  }
-
   async #update(client: KafkaClient, due: readonly Tally[]): Promise<undefined> {
     const allowed = await allowedTo(client, QUICKLY);
     const tallies = due.filter(({ log }) => allowed.onTopic('READ', log.topic));
@@ -188,7 +178,7 @@ export class RecordCounter {
     if (isGuest(client)) return;
     const { clock } = client.environment;
     const startMs = clock.monotonicMs();
-    const bytes = Math.min(MAX_BYTES, this.#budget.bytes + (startMs - this.#budget.atMs) * BYTES_PER_MS);
+    const bytes = Math.min(this.#limits.maxBytes, this.#budget.bytes + (startMs - this.#budget.atMs) * BYTES_PER_MS);
     this.#budget = { bytes, atMs: startMs };
     // The news of small logs must not wait behind a long one.
     let reading = tallies

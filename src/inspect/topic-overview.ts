@@ -6,29 +6,23 @@ import { ConfigResourceType, describeConfigs } from '../client/admin/configs.ts'
 import { type KafkaClient, partitionName } from '../client/index.ts';
 import { allowedTo } from '../client/refusals/allowed.ts';
 import { succeeded } from '../client/results.ts';
+import { topicsOfGroup } from './account/account.ts';
+import { type Totals, totalsOf } from './account/totals.ts';
+import { NO_ACCOUNTS } from './accounts.ts';
 import { readVisibleGroups, visibleGroups } from './group-overview.ts';
 import type { GroupFacts } from './groups.ts';
-import { isLagPartial, type Logs, totalLag } from './lag.ts';
-import { RecordCounter } from './record-counter.ts';
 import { type FirstLook, firstLook, ledPartitions } from './silent-brokers.ts';
 import { readLogOffsets, readReplicaSizes } from './topics.ts';
 import { openTransactions, transactionalProducers } from './transactions.ts';
-import { troubledTopics } from './verdict/kinds.ts';
 import { sumOf } from './verdict/marks.ts';
-import type { GroupObserver } from './verdict/observer.ts';
+import { GroupObserver, type Observation } from './verdict/observer.ts';
 import type { Verdict } from './verdict/types.ts';
 import { nameText } from './words.ts';
 
 /** A group that reads a topic. */
-export interface TopicReader {
+export interface TopicReader extends Totals {
   readonly group: string;
-  /** The number of unread records; null when the group has committed no offset. */
-  readonly lag: number | null;
-  /** Set when `lag` leaves out a partition that has no leader, or has a member and records but no commit. */
-  readonly isLagPartial?: true;
-  /** Set when `lag` includes offsets that may have no record. */
-  readonly isLagEstimate?: true;
-  /** The verdict on the whole group, when it was asked for. */
+  /** The verdict on the whole group. */
   readonly verdict?: Verdict;
 }
 
@@ -65,34 +59,13 @@ async function configsOf(admin: KafkaClient, topics: readonly string[]): Promise
   );
 }
 
-/** Returns the groups of each topic that have members, committed offsets or trouble there. */
-async function readersOf(
-  logs: Logs,
-  counter: RecordCounter,
-  groups: readonly GroupFacts[],
-  verdictsOn: (groups: readonly GroupFacts[]) => Promise<Map<string, Verdict>> | undefined,
-): Promise<Map<string, TopicReader[]>> {
+/** Returns the groups that read each topic, or have read it. */
+function readersOf({ groups, verdicts }: Observation<GroupFacts>): Map<string, TopicReader[]> {
   const readers = new Map<string, TopicReader[]>();
-  const all = groups.map((found) => counter.withLag(found, logs));
-  const shown = all.filter(({ partitions }) => partitions.length === 0 || partitions.some(({ log }) => log));
-  const verdicts = await verdictsOn(shown);
-  for (const group of all) {
-    const verdict = verdicts?.get(group.groupId);
-    const read = byTopic(group.partitions);
-    for (const topic of new Set([...read.keys(), ...troubledTopics(verdict)])) {
-      const partitions = read.get(topic) ?? [];
-      const lag = partitions.some(({ committed, log }) => committed !== null && log) ? totalLag({ partitions }) : null;
-      const hasGap = isLagPartial(partitions) || partitions.some(({ log }) => log === undefined);
-      const partial = lag !== null && hasGap && { isLagPartial: true as const };
-      const estimate = counter.isLagEstimate(partitions) && { isLagEstimate: true as const };
-      getOrInsert(readers, topic, () => []).push({
-        group: group.groupId,
-        lag,
-        ...partial,
-        ...estimate,
-        ...(verdict && { verdict }),
-      });
-    }
+  for (const { groupId: group, partitions } of groups) {
+    const verdict = verdicts.get(group);
+    for (const [topic, own] of byTopic(partitions))
+      getOrInsert(readers, topic, () => []).push({ group, ...totalsOf(own), ...(verdict && { verdict }) });
   }
   return readers;
 }
@@ -106,14 +79,16 @@ export function missingTopics(missing: readonly string[], existing: readonly str
 
 /**
  * Describes all topics, or the named ones. Unnamed internal topics are included only with `listInternal`.
- * @param counter one from an earlier call reads only what is new
+ * @param observer one from an earlier call reads only what is new
  */
 export async function topicOverviews(
   admin: KafkaClient,
   names: readonly string[],
   listInternal: boolean,
-  counter = new RecordCounter(),
-  observer?: GroupObserver,
+  observer = new GroupObserver(NO_ACCOUNTS, {
+    command: 'ottla',
+    bootstrapServers: admin.config.bootstrapServers.join(','),
+  }),
   taken?: FirstLook,
 ): Promise<TopicOverview[]> {
   const look = taken ?? (await firstLook(admin));
@@ -145,9 +120,14 @@ export async function topicOverviews(
     const log = logs.get(name);
     return log === undefined ? [] : { ...place, ...log, sizeBytes: sizeOf(name) ?? null };
   });
+  const { counter } = observer;
   await counter.follow(admin, counted);
-  const groups = await readVisibleGroups(admin, listings, look);
-  const readers = await readersOf(logs, counter, groups, (shown) => observer?.verdicts(admin, shown, { silent }));
+  const shown = new Set(topics.map(({ name }) => name));
+  // Only its coordinator knows the topics of a group whose members have ended before their first commit.
+  const mayRead = (names: ReadonlySet<string>): boolean =>
+    names.size === 0 || [...names].some((name) => shown.has(name));
+  const groups = (await readVisibleGroups(admin, listings, look)).filter((group) => mayRead(topicsOfGroup(group)));
+  const readers = readersOf(await observer.observe(admin, groups, { silent, topics: all, logs, isCounted: true }));
   const logsByTopic = byTopic(counted);
   return topics.map(({ name, partitions: facts }) => {
     const ownSizes = facts.flatMap((_, partition) => sizeOf(partitionName(name, partition)) ?? []);

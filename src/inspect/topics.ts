@@ -39,6 +39,9 @@ export interface LogOffsets {
   readonly endOffset: number;
 }
 
+/** The offsets of partitions by `topic-partition`. */
+export type Logs = ReadonlyMap<string, LogOffsets>;
+
 /** The topics that exist and that the user may describe, by name. */
 export async function readAllTopics(
   client: KafkaClient,

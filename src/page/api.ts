@@ -5,6 +5,7 @@
  */
 
 import type { ExplainedDeliveries, Finding } from '../doctor/types.ts';
+import type { RecordCounts } from '../inspect/account/kinds.ts';
 import type { Verdict } from '../inspect/verdict/kinds.ts';
 import type { ApplicationSummary } from './clients/api.ts';
 import type { RecordSummary } from './records/api.ts';
@@ -65,9 +66,10 @@ export interface GroupSummary {
   readonly memberCount: number | null;
   /** The topics with committed offsets, and those that members read. */
   readonly topics: readonly string[];
-  /** Records that the group has not committed; null when no offset is committed. */
+  /** The records that wait for the group; null when its place is known in no partition. */
   readonly lag: number | null;
-  /** True when members have partitions without a committed offset: more records may wait than `lag` says. */
+  readonly records: RecordCounts;
+  /** True when more records may wait than `lag` says. */
   readonly isLagPartial: boolean;
   /** Set when `lag` may include offsets without a record, because they were not read. */
   readonly isLagEstimate?: true | undefined;

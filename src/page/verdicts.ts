@@ -1,10 +1,11 @@
-import { ifAnswered } from '../client/results.ts';
 import { accountsOf, remoteBroker } from '../control/remote.ts';
+import type { AccountOptions } from '../inspect/account/account.ts';
 import type { AccountSource } from '../inspect/accounts.ts';
 import type { GroupFacts } from '../inspect/groups.ts';
-import { GroupObserver } from '../inspect/verdict/observer.ts';
-import type { Verdict } from '../inspect/verdict/types.ts';
+import { GroupObserver, type Observation } from '../inspect/verdict/observer.ts';
 import type { PageContext } from './context.ts';
+import { counterOf } from './record-counts.ts';
+import { logsOf, type TopicState } from './topics/topic-state.ts';
 
 const QUESTION_MS = 1000;
 
@@ -24,13 +25,27 @@ export function accountSource({ broker, own, httpOf }: PageContext): AccountSour
 
 /** All screens share one observer, so that they give the same verdict on another Kafka, too. */
 export function observerOf(context: PageContext): GroupObserver {
-  const observer = observers.get(context) ?? new GroupObserver(accountSource(context), context.terminal);
+  const observer =
+    observers.get(context) ??
+    new GroupObserver(accountSource(context), context.terminal, { counter: counterOf(context) });
   observers.set(context, observer);
   return observer;
 }
 
-/** The verdicts for a live screen, which must not wait long for a broker that does not answer. */
-export async function verdictsOf(context: PageContext, groups: readonly GroupFacts[]): Promise<Map<string, Verdict>> {
-  const verdicts = observerOf(context).verdicts(await context.admin(), groups, { timeoutMs: QUESTION_MS });
-  return (await ifAnswered(verdicts)) ?? new Map();
+/** The options for a live screen, which must not wait long for a broker that does not answer. */
+export function liveOptions(states: readonly TopicState[]): AccountOptions {
+  const topics = new Map(states.map(({ name, topicId: id, partitions }) => [name, { name, id, partitions }]));
+  return { timeoutMs: QUESTION_MS, topics, logs: logsOf(states), isCounted: true };
+}
+
+/**
+ * The accounts of groups and their verdicts.
+ * @param states were read after the groups, so that no commit lies after the end of its partition
+ */
+export async function observe(
+  context: PageContext,
+  groups: readonly GroupFacts[],
+  states: readonly TopicState[],
+): Promise<Observation<GroupFacts>> {
+  return observerOf(context).observe(await context.admin(), groups, liveOptions(states));
 }

@@ -6,7 +6,8 @@ import { type ClearOptions, checkClear, clear } from '../control/clear.ts';
 import { type ClientOptions, clientOptionsOf } from '../control/client-options.ts';
 import { findings, refusals } from '../control/findings.ts';
 import type { ForceCalls } from '../control/force/types.ts';
-import { type GroupExpectation, waitForGroup } from '../control/groups.ts';
+import type { GroupExpectation, GroupWaitResult } from '../control/group-status.ts';
+import { waitForGroup } from '../control/groups.ts';
 import { checkOptions, shown } from '../control/options.ts';
 import { produce } from '../control/records/produce.ts';
 import { eachRecord, hasRecords, listRecords } from '../control/records/read.ts';
@@ -25,6 +26,10 @@ import { type FaultHelpers, faultHelpers } from './fault-helpers.ts';
 import { forceHelpers } from './force-helpers.ts';
 import { warnProcess } from './options.ts';
 import { definitionOf, type TopicDefinition } from './topics.ts';
+
+/** A result that a function with the type `Promise<void>` may return too. Programs for release 0.4.0 do that with a wait. */
+// biome-ignore lint/suspicious/noConfusingVoidType: only this type is assignable to void
+type Discardable<T> = T & void;
 
 /** Methods that a test uses to write and check records. */
 export interface SuiteHelpers extends FaultHelpers, ForceCalls {
@@ -56,10 +61,13 @@ export interface SuiteHelpers extends FaultHelpers, ForceCalls {
    */
   waitForRecords(topic: string, count?: number, options?: WaitOptions & ReadOptions): Promise<StoredRecord[]>;
   /**
-   * Waits until a consumer or share group has `members` members with partitions (default: one or more) and at most `lag` uncommitted
-   * records. Without `lag` only the members count.
+   * Waits until a consumer or share group has `members` members with partitions (default: one or more) and at most `lag` waiting
+   * records. Without `lag` only the members count. Skipped records do not wait; the result names them, and is undefined when there are none.
    */
-  waitForGroup(groupId: string, expected?: GroupExpectation & WaitOptions): Promise<void>;
+  waitForGroup(
+    groupId: string,
+    expected?: GroupExpectation & WaitOptions,
+  ): Promise<Discardable<GroupWaitResult> | undefined>;
   /**
    * Returns a sentence for each refusal of a client: a missing permission, a wrong password, missing TLS. A wait that fails
    * names them, too. A broker returns those since `clear`; a cluster returns those that its doctor finds.
@@ -146,7 +154,8 @@ export function suiteHelpers(session: Session): SuiteHelpers {
     },
     async waitForGroup(groupId, expected = {}) {
       checkOptions('waitForGroup', expected, ['members', 'lag', 'timeoutMs']);
-      await waitForGroup(session, groupId, expected, timeoutOf(expected));
+      const result = await waitForGroup(session, groupId, expected, timeoutOf(expected));
+      return result.skipped.length === 0 ? undefined : (result as Discardable<GroupWaitResult>);
     },
     async seed(given) {
       const { loadSeed } = await import('../control/seeds/reading/load.ts');

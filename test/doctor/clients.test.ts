@@ -297,15 +297,16 @@ test('a reader with assign() is at work while it is connected, and a client that
   const fetcher = await Fetcher.create(settings, {});
   const findings = async () =>
     ((await (await fetch(`${broker.url}/_/doctor/groups/job`)).json()) as Diagnosis).findings;
+  const skipped = { rule: 'records-skipped', evidence: ['1 in orders-0 from offset 0 on'] };
   await alterConsumerGroupOffsets(fetcher.client, 'job', [{ topic: 'orders', partition: 0, offset: 1 }]);
-  expect(await findings()).toMatchObject([{ rule: 'group-without-members', severity: 'warning' }]);
+  expect(await findings()).toMatchObject([{ rule: 'group-without-members', severity: 'warning' }, skipped]);
   fetcher.assign([{ topic: 'orders', partition: 0, offset: 1 }]);
   await until('it has read', async () => {
     await fetcher.poll(100, () => {});
     return fetcher.position('orders', 0) === 3;
   });
   const sentence = expect.stringMatching(/^Group job has no members, but flink commits for it, .* 2 records wait/);
-  expect(await findings()).toMatchObject([{ rule: 'group-reads-with-assign', severity: 'note', sentence }]);
+  expect(await findings()).toMatchObject([{ rule: 'group-reads-with-assign', severity: 'note', sentence }, skipped]);
   fetcher.close();
   await until('it has gone', async () => (await findings()).find(({ rule }) => rule === 'group-without-members'));
 });

@@ -169,13 +169,13 @@ test('a group has not read everything while records wait in a partition without 
   try {
     await reached;
     expect((await doctor.examineGroup('invoices')).map(({ rule }) => rule)).not.toContain('group-at-the-end');
-    expect(await readers()).toEqual([{ group: 'invoices', lag: 0, isLagPartial: true }]);
+    expect(await readers()).toMatchObject([{ group: 'invoices', lag: 0, isLagPartial: true }]);
     expect(await overviewTable(await topicOverviews(client, [], false))).toContain('invoices (0 or more behind)');
   } finally {
     open();
   }
   await findingOf('group-at-the-end', () => doctor.examineGroup('invoices'));
-  expect(await readers()).toEqual([{ group: 'invoices', lag: 0 }]);
+  expect((await readers())?.map(({ lag, isLagPartial }) => [lag, isLagPartial])).toEqual([[0, undefined]]);
 });
 
 test('a group that falls behind on another Kafka', async () => {

@@ -4,11 +4,10 @@ import { alterConsumerGroupOffsets } from '../../src/client/admin/groups/group-o
 import { deleteRecords } from '../../src/client/admin/topics/offsets.ts';
 import { KafkaClient } from '../../src/client/index.ts';
 import { allSucceeded } from '../../src/client/results.ts';
-import { readGroupStatus } from '../../src/control/groups.ts';
+import { readGroupStatus } from '../../src/control/group-status.ts';
 import { Doctor } from '../../src/doctor/diagnose.ts';
 import { type Broker, startBroker } from '../../src/index.ts';
-import { countRecords, LAG_LIMITS } from '../../src/inspect/backlog.ts';
-import { totalLag } from '../../src/inspect/lag.ts';
+import { type CountLimits, RecordCounter } from '../../src/inspect/record-counter.ts';
 import { topicOverviews } from '../../src/inspect/topic-overview.ts';
 import type { GroupDetail, GroupsEvent } from '../../src/page/api.ts';
 import { EventReader } from '../page/event-reader.ts';
@@ -70,7 +69,7 @@ test.each([
     const detail = await firstEvent<GroupDetail>(`/_/groups/${groupId}/live`, 'group');
     const { groups } = await firstEvent<GroupsEvent>('/_/groups/live', 'groups');
     return {
-      doctor: (await doctor.examine(groupId)).facts.groups.map(totalLag)[0],
+      doctor: (await doctor.examine(groupId)).facts.verdicts.get(groupId)?.lag,
       testCalls: (await readGroupStatus(client, groupId, { lag: 0 })).lag,
       topics: (await topicOverviews(client, [topic], false))[0]?.readBy.find(({ group }) => group === groupId)?.lag,
       list: groups.find((group) => group.groupId === groupId)?.lag,
@@ -92,13 +91,12 @@ test('ottla topics counts the records of a topic without markers and aborted rec
 });
 
 test('past a limit, offsets count, and the result says so', async () => {
-  const limited = async (limits: object) => {
-    const other = await KafkaClient.create('admin', new Map([['bootstrap.servers', broker.bootstrapServers]]));
-    return (
-      await countRecords(other, [WHOLE], { ...LAG_LIMITS, timeoutMs: 60_000, ...limits }).finally(() => other.close())
-    )(WHOLE);
+  const limited = async (limits: Partial<CountLimits>) => {
+    const counter = new RecordCounter({ maxOffsets: 100, maxBytes: 1_000_000, ...limits });
+    await counter.follow(client, [{ ...WHOLE, topicId: '', startOffset: 0, sizeBytes: null }]);
+    return counter.count(WHOLE);
   };
-  expect(await limited({})).toEqual({ count: 3, isExact: true });
-  expect(await limited({ maxOffsets: 8 })).toEqual({ count: 9, isExact: false });
-  expect(await limited({ maxBytes: 1 })).toEqual({ count: 9, isExact: false });
+  await expect.poll(() => limited({})).toEqual({ count: 3, isExact: true });
+  await expect.poll(() => limited({ maxOffsets: 1 })).toEqual({ count: 8, isExact: false });
+  expect(await limited({ maxBytes: 0 })).toEqual({ count: 9, isExact: false });
 });

@@ -4,11 +4,7 @@ import { type Consumer, Kafka, logLevel } from 'kafkajs';
 import { afterEach, expect, onTestFinished, test } from 'vitest';
 import { count } from '../../src/base/text/counts.ts';
 import type { Broker } from '../../src/index.ts';
-import { withLag } from '../../src/inspect/lag.ts';
-import { RecordCounter } from '../../src/inspect/record-counter.ts';
 import type { GroupDetail, GroupsEvent, OffsetChange, TimelineEvent } from '../../src/page/api.ts';
-import { partitionsOf, summaryOf } from '../../src/page/groups/group-summary.ts';
-import { Rates } from '../../src/page/rates.ts';
 import { joinGroupRequest, joinGroupResponse } from '../../src/protocol/messages/11-join-group.ts';
 import { syncGroupRequest, syncGroupResponse } from '../../src/protocol/messages/14-sync-group.ts';
 import { brokers } from '../broker/harness.ts';
@@ -163,18 +159,18 @@ test('a shift that is sent twice moves the group to the offsets of its preview',
   expect([await send(), await send()]).toMatchObject([[{ from: 0, to: 1 }], [{ from: 1, to: 1, outcome: 'done' }]]);
 });
 
-test('a partition in which nothing was committed counts as unread, also when no member has it', () => {
-  const logs = new Map([
-    ['orders-0', { startOffset: 0, endOffset: 3 }],
-    ['orders-1', { startOffset: 0, endOffset: 5 }],
-    ['payments-0', { startOffset: 0, endOffset: 7 }],
-  ]);
-  const listing = { groupId: 'invoices', protocolType: 'consumer', state: 'Empty', groupType: 'classic' };
-  const partitions = [{ topic: 'orders', partition: 0, committed: 2 }];
-  const group = withLag({ ...listing, partitionAssignor: '', members: [], partitions }, logs);
-  const names = partitionsOf(group, logs).map(({ topic, partition }) => `${topic}-${partition}`);
-  expect(names).toEqual(['orders-0', 'orders-1']);
-  expect(summaryOf(group, logs, new Rates(), new RecordCounter(), 0)).toMatchObject({ lag: 1, isLagPartial: true });
+test('a partition in which nothing was committed counts as unread, also when no member has it', async () => {
+  const broker = await start({ page: true, topics: [{ name: 'orders', partitions: 2 }, 'payments'] });
+  for (const [partition, count] of [3, 5].entries())
+    await broker.produce(
+      'orders',
+      Array.from({ length: count }, () => ({ partition, value: 'x' })),
+    );
+  await broker.produce('payments', ['other']);
+  await post(broker, '/invoices/offsets', { topic: 'orders', partition: 0, to: { kind: 'offset', offset: 2 } });
+  const detail = await eventWith<GroupDetail>(await open(broker, '/invoices/live'), 'group', ({ lag }) => lag !== null);
+  expect(detail).toMatchObject({ lag: 6, isLagPartial: false, partitions: [{ lag: 1 }, { lag: 5 }] });
+  expect(detail.records).toEqual({ read: 0, waiting: 6, skipped: 2, deleted: 0, unknown: 0 });
 });
 
 test('the offsets of a group without commits can be set in a topic that is named', async () => {

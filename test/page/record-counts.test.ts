@@ -4,8 +4,10 @@ import { STEP_MS } from '../../src/base/recent-values.ts';
 import { alterConsumerGroupOffsets } from '../../src/client/admin/groups/group-offsets.ts';
 import { KafkaClient } from '../../src/client/index.ts';
 import { type Broker, startBroker } from '../../src/index.ts';
+import { NO_ACCOUNTS } from '../../src/inspect/accounts.ts';
 import { RecordCounter } from '../../src/inspect/record-counter.ts';
 import { topicOverviews } from '../../src/inspect/topic-overview.ts';
+import { GroupObserver } from '../../src/inspect/verdict/observer.ts';
 import type { GroupDetail, LiveStatus, OffsetChange, TopicDetail, TopicsEvent } from '../../src/page/api.ts';
 import type { Curves } from '../../src/page/curves/api.ts';
 import type { FlowEvent } from '../../src/page/flow/api.ts';
@@ -16,6 +18,9 @@ import { RawProducer } from '../support/raw-transactions.ts';
 import { runTool } from '../support/tool-io.ts';
 import { EventReader } from './event-reader.ts';
 import { pageServers } from './page-server.ts';
+
+const observerWith = (counter: RecordCounter) =>
+  new GroupObserver(NO_ACCOUNTS, { command: 'ottla', bootstrapServers: '' }, { counter });
 
 const servePage = pageServers();
 const PATIENCE = { timeout: 30_000, interval: 100 };
@@ -84,7 +89,7 @@ test.each(['its own page', 'ottla ui'])('%s shows the same numbers on every scre
 
 test('a rate leaves out markers and aborted records', async () => {
   const counter = new RecordCounter();
-  await topicOverviews(client, ['invoices'], false, counter);
+  await topicOverviews(client, ['invoices'], false, observerWith(counter));
   const rates = new Rates();
   const rateAt = (second: number, offset: number): number =>
     rates.ofOffsets('invoices', [{ topic: 'invoices', partition: 0, offset }], counter, second * 1000);
@@ -117,7 +122,7 @@ test('a counter reads only what is new, and starts again for a new topic of the 
   onTestFinished(() => requests.mockRestore());
   const look = async () => {
     requests.mockClear();
-    const [{ records } = {}] = await topicOverviews(client, ['growing'], false, counter);
+    const [{ records } = {}] = await topicOverviews(client, ['growing'], false, observerWith(counter));
     const bodies = requests.mock.calls.flatMap(([call]) => (call.name === 'fetch' ? [call.body(12, 0)] : []));
     return [records, ...JSON.stringify(bodies).matchAll(/(?<="fetchOffset":)\d+/g)].map(Number);
   };
@@ -136,9 +141,9 @@ test('a compacted topic has the records that compaction has left', async () => {
   await withTopic('state', { 'cleanup.policy': 'compact' });
   const counter = new RecordCounter();
   for (const value of 'abc') await broker.produce('state', [{ key: 'k', value }]);
-  expect(await topicOverviews(client, ['state'], false, counter)).toMatchObject([{ records: 3 }]);
+  expect(await topicOverviews(client, ['state'], false, observerWith(counter))).toMatchObject([{ records: 3 }]);
   await broker.compact('state');
-  expect(await topicOverviews(client, ['state'], false, counter)).toMatchObject([{ records: 1 }]);
+  expect(await topicOverviews(client, ['state'], false, observerWith(counter))).toMatchObject([{ records: 1 }]);
 });
 
 test('only the end of a huge log is read, and the count of the rest says that it is an estimate', async () => {

@@ -1,8 +1,9 @@
 /** Reads what one broker has seen of some groups and topics. `src/inspect` joins the accounts of all brokers and judges them. */
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import { STEP_MS, stepOf } from '../../base/recent-values.ts';
-import type { GroupAccount, Life } from '../../groups/group-accounts.ts';
+import type { GroupAccount, Life, Owner } from '../../groups/group-accounts.ts';
 import type { GroupCoordinator } from '../../groups/group-coordinator.ts';
+import type { CommitSeries } from '../../groups/offsets/commit-series.ts';
 import { movesOf } from '../../groups/offsets/recent-commits.ts';
 import { ALWAYS, allowanceOf } from '../../protocol/normal-refusals.ts';
 import type { NodeContext } from '../config/node-context.ts';
@@ -14,8 +15,10 @@ import type { ReplicaManager } from '../partitions/replica-manager.ts';
 import type { SeenRefusal } from '../requests/refusals/refusal-account.ts';
 import type { Refusals } from '../requests/refusals/refusals.ts';
 import type { ShareDelivery } from '../share/share-delivery.ts';
+import type { ShareLeader } from '../share/share-leader.ts';
+import { deliveriesOf, type SeenDeliveries, type SeenDelivery } from './delivery-view.ts';
 
-export type { Life, SeenRefusal };
+export type { CommitSeries, Life, Owner, SeenDeliveries, SeenDelivery, SeenRefusal };
 
 /** The ends of partitions are told for five minutes. */
 const ARRIVAL_STEPS = 60;
@@ -77,7 +80,12 @@ export interface SeenReading extends Client {
 
 export interface CoordinatedGroup extends GroupAccount {
   /** The last moves of each committed offset, oldest first. `isCut`: there were earlier ones. */
-  readonly commits: readonly (Place & { readonly moves: readonly Mark[]; readonly isCut: boolean })[];
+  readonly commits: readonly (Place & {
+    readonly moves: readonly Mark[];
+    readonly isCut: boolean;
+    /** The clients that have committed, oldest first. Brokers before release 0.5.0 do not tell them. */
+    readonly series?: readonly CommitSeries[];
+  })[];
   /** The time at which each client of a member with a closed connection has last connected to the coordinator. */
   readonly reconnections: readonly (Client & { readonly timeMs: number })[];
 }
@@ -86,10 +94,15 @@ export interface BrokerAccount {
   /** The groups of the question that this broker coordinates. */
   readonly groups: readonly CoordinatedGroup[];
   readonly readings: readonly (SeenReading & Place)[];
+  /** One entry for each replica of the topics on this broker. */
+  readonly deliveries: readonly SeenDeliveries[];
+  /** The members of any group that have, or have had, partitions of the topics. */
+  readonly owners: readonly Owner[];
   /** The past ends of the partitions that this broker leads, oldest first. An end grows evenly between two marks. */
   readonly ends: readonly (Place & { readonly marks: readonly Mark[] })[];
   /** The partitions in which share groups have a start offset on this broker. */
-  readonly shares: readonly (Place & { readonly groupId: string; readonly hasMoved: boolean })[];
+  readonly shares: readonly (Place &
+    Pick<ShareLeader, 'beginning'> & { readonly groupId: string; readonly hasMoved: boolean })[];
   /** The members of any group that have just got partitions. */
   readonly newcomers: readonly Life[];
   /** The clients whose questions for offsets a fault has hit, and the end of its effect. */
@@ -110,6 +123,8 @@ export function viewAccount(
   return {
     groups: coordinatedGroups(parts, groupIds, connections),
     readings: readingsOf(context, topics, connections, parts.listeners.closedReaders.all),
+    deliveries: deliveriesOf(context, parts.replicaManager, topics),
+    owners: topics.length === 0 ? [] : accounts.ownersOf(new Set(topics)),
     ends: endsOf(context, parts, growingTopics),
     shares: sharesOf(context, parts, groupIds),
     newcomers: topics.length === 0 ? [] : [...accounts.assignedSince(nowMs - NEWCOMER_MS)],
@@ -127,9 +142,15 @@ function coordinatedGroups(
   return groupIds.flatMap((groupId) => {
     const shard = shards.find(({ groups }) => groups.has(groupId));
     if (shard === undefined) return [];
-    const account = coordinator.events.accounts.of(groupId);
+    const { accounts } = coordinator.events;
+    const account = accounts.of(groupId);
     const commits = [...(shard.offsets.ofGroup(groupId) ?? [])].flatMap(([topic, slots]) =>
-      Array.from(slots, ([partition, slot]) => ({ topic, partition, ...movesOf(slot) })),
+      Array.from(slots, ([partition, slot]) => ({
+        topic,
+        partition,
+        ...movesOf(slot),
+        series: accounts.seriesOf(groupId, topic, partition),
+      })),
     );
     const closed = account.lives.filter(({ closedMs, end }) => closedMs !== null && end === null);
     const clientIds = new Set(closed.map(({ clientId }) => clientId));
@@ -202,12 +223,12 @@ function endsOf({ clock, image }: NodeContext, { replicaManager }: Parts, topics
 function sharesOf({ clock, image }: NodeContext, parts: Parts, groupIds: readonly string[]) {
   const step = stepOf(clock.nowMs());
   return groupIds.flatMap((groupId) => {
-    const loaded = parts.shareDelivery.ifBuilt?.describe(groupId) ?? [];
+    const loaded = parts.shareDelivery.ifBuilt?.leadersOf(groupId).filter(({ share }) => share !== undefined) ?? [];
     if (loaded.length === 0) return [];
     const moved = parts.replicaManager.recent.shares.read(step - SHARE_STEPS, step, (it) => it.groupId === groupId);
     const names = new Set(Array.from(moved.keys(), (it) => `${image.topicById(it.topicId)?.name} ${it.partition}`));
-    return loaded.map(({ topic, partition }) => {
-      return { groupId, topic, partition, hasMoved: names.has(`${topic} ${partition}`) };
+    return loaded.map(({ partition: { topic, partition }, beginning }) => {
+      return { groupId, topic, partition, beginning, hasMoved: names.has(`${topic} ${partition}`) };
     });
   });
 }

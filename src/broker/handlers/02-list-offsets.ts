@@ -6,7 +6,9 @@
  */
 
 import { KafkaError } from '../../base/kafka-error.ts';
+import { isOwnClientId } from '../../base/own-clients.ts';
 import { PartitionSet } from '../../base/partition-set.ts';
+import { LATEST_TIMESTAMP } from '../../log/partition-log-types.ts';
 import { ErrorCode, errorCodeOf } from '../../protocol/error-codes.ts';
 import {
   type ListOffsetsRequest,
@@ -106,6 +108,7 @@ function findOffset(
   const partition = services.replicaManager.getOrThrow(topic, partitionIndex);
   const found = partition.offsetForTimestamp(timestamp, isolation, currentLeaderEpoch, mustLead);
   if (found === undefined) return { partitionIndex };
+  if (timestamp === LATEST_TIMESTAMP && !isOwnClientId(context.clientId)) partition.deliveries.toldEnd(found.offset);
   return {
     partitionIndex,
     timestamp: found.timestamp,

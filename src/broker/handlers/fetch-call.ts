@@ -286,8 +286,10 @@ export class FetchCall {
       if (follower !== undefined && updatesFollower && read.divergingEpoch === undefined) {
         partition.followerFetched(follower, fetchOffset, requested.followerLogStartOffset, this.#replicaEpoch);
       }
-      if (updatesFollower)
-        this.#readings?.asked(partition.topicId, partition.partition, fetchOffset, this.#context.receivedAtMs);
+      if (updatesFollower && this.#readings !== undefined) {
+        this.#readings.asked(partition.topicId, partition.partition, fetchOffset, this.#context.receivedAtMs);
+        partition.deliveries.asked(this.#readings.recipient, fetchOffset);
+      }
       return this.#answer(requested, partition, read);
     } catch (error) {
       return this.#failure(requested, error);
@@ -410,6 +412,7 @@ export class FetchCall {
       if (partition === undefined) continue;
       partition.traffic.bytesOut += recordsSizeBytes;
       this.#readings?.find(partition.topicId, partition.partition)?.sent(nextOffset, clock.monotonicMs());
+      if (this.#readings) partition.deliveries.sent(this.#readings.recipient, request.fetchOffset, nextOffset);
       // The reads of ottla's own page and tools are no traffic of an application.
       if (!isOwnClientId(this.#context.clientId))
         partition.consumed(recordCountOf(chunks, request.fetchOffset), recordsSizeBytes);

@@ -61,11 +61,23 @@ export class Reading {
   }
 }
 
+/** The few facts about a connection that a partition keeps after its end. */
+export interface Recipient {
+  readonly clientId: string;
+  readonly connectedMs: number;
+  closedMs: number | undefined;
+}
+
 /** The readings of one connection. */
 export class Readings {
+  readonly recipient: Recipient;
   readsCommitted = false;
   readonly #byTopic = new Map<Uuid, Map<number, Reading>>();
   #size = 0;
+
+  constructor(clientId = '', connectedMs = 0) {
+    this.recipient = { clientId, connectedMs, closedMs: undefined };
+  }
 
   find(topicId: Uuid, partition: number): Reading | undefined {
     return this.#byTopic.get(topicId)?.get(partition);
@@ -97,9 +109,12 @@ export interface Reader {
 }
 
 /** The readings of a connection that fetches now; undefined for ottla's own clients. */
-export function readingsOf(reader: Reader, readsCommitted: boolean): Readings | undefined {
+export function readingsOf(
+  reader: Reader & Pick<Recipient, 'connectedMs'>,
+  readsCommitted: boolean,
+): Readings | undefined {
   if (reader.readings === undefined && isOwnClientId(reader.clientId)) return undefined;
-  reader.readings ??= new Readings();
+  reader.readings ??= new Readings(reader.clientId, reader.connectedMs);
   reader.readings.readsCommitted = readsCommitted;
   return reader.readings;
 }
@@ -110,6 +125,7 @@ export class ClosedReaders {
 
   add({ clientId, remoteAddress, clientSoftwareName, closedMs, readings }: Reader): void {
     if (readings === undefined) return;
+    readings.recipient.closedMs = closedMs;
     const reader = { clientId, remoteAddress, clientSoftwareName, closedMs, readings };
     this.all = [...this.all.slice(1 - MAX_CLOSED_READERS), reader];
   }

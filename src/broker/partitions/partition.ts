@@ -15,6 +15,7 @@ import {
 import type { PartitionRegistration } from '../../metadata/partition-registration.ts';
 import { checkCondition } from '../../records/conditional-batch.ts';
 import { isControl } from '../../records/record-batch.ts';
+import { Deliveries, type DeliveryEnvironment } from './deliveries.ts';
 import type { RecentTraffic, ReplicaEnds } from './recent-traffic.ts';
 import type { AlterPartitionOutcome, IsrUpdate } from './replication/alter-partition-sender.ts';
 import { Leadership, type LeadershipEnvironment } from './replication/leadership.ts';
@@ -26,7 +27,7 @@ import type { WriterRun } from './writer-history.ts';
 /** The end of the part of the log that a fetch may read. */
 export type FetchIsolation = 'logEnd' | 'highWatermark' | 'lastStableOffset';
 
-export interface PartitionEnvironment extends LeadershipEnvironment {
+export interface PartitionEnvironment extends LeadershipEnvironment, DeliveryEnvironment {
   readonly traffic: TopicTraffic;
   readonly recent: RecentTraffic;
   /** Asks the controller to change the ISR. Calls `done` once, always after this function has returned. */
@@ -60,6 +61,7 @@ export class Partition {
   readonly traffic: Traffic;
   /** Belongs to {@link RecentTraffic}. */
   readonly ends: ReplicaEnds;
+  readonly deliveries: Deliveries;
   /** The fetches of consumers that have read all. Those of followers rest in the {@link leadership}. */
   readonly restingConsumers = new RestingFetches();
   readonly #environment: PartitionEnvironment;
@@ -81,6 +83,7 @@ export class Partition {
     this.log = log;
     this.traffic = environment.traffic.of(topic);
     this.ends = environment.recent.replicaAdded(topic, log);
+    this.deliveries = new Deliveries(environment, log, registration.partitionEpoch === 0 && log.logEndOffset === 0);
     this.#registration = registration;
   }
 

@@ -67,6 +67,7 @@ export class ReplicaManager {
   #isShutDown = false;
   #isStarting = true;
   #admissionEpoch = 0;
+  #replicaCount = 0;
 
   constructor(options: ReplicaManagerOptions) {
     const { nodeId, clock, logger } = options;
@@ -91,6 +92,7 @@ export class ReplicaManager {
       logger,
       traffic: this.traffic,
       recent: this.recent,
+      replicaCount: () => this.#replicaCount,
       replicaLagTimeMaxMs: options.replicaLagTimeMaxMs,
       minInsyncReplicas: options.minInsyncReplicas,
       brokerEpoch: () => options.brokerEpoch(),
@@ -108,6 +110,7 @@ export class ReplicaManager {
 
   #changed(partition: Partition): void {
     this.recent.logMoved(partition.ends, partition.log);
+    partition.deliveries.logChanged();
     this.purgatory.touch(partition);
     this.replication.partitionChanged(partition);
     const listeners = this.#highWatermarkListeners.get(partition);
@@ -381,12 +384,14 @@ export class ReplicaManager {
     this.#partitions.set(topic, topicPartitions);
     while (topicPartitions.length <= index) topicPartitions.push(undefined);
     topicPartitions[index] = partition;
+    this.#replicaCount++;
     this.replication.lost.examine(partition, found === undefined, this.#isStarting);
     this.replication.moves.resume(partition);
     return partition;
   }
 
   #stop(partition: Partition, deleteLog: boolean): void {
+    this.#replicaCount--;
     this.replication.fetchers.unfollow(partition);
     this.replication.repair.forget(partition);
     this.replication.lost.forget(partition);

@@ -59,6 +59,8 @@ const READ_GROWTH = 4;
 export class ShareLeader {
   readonly partition: Partition;
   readonly deadLetters: DeadLetterSender;
+  /** The group's start offset and that of the log when the state was loaded. `isChosen`: the group had no start offset before. */
+  beginning: { readonly offset: number; readonly logStartOffset: number; readonly isChosen: boolean } | undefined;
   readonly #options: ShareLeaderOptions;
   readonly #group: LeaderOwner;
   readonly #key: SharePartitionKey;
@@ -113,10 +115,9 @@ export class ShareLeader {
     };
     try {
       this.#stateEpoch = stateEpoch;
-      this.#share = new SharePartition(
-        host,
-        new Window(startOffset < 0 ? this.#chooseStart() : startOffset, stateBatches),
-      );
+      const offset = startOffset < 0 ? this.#chooseStart() : startOffset;
+      this.beginning = { offset, logStartOffset: this.partition.log.logStartOffset, isChosen: startOffset < 0 };
+      this.#share = new SharePartition(host, new Window(offset, stateBatches));
       this.#changed();
     } catch (error) {
       this.close(error instanceof KafkaError ? error : new KafkaError('UNKNOWN_SERVER_ERROR', String(error)));

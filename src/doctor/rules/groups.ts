@@ -1,12 +1,11 @@
 import { isNamedLikeStreamsTopic } from '../../base/internal-topics.ts';
 import { count, counted, plural } from '../../base/text/counts.ts';
-import { byTopic } from '../../client/admin/by-topic.ts';
 import type { GroupMember } from '../../client/admin/groups/describe-groups.ts';
 import { partitionName, type TopicPartition } from '../../client/index.ts';
 import type { GroupFacts, GroupPartitionFacts } from '../../inspect/groups.ts';
 import { NO_OFFER, offer } from '../../inspect/offer.ts';
+import { REBALANCING } from '../../inspect/verdict/healthy.ts';
 import { describeCommand, partitionText } from '../../inspect/verdict/phrases.ts';
-import { REBALANCING } from '../../inspect/verdict/verdict.ts';
 import { commandLine, listed, nameText, verbLine } from '../../inspect/words.ts';
 import type { Facts } from '../facts.ts';
 import { type Rule, rule } from '../rule.ts';
@@ -148,42 +147,6 @@ export const GROUP_RULES: readonly Rule[] = [
         evidence: [listed(dead, partitionText)],
         command: null,
       };
-    },
-  }),
-  // Committed offsets where no record is any more, or not yet.
-  rule({
-    names: ['offset-out-of-range'],
-    needs: ['groups'],
-    healthy: 'committed offsets lead to existing records',
-    notFor: ['share'],
-    *findInGroup(group, { terminal }) {
-      const { groupId, members } = group;
-      const outOfRange = group.partitions.filter(
-        ({ committed, log }) => committed !== null && log && (committed < log.startOffset || committed > log.endOffset),
-      );
-      for (const [topic, partitions] of byTopic(outOfRange)) {
-        const isBehind = partitions.some(({ committed, log }) => (committed ?? 0) < (log?.startOffset ?? 0));
-        const reason = isBehind
-          ? 'continues at records that were deleted, by retention or by hand'
-          : 'continues after the end of the topic, which was probably deleted and created again';
-        yield {
-          rule: 'offset-out-of-range',
-          severity: members.length > 0 ? 'problem' : 'warning',
-          about: { group: groupId, topic },
-          sentence: `Group ${nameText(groupId)} ${reason}. Its consumers then follow auto.offset.reset: with "earliest" they read all that is left, with "latest" they wait for new records, and with "none" they stop with an error.`,
-          evidence: partitions.slice(0, 5).map((entry) => {
-            const { committed, log } = entry;
-            return `${partitionText(entry)}: committed ${count(committed ?? 0)}, records from ${count(log?.startOffset ?? 0)} to ${count(log?.endOffset ?? 0)}`;
-          }),
-          // Offsets of a group with members cannot be reset. A reset of a streams group also deletes its internal topics.
-          ...(members.length > 0 || group.groupType === 'streams'
-            ? NO_OFFER
-            : offer(
-                'To let the group read all records that are left',
-                verbLine(terminal, 'group', 'reset', groupId, '--topic', topic, '--to', 'start', '-y'),
-              )),
-        };
-      }
     },
   }),
   // Members of one group that read different topics. That is harmless while each partition goes to a member that wants it.

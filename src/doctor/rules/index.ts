@@ -6,6 +6,7 @@ import { FAULT_RULES } from './faults.ts';
 import { GROUP_RULES } from './groups.ts';
 import { LOST_RECORD_RULES } from './lost-records.ts';
 import { MEMBER_RULES } from './members.ts';
+import { OFFSET_RULE, PASSED_RECORD_RULES } from './records.ts';
 import { REFUSAL_RULES } from './refusals.ts';
 import { SHARE_GROUP_RULES } from './share-groups.ts';
 import { STREAMS_RULES } from './streams.ts';
@@ -19,9 +20,11 @@ export const RULES: readonly Rule[] = [
   ...CLIENT_RULES,
   ...REFUSAL_RULES,
   ...GROUP_RULES,
+  OFFSET_RULE,
   ...STREAMS_RULES,
   ...SHARE_GROUP_RULES,
   ...RULES_FROM_VERDICTS,
+  ...PASSED_RECORD_RULES,
   ...MEMBER_RULES,
   ...EXAMINATION_RULES,
 ];

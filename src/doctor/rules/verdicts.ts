@@ -24,7 +24,7 @@ export const RULES_FROM_VERDICTS: readonly Rule[] = [
 
 export function verdictFindings(verdict: Verdict | undefined, nowMs: number): Finding[] {
   if (verdict === undefined || verdict.rule === null) return [];
-  const { group, rule, severity, sentence, evidence, client, place, notFetchingSinceMs } = verdict;
+  const { group, rule, severity, summary: sentence, evidence, client, place, notFetchingSinceMs } = verdict;
   const about = {
     group,
     ...(place !== null && { topic: place.topic, partition: place.partition }),

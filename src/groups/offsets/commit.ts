@@ -4,6 +4,7 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import type { Uuid } from '../../base/uuid.ts';
 import type { CoordinatorRecord } from '../../coordinator/types.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
+import type { MemberConnection } from '../group-accounts.ts';
 import { newOffsetCommitRecord } from '../group-records.ts';
 import type { ShardContext } from '../shard-context.ts';
 
@@ -20,6 +21,8 @@ export interface OffsetsToCommit {
   readonly topics: readonly TopicToCommit[];
   /** True for TxnOffsetCommit. Its versions are not those of OffsetCommit, and it does not keep a session alive. */
   readonly isTransactional?: boolean;
+  /** The connection on which the commit came, for the account of the group. */
+  readonly connection?: MemberConnection | undefined;
 }
 
 /** True for a transaction that names no member, as before KIP-447. It may commit for a group that has members. */
@@ -78,6 +81,8 @@ export function commitOffsets(ctx: ShardContext, commit: OffsetsToCommit, apiVer
 function decide(ctx: ShardContext, commit: OffsetsToCommit, expireTimestampMs: number | null): CommitDecision {
   const commitTimestampMs = ctx.clock.nowMs();
   const records: CoordinatorRecord[] = [];
+  const { groupId, memberId, connection, isTransactional = false } = commit;
+  const note = connection && ctx.events.accounts.committing(groupId, memberId, connection, isTransactional);
   const topics = commit.topics.map(({ name, topicId, partitions }) => ({
     name,
     topicId,
@@ -89,7 +94,8 @@ function decide(ctx: ShardContext, commit: OffsetsToCommit, expireTimestampMs: n
         return { partitionIndex, errorCode: ErrorCode.OFFSET_METADATA_TOO_LARGE };
       }
       const fields = { offset, leaderEpoch, metadata, commitTimestampMs, expireTimestampMs, topicId };
-      records.push(newOffsetCommitRecord(commit.groupId, name, partitionIndex, fields));
+      note?.(name, partitionIndex, ctx.offsets.get(groupId, name, partitionIndex)?.latest?.offset ?? null, offset);
+      records.push(newOffsetCommitRecord(groupId, name, partitionIndex, fields));
       return { partitionIndex, errorCode: ErrorCode.NONE };
     }),
   }));

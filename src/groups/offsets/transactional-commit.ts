@@ -11,7 +11,7 @@ import type {
 } from '../../protocol/messages/28-txn-offset-commit.ts';
 import type { ShardContext } from '../shard-context.ts';
 import type { GroupAccess, GroupMetadataView } from '../types.ts';
-import { commitOffsets } from './commit.ts';
+import { commitOffsets, type OffsetsToCommit } from './commit.ts';
 import { existingTopicsToCommit } from './commit-request.ts';
 
 /** Older clients crash on COORDINATOR_LOAD_IN_PROGRESS (KAFKA-7296). */
@@ -22,7 +22,7 @@ const FIRST_VERSION_WITH_STALE_MEMBER_EPOCH = 6;
 /** Asks the transaction coordinator whether the producer may write to a partition of `__consumer_offsets`. */
 export type VerifyProducer = (partition: number, done: Callback<VerifiedProducer>) => void;
 
-interface CommitEnvironment {
+interface CommitEnvironment extends Pick<OffsetsToCommit, 'connection'> {
   readonly runtime: Pick<CoordinatorRuntime<ShardContext & CoordinatorState>, 'onKey' | 'partitionFor'>;
   readonly metadata: GroupMetadataView;
   readonly access: GroupAccess;
@@ -30,7 +30,7 @@ interface CommitEnvironment {
 }
 
 export function commitInTransaction(
-  { runtime, metadata, access, verify }: CommitEnvironment,
+  { runtime, metadata, access, verify, connection }: CommitEnvironment,
   request: TxnOffsetCommitRequest,
   apiVersion: number,
   reply: Reply<TxnOffsetCommitResponseInput>,
@@ -55,6 +55,7 @@ export function commitInTransaction(
     retentionTimeMs: -1,
     topics,
     isTransactional: true,
+    connection,
   };
   const write = (shard: ShardContext, transaction: VerifiedProducer, answer: typeof reply): void => {
     const decision = commitOffsets(shard, commit, apiVersion);

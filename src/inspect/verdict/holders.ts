@@ -11,8 +11,10 @@ import { ifAnswered, succeeded } from '../../client/results.ts';
 import { errorOf } from '../../network/errors.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import { offsetFetchRequest, offsetFetchResponse } from '../../protocol/messages/09-offset-fetch.ts';
+import { nameOf } from '../account/histories.ts';
 import { readTopics } from '../topics.ts';
 import { type OpenTransaction, openTransactions, transactionalProducers, withOwners } from '../transactions.ts';
+import type { GroupEvidence, PartitionEvidence } from './types.ts';
 
 /** One look finds the open transactions of this many partitions, and the pending offsets of this many groups. */
 const MAX_HELD_PARTITIONS = 50;
@@ -21,7 +23,7 @@ const MAX_HELD_GROUPS = 50;
 const FIRST_VERSION_WITH_REQUIRE_STABLE = 7;
 
 /** The oldest open transaction of each partition, by `topic-partition`. */
-export async function readHolders(
+async function readHolders(
   client: KafkaClient,
   ends: readonly (TopicPartition & { readonly endOffset: number })[],
   options: CallOptions,
@@ -45,7 +47,7 @@ export async function readHolders(
  * The open transactions that may hold offsets of a group, by group id; the first one began first. No API names the
  * transaction of a pending offset, so these are all open transactions in the group's partition of `__consumer_offsets`.
  */
-export async function readPendingOffsets(
+async function readPendingOffsets(
   client: KafkaClient,
   groups: readonly { readonly groupId: string; readonly partitions: readonly TopicPartition[] }[],
   options: CallOptions,
@@ -94,7 +96,7 @@ async function configuredPartitionCount(client: KafkaClient, options: CallOption
 }
 
 /** True when open transactions hold back the members of a share group. */
-export async function sharesCommitted(client: KafkaClient, groupId: string, options: CallOptions): Promise<boolean> {
+async function sharesCommitted(client: KafkaClient, groupId: string, options: CallOptions): Promise<boolean> {
   const resources = [{ type: ConfigResourceType.GROUP, name: groupId }];
   const described = await ifAnswered(
     describeConfigs(client, resources, { ...options, names: ['share.isolation.level'] }),
@@ -135,4 +137,43 @@ async function readOpen(
   const allowed = await allowedTo(client, options);
   const readable = partitions.filter(({ topic }) => allowed.onTopic('READ', topic));
   return withOwners(client, openTransactions(await transactionalProducers(client, readable, options)), options);
+}
+
+/** Adds the open transactions that hold records or offsets of the groups. */
+export async function withTransactions(
+  client: KafkaClient,
+  groups: readonly GroupEvidence[],
+  options: { timeoutMs: number },
+): Promise<GroupEvidence[]> {
+  const hasRecords = ({ log, next, lag }: PartitionEvidence): boolean =>
+    log !== null && (lag ?? log.endOffset - (next ?? log.startOffset)) > 0;
+  const behind = groups.filter(({ partitions, isDescribed }) => isDescribed && partitions.some(hasRecords));
+  const ends = behind.flatMap(({ partitions }) =>
+    partitions.filter(hasRecords).map((it) => ({ ...it, endOffset: it.log?.endOffset ?? 0 })),
+  );
+  const [holders, pending] = await Promise.all([
+    readHolders(client, ends, options),
+    readPendingOffsets(
+      client,
+      behind.filter(({ groupType }) => groupType !== 'share'),
+      options,
+    ),
+  ]);
+  return Promise.all(
+    groups.map(async (group) => {
+      const { groupId, groupType } = group;
+      const isHeld = group.partitions.some((it) => holders.has(nameOf(it)));
+      const waits = isHeld && (groupType !== 'share' || (await sharesCommitted(client, groupId, options)));
+      const partitions = group.partitions.map((it) => withHolder(it, waits ? holders.get(nameOf(it)) : undefined));
+      return { ...group, partitions, pendingOffsets: pending.get(groupId) ?? [] };
+    }),
+  );
+}
+
+/** A member without a known position cannot get past an open transaction either, wherever it has begun. */
+function withHolder(partition: PartitionEvidence, transaction: OpenTransaction | undefined): PartitionEvidence {
+  const { next, memberId, log } = partition;
+  if (transaction === undefined || log === null) return partition;
+  if (next !== null || memberId === null) return { ...partition, transaction };
+  return { ...partition, transaction, next: transaction.startOffset, lag: log.endOffset - transaction.startOffset };
 }

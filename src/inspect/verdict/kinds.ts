@@ -1,4 +1,5 @@
 /** The form of a verdict. The browser shares it, so this file imports only types. */
+import type { MissedRecords, RecordCounts } from '../account/kinds.ts';
 import type { Offer } from '../offer.ts';
 
 export type VerdictKind =
@@ -26,6 +27,8 @@ export interface VerdictFields {
   /** The verdict in a few words, such as `standing at orders-0 offset 5`. */
   readonly label: string;
   readonly sentence: string;
+  /** The sentence without its end, which names the records that the group has not read. The doctor has its own findings for them. */
+  readonly summary: string;
   readonly evidence: readonly string[];
   /** The time since which it is so, or has at least been so; null when that is not known. */
   readonly sinceMs: number | null;
@@ -39,13 +42,11 @@ export interface VerdictFields {
   /** The records that wait for the group, and the age of the oldest of them; null when that is not known. */
   readonly lag: number;
   readonly lagMs: number | null;
+  /** The account of the group's records, and the places of those that it has skipped or lost. */
+  readonly records: RecordCounts;
+  readonly missed: readonly MissedRecords[];
   /** The time since which the standing client has not fetched; null when it fetches, or when that is not known. */
   readonly notFetchingSinceMs: number | null;
-}
-
-/** The topics in which a group has trouble. A group that crashes before its first commit is linked to them in no other way. */
-export function troubledTopics(verdict: Verdict | undefined): readonly string[] {
-  return verdict === undefined || verdict.severity === 'note' ? [] : verdict.topics;
 }
 
 export interface Place {

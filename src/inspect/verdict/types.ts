@@ -1,6 +1,7 @@
 /** The evidence about a group. It is plain JSON; all times are those of the wall clock. */
 import type { CoordinatedGroup, Mark, SeenReading, SeenRefusal } from '../../broker/operations.ts';
 import type { TopicPartition } from '../../client/index.ts';
+import type { PartitionAccount } from '../account/kinds.ts';
 import type { Offer } from '../offer.ts';
 import type { OpenTransaction } from '../transactions.ts';
 import type { VerdictFields } from './kinds.ts';
@@ -9,7 +10,7 @@ export type { Place, Verdict, VerdictKind } from './kinds.ts';
 
 /** The part of a verdict that differs from case to case. */
 export type Judgement = Pick<VerdictFields, 'kind' | 'severity' | 'rule' | 'sentence'> &
-  Partial<Omit<VerdictFields, 'group' | 'lag' | 'lagMs'>> &
+  Partial<Omit<VerdictFields, 'group' | 'lag' | 'lagMs' | 'records' | 'missed' | 'summary'>> &
   (Offer | { readonly command?: never; readonly commandPurpose?: never });
 
 export interface MemberEvidence {
@@ -20,7 +21,7 @@ export interface MemberEvidence {
   readonly topics: readonly string[];
 }
 
-/** A partition that the group has, or has had. */
+/** A partition of a topic that the group reads, or has read. */
 export interface PartitionEvidence extends TopicPartition {
   readonly memberId: string | null;
   readonly committed: number | null;
@@ -31,6 +32,8 @@ export interface PartitionEvidence extends TopicPartition {
   /** The records from `next` on; null without `next` or `log`. */
   readonly lag: number | null;
   readonly isLagEstimate?: true;
+  /** Undefined without `log`. */
+  readonly account?: PartitionAccount;
   /** The timestamp of the record at `next`. It is only read when `ends` do not tell when that record came. */
   readonly nextRecordMs: number | null;
   /** The last moves of the commit, oldest first. */

@@ -1,9 +1,12 @@
 /** Says what the evidence about a group means. This is the only place that does; docs/reference/doctor.md has the rules in words. */
-import { count, counted } from '../../base/text/counts.ts';
-import { listed, nameText, type Terminal } from '../words.ts';
+import { count } from '../../base/text/counts.ts';
+import { missedIn, totalsOf } from '../account/totals.ts';
+import { doubtSentence, missedSentences } from '../account/words.ts';
+import { listed, type Terminal } from '../words.ts';
+import { cannotTell, healthy, REBALANCING } from './healthy.ts';
 import { heldOffsets, heldRecords, isHeld } from './held.ts';
 import { firstArrival, isWaiting, lagMsOf, lastMoveMs, maxOf, sumOf, type Waiting } from './marks.ts';
-import { crashing, died, storm, triedAgain } from './membership.ts';
+import { crashing, died, storm } from './membership.ts';
 import { overrunsOften, putOut } from './overruns.ts';
 import { fallingBehind } from './pace.ts';
 import * as say from './phrases.ts';
@@ -14,12 +17,6 @@ import { deadMembers } from './runs.ts';
 import { standing, WATCH_MS } from './standing.ts';
 import type { GroupEvidence, Judgement, Verdict, VerdictKind } from './types.ts';
 
-export const REBALANCING: ReadonlySet<string> = new Set([
-  'PreparingRebalance',
-  'CompletingRebalance',
-  'Assigning',
-  'Reconciling',
-]);
 /** A rebalance, or the discovery of a new partition, takes some seconds. */
 const UNASSIGNED_MS = 30_000;
 const SLACK_MS = 5000;
@@ -41,36 +38,37 @@ const LABELS: Readonly<Record<VerdictKind, string>> = {
 export function verdictOf(evidence: GroupEvidence, terminal: Terminal): Verdict {
   const uncommitted = evidence.partitions.filter(isWaiting);
   const judged = explainedByRefusal(judge(evidence, uncommitted, terminal), evidence, terminal);
-  // The records of a program that reads without commits do not wait.
+  // A program that reads without commits is not late.
   const waiting = judged.rule === 'nothing-committed' && judged.severity === 'note' ? [] : uncommitted;
   const { kind, place = null } = judged;
   const hasPlace = place !== null && (kind === 'standing' || kind === 'crashing');
   return {
     group: evidence.groupId,
     label: hasPlace ? `${LABELS[kind]} at ${say.partitionText(place)} offset ${count(place.offset)}` : LABELS[kind],
-    ...{
-      evidence: [],
-      sinceMs: null,
-      client: null,
-      topics: [],
-      transactionalId: null,
-      command: null,
-      notFetchingSinceMs: null,
-    },
+    evidence: [],
+    sinceMs: null,
+    client: null,
+    topics: [],
+    transactionalId: null,
+    notFetchingSinceMs: null,
+    command: null,
     ...judged,
+    summary: judged.sentence,
+    sentence: [judged.sentence, ...leftOutBy(judged, evidence)].join(' '),
     place,
-    lag: sumOf(waiting, ({ lag }) => lag),
+    lag: sumOf(uncommitted, ({ account, lag }) => account?.counts.waiting ?? lag),
+    records: totalsOf(evidence.partitions).records,
+    missed: missedIn(evidence.partitions),
     lagMs: waiting.length === 0 ? null : maxOf(waiting, (partition) => lagMsOf(partition, evidence.nowMs)),
   };
 }
 
-function cannotTell(evidence: GroupEvidence, reason: string, rule: Verdict['rule'] = 'group-unclear'): Judgement {
-  return {
-    kind: 'unknown',
-    severity: 'note',
-    rule,
-    sentence: `I cannot tell how group ${nameText(evidence.groupId)} does: ${reason}.`,
-  };
+/** The sentences about the records that a group has not read. A trouble stands alone, because it is more urgent. */
+function leftOutBy({ kind }: Judgement, { partitions }: GroupEvidence): string[] {
+  if (kind !== 'caught-up' && kind !== 'stopped' && kind !== 'working') return [];
+  const isEstimate = partitions.some(({ account }) => account?.isSkipEstimate);
+  const doubt = kind === 'working' ? undefined : doubtSentence('it', partitions);
+  return [...missedSentences('It', missedIn(partitions), isEstimate), ...(doubt === undefined ? [] : [doubt])];
 }
 
 /** A first start takes until the next heartbeat. The doctor's rules for streams groups look for the cause. */
@@ -144,9 +142,13 @@ function judge(evidence: GroupEvidence, waiting: readonly Waiting[], terminal: T
   );
 }
 
-/** Commits stay in a topic that no member reads any more. The new protocols do not tell the topics of a pattern. */
-function isWanted({ members, state }: GroupEvidence, { topic }: Waiting): boolean {
-  return members.length === 0 || REBALANCING.has(state) || members.some(({ topics }) => topics.includes(topic));
+/**
+ * False for a partition that the group's readers do not ask for. Commits stay in a topic that no member reads any more, and a reader with
+ * `assign()` may choose a part of a topic. The new protocols do not tell the topics of a pattern.
+ */
+function isWanted({ members, state }: GroupEvidence, { topic, committed }: Waiting): boolean {
+  if (members.length === 0) return committed !== null;
+  return REBALANCING.has(state) || members.some(({ topics }) => topics.includes(topic));
 }
 
 /** Records that wait for a member, because a rebalance does not end or nobody has noticed a new partition. */
@@ -238,75 +240,17 @@ function withoutReaders(evidence: GroupEvidence, waiting: readonly Waiting[], te
     );
   // Only a consumer group can be used without joining it, and only ottla sees such a reader.
   const mayAssign = account === null && (groupType === 'classic' || groupType === 'consumer');
+  const sentence = mayAssign
+    ? `${group} has no members, and ${records}. Its application is stopped, or it reads with assign() and commits later.`
+    : `${group} has no members, so it is stopped${gone}. ${records}.`;
   return {
     ...base,
     kind: 'stopped',
     severity: 'warning',
     rule: 'group-without-members',
     topics: say.topicsOf(waiting),
-    sentence: mayAssign
-      ? `${group} has no members, and ${records}. Its application is stopped, or it reads with assign() and commits later.`
-      : `${group} has no members, so it is stopped${gone}. ${records}.`,
+    sentence,
     evidence: [`in ${listed(waiting, say.partitionText)}`],
     ...say.showRecordCommand(terminal, say.placeOf(first)),
   };
-}
-
-function healthy(evidence: GroupEvidence, waiting: readonly Waiting[], reader: GroupReader | undefined): Judgement {
-  const { nowMs, state, members, partitions, account, groupType } = evidence;
-  const group = say.groupText(evidence);
-  const movedMs = maxOf(partitions, lastMoveMs);
-  const hasMoved = movedMs > (evidence.watchedSinceMs ?? 0);
-  const base = {
-    severity: 'note',
-    client: reader?.clientId ?? null,
-    sinceMs: hasMoved ? movedMs : null,
-    evidence: [counted(members.length, 'member'), counted(partitions.length, 'partition')],
-  } as const;
-  if (REBALANCING.has(state)) {
-    const sentence = `${group} is dividing its partitions among its members. That takes a moment.`;
-    const sinceMs = account?.rebalancesMs.at(-1) ?? null;
-    return {
-      ...base,
-      kind: 'working',
-      rule: 'group-rebalancing',
-      sinceMs,
-      sentence,
-      evidence: [`state ${state}`, counted(members.length, 'member')],
-    };
-  }
-  const assigned = partitions.filter(({ memberId }) => memberId !== null || members.length === 0);
-  const silent = assigned.filter(({ log }) => log === null);
-  if (silent.length > 0) return cannotTell(evidence, `no leader tells the end of ${listed(silent, say.partitionText)}`);
-  const records = say.waitingText(waiting, nowMs);
-  if (members.length === 0 && reader !== undefined && waiting.length > 0) {
-    const sentence = `${group} has no members, but ${say.clientText(reader)} commits for it, as a reader with assign() does. ${records}.`;
-    return { ...base, kind: 'working', rule: 'group-reads-with-assign', sentence };
-  }
-  if (waiting.length > 0) {
-    const isSeen = groupType === 'share' ? evidence.hasShareMoved : account !== null || hasMoved;
-    if (!isSeen) return { ...base, ...cannotTell(evidence, `${records}, and it has not been seen to advance`) };
-    const tried = triedAgain(evidence, waiting);
-    if (tried !== undefined) {
-      const reason = `a member has ended in ${say.placeText(say.placeOf(tried))}, and nothing has been committed since. ${records}`;
-      return { ...base, ...cannotTell(evidence, reason) };
-    }
-    const last = hasMoved && groupType !== 'share' ? ` Its last commit came ${say.agoText(nowMs - movedMs)}.` : '';
-    return { ...base, kind: 'working', rule: 'group-working', sentence: `${group} is working: ${records}.${last}` };
-  }
-  if (assigned.length === 0) return cannotTell(evidence, 'its members have no partitions', null);
-  const unread = assigned.filter(({ next, log }) => next === null && log !== null && log.endOffset > log.startOffset);
-  if (unread.length > 0) {
-    const hasCommits = partitions.some(({ committed }) => committed !== null);
-    const reason = `it has committed nothing in ${listed(unread, say.partitionText)}, and may or may not have read the records there`;
-    return cannotTell(evidence, reason, hasCommits || account !== null ? 'group-unclear' : 'nothing-committed');
-  }
-  const skipped = assigned.filter(
-    ({ committed, next, log }) => committed === null && (next ?? 0) > (log?.startOffset ?? 0),
-  );
-  const sentence =
-    skipped.length === 0
-      ? `${group} has read everything.${hasMoved ? ` Its last commit came ${say.agoText(nowMs - movedMs)}.` : ''}`
-      : `${group} has no new record to read. It began at the end of ${listed(skipped, say.partitionText)}, as auto.offset.reset=latest says, and does not read the older records.`;
-  return { ...base, kind: 'caught-up', rule: 'group-at-the-end', sentence };
 }

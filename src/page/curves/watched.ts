@@ -3,11 +3,13 @@ import type { Timer } from '../../base/clock.ts';
 import { messageOf } from '../../base/errors.ts';
 import { STEP_COUNT, STEP_MS } from '../../base/recent-values.ts';
 import { counted } from '../../base/text/counts.ts';
-import { totalLag } from '../../inspect/lag.ts';
+import { topicsOfGroup } from '../../inspect/account/account.ts';
+import { totalsOf } from '../../inspect/account/totals.ts';
 import type { PageContext } from '../context.ts';
-import { readGroups, topicsOf } from '../groups/group-summary.ts';
+import { readGroups } from '../groups/group-summary.ts';
 import { counterOf } from '../record-counts.ts';
-import { logsOf, readTopicStates, type TopicState } from '../topics/topic-state.ts';
+import { readTopicStates, type TopicState } from '../topics/topic-state.ts';
+import { liveOptions, observerOf } from '../verdicts.ts';
 import type { Curves, Mark } from './api.ts';
 
 /** The limit of topics and groups that are watched together. The one that was shown longest ago makes room. */
@@ -65,14 +67,17 @@ function topicSights(context: PageContext, topic: string): () => Promise<Sight> 
 async function seeGroup(context: PageContext, groupId: string): Promise<Sight> {
   const [group] = await readGroups(await context.admin(), groupId);
   if (group?.coordinator === undefined) return { value: null, holders: [] };
-  const logs = logsOf(await readTopicStates(context, [...topicsOf(group)]));
-  const counter = counterOf(context);
-  const partitions = counter.withLag(group, logs).partitions.filter(({ committed }) => committed !== null);
-  const isKnown = partitions.length > 0 && partitions.every(({ log }) => log !== undefined);
+  const states = await readTopicStates(context, [...topicsOfGroup(group)]);
+  const [{ partitions } = group] = await observerOf(context).account(
+    await context.admin(),
+    [group],
+    liveOptions(states),
+  );
+  const { lag, isLagEstimate = false } = totalsOf(partitions);
   const members = group.members.map(({ memberId }) => memberId).sort();
   return {
-    value: isKnown ? totalLag({ partitions }) : null,
-    isEstimate: counter.isLagEstimate(partitions),
+    value: partitions.every(({ log }) => log !== undefined) ? lag : null,
+    isEstimate: isLagEstimate,
     holders: [members.join()],
   };
 }

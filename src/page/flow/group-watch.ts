@@ -1,16 +1,17 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
+import { topicsOfGroup } from '../../inspect/account/account.ts';
+import { totalsOf } from '../../inspect/account/totals.ts';
 import type { GroupFacts, GroupPartitionFacts } from '../../inspect/groups.ts';
 import { RecordCounter } from '../../inspect/record-counter.ts';
-import { troubledTopics } from '../../inspect/verdict/kinds.ts';
 import type { Verdict } from '../../inspect/verdict/types.ts';
 import type { TopicSummary } from '../api.ts';
 import type { KnownMember } from '../clients/applications.ts';
 import type { PageContext } from '../context.ts';
-import { readGroups, topicsOf } from '../groups/group-summary.ts';
+import { readGroups } from '../groups/group-summary.ts';
 import { Rates } from '../rates.ts';
 import { counterOf } from '../record-counts.ts';
-import { logsOf, readTopicStates, summaryOf } from '../topics/topic-state.ts';
-import { verdictsOf } from '../verdicts.ts';
+import { readTopicStates, summaryOf } from '../topics/topic-state.ts';
+import { observe } from '../verdicts.ts';
 
 const AVERAGE_MS = 5000;
 /** The speed of a group is the average of its commits of this time. */
@@ -19,7 +20,7 @@ const COMMITS_MS = 10_000;
 /** The work of a group with one topic. */
 export interface GroupRead {
   readonly topic: string;
-  /** null when nothing is committed. */
+  /** null when it is not known where the group goes on. */
   readonly lag: number | null;
   readonly isLagEstimate: boolean;
   /** The committed records; null unless the group was seen to commit twice, and is not overdue. */
@@ -54,8 +55,7 @@ export class Progress {
 
   look(topic: string, partitions: readonly GroupPartitionFacts[], nowMs: number): GroupRead {
     let added = 0;
-    let lag: number | null = null;
-    for (const { partition, committed, lag: waiting } of partitions) {
+    for (const { partition, committed } of partitions) {
       const last = this.#positions.get(partition);
       this.#positions.set(partition, committed);
       if (committed !== null)
@@ -65,9 +65,8 @@ export class Progress {
           offset: last ?? committed,
           endOffset: committed,
         }).count;
-      if (waiting !== undefined) lag = (lag ?? 0) + waiting;
     }
-    const isLagEstimate = this.#counter.isLagEstimate(partitions);
+    const { lag, isLagEstimate = false } = totalsOf(partitions);
     return { topic, lag, isLagEstimate, recordsPerSecond: this.#rate(added, nowMs) };
   }
 
@@ -108,10 +107,8 @@ export class GroupWatch {
     const nowMs = this.#context.clock.monotonicMs();
     const topics = states.map((state) => summaryOf(this.#context, state, [], this.#rates));
     this.#rates.keepOnly(new Set(states.map(({ topicId }) => topicId)));
-    const logs = logsOf(states);
-    const facts = found.map((group) => counterOf(this.#context).withLag(group, logs));
     const progress = new Map<string, Progress>();
-    const verdicts = await verdictsOf(this.#context, facts);
+    const { groups: facts, verdicts } = await observe(this.#context, found, states);
     const groups = facts.map((group) => this.#watch(group, verdicts.get(group.groupId), progress, nowMs));
     this.#progress = progress;
     return { topics, groups };
@@ -124,8 +121,7 @@ export class GroupWatch {
     nowMs: number,
   ): WatchedGroup {
     const { groupId, groupType, partitionAssignor, members } = group;
-    const subscribed = members.flatMap(({ subscribedTopics }) => subscribedTopics);
-    const names = [...topicsOf(group), ...subscribed, ...troubledTopics(verdict)];
+    const names = [...topicsOfGroup(group), ...group.partitions.map(({ topic }) => topic)];
     const byTopic = new Map<string, GroupPartitionFacts[]>(names.map((topic) => [topic, []]));
     for (const entry of group.partitions) byTopic.get(entry.topic)?.push(entry);
     const reads = [...byTopic].map(([topic, partitions]) => {

@@ -1,11 +1,10 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import type { BrokerView, ConnectionView } from '../../broker/broker-view.ts';
 import { partitionName } from '../../client/index.ts';
-import { comparePartitions } from '../../client/types.ts';
 import { verdictFindings } from '../../doctor/rules/verdicts.ts';
 import { askForDeliveries, explainDeliveries } from '../../doctor/share-deliveries.ts';
+import { topicsOfGroup } from '../../inspect/account/account.ts';
 import type { GroupFacts } from '../../inspect/groups.ts';
-import { type Logs, totalLag, withLag } from '../../inspect/lag.ts';
 import { VERDICT_RULES } from '../../inspect/verdict/kinds.ts';
 import { verbLine } from '../../inspect/words.ts';
 import type { GroupDetail, GroupMember, GroupPartition } from '../api.ts';
@@ -16,9 +15,9 @@ import { otherPages } from '../hello.ts';
 import type { Rates } from '../rates.ts';
 import { counterOf } from '../record-counts.ts';
 import { positionsOf } from '../topics/positions.ts';
-import { logsOf, readTopicStates } from '../topics/topic-state.ts';
-import { verdictsOf } from '../verdicts.ts';
-import { partitionsOf, readGroups, summaryOf, topicsOf } from './group-summary.ts';
+import { readTopicStates } from '../topics/topic-state.ts';
+import { observe } from '../verdicts.ts';
+import { readGroups, summaryOf } from './group-summary.ts';
 
 const MAX_DRAWN_TOPICS = 3;
 /** The doctor also asks brokers that may not answer. The screen waits this long for it. */
@@ -56,15 +55,14 @@ export async function readGroup(
   // The ends are read after the commits, so that no commit lies after its end.
   const states = await readTopicStates(
     context,
-    found.flatMap((group) => [...topicsOf(group)]),
+    found.flatMap((group) => [...topicsOfGroup(group)]),
   );
-  const logs = logsOf(states);
-  const counter = counterOf(context);
-  const [facts] = found.map((group) => counter.withLag(group, logs));
+  const { groups, verdicts } = await observe(context, found, states);
+  const [facts] = groups;
   if (facts === undefined) return null;
   const coordinator = facts.coordinator?.id ?? -1;
-  const summary = summaryOf(facts, logs, rates, counter, clock.monotonicMs());
-  const [verdicts, findings] = await Promise.all([verdictsOf(context, [facts]), findingsOf(facts)]);
+  const summary = summaryOf(facts, rates, counterOf(context), clock.monotonicMs());
+  const findings = await findingsOf(facts);
   const verdict = verdicts.get(groupId) ?? null;
   return {
     ...summary,
@@ -82,11 +80,12 @@ export async function readGroup(
         partitionCount: assignment.length,
       }),
     ),
-    partitions: partitionDetails(context, facts, logs),
+    partitions: partitionDetails(context, facts),
     logs: summary.topics
+      .filter((topic) => states.some(({ name }) => name === topic))
       .slice(0, MAX_DRAWN_TOPICS)
-      .map((topic) => ({ topic, ...positionsOf(topic, states, [facts], counter) })),
-    offsetLag: summary.lag === null ? null : totalLag(withLag(facts, logs)),
+      .map((topic) => ({ topic, ...positionsOf(topic, states, [facts]) })),
+    offsetLag: summary.lag === null ? null : offsetLagOf(facts),
     findings: [...findings, ...verdictFindings(verdict ?? undefined, clock.nowMs())].filter(
       ({ severity }) => severity !== 'note',
     ),
@@ -94,6 +93,14 @@ export async function readGroup(
     notReadyReason: notReadyReason(broker, facts),
     deliveries: await readDeliveries(context, facts),
   };
+}
+
+/** The offsets from the group's place to the end, with markers and gaps. A share group's broker counts for it. */
+function offsetLagOf({ partitions }: GroupFacts): number {
+  const lags = partitions.map(({ log, account, unfinishedCount = Number.POSITIVE_INFINITY }) =>
+    log === undefined ? 0 : Math.min(unfinishedCount, Math.max(0, log.endOffset - (account?.next ?? log.endOffset))),
+  );
+  return lags.reduce((sum, lag) => sum + lag, 0);
 }
 
 /** The reason why a streams group cannot run; null when it can. No API of Kafka tells it to anybody but the members. */
@@ -117,23 +124,21 @@ async function readDeliveries(context: PageContext, facts: GroupFacts): Promise<
   return explainDeliveries([...own, ...others], facts.members);
 }
 
-function partitionDetails(context: PageContext, facts: GroupFacts, logs: Logs): GroupPartition[] {
+function partitionDetails(context: PageContext, facts: GroupFacts): GroupPartition[] {
   const lastFetchOf = fetchTimes(context);
-  return partitionsOf(facts, logs)
-    .map(({ topic, partition, committed, member, log, lag }): GroupPartition => {
-      return {
-        topic,
-        partition,
-        committedOffset: committed,
-        // A group can commit after the end was looked up.
-        endOffset: log === undefined ? null : Math.max(log.endOffset, committed ?? 0),
-        lag: lag ?? null,
-        memberId: member?.memberId ?? null,
-        lastCommitMs: context.broker?.commitTimeMs(facts.groupId, topic, partition) ?? null,
-        lastFetchMs: member === undefined ? null : lastFetchOf(partitionName(topic, partition), member),
-      };
-    })
-    .sort(comparePartitions);
+  return facts.partitions.map(({ topic, partition, committed, member, log, lag }): GroupPartition => {
+    return {
+      topic,
+      partition,
+      committedOffset: committed,
+      // A group can commit after the end was looked up.
+      endOffset: log === undefined ? null : Math.max(log.endOffset, committed ?? 0),
+      lag: lag ?? null,
+      memberId: member?.memberId ?? null,
+      lastCommitMs: context.broker?.commitTimeMs(facts.groupId, topic, partition) ?? null,
+      lastFetchMs: member === undefined ? null : lastFetchOf(partitionName(topic, partition), member),
+    };
+  });
 }
 
 /** Finds the time of a member's last fetch from a partition, which only a broker knows. It knows members by client id and address. */

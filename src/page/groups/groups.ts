@@ -1,5 +1,6 @@
 import { partitionName } from '../../client/index.ts';
 import type { EventStream, RouteRequest } from '../../http/answer.ts';
+import { topicsOfGroup } from '../../inspect/account/account.ts';
 import { planGroupDeletion } from '../../operations/delete-groups.ts';
 import { applyReset } from '../../operations/reset-group.ts';
 import type { GroupsEvent, OffsetChange, TimelineEvent } from '../api.ts';
@@ -11,9 +12,9 @@ import { counterOf } from '../record-counts.ts';
 import { ClusterLogs } from '../records/logs.ts';
 import { Decoding } from '../records/schema-decoding.ts';
 import { logsOf, readTopicStates } from '../topics/topic-state.ts';
-import { verdictsOf } from '../verdicts.ts';
+import { observe } from '../verdicts.ts';
 import { groupDoctor, readGroup } from './group-detail.ts';
-import { readGroups, summaryOf, topicsOf } from './group-summary.ts';
+import { readGroups, summaryOf } from './group-summary.ts';
 import { changesOf, planOfBody, withRecords } from './offset-reset.ts';
 
 /** Consumers commit every few seconds, so the speed of a group is an average of this time. */
@@ -84,12 +85,11 @@ function groupList(context: PageContext): LiveLoop {
   const rates = new Rates(AVERAGE_MS);
   return liveEvent<GroupsEvent>(context, 'groups', async () => {
     const found = await readGroups(await context.admin());
-    const logs = logsOf(await readTopicStates(context, [...new Set(found.flatMap((group) => [...topicsOf(group)]))]));
+    const states = await readTopicStates(context, [...new Set(found.flatMap((group) => [...topicsOfGroup(group)]))]);
     const [counter, nowMs] = [counterOf(context), context.clock.monotonicMs()];
-    const facts = found.map((group) => counter.withLag(group, logs));
-    const verdicts = await verdictsOf(context, facts);
+    const { groups: facts, verdicts } = await observe(context, found, states);
     const summaries = facts.map((group) => ({
-      ...summaryOf(group, logs, rates, counter, nowMs),
+      ...summaryOf(group, rates, counter, nowMs),
       verdict: verdicts.get(group.groupId) ?? null,
     }));
     rates.keepOnly(new Set(summaries.map(({ groupId }) => groupId)));

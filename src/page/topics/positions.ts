@@ -1,11 +1,10 @@
 import { succeeded } from '../../client/results.ts';
 import { memberName } from '../../doctor/member-name.ts';
 import { describeGroups, type GroupFacts, withOffsets } from '../../inspect/groups.ts';
-import type { RecordCounter } from '../../inspect/record-counter.ts';
 import type { PageContext } from '../context.ts';
-import { counterOf } from '../record-counts.ts';
+import { liveOptions, observerOf } from '../verdicts.ts';
 import type { TopicPositions } from './api.ts';
-import { logsOf, readTopicStates, type TopicState } from './topic-state.ts';
+import { readTopicStates, type TopicState } from './topic-state.ts';
 
 const MAX_GROUPS = 6;
 /** A coordinator that does not answer must not stop the picture. */
@@ -21,17 +20,19 @@ export async function readPositions(
   const described = succeeded(await describeGroups(client, groupIds.slice(0, MAX_GROUPS), OPTIONS));
   const found = await withOffsets(client, [...described.values()], OPTIONS);
   const states = await readTopicStates(context, [topic]);
-  const [counter, logs] = [counterOf(context), logsOf(states)];
-  const groups = found.map((group) => counter.withLag(group, logs)).sort((a, b) => (a.groupId < b.groupId ? -1 : 1));
-  return positionsOf(topic, states, groups, counter);
+  const groups = await observerOf(context).account(client, found, liveOptions(states));
+  return positionsOf(
+    topic,
+    states,
+    groups.sort((a, b) => (a.groupId < b.groupId ? -1 : 1)),
+  );
 }
 
-/** @param groups have their lags */
+/** @param groups have their accounts */
 export function positionsOf(
   topic: string,
   states: readonly TopicState[],
   groups: readonly GroupFacts[],
-  counter: RecordCounter,
 ): TopicPositions {
   const partitions = states.find(({ name }) => name === topic)?.partitions ?? [];
   return {
@@ -45,7 +46,7 @@ export function positionsOf(
       const own = new Map(all.flatMap((entry) => (entry.topic === topic ? [[entry.partition, entry] as const] : [])));
       const positions = partitions.map(({ partition }) => {
         const entry = own.get(partition);
-        const isLagEstimate = (entry && counter.isLagEstimate([entry])) || undefined;
+        const isLagEstimate = entry?.isLagEstimate;
         return { offset: entry?.committed ?? null, lag: entry?.lag ?? null, isLagEstimate, members: [] as string[] };
       });
       for (const member of members) {

@@ -1,6 +1,7 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
+import { topicsOfGroup } from '../../inspect/account/account.ts';
 import type { PageContext } from '../context.ts';
-import { readGroups, topicsOf } from '../groups/group-summary.ts';
+import { readGroups } from '../groups/group-summary.ts';
 
 /** The names of the groups that read a topic, by topic. */
 export type Readers = ReadonlyMap<string, readonly string[]>;
@@ -43,7 +44,7 @@ export class TopicReaders {
     try {
       const readers = new Map<string, string[]>();
       for (const facts of await readGroups(await this.#context.admin())) {
-        for (const topic of topicsOf(facts)) getOrInsert(readers, topic, () => []).push(facts.groupId);
+        for (const topic of topicsOfGroup(facts)) getOrInsert(readers, topic, () => []).push(facts.groupId);
       }
       for (const groupIds of readers.values()) groupIds.sort();
       this.#latest = readers;

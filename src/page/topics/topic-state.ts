@@ -2,8 +2,14 @@ import { isInternalTopic } from '../../base/internal-topics.ts';
 import { Slices } from '../../base/waiting/slices.ts';
 import { partitionName, type TopicPartition } from '../../client/index.ts';
 import { succeeded } from '../../client/results.ts';
-import type { Logs } from '../../inspect/lag.ts';
-import { readAllTopics, readLogOffsets, readReplicaSizes, readTopics, type TopicFacts } from '../../inspect/topics.ts';
+import {
+  type Logs,
+  readAllTopics,
+  readLogOffsets,
+  readReplicaSizes,
+  readTopics,
+  type TopicFacts,
+} from '../../inspect/topics.ts';
 import type { TopicPartitionDetail, TopicSummary } from '../api.ts';
 import type { PageContext } from '../context.ts';
 import type { Rates } from '../rates.ts';

@@ -34,14 +34,13 @@ const GROUP_COLUMNS = [
   { title: 'Topics', leaveOut: 2, shorten: 'middle' },
   'Verdict',
 ] as const;
-const PARTITION_COLUMNS = [
-  'Topic',
-  'Partition',
-  'Committed',
-  { title: 'End offset', leaveOut: 1 },
-  'Lag',
-  { title: 'Client', shorten: 'middle' },
+const PARTITION_COLUMNS = ['Topic', 'Partition', 'Committed', { title: 'End offset', leaveOut: 1 }, 'Lag'] as const;
+/** Each of these columns is shown only when it has records. */
+const MISSED_COLUMNS = [
+  { title: 'Skipped', field: 'skipped' },
+  { title: 'Deleted', field: 'deleted' },
 ] as const;
+const CLIENT_COLUMN = { title: 'Client', shorten: 'middle' } as const;
 const MEMBER_COLUMNS = [
   'Client',
   { title: 'Host', leaveOut: 2 },
@@ -107,10 +106,20 @@ async function groupText(overview: GroupOverview, io: ToolIo): Promise<string> {
       .map((line) => `  ${safeLine(line)}\n`)
       .join('');
   const clients = new Map(members.map(({ memberId, clientId }) => [memberId, clientId]));
-  const positions = partitions.map(({ topic, partition, committed, endOffset, lag, memberId }) =>
-    [topic, partition, committed, endOffset, lag, clients.get(memberId ?? '')].map((cell) => String(cell ?? '-')),
+  const missed = MISSED_COLUMNS.filter(({ field }) => overview.records[field] > 0);
+  const positions = partitions.map(({ topic, partition, committed, endOffset, lag, memberId, records }) =>
+    [
+      topic,
+      partition,
+      committed,
+      endOffset,
+      lag,
+      ...missed.map(({ field }) => records?.[field]),
+      clients.get(memberId ?? ''),
+    ].map((cell) => String(cell ?? '-')),
   );
-  if (positions.length > 0) parts.push(await terminalTable(PARTITION_COLUMNS, positions, widthOf(io)));
+  const columns = [...PARTITION_COLUMNS, ...missed.map(({ title }) => title), CLIENT_COLUMN];
+  if (positions.length > 0) parts.push(await terminalTable(columns, positions, widthOf(io)));
   const owners = members.map(({ clientId, host, memberId, partitions: own }) => {
     const owned = partitionsByTopic(own).map(([topic, numbers]) => `${topic}:${numbers.join(',')}`);
     return [clientId, host, owned.join(' ') || 'none', memberId];

@@ -13,8 +13,7 @@ import { COMMAND, type TopicsRun } from './run.ts';
 
 export function readOverviews({ admin, io, look, names, options, target }: TopicsRun): Promise<TopicOverview[]> {
   if (target.isNamed && options.exact !== true) makeGuest(admin);
-  const { counter, observer } = nextLook(admin, target, io);
-  return topicOverviews(admin, names, options.internal === true, counter, observer, look);
+  return topicOverviews(admin, names, options.internal === true, nextLook(admin, target, io), look);
 }
 
 /** Prints what a person should know about the numbers and the readers of topics. */

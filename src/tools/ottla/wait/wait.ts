@@ -4,6 +4,7 @@ import { checkFields } from '../../../control/call.ts';
 import { CALLS, runCall } from '../../../control/calls.ts';
 import { recordListing } from '../../../control/records/json.ts';
 import { recordPieces, waitAndCount } from '../../../control/records/read.ts';
+import { missedSentences } from '../../../inspect/account/words.ts';
 import { withLocalSession } from '../../shared/control/local-session.ts';
 import { sendCall } from '../../shared/control/send-call.ts';
 import { printJson, printLongJson } from '../../shared/json-output.ts';
@@ -20,8 +21,12 @@ function waitForGroup(options: WaitCommandOptions, io: ToolIo): Promise<readonly
   const { group, members, lag, timeout: timeoutMs } = options;
   return withLocalSession('ottla wait', options, io, async (session) => {
     const found = await runCall(session, 'waitForGroup', { group, members, lag, timeoutMs });
-    const read = lag === undefined ? '' : lag === 0 ? ', and has read everything' : `, and a lag of at most ${lag}`;
-    return [found, `the group ${group} has ${counted(found.members, 'member')}${read}`] as const;
+    const read = lag === undefined ? '' : lag === 0 ? ', and no record waits for it' : `, and a lag of at most ${lag}`;
+    const sentences = [
+      `the group ${group} has ${counted(found.members, 'member')}${read}`,
+      ...missedSentences('It', found.skipped ?? []),
+    ];
+    return [found, sentences.join('. ')] as const;
   });
 }
 

@@ -4,7 +4,6 @@ import { counted, plural } from '../../../base/text/counts.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { isGuest } from '../../../inspect/guest.ts';
-import { RecordCounter } from '../../../inspect/record-counter.ts';
 import { GroupObserver } from '../../../inspect/verdict/observer.ts';
 import type { Verdict } from '../../../inspect/verdict/types.ts';
 import { type LocalAccounts, localAccounts } from '../local-nodes/local-accounts.ts';
@@ -15,25 +14,20 @@ import type { ToolIo } from '../tool.ts';
 const MOST_VERDICTS = 5;
 
 /** `--watch` runs a command again in this process, and then only the new records are read. */
-const counter = new RecordCounter();
 let last:
   | { readonly clusterId: unknown; readonly observer: GroupObserver; readonly accounts: LocalAccounts }
   | undefined;
 
-/** The counter of records and the observer of groups. Both go on from the last look at this cluster. */
-export function nextLook(
-  admin: KafkaClient,
-  target: Target,
-  io: ToolIo,
-): { counter: RecordCounter; observer: GroupObserver } {
+/** The observer of groups, with its counter of records. It goes on from the last look at this cluster. */
+export function nextLook(admin: KafkaClient, target: Target, io: ToolIo): GroupObserver {
   const options = loginOptionsOf(target);
   const terminal = { command: 'ottla', bootstrapServers: admin.config.bootstrapServers.join(','), options };
   const { clusterId } = admin.metadata;
   const earlier = last?.clusterId === clusterId ? last?.observer : undefined;
   const accounts = localAccounts(admin, io);
-  const observer = new GroupObserver(accounts, terminal, earlier);
+  const observer = new GroupObserver(accounts, terminal, { earlier });
   last = { clusterId, observer, accounts };
-  return { counter, observer };
+  return observer;
 }
 
 /** A sentence with its line end. At a terminal it is wrapped, because `--watch` cuts long lines. */

@@ -28,7 +28,7 @@ async function ottla(line: string, io = new TestIo()): Promise<ToolResult> {
 const overviews = async (line = 'list'): Promise<GroupOverview[]> =>
   JSON.parse((await ottla(`groups ${line} --output json`)).stdout);
 const offsets = async (line: string) =>
-  (await overviews(line)).flatMap(({ partitions }) => partitions.map(({ committed }) => committed));
+  (await overviews(line)).flatMap(({ partitions }) => partitions.flatMap(({ committed }) => committed ?? []));
 
 test('the overview has members, lag, topics and the verdict', async () => {
   const { code, stdout, stderr } = await ottla('group');
@@ -36,7 +36,7 @@ test('the overview has members, lag, topics and the verdict', async () => {
     0,
     'Group    Type     Members  Lag  Topics          Verdict\n' +
       'billing  classic        0    5  orders          stopped\n' +
-      'both     classic        0    7  orders, prices  stopped\n',
+      'both     classic        0    9  orders, prices  stopped\n',
   ]);
   expect(stderr).toMatch(/^Group billing has no members/);
 });

@@ -15,7 +15,7 @@ function withMark(marks: readonly Mark[], mark: Mark): Mark[] {
   return [...marks.slice(1 - MAX_MARKS, isQuick ? -1 : undefined), mark];
 }
 
-export class Looks {
+export class EarlierSamples {
   readonly #last = new Map<string, GroupEvidence>();
 
   /** Remembers a look, and returns it with the past of its offsets. Other members begin a new past. */

@@ -1,0 +1,41 @@
+/** Reads the deliveries of this broker's replicas as plain JSON. `partitions/deliveries.ts` explains the fields. */
+import type { NodeContext } from '../config/node-context.ts';
+import type { Deliveries, Delivery } from '../partitions/deliveries.ts';
+import type { ReplicaManager } from '../partitions/replica-manager.ts';
+
+export interface SeenDelivery extends Omit<Delivery, 'recipient' | 'responseOffset' | 'nextOffset'> {
+  readonly nodeId: number;
+  readonly clientId: string;
+  /** The deliveries of one connection have the same number. It counts within one replica. */
+  readonly connection: number;
+  readonly connectedMs: number;
+  readonly closedMs: number | null;
+}
+
+export interface SeenDeliveries extends Pick<Deliveries, 'completeSinceMs' | 'floorOffset' | 'deletions'> {
+  readonly topic: string;
+  readonly partition: number;
+  readonly nodeId: number;
+  readonly all: readonly SeenDelivery[];
+}
+
+export function deliveriesOf(
+  { image, node }: NodeContext,
+  replicas: ReplicaManager,
+  topics: readonly string[],
+): SeenDeliveries[] {
+  const { nodeId } = node;
+  return topics.flatMap((topic) =>
+    (image.topic(topic)?.partitions ?? []).flatMap((_, partition) => {
+      const deliveries = replicas.get(topic, partition)?.deliveries;
+      if (deliveries === undefined) return [];
+      const recipients = deliveries.all.map(({ recipient }) => recipient);
+      const all = deliveries.all.map(({ recipient, responseOffset: _response, nextOffset: _next, ...delivery }) => {
+        const { clientId, connectedMs, closedMs = null } = recipient;
+        return { ...delivery, nodeId, clientId, connection: recipients.indexOf(recipient), connectedMs, closedMs };
+      });
+      const { completeSinceMs, floorOffset, deletions } = deliveries;
+      return { topic, partition, nodeId, completeSinceMs, floorOffset, deletions, all };
+    }),
+  );
+}

@@ -1,0 +1,143 @@
+/** A replica's account of the offsets that it has sent to each connection. `inspect/account` compares it with the commits of groups. */
+import type { Clock } from '../../base/clock.ts';
+import type { Recipient } from '../listeners/readings.ts';
+
+/** All replicas of a broker together remember about this many deliveries. */
+const TOTAL_DELIVERIES = 50_000;
+const MIN_DELIVERIES = 8;
+const MAX_DELIVERIES = 200;
+const MAX_REWINDS = 8;
+const MAX_DELETIONS = 8;
+/** A replica that has no room for a reader tries again after this time. */
+const FULL_MS = 1000;
+const NONE: readonly never[] = [];
+
+/** An offset at a time. All times here are those of the wall clock. */
+type Moment = readonly [timeMs: number, offset: number];
+
+export interface DeliveryEnvironment {
+  readonly clock: Clock;
+  /** The number of replicas on this broker. */
+  replicaCount(): number;
+}
+
+interface LogBounds {
+  readonly logStartOffset: number;
+  readonly highWatermark: number;
+}
+
+/** The offsets that one connection has got without a gap. */
+export interface Delivery {
+  readonly recipient: Recipient;
+  readonly firstOffset: number;
+  /** The offset after the last record that was sent. */
+  endOffset: number;
+  readonly firstMs: number;
+  /** The start of the log at the first fetch. */
+  readonly logStartOffset: number;
+  /** True when the connection began at the end of the log. */
+  readonly isFromEnd: boolean;
+  /** The fetch offset of the last response with records, and the offset after that response. */
+  responseOffset: number;
+  nextOffset: number;
+  /** The fetches that went back into the middle of a response. The program may have sought forward within it. */
+  rewinds: readonly Moment[];
+}
+
+export class Deliveries {
+  /** The oldest first. */
+  all: readonly Delivery[] = NONE;
+  /** The time from which on no delivery is missing. */
+  completeSinceMs: number;
+  /** The start of the log at the last `restore` or `clear`. The records before it belong to earlier tests. */
+  floorOffset = 0;
+  /** The last moves of the log's start, each with the start before it. */
+  deletions: readonly Moment[] = NONE;
+  readonly #log: LogBounds;
+  readonly #environment: DeliveryEnvironment;
+  #logStartOffset: number;
+  #toldEndOffset = -1;
+
+  /** @param isNew false when the partition has had readers that this replica has not seen, as before a restart */
+  constructor(environment: DeliveryEnvironment, log: LogBounds, isNew: boolean) {
+    this.#log = log;
+    this.#logStartOffset = log.logStartOffset;
+    this.completeSinceMs = isNew ? 0 : environment.clock.nowMs();
+    this.#environment = environment;
+  }
+
+  /** Notes a fetch. */
+  asked(recipient: Recipient, offset: number): void {
+    const delivery = this.#lastOf(recipient);
+    if (delivery === undefined || offset < delivery.firstOffset || offset > delivery.endOffset) {
+      this.#begin(recipient, offset);
+      return;
+    }
+    // Clients fetch a whole response again when they have dropped it, and some ask again for the marker at its end.
+    if (offset < delivery.nextOffset - 1 && offset !== delivery.responseOffset) {
+      const { rewinds } = delivery;
+      const [lastMs = this.#environment.clock.nowMs(), lastOffset = 0] = rewinds[MAX_REWINDS - 1] ?? [];
+      delivery.rewinds = [...rewinds.slice(0, MAX_REWINDS - 1), [lastMs, Math.max(offset, lastOffset)]];
+    }
+    if (offset !== delivery.nextOffset) delivery.responseOffset = offset;
+    delivery.nextOffset = offset;
+  }
+
+  /** Notes a response with records. */
+  sent(recipient: Recipient, fetchOffset: number, nextOffset: number): void {
+    const delivery = this.#lastOf(recipient);
+    if (delivery === undefined || fetchOffset !== delivery.nextOffset) return;
+    delivery.responseOffset = fetchOffset;
+    delivery.nextOffset = nextOffset;
+    if (nextOffset > delivery.endOffset) delivery.endOffset = nextOffset;
+  }
+
+  /** Notes that an application has asked for the end of the log. More records may arrive before its first fetch. */
+  toldEnd(offset: number): void {
+    this.#toldEndOffset = offset;
+  }
+
+  logChanged(): void {
+    const { logStartOffset } = this.#log;
+    if (logStartOffset === this.#logStartOffset) return;
+    const nowMs = this.#environment.clock.nowMs();
+    this.deletions = [...this.deletions.slice(1 - MAX_DELETIONS), [nowMs, this.#logStartOffset]];
+    this.#logStartOffset = logStartOffset;
+  }
+
+  #lastOf(recipient: Recipient): Delivery | undefined {
+    const { all } = this;
+    for (let at = all.length - 1; at >= 0; at--) if (all[at]?.recipient === recipient) return all[at];
+    return undefined;
+  }
+
+  #begin(recipient: Recipient, offset: number): void {
+    const { clock, replicaCount } = this.#environment;
+    const nowMs = clock.nowMs();
+    if (nowMs < this.completeSinceMs) return;
+    const limit = Math.max(MIN_DELIVERIES, Math.min(MAX_DELIVERIES, TOTAL_DELIVERIES / replicaCount()));
+    let kept = this.all;
+    if (kept.length >= limit) {
+      const oldest =
+        kept.find((delivery) => delivery.recipient.closedMs !== undefined) ??
+        kept.find((delivery) => delivery.recipient === recipient);
+      const forgottenMs = oldest === undefined ? nowMs + FULL_MS : (oldest.recipient.closedMs ?? nowMs);
+      this.completeSinceMs = Math.max(this.completeSinceMs, forgottenMs);
+      if (oldest === undefined) return;
+      kept = kept.filter((delivery) => delivery !== oldest);
+    }
+    const { logStartOffset, highWatermark } = this.#log;
+    const delivery = {
+      recipient,
+      firstOffset: offset,
+      endOffset: offset,
+      firstMs: nowMs,
+      logStartOffset,
+      isFromEnd: offset >= highWatermark || offset === this.#toldEndOffset,
+      responseOffset: offset,
+      nextOffset: offset,
+      rewinds: NONE,
+    };
+    this.all = [...kept, delivery];
+  }
+}

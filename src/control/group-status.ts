@@ -1,0 +1,128 @@
+/** Reads the state of a group as the waits see it. */
+import { KafkaError } from '../base/kafka-error.ts';
+import { CONTROL_CLIENT_ID } from '../base/own-clients.ts';
+import type { BrokerAccount } from '../broker/operations.ts';
+import type { KafkaClient } from '../client/index.ts';
+import { succeeded } from '../client/results.ts';
+import { accountFor } from '../inspect/account/account.ts';
+import type { MissedRecords, SkipCause } from '../inspect/account/kinds.ts';
+import { missedIn } from '../inspect/account/totals.ts';
+import { type AccountSource, NO_ACCOUNTS } from '../inspect/accounts.ts';
+import {
+  describeGroups,
+  type GroupFacts,
+  type GroupPartitionFacts,
+  isOtherType,
+  withOffsets,
+} from '../inspect/groups.ts';
+import { RecordCounter } from '../inspect/record-counter.ts';
+import { ledPartitions } from '../inspect/silent-brokers.ts';
+import { readAllTopics, readLogOffsets } from '../inspect/topics.ts';
+
+/** The expected state of a group. */
+export interface GroupExpectation {
+  /** The expected number of members, with or without partitions. */
+  readonly members?: number;
+  /** The highest accepted number of records that wait for the group, in all topics that it subscribes to or has committed in. */
+  readonly lag?: number;
+}
+
+/** Records of one partition that a group has gone past without getting them. */
+export type SkippedRecords = MissedRecords<SkipCause>;
+
+/** The result of a wait for a group. */
+export interface GroupWaitResult {
+  /** The state by Kafka's name, e.g. `Stable`. */
+  readonly state: string;
+  readonly members: number;
+  /** The records that the group has gone past without getting them. A wait for a lag looks for them. */
+  readonly skipped: SkippedRecords[];
+}
+
+/** The present state of a group. */
+export interface GroupStatus {
+  /** The state by Kafka's name, e.g. `Stable`. */
+  readonly state: string;
+  readonly members: number;
+  /** Undefined when it was not requested, or when no partition is known. */
+  readonly lag: number | undefined;
+}
+
+/** One look at a group. `group` has its account when the lag was requested. */
+export interface GroupLook {
+  readonly status: GroupStatus;
+  readonly group: GroupFacts | undefined;
+  readonly seen?: BrokerAccount;
+}
+
+/** A test waits for an exact number, so more is read than for a view. */
+const COUNT_LIMITS = { maxOffsets: 10_000_000, maxBytes: 256_000_000 };
+
+/** Undefined when there is no such group. */
+export async function readGroup(client: KafkaClient, groupId: string): Promise<GroupFacts | undefined> {
+  const described = (await describeGroups(client, [groupId])).get(groupId);
+  if (described === undefined || isOtherType(described)) return undefined;
+  if (described instanceof KafkaError) throw described;
+  return (await withOffsets(client, [described]))[0];
+}
+
+/** A test must not go on while records may wait: where the group's place is not known, or where no leader has told the end. */
+function lagOf(partitions: readonly GroupPartitionFacts[]): number | undefined {
+  const accounts = partitions.flatMap(({ account }) => account ?? []);
+  if (accounts.length === 0 || accounts.length < partitions.length) return undefined;
+  return accounts.reduce((sum, { counts, mayWait }) => sum + counts.waiting + mayWait, 0);
+}
+
+/** Gives the function that looks at a group. Its later looks read only the records that are new. A missing group has no members. */
+export function groupWatch(
+  client: KafkaClient,
+  groupId: string,
+  expected: GroupExpectation,
+  source: AccountSource,
+): () => Promise<GroupLook> {
+  const counter = new RecordCounter(COUNT_LIMITS);
+  return async () => {
+    const found = await readGroup(client, groupId);
+    if (found === undefined) return { status: { state: 'Dead', members: 0, lag: undefined }, group: found };
+    const { groupType, members } = found;
+    // A share group is Stable from its first member on. Every member gets partitions, but a little later.
+    const isAssigning = groupType === 'share' && members.some(({ assignment }) => assignment.length === 0);
+    const status = { state: isAssigning ? 'Assigning' : found.state, members: members.length, lag: undefined };
+    if (expected.lag === undefined) return { status, group: found };
+    if (found.offsetsError !== undefined) throw found.offsetsError;
+    const { groups, seen } = await accountFor(client, [found], { source, counter });
+    const [group = found] = groups;
+    return { status: { ...status, lag: lagOf(group.partitions) }, group, seen };
+  };
+}
+
+/** Reads the state of a group, with the lag in the partitions that have a member or a commit. */
+export async function readGroupStatus(
+  client: KafkaClient,
+  groupId: string,
+  expected: GroupExpectation,
+): Promise<GroupStatus> {
+  const { status, group } = await groupWatch(client, groupId, expected, NO_ACCOUNTS)();
+  const own = group?.partitions.filter(({ committed, member }) => committed !== null || member !== undefined);
+  return { ...status, lag: lagOf(own ?? []) };
+}
+
+export function resultOf({ status: { state, members }, group }: GroupLook): GroupWaitResult {
+  const skipped = missedIn(group?.partitions ?? []).flatMap(({ cause, ...missed }) =>
+    cause === 'deleted' ? [] : { ...missed, cause },
+  );
+  return { state, members, skipped };
+}
+
+/** True when only a seed has made the group, and another topic has records. Its application may join yet, and subscribe to that topic. */
+export async function awaitsApplication(client: KafkaClient, { group, seen }: GroupLook): Promise<boolean> {
+  const history = seen?.groups[0];
+  if (group === undefined || history === undefined || group.members.length + history.lives.length > 0) return false;
+  if (!history.commits.every(({ series }) => series?.at(-1)?.clientId === CONTROL_CLIENT_ID)) return false;
+  const own = new Set(group.partitions.map(({ topic }) => topic));
+  const others = [...(await readAllTopics(client)).values()].filter(
+    ({ name }) => !own.has(name) && !name.startsWith('_'),
+  );
+  const logs = succeeded(await readLogOffsets(client, ledPartitions(others, new Set())));
+  return [...logs.values()].some(({ startOffset, endOffset }) => endOffset > startOffset);
+}

@@ -1,0 +1,137 @@
+/** The findings that come from the account of a group's records. */
+import { count } from '../../base/text/counts.ts';
+import { byTopic } from '../../client/admin/by-topic.ts';
+import type { MissedRecords } from '../../inspect/account/kinds.ts';
+import { missedIn } from '../../inspect/account/totals.ts';
+import { doubtSentence, missedSentences } from '../../inspect/account/words.ts';
+import type { GroupFacts, GroupPartitionFacts } from '../../inspect/groups.ts';
+import { NO_OFFER, type Offer, offer } from '../../inspect/offer.ts';
+import { partitionText, showRecordCommand } from '../../inspect/verdict/phrases.ts';
+import { listed, nameText, type Terminal, verbLine } from '../../inspect/words.ts';
+import { type Rule, rule } from '../rule.ts';
+
+/** A loss of records is a warning for this long. Nobody can mend it, so it then becomes a note. */
+const FRESH_LOSS_MS = 15 * 60_000;
+
+/** Offsets of a group with members cannot be reset. A reset of a streams group also deletes its internal topics. */
+function resetOffer({ groupId, members, groupType }: GroupFacts, topic: string, terminal: Terminal): Offer {
+  if (members.length > 0 || groupType === 'streams') return NO_OFFER;
+  const command = verbLine(terminal, 'group', 'reset', groupId, '--topic', topic, '--to', 'start', '-y');
+  return offer('To let the group read all records that are left', command);
+}
+
+function placesText(missed: readonly MissedRecords[]): string {
+  return listed(
+    missed,
+    (entry) => `${count(entry.count)} in ${partitionText(entry)} from offset ${count(entry.offset)} on`,
+  );
+}
+
+/** True when the next start of a consumer finds its records deleted. It loses nothing if it has got them before. */
+function isBeforeStart({ committed, log, account }: GroupPartitionFacts): boolean {
+  return committed !== null && log !== undefined && committed < log.startOffset && (account?.pendingLoss ?? 0) > 0;
+}
+
+/** Committed offsets where no record is any more, or not yet. */
+export const OFFSET_RULE: Rule = rule({
+  names: ['offset-out-of-range'],
+  needs: ['groups'],
+  healthy: 'committed offsets lead to existing records',
+  notFor: ['share'],
+  *findInGroup(group, { terminal }) {
+    const { groupId, members } = group;
+    const outOfRange = group.partitions.filter(
+      (entry) => isBeforeStart(entry) || (entry.log !== undefined && (entry.committed ?? 0) > entry.log.endOffset),
+    );
+    for (const [topic, partitions] of byTopic(outOfRange)) {
+      const reason = partitions.some(isBeforeStart)
+        ? 'continues at records that were deleted, by retention or by hand'
+        : 'continues after the end of the topic, which was probably deleted and created again';
+      yield {
+        rule: 'offset-out-of-range',
+        severity: members.length > 0 ? 'problem' : 'warning',
+        about: { group: groupId, topic },
+        sentence: `Group ${nameText(groupId)} ${reason}. Its consumers then follow auto.offset.reset: with "earliest" they read all that is left, with "latest" they wait for new records, and with "none" they stop with an error.`,
+        evidence: partitions.slice(0, 5).map((entry) => {
+          const { committed, log } = entry;
+          return `${partitionText(entry)}: committed ${count(committed ?? 0)}, records from ${count(log?.startOffset ?? 0)} to ${count(log?.endOffset ?? 0)}`;
+        }),
+        ...resetOffer(group, topic, terminal),
+      };
+    }
+  },
+});
+
+export const PASSED_RECORD_RULES: readonly Rule[] = [
+  // Records that were deleted before the group got them, and that it has gone past.
+  rule({
+    names: ['records-deleted-unread'],
+    needs: ['groups', 'history'],
+    isDoubt: true,
+    healthy: 'no record was deleted before its group read it',
+    *findInGroup({ groupId, partitions: all }, { nowMs }) {
+      for (const [topic, partitions] of byTopic(all.filter((entry) => !isBeforeStart(entry)))) {
+        const lost = missedIn(partitions).filter(({ cause }) => cause === 'deleted');
+        const isFresh = partitions.some(
+          ({ account }) => account?.counts.deleted && nowMs - (account.lossMs ?? nowMs) < FRESH_LOSS_MS,
+        );
+        for (const sentence of missedSentences(`Group ${nameText(groupId)}`, lost)) {
+          const about = { group: groupId, topic };
+          const severity = isFresh ? 'warning' : 'note';
+          yield {
+            rule: 'records-deleted-unread',
+            severity,
+            about,
+            sentence,
+            evidence: [placesText(lost)],
+            command: null,
+          };
+        }
+      }
+    },
+  }),
+  // Many programs skip records on purpose, so this is a note. The offsets of a seed are the state that a test has asked for.
+  rule({
+    names: ['records-skipped'],
+    needs: ['groups', 'history'],
+    isDoubt: true,
+    healthy: 'groups skip no records',
+    *findInGroup({ groupId, partitions: all }, { terminal }) {
+      for (const [topic, partitions] of byTopic(all)) {
+        const skipped = missedIn(partitions).filter(({ cause }) => cause !== 'deleted' && cause !== 'seed');
+        const [first] = skipped;
+        if (first === undefined) continue;
+        const isEstimate = partitions.some(({ account }) => account?.isSkipEstimate);
+        const startOffset = partitions.find(({ partition }) => partition === first.partition)?.log?.startOffset ?? 0;
+        yield {
+          rule: 'records-skipped',
+          severity: 'note',
+          about: { group: groupId, topic },
+          sentence: missedSentences(`Group ${nameText(groupId)}`, skipped, isEstimate).join(' '),
+          evidence: [placesText(skipped)],
+          ...(first.offset < startOffset ? NO_OFFER : showRecordCommand(terminal, first)),
+        };
+      }
+    },
+  }),
+  // Without any history, the doctor says once that it lacks it.
+  rule({
+    names: ['records-not-known'],
+    needs: ['groups', 'history'],
+    isDoubt: true,
+    healthy: 'every record is accounted for',
+    *findInGroup({ groupId, partitions }) {
+      const unclear = partitions.filter(({ account }) => account?.doubt !== 'no-account');
+      const sentence = doubtSentence(`group ${nameText(groupId)}`, unclear);
+      if (sentence === undefined) return;
+      yield {
+        rule: 'records-not-known',
+        severity: 'note',
+        about: { group: groupId },
+        sentence,
+        evidence: [],
+        command: null,
+      };
+    },
+  }),
+];

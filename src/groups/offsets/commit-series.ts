@@ -1,0 +1,99 @@
+/** The coordinator's account of who has moved each offset of a group. `inspect/account` compares it with the deliveries of the leaders. */
+import { getOrInsert } from '../../base/get-or-insert.ts';
+import { isOffsetTool } from '../../base/own-clients.ts';
+
+/** A group remembers about this many series, and at least a few for each partition. */
+const TOTAL_SERIES = 2000;
+const MIN_SERIES = 4;
+const MAX_SERIES = 100;
+
+/** A member, or one connection of a client outside the group. All times are those of the wall clock. */
+export interface Committer {
+  /** Empty for a client outside the group. */
+  readonly memberId: string;
+  readonly clientId: string;
+  /** The time of its first connection to the coordinator; 0 when that is not known. */
+  readonly connectedMs: number;
+  /** The time at which a member last got partitions. */
+  readonly assignedMs: number;
+}
+
+/** The commits that one committer has made in a row in one partition. */
+export interface CommitSeries extends Committer {
+  /** The group's offset before the series; null when it had none. */
+  readonly beforeOffset: number | null;
+  readonly firstOffset: number;
+  readonly firstMs: number;
+  /** The highest offset of the series, and the time of its last commit. */
+  highestOffset: number;
+  lastMs: number;
+  /** The offset from which on each record has had its own commit. */
+  stepwiseOffset: number;
+}
+
+function continues(series: CommitSeries, { memberId, connectedMs, clientId }: Committer): boolean {
+  if (series.memberId !== memberId) return false;
+  // Each reset by a tool stands alone.
+  return (
+    memberId !== '' || (series.connectedMs === connectedMs && series.clientId === clientId && !isOffsetTool(clientId))
+  );
+}
+
+/** The series of one group. */
+export class CommitHistory {
+  #byTopic: Map<string, Map<number, CommitSeries[]>> | undefined;
+  #partitionCount = 0;
+
+  add(
+    topic: string,
+    partition: number,
+    committer: Committer,
+    beforeOffset: number | null,
+    offset: number,
+    nowMs: number,
+  ): void {
+    const all = this.#byTopic?.get(topic)?.get(partition) ?? this.#begin(topic, partition);
+    const last = all.at(-1);
+    if (last !== undefined && beforeOffset !== null && continues(last, committer)) {
+      if (offset > last.highestOffset + 1) last.stepwiseOffset = offset;
+      if (offset > last.highestOffset) last.highestOffset = offset;
+      last.lastMs = nowMs;
+      return;
+    }
+    // A job that finds nothing to read, again and again, must not push out the history.
+    if (last !== undefined && last.beforeOffset === last.highestOffset && offset === last.highestOffset) all.pop();
+    const limit = Math.max(MIN_SERIES, Math.min(MAX_SERIES, Math.floor(TOTAL_SERIES / this.#partitionCount)));
+    if (all.length >= limit) all.splice(0, all.length - limit + 1);
+    const { memberId, clientId, connectedMs, assignedMs } = committer;
+    all.push({
+      memberId,
+      clientId,
+      connectedMs,
+      assignedMs,
+      beforeOffset,
+      firstOffset: offset,
+      firstMs: nowMs,
+      highestOffset: offset,
+      lastMs: nowMs,
+      stepwiseOffset: offset,
+    });
+  }
+
+  /** Copies of the series of a partition, oldest first. */
+  of(topic: string, partition: number): CommitSeries[] {
+    return (this.#byTopic?.get(topic)?.get(partition) ?? []).map((series) => ({ ...series }));
+  }
+
+  forgetTopic(topic: string): void {
+    this.#partitionCount -= this.#byTopic?.get(topic)?.size ?? 0;
+    this.#byTopic?.delete(topic);
+  }
+
+  #begin(topic: string, partition: number): CommitSeries[] {
+    const all: CommitSeries[] = [];
+    this.#byTopic ??= new Map();
+    getOrInsert(this.#byTopic, topic, () => new Map()).set(partition, all);
+    this.#partitionCount++;
+    return all;
+  }
+}

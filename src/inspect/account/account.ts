@@ -1,0 +1,214 @@
+/**
+ * The one account of a group's records. `ottla groups`, `ottla topics`, the doctor, the page and the waits all take their numbers from
+ * {@link accountFor}. Kafka's tools and the metrics count offsets instead.
+ */
+import { within } from '../../base/waiting/deadline.ts';
+import type { BrokerAccount } from '../../broker/operations.ts';
+import { topicsReadBy } from '../../client/admin/groups/streams-groups.ts';
+import { comparePartitions, type KafkaClient } from '../../client/index.ts';
+import { ifAnswered, succeeded } from '../../client/results.ts';
+import { type AccountSource, readAccounts } from '../accounts.ts';
+import type { GroupFacts, GroupPartitionFacts } from '../groups.ts';
+import type { CountedLog, RecordCounter } from '../record-counter.ts';
+import { type LogOffsets, type Logs, readLogOffsets, readTopics, type TopicFacts } from '../topics.ts';
+import { Histories, nameOf } from './histories.ts';
+import type { MissedRecords, PartitionAccount } from './kinds.ts';
+import { type Ledger, ledgerOf, shareLedgerOf } from './ledger.ts';
+import { type Spans, span, union, without } from './spans.ts';
+
+type Topics = ReadonlyMap<string, TopicFacts>;
+
+export interface AccountOptions {
+  /** The time limit of each question. */
+  readonly timeoutMs?: number | undefined;
+  /** The brokers that are not asked, because they do not answer. */
+  readonly silent?: ReadonlySet<number> | undefined;
+  /** Topics and logs that the caller has read after the groups. The default is the `log` of each partition. The account reads the others. */
+  readonly topics?: Topics | undefined;
+  readonly logs?: Logs | undefined;
+  /** True when the counter already follows `logs`. */
+  readonly isCounted?: boolean | undefined;
+  /** True when a verdict follows, which needs more of the brokers' memory. */
+  readonly isForVerdict?: boolean;
+}
+
+export interface Accounted<G> {
+  /** The groups, with all partitions of their topics in order. Each partition with a leader has its `log` and its `account`. */
+  readonly groups: G[];
+  /** The facts that the brokers have told about these groups and their topics. */
+  readonly seen: BrokerAccount;
+}
+
+/** A share group also lists partitions that it has never read. */
+const isOwn = ({ committed, member }: GroupPartitionFacts): boolean => committed !== null || member !== undefined;
+
+/** The topics that a group subscribes to or has committed in. A streams group names its topics also while it has no tasks. */
+export function topicsOfGroup({ partitions, members, subtopologies = [] }: GroupFacts): Set<string> {
+  return new Set([
+    ...partitions.filter(isOwn).map(({ topic }) => topic),
+    ...members.flatMap(({ subscribedTopics }) => subscribedTopics),
+    ...subtopologies.flatMap(topicsReadBy),
+  ]);
+}
+
+function allPartitions(group: GroupFacts, names: Iterable<string>, topics: Topics): GroupPartitionFacts[] {
+  const partitions = new Map(group.partitions.filter(isOwn).map((entry) => [nameOf(entry), entry]));
+  for (const topic of group.offsetsError === undefined ? names : []) {
+    for (const partition of topics.get(topic)?.partitions.keys() ?? []) {
+      const entry = { topic, partition, committed: null };
+      if (!partitions.has(nameOf(entry))) partitions.set(nameOf(entry), entry);
+    }
+  }
+  return [...partitions.values()].sort(comparePartitions);
+}
+
+async function withTopics(client: KafkaClient, names: readonly string[], options: AccountOptions): Promise<Topics> {
+  const { topics: known = new Map(), timeoutMs } = options;
+  const missing = names.filter((name) => !known.has(name));
+  if (missing.length === 0) return known;
+  return new Map([...known, ...((await ifAnswered(readTopics(client, missing, { timeoutMs }))) ?? [])]);
+}
+
+async function withLogs(
+  client: KafkaClient,
+  partitions: readonly GroupPartitionFacts[],
+  topics: Topics,
+  options: AccountOptions,
+): Promise<Logs> {
+  const { silent, timeoutMs } = options;
+  const known =
+    options.logs ?? new Map(partitions.flatMap((entry) => (entry.log ? [[nameOf(entry), entry.log] as const] : [])));
+  // A partition without a leader would not answer.
+  const missing = partitions.filter((entry) => {
+    const leader = topics.get(entry.topic)?.partitions[entry.partition]?.leader ?? -1;
+    return !known.has(nameOf(entry)) && leader >= 0 && !silent?.has(leader);
+  });
+  if (missing.length === 0) return known;
+  const unique = [...new Map(missing.map((entry) => [nameOf(entry), entry])).values()];
+  return new Map([...known, ...succeeded(await readLogOffsets(client, unique, { timeoutMs }))]);
+}
+
+interface Sorted {
+  readonly entry: GroupPartitionFacts;
+  readonly log: LogOffsets | undefined;
+  readonly ledger: Ledger | undefined;
+}
+
+/** The logs in which records must be told from markers and gaps, each from the first offset that matters. */
+function logsToCount(sorted: readonly Sorted[], topics: Topics, options: AccountOptions): CountedLog[] {
+  const logs = new Map<string, CountedLog>();
+  for (const { entry, log, ledger } of sorted) {
+    const name = nameOf(entry);
+    if (log === undefined || ledger === undefined || (options.isCounted && options.logs?.has(name))) continue;
+    const [first] = union(ledger.waiting, ledger.mayWait, ...ledger.skipped.values());
+    if (first === undefined || first[0] >= (logs.get(name)?.fromOffset ?? Number.POSITIVE_INFINITY)) continue;
+    const { topic, partition } = entry;
+    logs.set(name, {
+      topic,
+      partition,
+      ...log,
+      topicId: topics.get(topic)?.id ?? '',
+      sizeBytes: null,
+      fromOffset: first[0],
+    });
+  }
+  return [...logs.values()];
+}
+
+function counted({ entry, log, ledger }: Sorted, counter: RecordCounter): GroupPartitionFacts {
+  const { topic, partition, committed, member, unfinishedCount } = entry;
+  const bare = { topic, partition, committed, unfinishedCount, ...(member && { member }) };
+  if (log === undefined || ledger === undefined) return bare;
+  const countsOf = (spans: Spans) =>
+    spans.map(([offset, endOffset]) => counter.count({ topic, partition, offset, endOffset }));
+  const countOf = (spans: Spans): number => countsOf(spans).reduce((sum, { count }) => sum + count, 0);
+  const isExact = (spans: Spans): boolean =>
+    countsOf(spans.filter(([offset]) => offset >= log.startOffset)).every((part) => part.isExact);
+  const missed = [...ledger.skipped, ['deleted', ledger.deleted] as const].flatMap(
+    ([cause, spans]): MissedRecords[] => {
+      const count = countOf(spans);
+      return count === 0 ? [] : [{ topic, partition, offset: spans[0]?.[0] ?? 0, count, cause }];
+    },
+  );
+  // A share group finishes its records in any order, and its broker counts the others.
+  const waiting = Math.min(countOf(ledger.waiting), unfinishedCount ?? Number.POSITIVE_INFINITY);
+  const skipped = union(...ledger.skipped.values());
+  const counts = {
+    read: countOf(ledger.read) + countOf(ledger.waiting) - waiting,
+    waiting,
+    skipped: countOf(skipped),
+    deleted: countOf(ledger.deleted),
+    unknown: countOf(ledger.unknown),
+  };
+  const mayWait = countOf(ledger.mayWait);
+  const isKnown = committed !== null || ledger.doubt !== 'no-account' || ledger.waiting.length > 0;
+  const hasPlace = isKnown && (ledger.waiting.length > 0 || mayWait === 0);
+  const account: PartitionAccount = {
+    counts,
+    missed,
+    mayWait,
+    lossMs: ledger.lossMs,
+    pendingLoss: committed === null ? 0 : countOf(without(ledger.deleted, span(0, committed))),
+    doubt: counts.unknown === 0 ? null : ledger.doubt,
+    next: hasPlace ? (ledger.waiting[0]?.[0] ?? Math.max(committed ?? 0, log.endOffset)) : null,
+    ...(!isExact(skipped) && { isSkipEstimate: true }),
+  };
+  const isLagEstimate = unfinishedCount === undefined && !isExact(ledger.waiting);
+  return { ...bare, log, account, lag: hasPlace ? waiting : undefined, ...(isLagEstimate && { isLagEstimate }) };
+}
+
+/** Accounts for each record of each topic that the groups subscribe to, have had partitions of, or have committed in. */
+export async function accountFor<G extends GroupFacts>(
+  client: KafkaClient,
+  groups: readonly G[],
+  { source, counter }: { readonly source: AccountSource; readonly counter: RecordCounter },
+  options: AccountOptions = {},
+): Promise<Accounted<G>> {
+  const groupIds = groups.map(({ groupId }) => groupId);
+  const own = groups.map(topicsOfGroup);
+  const ask = (names: readonly string[]) =>
+    readAccounts(source, {
+      groupIds,
+      topics: names,
+      ...(options.isForVerdict && { growingTopics: names, wantsRefusals: true }),
+    });
+  const namesOf = (): string[] => [...new Set(own.flatMap((names) => [...names]))];
+  // The ends are read before the deliveries, so that no record seems to be passed while it is on its way.
+  let topics = await withTopics(client, namesOf(), options);
+  const partitionsOf = () => groups.map((group, at) => allPartitions(group, own[at] ?? [], topics));
+  let logs = await withLogs(client, partitionsOf().flat(), topics, options);
+  const asked = namesOf();
+  let seen = await (groups.length === 0 ? readAccounts(async () => [], {}) : ask(asked));
+  // A member may end before its first commit, and then only the coordinator knows its topics.
+  const earlier = new Map(seen.groups.map(({ groupId, topics: names }) => [groupId, names]));
+  for (const [at, groupId] of groupIds.entries()) for (const name of earlier.get(groupId) ?? []) own[at]?.add(name);
+  if (namesOf().length > asked.length) {
+    topics = await withTopics(client, namesOf(), { ...options, topics });
+    logs = await withLogs(client, partitionsOf().flat(), topics, { ...options, logs });
+    seen = await ask(namesOf());
+  }
+  const histories = new Histories(seen, topics);
+  const shares = new Map(seen.shares.map((share) => [`${nameOf(share)} ${share.groupId}`, share]));
+  const partitions = partitionsOf();
+  const sorted = groups.map((group, at) => {
+    const historyOf = histories.of(group);
+    return (partitions[at] ?? []).map((entry): Sorted => {
+      const log = logs.get(nameOf(entry));
+      if (log === undefined) return { entry, log, ledger: undefined };
+      const [floorOffset, history] = [histories.floorOffsetOf(entry), historyOf(entry)];
+      if (group.groupType !== 'share')
+        return { entry, log, ledger: ledgerOf(entry.committed, log, floorOffset, history) };
+      const share = shares.get(`${nameOf(entry)} ${group.groupId}`);
+      return { entry, log, ledger: shareLedgerOf(entry.committed, log, floorOffset, share, history !== undefined) };
+    });
+  });
+  const counting = counter.follow(client, logsToCount(sorted.flat(), topics, options));
+  await (options.timeoutMs === undefined
+    ? counting
+    : within(client.environment.clock, options.timeoutMs, counting, true));
+  const accounted = groups.map((group, at) => ({
+    ...group,
+    partitions: (sorted[at] ?? []).map((one) => counted(one, counter)),
+  }));
+  return { groups: accounted, seen };
+}

@@ -1,0 +1,241 @@
+/** Sorts the offsets of one partition into read, waiting, skipped, deleted and not known for one group. It sends no request. */
+import { CONTROL_CLIENT_ID, isOffsetTool } from '../../base/own-clients.ts';
+import type { BrokerAccount, CommitSeries, Life, Mark, SeenDelivery } from '../../broker/operations.ts';
+import type { LogOffsets } from '../topics.ts';
+import type { Doubt, SkipCause } from './kinds.ts';
+import { common, type Spans, span, union, without } from './spans.ts';
+import { type Audience, CONNECTING_MS, offsetsIn, type Stay, type Story, storiesOf, unexplained } from './stories.ts';
+
+/** A client commits the offset of a seek a moment before it fetches from there. */
+const SEEK_MS = 2000;
+
+/** The facts that the coordinator and all replicas of a partition have told. */
+export interface PartitionHistory extends Audience {
+  readonly series: readonly CommitSeries[];
+  readonly moves: readonly Mark[];
+  readonly rebalancesMs: readonly number[];
+  /** The members that have had the partition, oldest first. */
+  readonly lives: readonly Life[];
+  /** The client that reads the partition for the group now. */
+  readonly reader: Stay | undefined;
+  readonly completeSinceMs: number;
+  readonly deletions: readonly Mark[];
+}
+
+export class Ledger {
+  read: Spans = [];
+  waiting: Spans = [];
+  deleted: Spans = [];
+  /** The offsets that the group may get yet, or may have passed. */
+  mayWait: Spans = [];
+  readonly skipped = new Map<SkipCause, Spans>();
+  lossMs: number | null = null;
+  doubt: Doubt = 'forgotten';
+  /** All offsets that concern the group. */
+  #all: Spans;
+  readonly #floor: Spans;
+
+  /** @param floorOffset the offsets before it belong to earlier tests */
+  constructor({ startOffset, endOffset }: LogOffsets, floorOffset: number) {
+    this.#floor = [...span(0, floorOffset), [endOffset, Number.POSITIVE_INFINITY]];
+    this.#all = this.#own(span(startOffset, endOffset));
+  }
+
+  get unknown(): Spans {
+    return without(this.#all, this.read, this.waiting, this.deleted, ...this.skipped.values());
+  }
+
+  /** Puts offsets into one class, and takes them out of the others. Only a reset back makes a read record wait again. */
+  enter(kind: SkipCause | 'read' | 'waiting' | 'deleted' | 'unknown', offsets: Spans): Spans {
+    const entered = without(this.#own(offsets), kind === 'waiting' ? [] : this.read);
+    if (entered.length === 0) return entered;
+    this.#all = union(this.#all, entered);
+    for (const field of ['read', 'waiting', 'deleted'] as const) this[field] = without(this[field], entered);
+    for (const [cause, spans] of this.skipped) this.skipped.set(cause, without(spans, entered));
+    if (kind === 'read' || kind === 'waiting' || kind === 'deleted') this[kind] = union(this[kind], entered);
+    else if (kind !== 'unknown') this.skipped.set(kind, union(this.skipped.get(kind) ?? [], entered));
+    return entered;
+  }
+
+  /** Enters offsets that the group may or may not have got. */
+  question(offsets: Spans, doubt: Doubt): Spans {
+    const entered = this.enter('unknown', offsets);
+    if (entered.length > 0) this.doubt = doubt;
+    return entered;
+  }
+
+  #own(offsets: Spans): Spans {
+    return without(offsets, this.#floor);
+  }
+}
+
+/** The start of the log at a time, or a later one when the history is cut. */
+function logStartAt(timeMs: number, { deletions }: PartitionHistory, log: LogOffsets): number {
+  return deletions.find(([movedMs]) => movedMs > timeMs)?.[1] ?? log.startOffset;
+}
+
+/** The offsets that other members have got before a time. They may have handled them without a commit. */
+function sentToOthers({ lives, deliveries }: PartitionHistory, stay: Stay | undefined): Spans {
+  const others = lives.filter((life) => life.memberId !== stay?.memberId || life.connectedMs !== stay.connectedMs);
+  const isOf = (life: Life, { clientId, firstMs }: SeenDelivery): boolean =>
+    clientId === life.clientId &&
+    firstMs >= life.connectedMs - CONNECTING_MS &&
+    firstMs <=
+      Math.min(life.closedMs ?? life.end?.timeMs ?? Number.POSITIVE_INFINITY, stay?.lastMs ?? Number.POSITIVE_INFINITY);
+  return offsetsIn(deliveries.filter((delivery) => others.some((life) => isOf(life, delivery))));
+}
+
+/** The offsets that a client has got, and that its program may have sought past. A rebalance or a replay explains a rewind too. */
+function soughtWithin(story: Story, series: CommitSeries, { moves, rebalancesMs }: PartitionHistory): Spans {
+  const doubts = story.flatMap(({ firstOffset, firstMs, rewinds }) =>
+    rewinds.map(([timeMs, offset]) => {
+      if (timeMs > series.lastMs + SEEK_MS || rebalancesMs.some((atMs) => firstMs < atMs && atMs <= timeMs)) return [];
+      const committed = moves.findLast(([atMs, commit]) => atMs <= timeMs && commit !== offset)?.[1] ?? 0;
+      const from = Math.max(firstOffset, committed, series.beforeOffset ?? 0);
+      return series.stepwiseOffset <= from + 1 ? [] : span(from, Math.min(offset, series.stepwiseOffset));
+    }),
+  );
+  return union(...doubts);
+}
+
+/** Enters offsets that a reader has passed without getting them. The delivery after each gap tells the cause. */
+function enterGaps(
+  ledger: Ledger,
+  gaps: Spans,
+  story: Story,
+  fallback: { cause: SkipCause; logStartOffset: number; timeMs: number },
+): void {
+  for (const [offset, endOffset] of gaps) {
+    const after = story.find(({ firstOffset }) => firstOffset >= endOffset);
+    const { logStartOffset } = after ?? fallback;
+    if (ledger.enter('deleted', span(offset, Math.min(endOffset, logStartOffset))).length > 0)
+      ledger.lossMs = after?.firstMs ?? fallback.timeMs;
+    // A client follows auto.offset.reset when it has no commit, or when its offset is deleted.
+    const followsReset = (fallback.cause === 'latest' && after === story[0]) || offset < logStartOffset;
+    const cause = after === undefined ? fallback.cause : after.isFromEnd && followsReset ? 'latest' : 'seek';
+    ledger.enter(cause, span(Math.max(offset, logStartOffset), endOffset));
+  }
+}
+
+/** @param earlierMs the time of the commit before the series; 0 when it is not known */
+function enterSeries(
+  ledger: Ledger,
+  series: CommitSeries,
+  earlierMs: number,
+  history: PartitionHistory,
+  log: LogOffsets,
+): void {
+  const { beforeOffset, highestOffset, clientId, memberId, firstMs } = series;
+  const logStartOffset = logStartAt(firstMs, history, log);
+  if (memberId === '' && isOffsetTool(clientId)) {
+    const passed = span(beforeOffset ?? logStartOffset, highestOffset);
+    const cause = clientId === CONTROL_CLIENT_ID ? 'seed' : 'reset';
+    // The marker of a transaction is never committed, so an offset that was sent and deleted may have been no record.
+    const doubtful = common(passed, span(0, logStartOffset), sentToOthers(history, series));
+    enterGaps(ledger, without(passed, doubtful), [], { cause, logStartOffset, timeMs: firstMs });
+    ledger.question(doubtful, 'unclear');
+    return;
+  }
+  const stories = storiesOf(series, history);
+  const [story = []] = stories;
+  const passed = span(beforeOffset ?? story[0]?.logStartOffset ?? logStartOffset, highestOffset);
+  const sent = stories.map((one) => without(offsetsIn(one), soughtWithin(one, series, history)));
+  ledger.enter('read', common(span(0, highestOffset), common(...sent)));
+  const maybe = union(
+    offsetsIn(stories.length > 0 ? stories.flat() : unexplained(series, history)),
+    sentToOthers(history, series),
+  );
+  ledger.question(common(span(0, highestOffset), maybe, union(passed, ...ledger.skipped.values())), 'unclear');
+  const gaps = without(passed, maybe);
+  const isComplete =
+    series.connectedMs > 0 && history.completeSinceMs <= (beforeOffset === null ? series.connectedMs : earlierMs);
+  // A member that joins after a restart of the broker begins at the commit, unless that is deleted.
+  const isNewMember = memberId !== '' && stories.length > 0 && history.completeSinceMs < series.connectedMs;
+  const cause = memberId === '' ? 'reset' : beforeOffset === null ? 'latest' : 'seek';
+  const isFirst = beforeOffset === null && stories.length > 0;
+  if (isComplete || isNewMember)
+    enterGaps(ledger, gaps, story, { cause: isFirst ? 'latest' : cause, logStartOffset, timeMs: firstMs });
+  else ledger.question(gaps, 'forgotten');
+}
+
+/** The present reader with its stories. Without one, the last member tells where the group has begun, if it has committed nothing. */
+function lastReader(
+  history: PartitionHistory,
+  committed: number | null,
+): { stay: Stay; stories: readonly Story[] } | undefined {
+  const ended = (committed === null ? history.lives : []).flatMap((life) =>
+    life.end === null ? [] : { ...life, lastMs: life.closedMs ?? life.end.timeMs },
+  );
+  for (const stay of [...ended, ...(history.reader === undefined ? [] : [history.reader])].reverse()) {
+    const stories = storiesOf(stay, history).filter((story) => stay.memberId !== '' || story.at(-1)?.closedMs === null);
+    if (stories.length > 0) return { stay, stories };
+  }
+  return undefined;
+}
+
+/** Enters the offsets after the commit. The reader may have gone past some of them, and has not committed that yet. */
+function enterUncommitted(ledger: Ledger, committed: number | null, history: PartitionHistory, log: LogOffsets): void {
+  const { stay, stories = [] } = lastReader(history, committed) ?? {};
+  const [story = []] = stories;
+  const from = committed ?? story[0]?.logStartOffset ?? log.startOffset;
+  const gone = span(from, log.startOffset);
+  const maybe = union(offsetsIn(stories.flat()), sentToOthers(history, stay));
+  ledger.enter('waiting', span(Math.max(from, log.startOffset), log.endOffset));
+  ledger.enter('read', common(gone, common(...stories.map(offsetsIn))));
+  ledger.question(common(gone, maybe), 'unclear');
+  ledger.enter('deleted', without(gone, maybe));
+  if (stay === undefined) return;
+  const passed = stories.map((one) => without(span(from, one.at(-1)?.firstOffset ?? 0), offsetsIn(one)));
+  const isComplete = stay.connectedMs > 0 && history.completeSinceMs <= stay.connectedMs;
+  // A new member that has not fetched yet may begin elsewhere than the last one.
+  const isSettled = isComplete && (history.reader === undefined || history.reader === stay);
+  const gaps = isSettled ? without(common(...passed), committed === null ? maybe : []) : [];
+  const cause = committed === null ? 'latest' : 'seek';
+  enterGaps(ledger, without(gaps, maybe), story, { cause, logStartOffset: log.startOffset, timeMs: stay.lastMs });
+  ledger.question(common(gaps, maybe), 'unclear');
+  if (committed !== null) return;
+  const open = ledger.question(without(union(...passed), gaps), isComplete ? 'unclear' : 'forgotten');
+  ledger.mayWait = without(open, gone);
+}
+
+/** The ledger of a group that commits offsets. Without a history, only the records after the commit are known. */
+export function ledgerOf(
+  committed: number | null,
+  log: LogOffsets,
+  floorOffset: number,
+  history: PartitionHistory | undefined,
+): Ledger {
+  const ledger = new Ledger(log, floorOffset);
+  if (history === undefined) {
+    ledger.doubt = 'no-account';
+    if (committed === null) ledger.mayWait = ledger.unknown;
+    else {
+      ledger.enter('waiting', span(Math.max(committed, log.startOffset), log.endOffset));
+      ledger.enter('deleted', span(committed, log.startOffset));
+    }
+    return ledger;
+  }
+  for (const [at, series] of history.series.entries())
+    enterSeries(ledger, series, history.series[at - 1]?.lastMs ?? 0, history, log);
+  enterUncommitted(ledger, committed, history, log);
+  return ledger;
+}
+
+/** The ledger of a share group. Its leader has delivered every record from the beginning to the start offset. */
+export function shareLedgerOf(
+  startOffset: number | null,
+  log: LogOffsets,
+  floorOffset: number,
+  share: BrokerAccount['shares'][number] | undefined,
+  hasAccount: boolean,
+): Ledger {
+  const { beginning } = share ?? {};
+  const ledger = ledgerOf(startOffset ?? beginning?.offset ?? null, log, floorOffset, undefined);
+  // The stored start offset lags behind the deliveries.
+  ledger.enter('unknown', ledger.deleted);
+  if (hasAccount) ledger.doubt = 'forgotten';
+  if (beginning === undefined) return ledger;
+  if (beginning.isChosen) ledger.enter('latest', span(beginning.logStartOffset, beginning.offset));
+  ledger.enter('read', span(Math.max(beginning.offset, log.startOffset), startOffset ?? 0));
+  return ledger;
+}

@@ -1,0 +1,52 @@
+/** The sentences about the records that a group has not read. All screens use them. */
+import { counted, plural } from '../../base/text/counts.ts';
+import { groupBy } from '../../client/admin/by-topic.ts';
+import { partitionName, type TopicPartition } from '../../client/index.ts';
+import { listed } from '../words.ts';
+import type { Doubt, MissedRecords, PartitionAccount } from './kinds.ts';
+
+type Entry = TopicPartition & { readonly account?: PartitionAccount | undefined };
+
+const placesText = (places: readonly TopicPartition[]): string =>
+  listed(places, ({ topic, partition }) => partitionName(topic, partition));
+
+const SKIPS: Readonly<Record<Exclude<MissedRecords['cause'], 'deleted'>, string>> = {
+  latest: 'because it began at the end, as auto.offset.reset=latest says',
+  reset: 'because its offsets were reset',
+  seek: 'because its client moved past them with a seek or a commit',
+  seed: 'because a seed has set its offsets',
+};
+
+const DOUBTS: Readonly<Record<Doubt, string>> = {
+  'no-account': 'only a broker of ottla on this machine tells what it has sent',
+  forgotten: 'the broker does not remember who has fetched them',
+  unclear: 'the fetches that the broker has seen do not show it',
+};
+
+/**
+ * One sentence for each cause for which a group has missed records.
+ * @param subject the group in words, such as `It` or `Group billing`
+ */
+export function missedSentences(subject: string, missed: readonly MissedRecords[], isEstimate = false): string[] {
+  return Array.from(
+    groupBy(missed, ({ cause }) => cause),
+    ([cause, entries]) => {
+      const total = entries.reduce((sum, { count }) => sum + count, 0);
+      const records = `${counted(total, 'record')} of ${placesText(entries)}`;
+      if (cause === 'deleted')
+        return `${subject} has lost ${records}, which ${plural(total, 'was', 'were')} deleted before it read ${plural(total, 'it', 'them')}.`;
+      return `${subject} has skipped ${isEstimate ? '~' : ''}${records}, ${SKIPS[cause]}.`;
+    },
+  );
+}
+
+/** Says which records are not accounted for; undefined when all are. */
+export function doubtSentence(object: string, partitions: readonly Entry[]): string | undefined {
+  const unclear = partitions.filter(({ account }) => account?.doubt);
+  const reasons = new Set(unclear.flatMap(({ account }) => (account?.doubt ? DOUBTS[account.doubt] : [])));
+  if (reasons.size === 0) return undefined;
+  const question = unclear.some(({ account }) => account?.mayWait)
+    ? 'has read all'
+    : 'has read or skipped some earlier';
+  return `I cannot tell whether ${object} ${question} records of ${placesText(unclear)}: ${[...reasons].join(', and ')}.`;
+}
