@@ -9,6 +9,7 @@
  */
 import { cpus } from 'node:os';
 import { parseArgs } from 'node:util';
+import { costOfAccounts } from './accounts/cost.ts';
 import { clientThroughput, cpuPerGigabyte } from './broker-load.ts';
 import { clusterOfThree } from './cluster.ts';
 import { readingMemory, readingTimes, sendingMemory, sendingTimes } from './console-tools.ts';
@@ -51,6 +52,7 @@ const groups: Record<string, (runs: number) => Promise<Row[]>> = {
   tls: cpuPerGigabyteOverTls,
   acls: costOfAcls,
   faults: costOfFaults,
+  accounts: costOfAccounts,
   throughput: clientThroughput,
   produce: sendingTimes,
   'produce-memory': sendingMemory,

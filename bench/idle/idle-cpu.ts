@@ -34,14 +34,25 @@ function writtenBytes(pids: readonly number[]): number {
   return pids.reduce((sum, pid) => sum + bytesOf(pid), 0);
 }
 
+/** The processor time that the threads of a process use during some work, in seconds. */
+export async function cpuSecondsDuring(pid: number, work: () => Promise<unknown>): Promise<number> {
+  const before = threadTimes([pid]);
+  await work();
+  return secondsSince(before, [pid]);
+}
+
+function secondsSince(before: ReadonlyMap<string, number>, pids: readonly number[]): number {
+  let nanoseconds = 0;
+  for (const [thread, time] of threadTimes(pids)) nanoseconds += time - (before.get(thread) ?? 0);
+  return nanoseconds / 1e9;
+}
+
 /** Waits for `durationMs`, and returns what all threads of the processes have used together meanwhile. */
 export async function idleCost(pids: readonly number[], durationMs = IDLE_MS): Promise<IdleCost> {
   const bytesBefore = writtenBytes(pids);
   const before = threadTimes(pids);
   await sleep(durationMs);
-  let nanoseconds = 0;
-  for (const [thread, time] of threadTimes(pids)) nanoseconds += time - (before.get(thread) ?? 0);
-  return { cpuSeconds: nanoseconds / 1e9, writtenBytes: writtenBytes(pids) - bytesBefore };
+  return { cpuSeconds: secondsSince(before, pids), writtenBytes: writtenBytes(pids) - bytesBefore };
 }
 
 /** Waits for the end of earlier work: until the processes use less than one core, and their use has stopped falling. */

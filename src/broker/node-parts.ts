@@ -168,9 +168,12 @@ function buildFeatures(
     () => lifecycle.brokerEpoch,
     context.kindnesses.has('first-producer-id'),
   );
+  const refusals = new Refusals(clock, image, context.loggers.of('requests'));
+  context.loader.addPublisher((_, { deletedTopics }) => refusals.topicsDeleted(deletedTopics.values()));
+  const onTimeout = refusals.transactionTimedOut.bind(refusals);
   const ofTransactions = { markerChannel: brokers.open('txn-markers'), verifierChannel: brokers.open('txn-verifier') };
   const transactions = new Lazy(
-    () => new Transactions(context, { coordinators, replicaManager, producerIds, ...ofTransactions }),
+    () => new Transactions(context, { coordinators, replicaManager, producerIds, onTimeout, ...ofTransactions }),
   );
   const autoTopics = new AutoTopics({ clock, logger, config, image, purgatory, channel });
   const internalReplicas = new InternalReplicas({ nodeId, clock, logger, config, image, channel });
@@ -204,8 +207,6 @@ function buildFeatures(
     brokers.close();
   };
   const kindnessNotes = new KindnessNotes({ image, replicaManager, problems: listeners.problems });
-  const refusals = new Refusals(clock, image, context.loggers.of('requests'));
-  context.loader.addPublisher((_, { deletedTopics }) => refusals.topicsDeleted(deletedTopics.values()));
   const notes = { kindnessNotes, refusals };
   const topics = { autoTopics, internalReplicas, coordinatorPartitions };
   return { transactions, producerIds, ...topics, ...notes, shareState, groups, shareDelivery, stopCoordinators };

@@ -19,6 +19,8 @@ export type Circumstance =
   | 'survey'
   /** The producer uses acks=0, so it never hears of the error. */
   | 'unanswered'
+  /** The producer is fenced because its transaction was open for too long. */
+  | 'timed-out'
   /** The broker has closed the connection in the place of a response. */
   | 'closed';
 
@@ -80,6 +82,7 @@ export const LOST_SEQUENCES: readonly ErrorName[] = [
 ];
 
 const EXCUSES: ReadonlySet<Circumstance | null> = new Set(['own', 'fault', 'dry-run', 'leftover'] as const);
+const LOSSES: ReadonlySet<Circumstance | null> = new Set(['unanswered', 'timed-out', 'closed'] as const);
 const QUESTIONS = /^(?:Describe|List(?!Offsets))|Describe$/;
 const CHANGES = /^(?:Create|Delete|Alter|Incremental|Elect|Update|Unregister|Renew|Expire)|RaftVoter$|^OffsetDelete$/;
 /** Kafka Streams gives these ids to its clients (ClientUtils). */
@@ -92,8 +95,8 @@ const TABLE: readonly Row[] = [
   // Clients agree on versions and on telemetry by trying.
   { apis: /^ApiVersions$/, errors: ['UNSUPPORTED_VERSION', 'REBOOTSTRAP_REQUIRED'], allowance: ALWAYS },
   { apis: /Telemetry/, errors: ['UNKNOWN_SUBSCRIPTION_ID', 'THROTTLING_QUOTA_EXCEEDED'], allowance: ALWAYS },
-  // No client tries these again.
-  { when: ({ circumstance }) => circumstance === 'unanswered' || circumstance === 'closed', allowance: null },
+  // The work of these requests is lost, whatever the code is.
+  { when: ({ circumstance }) => LOSSES.has(circumstance), allowance: null },
   // The rules for logins tell more about these than the code does.
   { errors: ['SASL_AUTHENTICATION_FAILED', 'UNSUPPORTED_SASL_MECHANISM', 'ILLEGAL_SASL_STATE'], allowance: ALWAYS },
   // Another part of the same response has the cause.

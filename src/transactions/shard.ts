@@ -201,6 +201,7 @@ export class TransactionShard implements CoordinatorState {
         situation.current === latest ? abortAndFence(situation, latest) : { error: 'CONCURRENT_TRANSACTIONS' };
       this.decide(transactionalId, abort, (outcome) => {
         if (typeof outcome === 'number') return;
+        this.#options.onTimeout?.(transactionalId, timeoutMs);
         logger.info(
           `transaction ${JSON.stringify(transactionalId)} is aborted: it was open for more than ${timeoutMs} ms`,
         );

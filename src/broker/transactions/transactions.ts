@@ -23,6 +23,7 @@ export interface TransactionsParts {
   readonly producerIds: ProducerIds;
   readonly markerChannel: BrokerChannel;
   readonly verifierChannel: BrokerChannel;
+  onTimeout(transactionalId: string, timeoutMs: number): void;
 }
 
 /** The transaction coordinator of this broker, with the markers that it sends to partitions and the verifications that they ask of it. */
@@ -67,6 +68,7 @@ export class Transactions {
       partitionExists: (topic, partition) => replicaManager.exists(topic, partition),
       nextProducerId: (reply) => producerIds.next(reply),
       sendMarkers: isInstant ? sendNow : sendLater,
+      onTimeout: parts.onTimeout,
     });
     this.verifier = new TransactionVerifier({
       nodeId,

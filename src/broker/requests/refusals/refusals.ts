@@ -14,6 +14,7 @@ import {
   LOST_MEMBERSHIPS,
   LOST_SEQUENCES,
   MISSING_TOPICS,
+  REMEMBERED_MS,
 } from '../../../protocol/normal-refusals.ts';
 import { type Subject, visitOutcomes } from '../../../protocol/outcomes.ts';
 import { isFromNode } from '../../../protocol/request-parts.ts';
@@ -29,7 +30,7 @@ type Struct = Record<string, unknown>;
 /** A request for the metadata of more topics comes from a tool or a page, and not from a client that reads or writes them. */
 export const MAX_TOPICS_OF_A_CLIENT = 10;
 const MAX_PARTITIONS = 5;
-const MAX_DELETED_TOPICS = 2000;
+const MAX_NAMES = 2000;
 /** `restore` and `clear` cause these when they expire members, abort transactions and remove records. */
 const LOST_STATES: ReadonlySet<ErrorName> = new Set([
   ...LOST_MEMBERSHIPS,
@@ -48,6 +49,8 @@ export class Refusals {
   readonly #deletedNames = new Map<Uuid, string>();
   /** The names of those topics; true for one that was deleted before {@link forget}. */
   readonly #deleted = new Map<string, boolean>();
+  /** The last transactions that were open for too long, oldest first. */
+  readonly #timedOut = new Map<string, { readonly timeMs: number; readonly timeoutMs: number }>();
   #forgottenMs = Number.NEGATIVE_INFINITY;
 
   constructor(clock: Clock, image: MetadataReader, logger: Logger) {
@@ -63,13 +66,21 @@ export class Refusals {
       this.#deleted.delete(name);
       this.#deleted.set(name, false);
     }
-    for (const map of [this.#deletedNames, this.#deleted])
-      for (const oldest of map.keys()) if (map.size <= MAX_DELETED_TOPICS || !map.delete(oldest)) break;
+    dropOldest(this.#deletedNames);
+    dropOldest(this.#deleted);
+  }
+
+  /** Its producer will be fenced, and that is no restart. */
+  transactionTimedOut(transactionalId: string, timeoutMs: number): void {
+    this.#timedOut.delete(transactionalId);
+    this.#timedOut.set(transactionalId, { timeMs: this.#clock.nowMs(), timeoutMs });
+    dropOldest(this.#timedOut);
   }
 
   /** Forgets all refusals. The clients that are connected now are excused when they miss something that was removed before. */
   forget(): void {
     this.account.clear();
+    this.#timedOut.clear();
     this.#forgottenMs = this.#clock.nowMs();
     for (const name of this.#deleted.keys()) this.#deleted.set(name, true);
   }
@@ -114,8 +125,10 @@ export class Refusals {
         reason: denial ?? message ?? reason ?? null,
         isDenial: denial !== undefined,
       };
-      const leftover: Refusal = { ...refusal, circumstance: 'leftover' };
-      const counted = this.#isLeftover(leftover, connection) ? leftover : refusal;
+      const counted =
+        refusal.circumstance === 'own' || refusal.circumstance === 'fault'
+          ? refusal
+          : this.#withPast(refusal, connection);
       this.#log(this.account.add(counted, connection, typeof epoch === 'number' ? epoch : undefined), connection);
     }
   }
@@ -129,6 +142,23 @@ export class Refusals {
       { ...nothing, api, error, clientId, circumstance, reason: cause.detail, isDenial: false },
       connection,
     );
+  }
+
+  /** Adds the circumstances that come from earlier events. */
+  #withPast(refusal: Refusal, connection: ConnectionInfo): Refusal {
+    const { error, transactionalId } = refusal;
+    const abort =
+      FENCINGS.includes(error) || error === 'INVALID_TXN_STATE' ? this.#timedOut.get(transactionalId ?? '') : undefined;
+    if (
+      abort !== undefined &&
+      connection.connectedMs <= abort.timeMs &&
+      this.#clock.nowMs() - abort.timeMs <= REMEMBERED_MS
+    ) {
+      const reason = `the transaction was aborted, because it was open for longer than its transaction.timeout.ms of ${abort.timeoutMs}`;
+      return { ...refusal, circumstance: 'timed-out', reason };
+    }
+    const leftover: Refusal = { ...refusal, circumstance: 'leftover' };
+    return this.#isLeftover(leftover, connection) ? leftover : refusal;
   }
 
   #isLeftover(refusal: Refusal, connection: ConnectionInfo): boolean {
@@ -155,6 +185,13 @@ export class Refusals {
     this.#logger.warn(
       `${clientText(connection, clientId)} asks for topic ${nameText(topic)}, which does not exist${hint}`,
     );
+  }
+}
+
+function dropOldest(map: Map<string, unknown>): void {
+  for (const oldest of map.keys()) {
+    if (map.size <= MAX_NAMES) return;
+    map.delete(oldest);
   }
 }
 

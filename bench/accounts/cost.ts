@@ -1,0 +1,121 @@
+/**
+ * Measures what the accounts of refusals and of records cost a broker. They cannot be switched off, so today's build runs beside the last
+ * release without them. The two take turns in short blocks, so that the load of the machine hits both alike.
+ */
+import { produceRequest, produceResponse } from '../../src/protocol/messages/00-produce.ts';
+import { fetchRequest, fetchResponse } from '../../src/protocol/messages/01-fetch.ts';
+import { offsetCommitRequest, offsetCommitResponse } from '../../src/protocol/messages/08-offset-commit.ts';
+import { createTopicsRequest, createTopicsResponse } from '../../src/protocol/messages/19-create-topics.ts';
+import { buildRelease } from '../../test/releases/builds.ts';
+import { batchOf } from '../../test/support/batches.ts';
+import { connectTo, type KafkaConnection } from '../../test/support/raw-client.ts';
+import { coordinatorOf } from '../../test/support/raw-transactions.ts';
+import { cpuSecondsDuring, IDLE_MS, idleCost, untilQuiet } from '../idle/idle-cpu.ts';
+import { median, type Row, startBroker } from '../support.ts';
+
+const RELEASE = '0.4.0';
+const WARM_UP_BLOCKS = 10;
+const BLOCKS = 20;
+const BLOCK_REQUESTS = 3000;
+const IN_FLIGHT = 100;
+const TOPIC = 'accounts';
+
+/** Sends request number `n`, and returns its error code. */
+type Send = (connection: KafkaConnection, n: number) => Promise<number | undefined>;
+
+const records = batchOf(['x'.repeat(100)], {}, Date.now());
+
+async function produce(connection: KafkaConnection, name: string): Promise<number | undefined> {
+  const body = { acks: 1, timeoutMs: 10_000, topicData: [{ name, partitionData: [{ index: 0, records }] }] };
+  return (await connection.send(produceRequest, produceResponse, 9, body)).responses[0]?.partitionResponses[0]
+    ?.errorCode;
+}
+
+const CASES: Readonly<Record<string, Send>> = {
+  Produce: (connection) => produce(connection, TOPIC),
+  async Fetch(connection, n) {
+    const topics = [{ topic: TOPIC, partitions: [{ partition: 0, fetchOffset: n, partitionMaxBytes: 200 }] }];
+    return (await connection.send(fetchRequest, fetchResponse, 12, { topics })).responses[0]?.partitions[0]?.errorCode;
+  },
+  async OffsetCommit(connection, n) {
+    const body = { groupId: TOPIC, topics: [{ name: TOPIC, partitions: [{ partitionIndex: 0, committedOffset: n }] }] };
+    return (await connection.send(offsetCommitRequest, offsetCommitResponse, 8, body)).topics[0]?.partitions[0]
+      ?.errorCode;
+  },
+  // The broker then searches the client's other responses for the success that ends the refusal.
+  async 'Produce of a client with a refusal'(connection, n) {
+    if (n % BLOCK_REQUESTS === 0) await produce(connection, 'missing');
+    return produce(connection, TOPIC);
+  },
+};
+
+async function open(clone: string | undefined) {
+  const broker = await startBroker('ottla', clone === undefined ? {} : { clone });
+  const connection = await connectTo(broker.bootstrap);
+  const topics = [{ name: TOPIC, numPartitions: 1, replicationFactor: 1 }];
+  await connection.send(createTopicsRequest, createTopicsResponse, 5, { topics, timeoutMs: 10_000 });
+  await coordinatorOf(broker.bootstrap, TOPIC, 0);
+  return { broker, connection };
+}
+
+/** The processor time for one request of a block, in microseconds. */
+async function costOfBlock(
+  { broker, connection }: Awaited<ReturnType<typeof open>>,
+  send: Send,
+  block: number,
+): Promise<number> {
+  const seconds = await cpuSecondsDuring(broker.pid, async () => {
+    for (let n = block * BLOCK_REQUESTS; n < (block + 1) * BLOCK_REQUESTS; n += IN_FLIGHT) {
+      connection.socket.cork();
+      const answers = Array.from({ length: IN_FLIGHT }, (_, i) => send(connection, n + i));
+      connection.socket.uncork();
+      const failure = (await Promise.all(answers)).findIndex((errorCode) => errorCode !== 0);
+      if (failure >= 0) throw new Error(`a request has failed with ${await answers[failure]}`);
+    }
+  });
+  return (seconds * 1e6) / BLOCK_REQUESTS;
+}
+
+/** The figures of today's build and of the release, by the name of the case. */
+async function measure(release: string): Promise<Map<string, number[]>> {
+  const sides = [await open(undefined), await open(release)];
+  const figures = new Map<string, number[]>();
+  for (const [name, send] of Object.entries(CASES)) {
+    const costs = new Map(sides.map((side) => [side, [] as number[]]));
+    for (let block = 0; block < WARM_UP_BLOCKS + BLOCKS; block++)
+      for (const side of block % 2 === 0 ? sides : sides.toReversed())
+        costs.get(side)?.push(await costOfBlock(side, send, block));
+    figures.set(
+      name,
+      Array.from(costs.values(), (all) => median(all.slice(WARM_UP_BLOCKS))),
+    );
+  }
+  await untilQuiet(sides.map(({ broker }) => broker.pid));
+  const idle = await Promise.all(sides.map(({ broker }) => idleCost([broker.pid])));
+  figures.set(
+    'idle',
+    idle.map(({ cpuSeconds }) => (cpuSeconds * 1e9) / IDLE_MS),
+  );
+  for (const { broker, connection } of sides) {
+    connection.close();
+    await broker.stop();
+  }
+  return figures;
+}
+
+export async function costOfAccounts(runs: number): Promise<Row[]> {
+  const { root } = await buildRelease(RELEASE, { hasTypes: false });
+  const all: Map<string, number[]>[] = [];
+  for (let run = 0; run < runs; run++) all.push(await measure(root));
+  return [...Object.keys(CASES), 'idle'].map((name) => {
+    const pairs = all.map((figures) => figures.get(name) ?? []);
+    const [today = 0, before = 0] = [0, 1].map((side) => median(pairs.map((pair) => pair[side] ?? 0)));
+    const without = `${before.toFixed(2)} without them (${RELEASE})`;
+    if (name === 'idle')
+      return { name: 'CPU of an idle broker with the accounts', unit: 'µs/s', ottla: today, note: without };
+    const added = pairs.map(([own = 0, other = 0]) => (own / other - 1) * 100);
+    const range = `${Math.min(...added).toFixed(1)} to ${Math.max(...added).toFixed(1)}`;
+    const note = `${without}; they add ${median(added).toFixed(1)} % (${range})`;
+    return { name: `CPU of a small request with the accounts: ${name}`, unit: 'µs', ottla: today, note };
+  });
+}

@@ -1,0 +1,163 @@
+/** Goal: every error code of every response is counted in fixed memory, and is a finding unless it is part of normal work. */
+import { expect, test } from 'vitest';
+import { ALL_HANDLERS } from '../../../src/broker/handlers/all-handlers.ts';
+import { ClientProblems } from '../../../src/broker/listeners/client-problems.ts';
+import type { ConnectionInfo } from '../../../src/broker/listeners/connection-info.ts';
+import { ownConnection } from '../../../src/broker/peers/broker-channel.ts';
+import { type Refusal, RefusalAccount } from '../../../src/broker/requests/refusals/refusal-account.ts';
+import { openRefusals } from '../../../src/inspect/refusals/balance.ts';
+import { describeRefusal } from '../../../src/inspect/refusals/words.ts';
+import { ErrorCode, type ErrorName, errorInfo } from '../../../src/protocol/error-codes.ts';
+import { visitOutcomes } from '../../../src/protocol/outcomes.ts';
+import type { Fields } from '../../../src/protocol/schema.ts';
+import { includesVersion } from '../../../src/protocol/versions.ts';
+import { Writer } from '../../../src/protocol/writer.ts';
+import { ManualClock } from '../../support/clock.ts';
+
+const terminal = { command: 'ottla', bootstrapServers: 'localhost:1' };
+const ORDERS = { topic: 'orders', partition: 0, group: null, transactionalId: null };
+
+function ledger() {
+  const clock = new ManualClock();
+  const account = new RefusalAccount(clock);
+  let connectionCount = 0;
+  const connect = (): ConnectionInfo => ownConnection(`connection-${connectionCount++}`, clock, 'PLAINTEXT');
+  const first = connect();
+  const refuse = (api: string, error: ErrorName, more: Partial<Refusal> = {}, connection = first): void => {
+    const nothing = { group: null, transactionalId: null, instanceId: null, reason: null, circumstance: null };
+    account.add(
+      { api, error, clientId: 'billing', topic: 'orders', partitions: [0], isDenial: false, ...nothing, ...more },
+      connection,
+    );
+  };
+  const succeed = (api: string, connection = first, partition = 0) =>
+    account.succeeded(api, 'billing', { ...ORDERS, partition }, connection);
+  const open = () => openRefusals(account.all(), clock.nowMs());
+  const repeat = (seconds: number, step: () => void): void => {
+    for (let second = 0; second < seconds; second++) {
+      clock.advance(1000);
+      step();
+    }
+  };
+  return { clock, account, first, connect, refuse, succeed, open, repeat };
+}
+
+/** A response for each field that is named like an error code, with an error only there. */
+function withOneError(fields: Fields, version: number): Record<string, unknown>[] {
+  return Object.entries(fields).flatMap(([name, field]): Record<string, unknown>[] => {
+    if (!includesVersion(field.versions, version)) return [];
+    if (/error/i.test(name) && field.kind.startsWith('int')) return [{ [name]: 87 }];
+    const inner = withOneError((field.element ?? field).fields ?? {}, version);
+    return inner.map((value) => ({ [name]: field.kind === 'array' ? [value] : value }));
+  });
+}
+
+test('each error field of each response in each version is noticed and found', () => {
+  for (const { name, response, versions } of ALL_HANDLERS) {
+    for (let version = versions.min; version <= versions.max; version++) {
+      for (const body of withOneError(response.fields, version)) {
+        const writer = new Writer();
+        response.encode(writer, version, body);
+        const codes: number[] = [];
+        visitOutcomes(response, version, {}, body, { topicName: String, outcome: (code) => codes.push(code) });
+        expect([writer.hasErrors, codes.filter(Boolean)], `${name} ${version} ${JSON.stringify(body)}`).toEqual([
+          true,
+          [87],
+        ]);
+      }
+    }
+  }
+});
+
+test('each error code that lasts is a finding with the client, the thing, its name and its meaning', () => {
+  const neverFound = (Object.keys(ErrorCode) as ErrorName[]).filter((error) => {
+    if (error === 'NONE') return false;
+    const { clock, refuse, open, repeat } = ledger();
+    repeat(340, () => refuse('Fetch', error));
+    const [found, ...others] = open();
+    if (found === undefined) return true;
+    const { sentence, evidence } = describeRefusal(found, clock.nowMs(), terminal);
+    expect(sentence).toContain(
+      `Client "billing" at 127.0.0.1 is refused Fetch for topic orders with ${error}. ${errorInfo(error).message}`,
+    );
+    expect([evidence[0], others]).toEqual([expect.stringMatching(/^340 times/), []]);
+    clock.advance(301_000);
+    expect(open()).toEqual([]);
+    return false;
+  });
+  // The rules for logins report three of these, and the others say that nothing had to be done.
+  expect(neverFound).toEqual([
+    ...['UNSUPPORTED_SASL_MECHANISM', 'ILLEGAL_SASL_STATE', 'TOPIC_ALREADY_EXISTS', 'OPERATION_NOT_ATTEMPTED'],
+    ...['SASL_AUTHENTICATION_FAILED', 'ELECTION_NOT_NEEDED', 'NO_REASSIGNMENT_IN_PROGRESS'],
+  ]);
+});
+
+test('a passing error is normal between successes, but not while only another partition succeeds', () => {
+  const { first, clock, refuse, succeed, open, repeat } = ledger();
+  const refuseAndSucceed = (partition: number) => () => {
+    succeed('Produce', first, partition);
+    refuse('Produce', 'NOT_LEADER_OR_FOLLOWER');
+  };
+  repeat(100, refuseAndSucceed(0));
+  repeat(20, refuseAndSucceed(1));
+  expect(open()).toEqual([]);
+  repeat(20, refuseAndSucceed(1));
+  expect(open()).toMatchObject([{ ground: 'lasts' }]);
+  // The client has found the leader on another broker.
+  clock.advance(11_000);
+  expect(open()).toEqual([]);
+});
+
+test('a refusal ends with the success of its client or of a successor, and a lost record stays', () => {
+  const { clock, first, connect, refuse, succeed, open } = ledger();
+  const namesake = connect();
+  clock.advance(1000);
+  refuse('OffsetCommit', 'OFFSET_METADATA_TOO_LARGE');
+  refuse('Produce', 'MESSAGE_TOO_LARGE');
+  succeed('Produce');
+  first.closedMs = clock.nowMs();
+  succeed('OffsetCommit', namesake);
+  expect(open().map(({ api }) => api)).toEqual(['OffsetCommit', 'Produce']);
+  succeed('OffsetCommit', connect());
+  expect(open().map(({ api }) => api)).toEqual(['Produce']);
+});
+
+test("a person's wrong command is normal, and that of a program that stays is not", () => {
+  const { clock, connect, refuse, open } = ledger();
+  const command = connect();
+  refuse('CreateTopics', 'INVALID_REPLICATION_FACTOR', { clientId: 'person' }, command);
+  command.closedMs = clock.nowMs();
+  refuse('CreateTopics', 'INVALID_REPLICATION_FACTOR');
+  refuse('CreateTopics', 'INVALID_CONFIG', { circumstance: 'dry-run' });
+  clock.advance(6000);
+  expect(open()).toMatchObject([{ clientId: 'billing', ground: 'failed-change' }]);
+});
+
+test('one fenced producer is a restart on any number of brokers, and a second one is a finding', () => {
+  const [left, right] = [ledger(), ledger()];
+  const open = () => openRefusals([...left.account.all(), ...right.account.all()], left.clock.nowMs());
+  for (const { refuse } of [left, right]) refuse('Produce', 'INVALID_PRODUCER_EPOCH', { transactionalId: 'tx' });
+  left.refuse('EndTxn', 'PRODUCER_FENCED', { transactionalId: 'tx', topic: null });
+  expect(open()).toEqual([]);
+  right.refuse('EndTxn', 'PRODUCER_FENCED', { transactionalId: 'tx', topic: null, clientId: 'other' }, right.connect());
+  expect(open()).toMatchObject([{ ground: 'repeated-fencing', count: 4 }]);
+});
+
+test('refusals that find no room are counted, and normal work takes no room from findings', () => {
+  const { clock, account, refuse, open } = ledger();
+  for (let n = 0; n < 3000; n++) refuse('JoinGroup', 'MEMBER_ID_REQUIRED', { group: `group-${n}` });
+  for (let n = 0; n < 3000; n++) refuse('Produce', 'INVALID_RECORD', { clientId: `${n}${'x'.repeat(1000)}` });
+  expect(account.all()).toHaveLength(2002);
+  expect(open().reduce((sum, { count }) => sum + count, 0)).toBe(3000);
+  const overflow = open().flatMap((it) => (it.host === '' ? describeRefusal(it, clock.nowMs(), terminal) : []));
+  expect(overflow).toMatchObject([
+    { sentence: expect.stringMatching(/^More clients/), evidence: [expect.stringMatching(/^2,?000 times/)] },
+  ]);
+});
+
+test('problems of clients that find no room are counted', () => {
+  const { clock, first } = ledger();
+  const problems = new ClientProblems(clock);
+  for (let n = 0; n < 250; n++) problems.note('old-client', first, `client-${n}`, () => 'is old');
+  expect(problems.all().reduce((sum, { count }) => sum + count, 0)).toBe(250);
+});
