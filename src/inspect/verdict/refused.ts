@@ -2,6 +2,7 @@
 import type { BrokerAccount, SeenRefusal } from '../../broker/operations.ts';
 import type { ErrorName } from '../../protocol/error-codes.ts';
 import { LOST_MEMBERSHIPS, RUN_GAP_MS } from '../../protocol/normal-refusals.ts';
+import { type AccountSource, readAccounts } from '../accounts.ts';
 import { type OpenRefusal, openRefusals } from '../refusals/balance.ts';
 import { describeRefusal, refusalLabel } from '../refusals/words.ts';
 import { nameText, type Terminal } from '../words.ts';
@@ -52,7 +53,7 @@ export function explainedByRefusal(judged: Judgement, evidence: GroupEvidence, t
     const refusal = open.findLast(({ api }) => step.apis.test(api));
     if (refusal === undefined) continue;
     // The refusal of a further member does not explain the trouble of those that are in the group.
-    const othersWork = step === STEPS[0] && members.length > 0;
+    const othersWork = (step === STEPS[0] || LOST_MEMBERSHIPS.includes(refusal.error)) && members.length > 0;
     if (othersWork && judged.severity !== 'note' && judged.kind !== 'crashing' && judged.kind !== 'rebalancing')
       continue;
     const { sentence, ...described } = describeRefusal(refusal, nowMs, terminal);
@@ -76,16 +77,34 @@ function explains(refusal: OpenRefusal, judged: Judgement, { nowMs, partitions }
   if (EFFECTS.includes(error) || refusal.ground === 'repeated-fencing') return false;
   if (!refusal.isConnected && nowMs - lastMs > RUN_GAP_MS) return false;
   // A member that overruns or crashes loses its membership, and that verdict has the cause.
-  if (LOST_MEMBERSHIPS.includes(error))
-    return judged.kind !== 'crashing' && judged.kind !== 'rebalancing' && judged.kind !== 'dead';
+  if (LOST_MEMBERSHIPS.includes(error)) return judged.severity === 'note' || judged.kind === 'stopped';
   if (group !== null) return true;
   // A group reads its other topics while one is missing, and the doctor has a rule for that.
   if (api === 'Metadata' && error === 'UNKNOWN_TOPIC_OR_PARTITION') return false;
-  // A client of another group may have the same id. It is the refused one when this group gets on in the topic.
-  const own = partitions.filter(
-    (it) => it.topic === topic && (api === 'Metadata' || refusal.partitions.includes(it.partition)),
+  if (api === 'Metadata') return partitions.every((it) => it.topic !== topic);
+  // A client of another group may have the same id. If a client with this id does read the partition, the group must also be in trouble.
+  return partitions.some(({ topic: name, partition, readings, moves }) => {
+    if (name !== topic || !refusal.partitions.includes(partition)) return false;
+    const sinceMs = Math.max(runSinceMs, lastMs - LAST_COMMIT_MS);
+    const isRead = readings.some(
+      (it) => it.clientId === refusal.clientId && it.closedMs === null && it.lastMs > sinceMs,
+    );
+    return !isRead || (judged.severity !== 'note' && (moves.at(-1)?.[0] ?? 0) <= runSinceMs + LAST_COMMIT_MS);
+  });
+}
+
+/** A group does not exist while its first member is refused. Returns a sentence for each such group, by its id. */
+export async function refusedMissingGroups(
+  source: AccountSource,
+  existing: readonly { readonly groupId: string }[],
+  nowMs: number,
+): Promise<Map<string, string>> {
+  const { refusals = [] } = await readAccounts(source, { wantsRefusals: true });
+  const ids = new Set(existing.map(({ groupId }) => groupId));
+  const own = refusals.filter(
+    ({ group, api }) => group !== null && !ids.has(group) && STEPS.some(({ apis }) => apis.test(api)),
   );
-  return own.length === 0
-    ? api === 'Metadata'
-    : own.some(({ moves, lag }) => lag !== 0 && (moves.at(-1)?.[0] ?? 0) <= runSinceMs + LAST_COMMIT_MS);
+  // No command is shown, so the terminal needs no address.
+  const terminal = { command: 'ottla', bootstrapServers: '' };
+  return new Map(openRefusals(own, nowMs).map((it) => [it.group ?? '', describeRefusal(it, nowMs, terminal).sentence]));
 }

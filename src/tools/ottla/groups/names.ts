@@ -4,11 +4,18 @@ import { similarName } from '../../../base/text/closest.ts';
 import type { GroupListing } from '../../../client/admin/groups/list-groups.ts';
 import { absenceOf } from '../../../inspect/cause.ts';
 import { awaitedBrokers } from '../../../inspect/silent-brokers.ts';
+import { refusedMissingGroups } from '../../../inspect/verdict/refused.ts';
 import { nameText } from '../../../inspect/words.ts';
 import { failure } from '../../shared/daily/verbs.ts';
+import { localAccounts } from '../../shared/local-nodes/local-accounts.ts';
 import { orHidden } from '../../shared/refusals/hidden-topics.ts';
 import { askName, canAsk } from '../../shared/terminal/terminal.ts';
 import { COMMAND, type GroupsRun } from './run.ts';
+
+/** The refusals that keep groups from coming into being, by the ids of those groups. */
+export function refusedGroups({ admin, io, listings }: GroupsRun): Promise<Map<string, string>> {
+  return refusedMissingGroups(localAccounts(admin, io), listings, io.clock.nowMs());
+}
 
 /** The named groups. Throws when one is missing, with a similar name or else with `advice`. */
 export async function requireGroups(
@@ -26,6 +33,8 @@ export async function requireGroups(
     const why = cause === undefined ? `. ${run.gap}` : `, because ${cause}`;
     throw failure(COMMAND, `group ${nameText(missing)} cannot be found now${why}; ottla doctor tells more.`);
   }
+  const refusal = (await refusedGroups(run)).get(missing);
+  if (refusal !== undefined) throw failure(COMMAND, `there is no group ${nameText(missing)}. ${refusal}`);
   const similar = similarName(missing, byName.keys());
   const hint = similar === undefined ? advice || ` ${COMMAND} lists them.` : ` Did you mean ${nameText(similar)}?`;
   throw failure(COMMAND, `there is no group ${nameText(missing)}${await orHidden(run.admin)}.${hint}`);

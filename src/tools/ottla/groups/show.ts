@@ -23,7 +23,7 @@ import { printJson } from '../../shared/json-output.ts';
 import { mayMissTopics } from '../../shared/refusals/hidden-topics.ts';
 import { type Cell, draw, terminalTable } from '../../shared/terminal/terminal.ts';
 import type { ToolIo } from '../../shared/tool.ts';
-import { chosenNames, requireGroups } from './names.ts';
+import { chosenNames, refusedGroups, requireGroups } from './names.ts';
 import { COMMAND, type GroupsRun } from './run.ts';
 
 const GROUP_COLUMNS = [
@@ -92,6 +92,12 @@ export async function listNamedGroups(run: GroupsRun): Promise<void> {
   const estimates = groups.some(({ isLagEstimate }) => isLagEstimate) ? estimatesNote(admin, io) : '';
   if (options.output !== 'json') printNotes(io, estimates + verdictsNote(verdicts, io));
   else io.stderr.write(historyNote(io));
+  if (options.output === 'json' || names.length > 0 || gap !== undefined) return;
+  const refused = [...(await refusedGroups(run)).values()];
+  if (refused[0] === undefined) return;
+  const more =
+    refused.length === 1 ? '' : ` "ottla doctor" tells of ${counted(refused.length - 1, 'more such group')}.`;
+  printNotes(io, paragraph(refused[0] + more, io));
 }
 
 async function groupText(overview: GroupOverview, io: ToolIo): Promise<string> {
