@@ -168,7 +168,7 @@ function buildFeatures(
     () => lifecycle.brokerEpoch,
     context.kindnesses.has('first-producer-id'),
   );
-  const refusals = new Refusals(clock, image, context.loggers.of('requests'));
+  const refusals = new Refusals(context);
   context.loader.addPublisher((_, { deletedTopics }) => refusals.topicsDeleted(deletedTopics.values()));
   const onTimeout = refusals.transactionTimedOut.bind(refusals);
   const ofTransactions = { markerChannel: brokers.open('txn-markers'), verifierChannel: brokers.open('txn-verifier') };

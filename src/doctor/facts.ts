@@ -1,6 +1,5 @@
-import type { ClientProblem, ReplicaLoss } from '../broker/broker-view.ts';
+import type { ClientProblem, ReplicaLoss, SeenRefusal } from '../broker/broker-view.ts';
 import type { FaultState } from '../broker/faults/types.ts';
-import type { SeenRefusal } from '../broker/operations.ts';
 import type { GroupFacts } from '../inspect/groups.ts';
 import type { LogOffsets, TopicFacts } from '../inspect/topics.ts';
 import type { LogDirFacts, NodeFacts } from '../inspect/trouble/facts.ts';

@@ -17,6 +17,8 @@ export type Circumstance =
   | 'leftover'
   /** The request asks for the metadata of many topics, like that of a tool. */
   | 'survey'
+  /** The request asks for the metadata of a topic, and lets the broker create it. */
+  | 'auto-creation'
   /** The producer uses acks=0, so it never hears of the error. */
   | 'unanswered'
   /** The producer is fenced because its transaction was open for too long. */
@@ -140,7 +142,12 @@ const TABLE: readonly Row[] = [
       circumstance === 'survey' || (isNamedLikeStreamsTopic(topic ?? '') && STREAMS_CLIENT_ID.test(clientId)),
     allowance: seconds(60),
   },
-  { apis: /^Metadata$/, errors: ['UNKNOWN_TOPIC_OR_PARTITION'], allowance: seconds(0) },
+  {
+    apis: /^Metadata$/,
+    errors: ['UNKNOWN_TOPIC_OR_PARTITION'],
+    when: ({ circumstance }) => circumstance !== 'auto-creation',
+    allowance: seconds(0),
+  },
   { apis: CHANGES, errors: MISSING_TOPICS, allowance: ONE_COMMAND },
   { errors: MISSING_TOPICS, allowance: seconds(10) },
 

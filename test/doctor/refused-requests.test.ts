@@ -150,3 +150,12 @@ test('restore forgets refusals, and excuses an old client for the topic that it 
     { client: 'next', topic: 'temporary' },
   ]);
 });
+
+test('a client that asks quickly while its topic is being created is not warned of', async () => {
+  const warnings: string[] = [];
+  const logger = { info: () => {}, warn: (line: string) => void warnings.push(line), error: () => {} };
+  const { broker, connection } = await withTopic({ likeKafka: true, logger });
+  const ask = () => connection.send(metadataRequest, metadataResponse, 9, { topics: [{ name: 'new' }] });
+  await Promise.all(Array.from({ length: 10 }, ask));
+  expect([await troubles(broker), warnings.filter((line) => line.includes('does not exist'))]).toEqual([[], []]);
+});

@@ -31,6 +31,9 @@ function findingsOf(facts: Facts): Finding[] {
     const { clientId, topic, group, isDenial, ground, host } = refusal;
     // The rule `not-allowed` has the command that grants the permission.
     if (isDenial) return [];
+    // The topic may have been created since the brokers were asked.
+    const isSearch = refusal.apis.join() === 'Metadata' && refusal.error === 'UNKNOWN_TOPIC_OR_PARTITION';
+    if (isSearch && facts.cluster.topics.has(topic ?? '')) return [];
     const finding: Finding = {
       rule: 'client-refused',
       severity: ground === 'failed-change' || (host === '' && ground === 'lasts') ? 'warning' : 'problem',

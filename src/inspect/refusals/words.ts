@@ -45,6 +45,9 @@ const ADVICE: Partial<Record<ErrorName, Adviser>> = {
     text: 'All members need an assignor in common (partition.assignment.strategy), and another application needs its own group.id.',
     offer: members(refusal, terminal),
   }),
+  NOT_COORDINATOR: () => ({
+    text: 'The coordinator has moved, and the client keeps asking the old one. Create the client again.',
+  }),
   UNKNOWN_MEMBER_ID: outsideCommit,
   ILLEGAL_GENERATION: outsideCommit,
   OFFSET_OUT_OF_RANGE: () => ({

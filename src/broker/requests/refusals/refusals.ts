@@ -5,6 +5,7 @@ import type { Logger } from '../../../base/logger.ts';
 import { isOwnClientId } from '../../../base/own-clients.ts';
 import { similarName } from '../../../base/text/closest.ts';
 import type { Uuid } from '../../../base/uuid.ts';
+import type { BrokerConfig } from '../../../metadata/configs/broker-config.ts';
 import type { MetadataReader, TopicImage } from '../../../metadata/metadata-image.ts';
 import { type ErrorName, errorCodeOf, errorNameOf } from '../../../protocol/error-codes.ts';
 import {
@@ -20,6 +21,7 @@ import { type Subject, visitOutcomes } from '../../../protocol/outcomes.ts';
 import { isFromNode } from '../../../protocol/request-parts.ts';
 import type { MessageSchema } from '../../../protocol/schema.ts';
 import { THIS_NODE } from '../../../security/principal.ts';
+import type { FromNode } from '../../config/node-context.ts';
 import { clientText, quoted } from '../../listeners/client-problems.ts';
 import type { ConnectionInfo, EncodedResponse } from '../../listeners/connection-info.ts';
 import type { RequestContext } from '../request-context.ts';
@@ -44,6 +46,7 @@ export class Refusals {
   readonly account: RefusalAccount;
   readonly #clock: Clock;
   readonly #image: MetadataReader;
+  readonly #config: BrokerConfig;
   readonly #logger: Logger;
   /** The last deleted topics, oldest first. Clients still use their ids. */
   readonly #deletedNames = new Map<Uuid, string>();
@@ -53,11 +56,12 @@ export class Refusals {
   readonly #timedOut = new Map<string, { readonly timeMs: number; readonly timeoutMs: number }>();
   #forgottenMs = Number.NEGATIVE_INFINITY;
 
-  constructor(clock: Clock, image: MetadataReader, logger: Logger) {
+  constructor({ clock, image, config, loggers }: FromNode<'clock' | 'image' | 'config' | 'loggers'>) {
     this.account = new RefusalAccount(clock);
     this.#clock = clock;
     this.#image = image;
-    this.#logger = logger;
+    this.#config = config;
+    this.#logger = loggers.of('requests');
   }
 
   topicsDeleted(topics: Iterable<TopicImage>): void {
@@ -120,7 +124,7 @@ export class Refusals {
       const denial = error.endsWith('_AUTHORIZATION_FAILED') ? denialOf(context, subject) : undefined;
       const refusal: Refusal = {
         ...{ api, error, clientId, topic, partitions, group, transactionalId },
-        circumstance: circumstanceOf(api, code, context, request),
+        circumstance: circumstanceOf(api, code, context, request) ?? this.#creationOf(error, request),
         instanceId: typeof instance === 'string' ? instance : null,
         reason: denial ?? message ?? reason ?? null,
         isDenial: denial !== undefined,
@@ -142,6 +146,11 @@ export class Refusals {
       { ...nothing, api, error, clientId, circumstance, reason: cause.detail, isDenial: false },
       connection,
     );
+  }
+
+  #creationOf(error: ErrorName, request: Struct): Circumstance | null {
+    const isAsked = error === 'UNKNOWN_TOPIC_OR_PARTITION' && request['allowAutoTopicCreation'] === true;
+    return isAsked && this.#config.boolean('auto.create.topics.enable') ? 'auto-creation' : null;
   }
 
   /** Adds the circumstances that come from earlier events. */
