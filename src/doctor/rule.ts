@@ -20,7 +20,7 @@ export interface Rule<Name extends string = string> {
   readonly needs: readonly Need[];
   /** The state that the doctor confirms when the rule has all that it needs and finds nothing; null when it confirms none. */
   readonly healthy: string | null;
-  /** True when a note of the rule means that the doctor is not sure. It then does not say that all is well. */
+  /** True when a note of the rule means that the doctor is not sure, or that records were not read. It then does not say that all is well. */
   readonly isDoubt?: true;
   /** Looks at the whole cluster. */
   find?(facts: Facts): Iterable<Finding<NoInfer<Name>>>;

@@ -39,16 +39,16 @@ export interface MissingPosition extends GroupPartitionFacts {
 /** The assigned partitions without a position: nothing is committed there, and the member has not fetched since it got them. */
 export function missingPositions(group: GroupFacts, account: BrokerAccount): MissingPosition[] {
   const { groupId, groupType } = group;
-  const lives = livesById(account.groups.find((it) => it.groupId === groupId)?.lives);
+  const lives = livesById(account.groups.find((coordinated) => coordinated.groupId === groupId)?.lives);
   return group.partitions.flatMap((entry) => {
     const { topic, partition, committed, member } = entry;
     if (committed !== null || member === undefined) return [];
-    const isHere = (it: { topic: string; partition: number }): boolean =>
-      it.topic === topic && it.partition === partition;
-    if (groupType === 'share' && account.shares.some((it) => it.groupId === groupId && isHere(it))) return [];
+    const isHere = (place: { topic: string; partition: number }): boolean =>
+      place.topic === topic && place.partition === partition;
+    if (groupType === 'share' && account.shares.some((share) => share.groupId === groupId && isHere(share))) return [];
     const client = { clientId: member.clientId, host: member.host.replace(/^\//, '') };
     const life = lives.get(member.memberId);
-    const hinderedMs = account.hindered.find((it) => isSameClient(it, client))?.untilMs ?? 0;
+    const hinderedMs = account.hindered.find((hindrance) => isSameClient(hindrance, client))?.untilMs ?? 0;
     const missing = { ...entry, assignedMs: life?.assignedMs, hinderedMs };
     if (life === undefined || groupType === 'share') return missing;
     const rivals = account.newcomers.filter(
@@ -57,9 +57,9 @@ export function missingPositions(group: GroupFacts, account: BrokerAccount): Mis
         clientId === life.clientId &&
         assignedMs > life.connectedMs - RIVALS_MS &&
         !lives.has(memberId) &&
-        partitions.some((it) => it.topic === topic && it.partitions.includes(partition)),
+        partitions.some((assigned) => assigned.topic === topic && assigned.partitions.includes(partition)),
     );
-    const open = account.readings.filter((it) => isHere(it) && it.closedMs === null);
+    const open = account.readings.filter((reading) => isHere(reading) && reading.closedMs === null);
     const oldest = [life, ...rivals].reduce((first, other) => (other.connectedMs < first.connectedMs ? other : first));
     const hasFetched = readingsOf(client, life, open).some(({ lastMs }) => lastMs >= life.assignedMs);
     return hasFetched && readingsOf(client, oldest, open).length > rivals.length ? [] : missing;

@@ -34,8 +34,9 @@ async function withGroups(broker: Broker, count: number, offset: number): Promis
 describe('a broker of the library', () => {
   test('gives the commands its accounts, and nothing else by HTTP', async () => {
     const broker = await start({ topics });
-    await withGroups(broker, 1, 1);
     expect((await run(broker)).stdout).toMatch(/All is well\. \d+ checks passed;/);
+    await withGroups(broker, 1, 1);
+    expect((await run(broker)).stdout).toContain('Group app0 has skipped 1 record of orders-0');
     expect((await runCaptured(groupsTool, ['-b', broker.bootstrapServers])).stderr).toBe('');
     const closed = [
       'GET /',

@@ -13,7 +13,8 @@ const LISTED = { topics: 20, partitions: 50 };
 
 export const nameOf = ({ topic, partition }: TopicPartition): string => partitionName(topic, partition);
 
-function mayHaveHad({ partitions }: Pick<Life, 'partitions'>, { topic, partition }: TopicPartition): boolean {
+/** True when a member has had a partition, or when its list of partitions is cut. */
+export function mayHaveHad({ partitions }: Pick<Life, 'partitions'>, { topic, partition }: TopicPartition): boolean {
   const own = partitions.find((assigned) => assigned.topic === topic)?.partitions;
   if (own === undefined) return partitions.length >= LISTED.topics;
   return own.length >= LISTED.partitions || own.includes(partition);

@@ -3,8 +3,8 @@ import { counted, plural } from '../../base/text/counts.ts';
 import { totalsOf } from '../account/totals.ts';
 import { listed, nameText } from '../words.ts';
 import { isWaiting, lastMoveMs, maxOf, sumOf, type Waiting } from './marks.ts';
-import { triedAgain } from './membership.ts';
-import * as say from './phrases.ts';
+import { retriedPartition } from './membership.ts';
+import * as phrases from './phrases.ts';
 import type { GroupReader } from './readers.ts';
 import type { GroupEvidence, Judgement, Verdict } from './types.ts';
 
@@ -32,15 +32,15 @@ function unownedText(
 ): string[] {
   if (unowned.length === 0) return [];
   const lag = sumOf(unowned, (partition) => partition.lag);
-  const place = `${listed(unowned, say.partitionText)}, where ${counted(lag, 'record')} ${plural(lag, 'waits', 'wait')}`;
+  const place = `${listed(unowned, phrases.partitionText)}, where ${counted(lag, 'record')} ${plural(lag, 'waits', 'wait')}`;
   if (members.length > 0 || reader === undefined) return [`No member has ${place}.`];
-  return [`${say.clientText(reader)} chooses its partitions with assign(), and has committed nothing in ${place}.`];
+  return [`${phrases.clientText(reader)} chooses its partitions with assign(), and has committed nothing in ${place}.`];
 }
 
 /** The verdict on a group whose readers have nothing to read. */
 function caughtUp(evidence: GroupEvidence, unowned: readonly string[], lastCommit: string): Judgement {
   const { partitions } = evidence;
-  const group = say.groupText(evidence);
+  const group = phrases.groupText(evidence);
   const { waiting, skipped, deleted, unknown } = totalsOf(partitions).records;
   const counts = Object.entries({ waiting, skipped, deleted }).flatMap(([name, count]) =>
     count === 0 ? [] : `${count} ${name}`,
@@ -66,7 +66,7 @@ export function healthy(
   reader: GroupReader | undefined,
 ): Judgement {
   const { nowMs, state, members, partitions, account, groupType } = evidence;
-  const group = say.groupText(evidence);
+  const group = phrases.groupText(evidence);
   const movedMs = maxOf(partitions, lastMoveMs);
   const hasMoved = movedMs > (evidence.watchedSinceMs ?? 0);
   const base = {
@@ -82,7 +82,8 @@ export function healthy(
     return { ...base, kind: 'working', rule: 'group-rebalancing', sinceMs, sentence, evidence: facts };
   }
   const silent = partitions.filter(({ log }) => log === null);
-  if (silent.length > 0) return cannotTell(evidence, `no leader tells the end of ${listed(silent, say.partitionText)}`);
+  if (silent.length > 0)
+    return cannotTell(evidence, `no leader tells the end of ${listed(silent, phrases.partitionText)}`);
   const isOwned = (partition: Waiting): boolean =>
     members.length > 0 ? partition.memberId !== null : waiting.includes(partition);
   const all = partitions.filter(isWaiting);
@@ -91,21 +92,22 @@ export function healthy(
     groupType === 'share' ? [] : all.filter((partition) => !isOwned(partition)),
     reader,
   );
-  const records = say.waitingText(all, nowMs);
-  const lastCommit = hasMoved && groupType !== 'share' ? ` Its last commit came ${say.agoText(nowMs - movedMs)}.` : '';
+  const records = phrases.waitingText(all, nowMs);
+  const lastCommit =
+    hasMoved && groupType !== 'share' ? ` Its last commit came ${phrases.agoText(nowMs - movedMs)}.` : '';
   const working = (rule: Verdict['rule'], sentence: string): Judgement => {
     return { ...base, kind: 'working', rule, sentence: [sentence, ...unowned].join(' ') };
   };
   if (members.length === 0 && reader !== undefined && waiting.length > 0) {
-    const sentence = `${group} has no members, but ${say.clientText(reader)} commits for it, as a reader with assign() does. ${records}.`;
+    const sentence = `${group} has no members, but ${phrases.clientText(reader)} commits for it, as a reader with assign() does. ${records}.`;
     return working('group-reads-with-assign', sentence);
   }
   if (waiting.length > 0) {
     const isSeen = groupType === 'share' ? evidence.hasShareMoved : account !== null || hasMoved;
     if (!isSeen) return { ...base, ...cannotTell(evidence, `${records}, and it has not been seen to advance`) };
-    const tried = triedAgain(evidence, waiting);
+    const tried = retriedPartition(evidence, waiting);
     if (tried === undefined) return working('group-working', `${group} is working: ${records}.${lastCommit}`);
-    const reason = `a member has ended in ${say.placeText(say.placeOf(tried))}, and nothing has been committed since. ${records}`;
+    const reason = `a member has ended in ${phrases.placeText(phrases.placeOf(tried))}, and nothing has been committed since. ${records}`;
     return { ...base, ...cannotTell(evidence, reason) };
   }
   if (members.length > 0 && partitions.every(({ memberId }) => memberId === null))
@@ -113,6 +115,6 @@ export function healthy(
   const unread = partitions.filter(({ next, log }) => next === null && log !== null && log.endOffset > log.startOffset);
   if (unread.length === 0) return { ...base, ...caughtUp(evidence, unowned, lastCommit) };
   const hasCommits = partitions.some(({ committed }) => committed !== null);
-  const reason = `it has committed nothing in ${listed(unread, say.partitionText)}, and may or may not have read the records there`;
+  const reason = `it has committed nothing in ${listed(unread, phrases.partitionText)}, and may or may not have read the records there`;
   return cannotTell(evidence, reason, hasCommits || account !== null ? 'group-unclear' : 'nothing-committed');
 }

@@ -4,7 +4,7 @@ import { durationText } from '../../base/text/durations.ts';
 import type { OpenTransaction } from '../transactions.ts';
 import { commandLine, listed, nameText, type Terminal } from '../words.ts';
 import type { Waiting } from './marks.ts';
-import * as say from './phrases.ts';
+import * as phrases from './phrases.ts';
 import { type GroupReader, openReadings } from './readers.ts';
 import { WATCH_MS } from './standing.ts';
 import type { GroupEvidence, Judgement } from './types.ts';
@@ -32,21 +32,27 @@ function ownerText({ transactionalId, producerId }: OpenTransaction): string {
 }
 
 /** Most transactions take less than a second. One is long when it outlasts the usual pause of the group, too. */
-function judge(open: OpenTransaction, usualMs: number, nowMs: number, terminal: Terminal, sentence: string) {
+function judgeTransaction(
+  open: OpenTransaction,
+  usualPauseMs: number,
+  nowMs: number,
+  terminal: Terminal,
+  sentence: string,
+) {
   const { topic, partition, startOffset, transactionalId, startedMs } = open;
   const openMs = nowMs - startedMs;
-  const told = { sinceMs: startedMs, sentence: `${sentence} It has been open for ${durationText(openMs)}.` };
-  if (openMs < Math.max(WATCH_MS, 2 * usualMs)) return { ...told, kind: 'working', severity: 'note' } as const;
+  const facts = { sinceMs: startedMs, sentence: `${sentence} It has been open for ${durationText(openMs)}.` };
+  if (openMs < Math.max(WATCH_MS, 2 * usualPauseMs)) return { ...facts, kind: 'working', severity: 'note' } as const;
   const words =
     transactionalId === null
       ? ['abort', '--topic', topic, '--partition', String(partition), '--start-offset', String(startOffset)]
       : ['forceTerminateTransaction', '--transactionalId', transactionalId];
   return {
-    ...told,
+    ...facts,
     kind: 'held',
     transactionalId,
     severity: openMs > DEFAULT_TIMEOUT_MS ? 'problem' : 'warning',
-    sentence: `${told.sentence} If its producer is dead, abort it.`,
+    sentence: `${facts.sentence} If its producer is dead, abort it.`,
     commandPurpose: 'To abort the transaction',
     command: commandLine(terminal, 'transactions', ...words),
   } as const;
@@ -55,7 +61,7 @@ function judge(open: OpenTransaction, usualMs: number, nowMs: number, terminal: 
 /** Judges the oldest transaction that holds back records of the group. */
 export function heldRecords(
   held: readonly Waiting[],
-  usualMs: number,
+  usualPauseMs: number,
   evidence: GroupEvidence,
   terminal: Terminal,
 ): Judgement | undefined {
@@ -69,24 +75,24 @@ export function heldRecords(
       : `In group ${nameText(evidence.groupId)}, consumers with isolation.level=read_committed`;
   const sentence = `${readers} wait at offset ${count(open.startOffset)} of ${topic}-${partition}, until the transaction of ${ownerText(open)} ends.`;
   return {
-    ...judge(open, usualMs, evidence.nowMs, terminal, sentence),
+    ...judgeTransaction(open, usualPauseMs, evidence.nowMs, terminal, sentence),
     rule: 'held-by-transaction',
     client: evidence.members.find((member) => member.memberId === memberId)?.clientId ?? null,
     place: { topic, partition, offset: open.startOffset },
-    topics: say.topicsOf(held),
+    topics: phrases.topicsOf(held),
     evidence: [
       `committed ${committed === null ? 'nothing' : count(committed)}, end ${count(log.endOffset)}`,
-      ...(held.length > 1 ? [`held: ${listed(held, say.partitionText)}`] : []),
+      ...(held.length > 1 ? [`held: ${listed(held, phrases.partitionText)}`] : []),
     ],
   };
 }
 
 /** Consumers get no offsets at their start while an open transaction may still change them (KIP-447). */
-export function heldOffsets(usualMs: number, evidence: GroupEvidence, terminal: Terminal): Judgement | undefined {
+export function heldOffsets(usualPauseMs: number, evidence: GroupEvidence, terminal: Terminal): Judgement | undefined {
   const [open, ...others] = evidence.pendingOffsets;
   if (open === undefined) return undefined;
   const sentence = `An open transaction holds offsets of group ${nameText(evidence.groupId)}${others.length > 0 ? ', probably' : ':'} that of ${ownerText(open)}. A consumer that starts gets UNSTABLE_OFFSET_COMMIT and reads nothing until the transaction ends.`;
-  const judged = judge(open, usualMs, evidence.nowMs, terminal, sentence);
+  const judged = judgeTransaction(open, usualPauseMs, evidence.nowMs, terminal, sentence);
   const facts = others.length > 0 ? [`it may also be that of ${listed(others, ownerText)}`] : [];
   return judged.kind === 'held' ? { ...judged, rule: 'offsets-in-transaction', evidence: facts } : undefined;
 }

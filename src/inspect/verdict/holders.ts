@@ -40,7 +40,9 @@ async function readHolders(
     return entry !== undefined && offset < entry.endOffset ? entry : [];
   });
   const open = await readOpen(client, held.slice(0, MAX_HELD_PARTITIONS), options);
-  return new Map(open.reverse().map((it) => [partitionName(it.topic, it.partition), it]));
+  return new Map(
+    open.reverse().map((transaction) => [partitionName(transaction.topic, transaction.partition), transaction]),
+  );
 }
 
 /**
@@ -82,7 +84,12 @@ async function openInPartitionsOf(
     partition: coordinatorPartition(groupId, partitionCount),
   }));
   const open = await readOpen(client, places, options);
-  return new Map(places.map(({ groupId, partition }) => [groupId, open.filter((it) => it.partition === partition)]));
+  return new Map(
+    places.map(({ groupId, partition }) => [
+      groupId,
+      open.filter((transaction) => transaction.partition === partition),
+    ]),
+  );
 }
 
 /** Returns NaN when no broker tells it. */
@@ -149,7 +156,7 @@ export async function withTransactions(
     log !== null && (lag ?? log.endOffset - (next ?? log.startOffset)) > 0;
   const behind = groups.filter(({ partitions, isDescribed }) => isDescribed && partitions.some(hasRecords));
   const ends = behind.flatMap(({ partitions }) =>
-    partitions.filter(hasRecords).map((it) => ({ ...it, endOffset: it.log?.endOffset ?? 0 })),
+    partitions.filter(hasRecords).map((partition) => ({ ...partition, endOffset: partition.log?.endOffset ?? 0 })),
   );
   const [holders, pending] = await Promise.all([
     readHolders(client, ends, options),
@@ -162,9 +169,11 @@ export async function withTransactions(
   return Promise.all(
     groups.map(async (group) => {
       const { groupId, groupType } = group;
-      const isHeld = group.partitions.some((it) => holders.has(nameOf(it)));
+      const isHeld = group.partitions.some((partition) => holders.has(nameOf(partition)));
       const waits = isHeld && (groupType !== 'share' || (await sharesCommitted(client, groupId, options)));
-      const partitions = group.partitions.map((it) => withHolder(it, waits ? holders.get(nameOf(it)) : undefined));
+      const partitions = group.partitions.map((partition) =>
+        withHolder(partition, waits ? holders.get(nameOf(partition)) : undefined),
+      );
       return { ...group, partitions, pendingOffsets: pending.get(groupId) ?? [] };
     }),
   );

@@ -30,6 +30,11 @@ export function commitsAhead({ life }: GroupReader, { moves, next, log }: Waitin
   return ticks.length > 0 && ticks.every(isWhole);
 }
 
+/** True when heartbeats without fetches most likely mean `pause()`. In a hang, librdkafka goes on fetching, and kafkajs sends no heartbeat. */
+export function pausesOnPurpose(reading: SeenReading | undefined, { assignor }: GroupEvidence): boolean {
+  return assignor === KAFKAJS_ASSIGNOR || LIBRDKAFKA.test(reading?.software ?? '');
+}
+
 /** True when the reader goes back to one record again and again. librdkafka may have committed it when it handed it out. */
 export function repeats(partition: Waiting, reading: SeenReading | undefined): boolean {
   if (reading === undefined || reading.repeatCount < REPEATS) return false;

@@ -1,4 +1,4 @@
-/** Reads offsets over time. */
+/** Reads the histories of offsets. A mark is one offset with the time at which a broker has noted it. */
 import type { Mark } from '../../broker/operations.ts';
 import type { PartitionEvidence } from './types.ts';
 

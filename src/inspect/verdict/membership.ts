@@ -1,70 +1,80 @@
-/** The verdicts that come from the members' lives: crashing, rebalancing again and again, and dead. Only ottla knows those. */
+/** The verdicts that need the history of a group's members: crashing, rebalancing again and again, and dead. */
 import { count, counted, plural } from '../../base/text/counts.ts';
 import { durationText } from '../../base/text/durations.ts';
 import type { Life } from '../../broker/operations.ts';
+import { mayHaveHad } from '../account/histories.ts';
 import { commandLine, listed, type Terminal } from '../words.ts';
 import { firstArrival, isWaiting, lastMoveMs, maxOf, type Waiting } from './marks.ts';
-import * as say from './phrases.ts';
+import * as phrases from './phrases.ts';
 import { isSameClient } from './readers.ts';
-import { type DeadMember, goesOn, LOOP_OVER_MS, ROUNDS, type Run, rowOf, runsOf, TOGETHER_MS } from './runs.ts';
+import {
+  consecutiveRuns,
+  type DeadMember,
+  isOngoing,
+  LOOP_PAUSE_MS,
+  ROUNDS,
+  type Run,
+  runsOf,
+  TOGETHER_MS,
+} from './runs.ts';
 import type { GroupEvidence, Judgement } from './types.ts';
 
-/** Rolling restarts replace every member, so they get more rounds. */
+/** A rolling restart replaces every member. Without a member that stays, only this many restarts count as a storm. */
 const ROLLING_ROUNDS = 5;
-const STORM_OVER_MS = 15_000;
+const STORM_PAUSE_MS = 15_000;
 const SHORT_LIFE_MS = 60_000;
 /** Rebalances in a minute that no join or leave explains. A cooperative group needs up to three for each of those. */
 const OWN_REBALANCES = 6;
 const REBALANCES_PER_CHANGE = 3;
-const LIST_LIMITS = { topics: 20, partitions: 50 };
-
-function hasHad({ partitions: had }: Life, { topic, partition }: Waiting): boolean {
-  const numbers = had.find((it) => it.topic === topic)?.partitions;
-  // The account cuts long lists.
-  if (numbers === undefined) return had.length >= LIST_LIMITS.topics;
-  return numbers.length >= LIST_LIMITS.partitions || numbers.includes(partition);
-}
 
 /** The runs that got the next record of a partition, and ended without committing it. */
-function runsAt(partition: Waiting, runs: readonly Run[], { account, members, nowMs }: GroupEvidence): Run[] {
+function runsEndedAt(partition: Waiting, runs: readonly Run[], { account, members, nowMs }: GroupEvidence): Run[] {
   const { next, readings } = partition;
   const sinceMs = Math.max(lastMoveMs(partition), firstArrival(partition, nowMs).fromMs);
   const served = readings.filter(({ firstOffset, sentOffset }) => firstOffset <= next && next < sentOffset);
   const ofMembers = runs.filter(
     ({ life, clientId, startMs, endMs }) =>
       life !== undefined &&
-      hasHad(life, partition) &&
-      served.some((it) => it.clientId === clientId && it.firstMs <= endMs && it.lastMs >= startMs),
+      mayHaveHad(life, partition) &&
+      served.some((reading) => reading.clientId === clientId && reading.firstMs <= endMs && reading.lastMs >= startMs),
   );
-  // A reader with assign() has no life but its connection.
+  // A reader with assign() never joins, so each of its connections counts as a run.
   const committer = members.length === 0 && runs.length === 0 ? account?.committer : null;
   const ofOthers = served.flatMap(({ closedMs: endMs, firstMs: startMs, ...client }) =>
     endMs !== null && committer && isSameClient(client, committer)
       ? { clientId: client.clientId, startMs, endMs, isLost: false, reason: 'closes its connection' }
       : [],
   );
-  return rowOf([...ofMembers, ...ofOthers].filter(({ endMs }) => endMs >= sinceMs));
+  return consecutiveRuns([...ofMembers, ...ofOthers].filter(({ endMs }) => endMs >= sinceMs));
 }
 
 /** The number of times that a program which has ended had fetched the next record, if it went back to it again and again. */
-function triesAt({ readings, next }: Waiting, { clientId, endMs }: Run): number {
-  const ended = readings.filter((it) => it.clientId === clientId && Math.abs((it.closedMs ?? 0) - endMs) < TOGETHER_MS);
-  return maxOf(ended, (it) => (it.repeatedOffset === next && it.repeatCount >= ROUNDS ? it.repeatCount + 1 : 0));
-}
-
-/** A round takes a whole session when the program is killed, so two such rounds are enough. One is, when it had many tries. */
-function isLoop(partition: Waiting, row: readonly Run[], nowMs: number): boolean {
-  const last = row.at(-1);
-  const isKilledAgain =
-    row.length === 2 &&
-    row.every(({ isLost, life }) => isLost && life?.closedMs !== null) &&
-    (last?.endMs ?? 0) - (last?.life?.assignedMs ?? 0) < STORM_OVER_MS;
-  return (
-    (row.length >= ROUNDS || isKilledAgain || row.some((run) => triesAt(partition, run) > 0)) &&
-    goesOn(row, LOOP_OVER_MS, nowMs)
+function attemptsAt({ readings, next }: Waiting, { clientId, endMs }: Run): number {
+  const ended = readings.filter(
+    (reading) => reading.clientId === clientId && Math.abs((reading.closedMs ?? 0) - endMs) < TOGETHER_MS,
+  );
+  return maxOf(ended, (reading) =>
+    reading.repeatedOffset === next && reading.repeatCount >= ROUNDS ? reading.repeatCount + 1 : 0,
   );
 }
 
+/**
+ * True when the runs that ended at a record are a crash loop. A killed program blocks its group for a whole session, so two such runs are
+ * enough. One run is enough when it has fetched the record again and again.
+ */
+function isLoop(partition: Waiting, rounds: readonly Run[], nowMs: number): boolean {
+  const last = rounds.at(-1);
+  const isKilledAgain =
+    rounds.length === 2 &&
+    rounds.every(({ isLost, life }) => isLost && life?.closedMs !== null) &&
+    (last?.endMs ?? 0) - (last?.life?.assignedMs ?? 0) < STORM_PAUSE_MS;
+  return (
+    (rounds.length >= ROUNDS || isKilledAgain || rounds.some((run) => attemptsAt(partition, run) > 0)) &&
+    isOngoing(rounds, LOOP_PAUSE_MS, nowMs)
+  );
+}
+
+/** Judges a program that starts and ends again and again. The verdict names the record at which it ends, if there is one. */
 export function crashing(
   evidence: GroupEvidence,
   dead: readonly DeadMember[],
@@ -74,15 +84,15 @@ export function crashing(
   const runs = runsOf(evidence, dead);
   const waiting = partitions.filter(isWaiting);
   const loops = waiting
-    .map((partition) => ({ partition, row: runsAt(partition, runs, evidence) }))
-    .filter(({ partition, row }) => isLoop(partition, row, nowMs))
+    .map((partition) => ({ partition, rounds: runsEndedAt(partition, runs, evidence) }))
+    .filter(({ partition, rounds }) => isLoop(partition, rounds, nowMs))
     // The program has worked its way up to the bad record. It may never have come to the other partitions.
-    .sort((a, b) => b.row.length - a.row.length || lastMoveMs(b.partition) - lastMoveMs(a.partition));
+    .sort((a, b) => b.rounds.length - a.rounds.length || lastMoveMs(b.partition) - lastMoveMs(a.partition));
   const [loop] = loops;
-  const row = loop?.row ?? rowOf(runs.filter(({ isLost }) => isLost));
-  const [first, last] = [row[0], row.at(-1)];
+  const rounds = loop?.rounds ?? consecutiveRuns(runs.filter(({ isLost }) => isLost));
+  const [first, last] = [rounds[0], rounds.at(-1)];
   if (first === undefined || last === undefined) return undefined;
-  const times = `${count(row.length)} times in ${durationText(nowMs - first.endMs)}`;
+  const times = `${count(rounds.length)} times in ${durationText(nowMs - first.endMs)}`;
   const base = {
     kind: 'crashing',
     severity: 'problem',
@@ -90,13 +100,13 @@ export function crashing(
     client: last.clientId,
     sinceMs: first.endMs,
   } as const;
-  const facts = [`the last one ${last.reason}`, ...(waiting.length === 0 ? [] : [say.nextText(waiting)])];
+  const facts = [`the last one ${last.reason}`, ...(waiting.length === 0 ? [] : [phrases.nextText(waiting)])];
   if (loop !== undefined) {
-    const place = say.placeOf(loop.partition);
+    const place = phrases.placeOf(loop.partition);
     const suspects = loops.map(({ partition }) => partition);
-    const deed =
-      row.length === 1
-        ? `has tried that record ${count(triesAt(loop.partition, last))} times, and ended ${say.agoText(nowMs - last.endMs)}`
+    const behaviour =
+      rounds.length === 1
+        ? `has tried that record ${count(attemptsAt(loop.partition, last))} times, and ended ${phrases.agoText(nowMs - last.endMs)}`
         : `starts, reads from there and ends, ${times}`;
     const cause =
       loop.partition.committed === null
@@ -105,49 +115,50 @@ export function crashing(
     return {
       ...base,
       place,
-      topics: say.topicsOf(suspects),
-      sentence: `${say.groupText(evidence)} crashes at offset ${count(place.offset)} of ${say.partitionText(place)}: ${say.clientText(last)} ${deed}. ${cause}${say.elsewhereText(suspects, loop.partition)}`,
-      evidence: [...facts, say.waitingText(waiting, nowMs)],
-      ...say.showRecordCommand(terminal, place),
+      topics: phrases.topicsOf(suspects),
+      sentence: `${phrases.groupText(evidence)} crashes at offset ${count(place.offset)} of ${phrases.partitionText(place)}: ${phrases.clientText(last)} ${behaviour}. ${cause}${phrases.elsewhereText(suspects, loop.partition)}`,
+      evidence: [...facts, phrases.waitingText(waiting, nowMs)],
+      ...phrases.showRecordCommand(terminal, place),
     };
   }
   const isOver = waiting.length === 0 || maxOf(partitions, lastMoveMs) > last.endMs;
-  if (row.length < ROUNDS || (isOver && nowMs - last.endMs > LOOP_OVER_MS)) return undefined;
-  const [next] = waiting.map(say.placeOf);
+  if (rounds.length < ROUNDS || (isOver && nowMs - last.endMs > LOOP_PAUSE_MS)) return undefined;
+  const [next] = waiting.map(phrases.placeOf);
   return {
     ...base,
-    sentence: `${say.groupText(evidence)} has lost the member ${say.clientText(last)} ${times}. The application crashes again and again, or it works on a record for longer than the session lasts. Its own log says why.`,
+    sentence: `${phrases.groupText(evidence)} has lost the member ${phrases.clientText(last)} ${times}. The application crashes again and again, or it works on a record for longer than the session lasts. Its own log says why.`,
     evidence: facts,
-    ...(next !== undefined && say.showRecordCommand(terminal, next)),
+    ...(next !== undefined && phrases.showRecordCommand(terminal, next)),
   };
 }
 
 /** The partition at whose next record the last member has ended, while the present one has not yet come past it. */
-export function triedAgain(evidence: GroupEvidence, waiting: readonly Waiting[]): Waiting | undefined {
+export function retriedPartition(evidence: GroupEvidence, waiting: readonly Waiting[]): Waiting | undefined {
   const runs = runsOf(evidence, []);
   const movedMs = maxOf(evidence.partitions, lastMoveMs);
   return waiting.find((partition) =>
-    runsAt(partition, runs, evidence).some(({ endMs }) => endMs > movedMs + TOGETHER_MS),
+    runsEndedAt(partition, runs, evidence).some(({ endMs }) => endMs > movedMs + TOGETHER_MS),
   );
 }
 
-export function storm(evidence: GroupEvidence, terminal: Terminal): Judgement | undefined {
+/** Judges a group that keeps rebalancing, because a member joins and leaves, or because the members ask for it. */
+export function rebalanceStorm(evidence: GroupEvidence, terminal: Terminal): Judgement | undefined {
   const { account, nowMs } = evidence;
   const { lives = [], rebalancesMs = [] } = account ?? {};
-  const lasts = (life: Life, fromMs: number, toMs: number): boolean =>
+  const wasMember = (life: Life, fromMs: number, toMs: number): boolean =>
     (life.joinedMs ?? 0) <= fromMs && (life.end?.timeMs ?? nowMs) > toMs;
   // A program that comes and goes alone disturbs nobody, and a static member returns without a rebalance.
-  const row = rowOf(
+  const rounds = consecutiveRuns(
     runsOf(evidence, []).filter(
       ({ life, startMs, endMs }) =>
         endMs - startMs < SHORT_LIFE_MS &&
         nowMs - endMs < ROUNDS * SHORT_LIFE_MS &&
         rebalancesMs.some((timeMs) => timeMs >= endMs && timeMs - (life?.end?.timeMs ?? 0) < TOGETHER_MS) &&
-        lives.some((other) => other !== life && lasts(other, endMs, endMs)),
+        lives.some((other) => other !== life && wasMember(other, endMs, endMs)),
     ),
   );
-  const [first, last] = [row[0], row.at(-1)];
-  const hasWitness = lives.some((life) => lasts(life, row.at(-ROUNDS)?.endMs ?? 0, last?.endMs ?? 0));
+  const [first, last] = [rounds[0], rounds.at(-1)];
+  const hasSteadyMember = lives.some((life) => wasMember(life, rounds.at(-ROUNDS)?.endMs ?? 0, last?.endMs ?? 0));
   const verdict = (sinceMs: number, client: string | null, cause: string, facts: string[]): Judgement => {
     const times = rebalancesMs.filter((timeMs) => timeMs >= sinceMs).length;
     return {
@@ -156,13 +167,18 @@ export function storm(evidence: GroupEvidence, terminal: Terminal): Judgement | 
       rule: 'group-rebalances-often',
       sinceMs,
       client,
-      sentence: `${say.groupText(evidence)} rebalances again and again, ${times === rebalancesMs.length ? 'at least ' : ''}${count(times)} times in ${durationText(nowMs - sinceMs)}: ${cause} Each time the others have to wait, and may read records twice.`,
+      sentence: `${phrases.groupText(evidence)} rebalances again and again, ${times === rebalancesMs.length ? 'at least ' : ''}${count(times)} times in ${durationText(nowMs - sinceMs)}: ${cause} Each time the others have to wait, and may read records twice.`,
       evidence: facts,
-      ...say.describeCommand(terminal, evidence),
+      ...phrases.describeCommand(terminal, evidence),
     };
   };
-  if (first && last && row.length >= (hasWitness ? ROUNDS : ROLLING_ROUNDS) && goesOn(row, STORM_OVER_MS, nowMs)) {
-    const cause = `${say.clientText(last)} joins and leaves.`;
+  if (
+    first &&
+    last &&
+    rounds.length >= (hasSteadyMember ? ROUNDS : ROLLING_ROUNDS) &&
+    isOngoing(rounds, STORM_PAUSE_MS, nowMs)
+  ) {
+    const cause = `${phrases.clientText(last)} joins and leaves.`;
     return verdict(first.startMs, last.clientId, cause, [`the last one ${last.reason}`]);
   }
   const isRecent = (timeMs: number | null | undefined): boolean => nowMs - (timeMs ?? 0) < SHORT_LIFE_MS;
@@ -173,20 +189,27 @@ export function storm(evidence: GroupEvidence, terminal: Terminal): Judgement | 
   const lastChangeMs = maxOf(lives, ({ joinedMs, end }) => Math.max(joinedMs ?? 0, end?.timeMs ?? 0));
   const afterChanges = recent.filter((timeMs) => timeMs > lastChangeMs).length - REBALANCES_PER_CHANGE;
   const ownCount = Math.max(recent.length - REBALANCES_PER_CHANGE * changes, afterChanges);
-  if (!isOwn || ownCount < OWN_REBALANCES || nowMs - (recent.at(-1) ?? 0) > STORM_OVER_MS) return undefined;
-  const [beginner] = lives
+  if (!isOwn || ownCount < OWN_REBALANCES || nowMs - (recent.at(-1) ?? 0) > STORM_PAUSE_MS) return undefined;
+  const [initiator] = lives
     .filter(({ rejoinedMs, end }) => end === null && rejoinedMs >= (recent.at(-1) ?? 0))
     .sort((a, b) => a.rejoinedMs - b.rejoinedMs);
-  const cause = `${beginner === undefined ? 'a member' : say.clientText(beginner)} asks for it, or its topics change.`;
-  return verdict(recent[0] ?? nowMs, beginner?.clientId ?? null, cause, [counted(evidence.members.length, 'member')]);
+  const cause = `${initiator === undefined ? 'a member' : phrases.clientText(initiator)} asks for it, or its topics change.`;
+  return verdict(recent[0] ?? nowMs, initiator?.clientId ?? null, cause, [counted(evidence.members.length, 'member')]);
 }
 
-export function died(evidence: GroupEvidence, dead: readonly DeadMember[], terminal: Terminal): Judgement | undefined {
+/** Judges a group that still counts a member whose process has ended. */
+export function deadMemberVerdict(
+  evidence: GroupEvidence,
+  dead: readonly DeadMember[],
+  terminal: Terminal,
+): Judgement | undefined {
   const [first] = dead;
   if (first === undefined) return undefined;
   const { member, sinceMs } = first;
   const { nowMs, groupId } = evidence;
-  const own = evidence.partitions.filter(({ memberId }) => dead.some((it) => it.member.memberId === memberId));
+  const own = evidence.partitions.filter(({ memberId }) =>
+    dead.some((deadMember) => deadMember.member.memberId === memberId),
+  );
   const waiting = own.filter(isWaiting);
   const effect =
     own.length === 0
@@ -198,12 +221,12 @@ export function died(evidence: GroupEvidence, dead: readonly DeadMember[], termi
     rule: 'member-dead',
     sinceMs,
     client: member.clientId,
-    topics: say.topicsOf(own),
-    sentence: `${say.groupText(evidence)} has a dead member: the connections of ${say.clientText(member)} closed ${say.agoText(nowMs - sinceMs)}. ${effect} until its session expires.`,
+    topics: phrases.topicsOf(own),
+    sentence: `${phrases.groupText(evidence)} has a dead member: the connections of ${phrases.clientText(member)} closed ${phrases.agoText(nowMs - sinceMs)}. ${effect} until its session expires.`,
     evidence: [
       ...(dead.length > 1 ? [`${count(dead.length)} members are dead`] : []),
-      ...(own.length === 0 ? [] : [listed(own, say.partitionText)]),
-      ...(waiting.length === 0 ? [] : [say.waitingText(waiting, nowMs)]),
+      ...(own.length === 0 ? [] : [listed(own, phrases.partitionText)]),
+      ...(waiting.length === 0 ? [] : [phrases.waitingText(waiting, nowMs)]),
       'the command needs --allow-control on a broker that keeps its data',
     ],
     commandPurpose: 'To remove the dead member now',

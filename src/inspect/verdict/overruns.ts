@@ -1,15 +1,15 @@
-/** The verdicts on a program that lives, but works on its records for so long that it loses its place in the group. */
+/** The verdicts on a program that works on its records for so long that the group removes it. */
 import { count } from '../../base/text/counts.ts';
 import { durationText } from '../../base/text/durations.ts';
 import type { Life } from '../../broker/operations.ts';
 import type { Terminal } from '../words.ts';
 import { firstArrival, lastMoveMs, maxOf, type Waiting } from './marks.ts';
-import * as say from './phrases.ts';
+import * as phrases from './phrases.ts';
 import { isOpenedBy } from './readers.ts';
-import { goesOn, LOOP_OVER_MS, ROUNDS, rowOf, runsOf } from './runs.ts';
+import { consecutiveRuns, isOngoing, LOOP_PAUSE_MS, ROUNDS, runsOf } from './runs.ts';
 import type { GroupEvidence, Judgement } from './types.ts';
 
-/** A program that leaves by its own will commits at its end, and closes its connections within this time. */
+/** A program that leaves on purpose commits at its end, and closes its connections within this time. */
 const CLOSING_MS = 2500;
 /** The Java client says why it leaves a classic group. Other clients, and the new protocol, give no reason. */
 const POLL_TIMEOUT = /poll timeout/;
@@ -22,7 +22,7 @@ const CAUSES = {
   unsaid: 'gives up its place in the middle of its records, as a client does after max.poll.interval.ms',
 } as const;
 
-/** The cause for which a member may have lost its place. `unsaid` only counts when its process is seen to live on. */
+/** The reason why the group may have removed a member. `unsaid` counts only when the same process joins again. */
 function causeOf({ end, closedMs, assignedMs }: Life, { partitions }: GroupEvidence): keyof typeof CAUSES | undefined {
   if (end === null || closedMs !== null) return undefined;
   if (POLL_TIMEOUT.test(end.text)) return 'poll';
@@ -33,27 +33,27 @@ function causeOf({ end, closedMs, assignedMs }: Life, { partitions }: GroupEvide
   return NO_REASON.test(end.text) && end.timeMs - assignedMs >= CLOSING_MS && !hasJustCommitted ? 'unsaid' : undefined;
 }
 
-/** A program that has lost its place several times in a row, and has come back each time. */
-export function overrunsOften(
+/** Judges a program that the group has removed several times in a row, and that has joined again each time. */
+export function repeatedOverruns(
   evidence: GroupEvidence,
   waiting: readonly Waiting[],
   terminal: Terminal,
 ): Judgement | undefined {
   const { nowMs, account } = evidence;
-  const livesOn = (life: Life): boolean =>
+  const hasRejoined = (life: Life): boolean =>
     (account?.lives ?? []).some(
-      (it) => it.clientId === life.clientId && it.connectedMs === life.connectedMs && it !== life,
+      (other) => other.clientId === life.clientId && other.connectedMs === life.connectedMs && other !== life,
     );
   const runs = runsOf(evidence, []).flatMap((run) => {
     const cause = run.life && causeOf(run.life, evidence);
-    return run.life && cause && (cause !== 'unsaid' || livesOn(run.life)) ? { ...run, cause } : [];
+    return run.life && cause && (cause !== 'unsaid' || hasRejoined(run.life)) ? { ...run, cause } : [];
   });
-  const row = rowOf(runs);
-  const [first, last] = [row[0], row.at(-1)];
-  if (first === undefined || last === undefined || !goesOn(row, LOOP_OVER_MS, nowMs)) return undefined;
+  const rounds = consecutiveRuns(runs);
+  const [first, last] = [rounds[0], rounds.at(-1)];
+  if (first === undefined || last === undefined || !isOngoing(rounds, LOOP_PAUSE_MS, nowMs)) return undefined;
   const [next] = waiting.toSorted((a, b) => lastMoveMs(b) - lastMoveMs(a));
-  const hasWaited = waiting.some((it) => firstArrival(it, nowMs).fromMs <= last.endMs);
-  if (next === undefined || !hasWaited || row.length < (last.cause === 'unsaid' ? ROUNDS : 2)) return undefined;
+  const hasWaited = waiting.some((partition) => firstArrival(partition, nowMs).fromMs <= last.endMs);
+  if (next === undefined || !hasWaited || rounds.length < (last.cause === 'unsaid' ? ROUNDS : 2)) return undefined;
   const limit = last.cause === 'session' ? 'the session timeout' : 'that limit';
   return {
     kind: 'rebalancing',
@@ -61,15 +61,15 @@ export function overrunsOften(
     rule: 'group-rebalances-often',
     sinceMs: first.endMs,
     client: last.clientId,
-    topics: say.topicsOf(waiting),
-    sentence: `${say.groupText(evidence)} rebalances again and again: ${say.clientText(last)} ${CAUSES[last.cause]}. It has lost its partitions ${count(row.length)} times in ${durationText(nowMs - first.endMs)}, and may read records twice. Let it take fewer records at once, or raise ${limit}.`,
-    evidence: [`the last one ${last.reason}`, say.nextText(waiting), say.waitingText(waiting, nowMs)],
-    ...say.showRecordCommand(terminal, say.placeOf(next)),
+    topics: phrases.topicsOf(waiting),
+    sentence: `${phrases.groupText(evidence)} rebalances again and again: ${phrases.clientText(last)} ${CAUSES[last.cause]}. It has lost its partitions ${count(rounds.length)} times in ${durationText(nowMs - first.endMs)}, and may read records twice. Let it take fewer records at once, or raise ${limit}.`,
+    evidence: [`the last one ${last.reason}`, phrases.nextText(waiting), phrases.waitingText(waiting, nowMs)],
+    ...phrases.showRecordCommand(terminal, phrases.placeOf(next)),
   };
 }
 
-/** A group without members whose last member still has the records that it was working on. */
-export function putOut(
+/** Judges a group without members whose last member still has the records that it was working on. */
+export function removedWhileBusy(
   evidence: GroupEvidence,
   waiting: readonly Waiting[],
   terminal: Terminal,
@@ -81,17 +81,17 @@ export function putOut(
   if (life === undefined || cause === undefined || (cause === 'unsaid' && nowMs - endMs < CLOSING_MS)) return undefined;
   const held = waiting.filter(({ readings, next }) =>
     readings.some(
-      (it) =>
-        it.clientId === life.clientId &&
-        it.closedMs === null &&
-        isOpenedBy(life, it) &&
-        it.lastMs < endMs + CLOSING_MS &&
-        it.sentOffset > next,
+      (reading) =>
+        reading.clientId === life.clientId &&
+        reading.closedMs === null &&
+        isOpenedBy(life, reading) &&
+        reading.lastMs < endMs + CLOSING_MS &&
+        reading.sentOffset > next,
     ),
   );
   const [first] = held.toSorted((a, b) => lastMoveMs(b) - lastMoveMs(a));
   if (first === undefined) return undefined;
-  const place = say.placeOf(first);
+  const place = phrases.placeOf(first);
   const sinceMs = Math.min(
     endMs,
     Math.max(maxOf(partitions, lastMoveMs), firstArrival(first, nowMs).toMs, life.assignedMs),
@@ -103,9 +103,9 @@ export function putOut(
     sinceMs,
     place,
     client: life.clientId,
-    topics: say.topicsOf(held),
-    sentence: `${say.stoodText(evidence, place, sinceMs)}. Its client ${say.clientText(life)} is still connected, but no member any more: it ${CAUSES[cause]}.${say.elsewhereText(held, first)}`,
-    evidence: [say.waitingText(waiting, nowMs), say.nextText(waiting)],
-    ...say.showRecordCommand(terminal, place),
+    topics: phrases.topicsOf(held),
+    sentence: `${phrases.stoodText(evidence, place, sinceMs)}. Its client ${phrases.clientText(life)} is still connected, but no member any more: it ${CAUSES[cause]}.${phrases.elsewhereText(held, first)}`,
+    evidence: [phrases.waitingText(waiting, nowMs), phrases.nextText(waiting)],
+    ...phrases.showRecordCommand(terminal, place),
   };
 }

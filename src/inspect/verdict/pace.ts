@@ -3,16 +3,16 @@ import { count, counted } from '../../base/text/counts.ts';
 import { durationText } from '../../base/text/durations.ts';
 import type { Terminal } from '../words.ts';
 import { endAt, firstArrival, isWaiting, lagMsOf, lastMoveMs, maxOf, offsetAt, sumOf } from './marks.ts';
-import * as say from './phrases.ts';
+import * as phrases from './phrases.ts';
 import { type GroupReader, openReadings } from './readers.ts';
 import type { Rhythm } from './rhythm.ts';
 import { WATCH_MS } from './standing.ts';
 import type { GroupEvidence, Judgement } from './types.ts';
 
-/** A burst is over within the shorter time. The longer one is the past that counts. */
+/** The lag must grow for at least the first time, so that a burst is no trouble. Only the commits of the second time are compared. */
 const MIN_SPAN_MS = 14_000;
 const SPAN_MS = 60_000;
-/** The marks of the ends lie this far apart. */
+/** A broker notes the end of each partition at this interval. */
 const MARK_MS = 5000;
 /** The arrivals must exceed the commits by this factor. A short look at another Kafka may miss a part of a commit's records. */
 const EXCESS = 1.05;
@@ -36,16 +36,21 @@ function growthOf(
 ): [Point, Point] | undefined {
   const partitions = reader.partitions.filter(({ next }) => next !== null);
   const starts = partitions.map(
-    (it) => (it.moves.length === 0 ? it.next : openReadings(reader, it)[0]?.firstOffset) ?? it.moves[0]?.[1] ?? 0,
+    (partition) =>
+      (partition.moves.length === 0 ? partition.next : openReadings(reader, partition)[0]?.firstOffset) ??
+      partition.moves[0]?.[1] ??
+      0,
   );
   const pointAt = (timeMs: number): Point => ({
     timeMs,
-    end: sumOf(partitions, (it) => endAt(it, timeMs)),
+    end: sumOf(partitions, (partition) => endAt(partition, timeMs)),
     committed: sumOf([...partitions.entries()], ([i, it]) => offsetAt(it.moves, timeMs) ?? starts[i] ?? 0),
   });
   if (watchedSinceMs !== null && nowMs - watchedSinceMs < 2 * MIN_SPAN_MS) {
     const [first, last] = [pointAt(watchedSinceMs), pointAt(nowMs)];
-    const isOld = partitions.some((it) => isWaiting(it) && nowMs - firstArrival(it, nowMs).toMs > MIN_SPAN_MS);
+    const isOld = partitions.some(
+      (partition) => isWaiting(partition) && nowMs - firstArrival(partition, nowMs).toMs > MIN_SPAN_MS,
+    );
     return nowMs - watchedSinceMs >= WATCH_MS && isOld && exceeds(first, last, SHORT_LOOK_EXCESS)
       ? [first, last]
       : undefined;
@@ -74,6 +79,7 @@ function rateText(perSecond: number): string {
   return `${perSecond < 10 ? perSecond.toFixed(1) : count(Math.round(perSecond))} a second`;
 }
 
+/** Judges a reader that commits fewer records than arrive; undefined when it keeps up. */
 export function fallingBehind(
   reader: GroupReader,
   rhythm: Rhythm,
@@ -86,21 +92,23 @@ export function fallingBehind(
   if (first === undefined || last === undefined || waiting.length === 0) return undefined;
   // A partition that stands still lets the lag grow, too, but its reader has time to spare.
   const served = reader.partitions.filter((partition) => last.timeMs - lastMoveMs(partition) < MARK_MS * 0.8);
-  const keepsUp = served.every((it) => !isWaiting(it) || lagMsOf(it, nowMs) <= nowMs - last.timeMs + MARK_MS);
+  const keepsUp = served.every(
+    (partition) => !isWaiting(partition) || lagMsOf(partition, nowMs) <= nowMs - last.timeMs + MARK_MS,
+  );
   if (keepsUp && waiting.some((partition) => !served.includes(partition))) return undefined;
   // Markers take offsets, too.
   const recordShare = sumOf(waiting, ({ lag }) => lag) / sumOf(waiting, ({ log, next }) => log.endOffset - next);
   const rate = (offsets: number): string => rateText((offsets * recordShare * 1000) / (last.timeMs - first.timeMs));
-  const topics = say.topicsOf(waiting);
+  const topics = phrases.topicsOf(waiting);
   const [topic = ''] = topics;
-  const partitionCount = partitions.filter((it) => it.topic === topic).length;
+  const partitionCount = partitions.filter((partition) => partition.topic === topic).length;
   const canShare = waiting.length > 1;
   const needsPartitions = !canShare && partitionCount <= members.length;
   const advice = canShare
     ? 'More members help, as long as there are more partitions than members.'
     : needsPartitions
       ? 'More members help only with more partitions.'
-      : `All of it lies in ${waiting.map(say.partitionText).join()}, so more members do not help.`;
+      : `All of it lies in ${waiting.map(phrases.partitionText).join()}, so more members do not help.`;
   return {
     kind: 'falling-behind',
     severity: 'warning',
@@ -108,14 +116,14 @@ export function fallingBehind(
     sinceMs: first.timeMs,
     client: reader.clientId,
     topics,
-    sentence: `${say.groupText(evidence)} falls behind: ${rate(last.end - first.end)} arrive, and ${say.clientText(reader)} reads ${rate(last.committed - first.committed)}, for at least ${durationText(nowMs - first.timeMs)}. ${advice}`,
+    sentence: `${phrases.groupText(evidence)} falls behind: ${rate(last.end - first.end)} arrive, and ${phrases.clientText(reader)} reads ${rate(last.committed - first.committed)}, for at least ${durationText(nowMs - first.timeMs)}. ${advice}`,
     evidence: [
-      say.waitingText(waiting, nowMs),
+      phrases.waitingText(waiting, nowMs),
       counted(members.length, 'member'),
       counted(partitions.length, 'partition'),
     ],
     ...(needsPartitions
-      ? say.addPartitionsCommand(terminal, topic, 2 * partitionCount)
-      : say.describeCommand(terminal, evidence)),
+      ? phrases.addPartitionsCommand(terminal, topic, 2 * partitionCount)
+      : phrases.describeCommand(terminal, evidence)),
   };
 }

@@ -70,14 +70,15 @@ function outsideReader({ partitions, account, nowMs }: GroupEvidence): GroupRead
   const [reading] = committed.flatMap(({ readings, moves, next }) => {
     const isMoving = moves.filter(([timeMs]) => timeMs > Math.max(emptyMs, nowMs - OUTSIDE_COMMITS_MS)).length >= 2;
     const lastMs = moves.at(-1)?.[0] ?? 0;
-    return readings.filter((it) => {
-      const isCommitter = account.committer !== null && isSameClient(it, account.committer);
-      const hasBegunThere = it.firstOffset === next && it.firstMs >= lastMs;
-      const hasCommitted = it.firstMs <= lastMs && it.firstOffset <= (next ?? 0) && (next ?? 0) <= it.sentOffset;
-      return it.closedMs === null && (isCommitter ? hasBegunThere || hasCommitted : isMoving && hasCommitted);
+    return readings.filter((reading) => {
+      const isCommitter = account.committer !== null && isSameClient(reading, account.committer);
+      const hasBegunThere = reading.firstOffset === next && reading.firstMs >= lastMs;
+      const hasCommitted =
+        reading.firstMs <= lastMs && reading.firstOffset <= (next ?? 0) && (next ?? 0) <= reading.sentOffset;
+      return reading.closedMs === null && (isCommitter ? hasBegunThere || hasCommitted : isMoving && hasCommitted);
     });
   });
   if (reading === undefined) return [];
-  const own = committed.filter(({ readings }) => readings.some((it) => isSameClient(it, reading)));
+  const own = committed.filter(({ readings }) => readings.some((other) => isSameClient(other, reading)));
   return [{ memberId: null, clientId: reading.clientId, host: reading.host, life: undefined, partitions: own }];
 }

@@ -38,7 +38,8 @@ export function withRefusals(evidence: GroupEvidence, account: Pick<BrokerAccoun
       ({ memberId, topics, ...client }) =>
         client.clientId === clientId &&
         client.host === host &&
-        (topics.includes(topic) || partitions.some((it) => it.topic === topic && it.memberId === memberId)),
+        (topics.includes(topic) ||
+          partitions.some((partition) => partition.topic === topic && partition.memberId === memberId)),
     );
   };
   const refusals = account.refusals?.filter(isOwn) ?? [];
@@ -81,13 +82,13 @@ function explains(refusal: OpenRefusal, judged: Judgement, { nowMs, partitions }
   if (group !== null) return true;
   // A group reads its other topics while one is missing, and the doctor has a rule for that.
   if (api === 'Metadata' && error === 'UNKNOWN_TOPIC_OR_PARTITION') return false;
-  if (api === 'Metadata') return partitions.every((it) => it.topic !== topic);
+  if (api === 'Metadata') return partitions.every((partition) => partition.topic !== topic);
   // A client of another group may have the same id. If a client with this id does read the partition, the group must also be in trouble.
   return partitions.some(({ topic: name, partition, readings, moves }) => {
     if (name !== topic || !refusal.partitions.includes(partition)) return false;
     const sinceMs = Math.max(runSinceMs, lastMs - LAST_COMMIT_MS);
     const isRead = readings.some(
-      (it) => it.clientId === refusal.clientId && it.closedMs === null && it.lastMs > sinceMs,
+      (reading) => reading.clientId === refusal.clientId && reading.closedMs === null && reading.lastMs > sinceMs,
     );
     return !isRead || (judged.severity !== 'note' && (moves.at(-1)?.[0] ?? 0) <= runSinceMs + LAST_COMMIT_MS);
   });
@@ -106,5 +107,10 @@ export async function refusedMissingGroups(
   );
   // No command is shown, so the terminal needs no address.
   const terminal = { command: 'ottla', bootstrapServers: '' };
-  return new Map(openRefusals(own, nowMs).map((it) => [it.group ?? '', describeRefusal(it, nowMs, terminal).sentence]));
+  return new Map(
+    openRefusals(own, nowMs).map((assigned) => [
+      assigned.group ?? '',
+      describeRefusal(assigned, nowMs, terminal).sentence,
+    ]),
+  );
 }

@@ -1,4 +1,4 @@
-/** Learns from the past commits of a reader how long it usually takes. A pause only means something against that. */
+/** Learns from the past commits of a reader how long it usually takes. A pause is judged against that time. */
 import { arrivalOf, maxOf } from './marks.ts';
 import { type GroupReader, openReadings } from './readers.ts';
 import type { PartitionEvidence } from './types.ts';
@@ -11,7 +11,7 @@ interface Move {
   readonly partition: PartitionEvidence;
   readonly timeMs: number;
   readonly offsetCount: number;
-  /** The first of its records has arrived between these times. */
+  /** The first of the committed records has arrived between these times. */
   readonly arrival: { readonly fromMs: number; readonly toMs: number };
 }
 
@@ -20,10 +20,10 @@ export interface Rhythm {
   readonly moves: readonly Move[];
   /** The offsets that each commit has moved, in all partitions together. */
   readonly steps: readonly number[];
-  /** The longest time without a commit while records waited, at least and at most. */
+  /** The lower and the upper bound of the longest time without a commit while records waited. */
   readonly pauseMs: number;
   readonly maxPauseMs: number;
-  /** The time for a record in its quickest commit, at least and at most; undefined before the first commit. */
+  /** The bounds of the time for one record in the reader's quickest commit; undefined before the first commit. */
   readonly recordMs: { readonly min: number; readonly max: number } | undefined;
 }
 
@@ -41,7 +41,9 @@ function movesOf(reader: GroupReader, partition: PartitionEvidence, sinceMs: num
 
 export function rhythmOf(reader: GroupReader, sinceMs: number, nowMs: number): Rhythm {
   const { partitions } = reader;
-  const moves = partitions.flatMap((it) => movesOf(reader, it, sinceMs, nowMs)).sort((a, b) => a.timeMs - b.timeMs);
+  const moves = partitions
+    .flatMap((partition) => movesOf(reader, partition, sinceMs, nowMs))
+    .sort((a, b) => a.timeMs - b.timeMs);
   // Before this time, the moves of some partition are forgotten, so a pause may be none.
   const knownMs = maxOf(partitions, ({ isCut, moves: [first] }) => (isCut ? (first?.[0] ?? 0) : 0));
   const commits: { timeMs: number; step: number; fromMs: number; toMs: number }[] = [];

@@ -1,13 +1,13 @@
-/** Reads from the members' lives how the runs of a program have ended. */
+/** Finds the runs of a program, from its start to its end, in the history of a group's members. */
 import type { Life } from '../../broker/operations.ts';
 import { isSameClient, livesById, readingsOf } from './readers.ts';
 import type { GroupEvidence, MemberEvidence } from './types.ts';
 
-/** A program that ends this often in a row does not only restart. */
+/** A program that ends this many times in a row is in a loop. Fewer ends may be restarts by a person. */
 export const ROUNDS = 3;
 const LOOP_MS = 600_000;
 /** A loop is over when no round has ended for this long, or for three of its rounds. */
-export const LOOP_OVER_MS = 60_000;
+export const LOOP_PAUSE_MS = 60_000;
 /** A client that has only lost its connection is back with its next heartbeat. A static member may restart for a while. */
 const RECONNECT_MS = 7000;
 const STATIC_RESTART_MS = 15_000;
@@ -19,7 +19,7 @@ export interface Run {
   readonly clientId: string;
   readonly startMs: number;
   readonly endMs: number;
-  /** True when it did not say goodbye. */
+  /** True when it has ended without leaving the group. */
   readonly isLost: boolean;
   readonly reason: string;
   readonly life?: Life;
@@ -41,8 +41,9 @@ export function deadMembers({ account, members, partitions, nowMs }: GroupEviden
     const own = partitions.filter(({ memberId }) => memberId === member.memberId || memberId === null);
     // A new connection with its client id is its own, unless a successor has come.
     const mayBeBack = (): boolean =>
-      (account?.reconnections ?? []).some((it) => isSameClient(it, member) && it.timeMs >= sinceMs) &&
-      !account?.lives.some(({ clientId, connectedMs }) => clientId === member.clientId && connectedMs >= sinceMs);
+      (account?.reconnections ?? []).some(
+        (reconnection) => isSameClient(reconnection, member) && reconnection.timeMs >= sinceMs,
+      ) && !account?.lives.some(({ clientId, connectedMs }) => clientId === member.clientId && connectedMs >= sinceMs);
     const hasEnded = (): boolean =>
       own.some(({ readings }) =>
         readingsOf(member, life, readings).some(({ closedMs }) => Math.abs((closedMs ?? 0) - sinceMs) < TOGETHER_MS),
@@ -52,10 +53,11 @@ export function deadMembers({ account, members, partitions, nowMs }: GroupEviden
   });
 }
 
+/** The runs that have ended in the last ten minutes, with those of dead members. */
 export function runsOf({ account, nowMs }: GroupEvidence, dead: readonly DeadMember[]): Run[] {
   const runs = (account?.lives ?? []).flatMap((life) => {
     const { clientId, end, closedMs, joinedMs } = life;
-    if (end === null && !dead.some((it) => it.life === life)) return [];
+    if (end === null && !dead.some((deadMember) => deadMember.life === life)) return [];
     const endMs = Math.min(closedMs ?? nowMs, end?.timeMs ?? nowMs);
     const isLost = end === null || end.kind === 'expired';
     const reason =
@@ -67,15 +69,16 @@ export function runsOf({ account, nowMs }: GroupEvidence, dead: readonly DeadMem
   return runs.filter(({ endMs }) => nowMs - endMs < LOOP_MS);
 }
 
-/** The longest row of runs in which each begins after the one before has ended. Members that end side by side are no loop. */
-export function rowOf<R extends Run>(runs: readonly R[]): R[] {
-  const row: R[] = [];
+/** The longest sequence of runs in which each begins after the one before has ended. Members that end side by side are no loop. */
+export function consecutiveRuns<R extends Run>(runs: readonly R[]): R[] {
+  const rounds: R[] = [];
   for (const run of runs.toSorted((a, b) => a.endMs - b.endMs))
-    if (run.startMs >= (row.at(-1)?.endMs ?? 0)) row.push(run);
-  return row;
+    if (run.startMs >= (rounds.at(-1)?.endMs ?? 0)) rounds.push(run);
+  return rounds;
 }
 
-export function goesOn(row: readonly Run[], overMs: number, nowMs: number): boolean {
-  const [firstMs = 0, lastMs = 0] = [row[0]?.endMs, row.at(-1)?.endMs];
-  return nowMs - lastMs < Math.max(overMs, (ROUNDS * (lastMs - firstMs)) / Math.max(1, row.length - 1));
+/** True while the next run of a loop is not overdue. */
+export function isOngoing(rounds: readonly Run[], pauseMs: number, nowMs: number): boolean {
+  const [firstMs = 0, lastMs = 0] = [rounds[0]?.endMs, rounds.at(-1)?.endMs];
+  return nowMs - lastMs < Math.max(pauseMs, (ROUNDS * (lastMs - firstMs)) / Math.max(1, rounds.length - 1));
 }

@@ -1,4 +1,4 @@
-/** Another Kafka keeps no account. The offsets of earlier looks stand in for a part of it. */
+/** Another Kafka keeps no history of its groups. This file builds a short one from the offsets that earlier samples have read. */
 import type { Mark } from '../../broker/operations.ts';
 import { partitionName } from '../../client/index.ts';
 import type { GroupEvidence, PartitionEvidence } from './types.ts';
@@ -18,25 +18,27 @@ function withMark(marks: readonly Mark[], mark: Mark): Mark[] {
 export class EarlierSamples {
   readonly #last = new Map<string, GroupEvidence>();
 
-  /** Remembers a look, and returns it with the past of its offsets. Other members begin a new past. */
-  add(look: GroupEvidence): GroupEvidence {
-    const { groupId, nowMs } = look;
+  /** Remembers a sample, and returns it with the history of its offsets. The history begins again when the members change. */
+  add(sample: GroupEvidence): GroupEvidence {
+    const { groupId, nowMs } = sample;
     const idsOf = ({ members }: GroupEvidence): string =>
       members
         .map(({ memberId }) => memberId)
         .sort()
         .join();
     const found = this.#last.get(groupId);
-    const last = found && nowMs - found.nowMs < MAX_BREAK_MS && idsOf(found) === idsOf(look) ? found : undefined;
-    const before = new Map(last?.partitions.map((it) => [partitionName(it.topic, it.partition), it]));
-    const partitions = look.partitions.map((now): PartitionEvidence => {
+    const last = found && nowMs - found.nowMs < MAX_BREAK_MS && idsOf(found) === idsOf(sample) ? found : undefined;
+    const before = new Map(
+      last?.partitions.map((partition) => [partitionName(partition.topic, partition.partition), partition]),
+    );
+    const partitions = sample.partitions.map((now): PartitionEvidence => {
       const { moves = [], ends = [], committed = null } = before.get(partitionName(now.topic, now.partition)) ?? {};
       const moved =
         now.committed === null || now.committed === committed ? moves : withMark(moves, [nowMs, now.committed]);
       const grown = now.log === null ? ends : withMark(ends, [nowMs, now.log.endOffset]);
       return { ...now, moves: moved, isCut: moved.length === MAX_MARKS, ends: grown };
     });
-    const evidence = { ...look, partitions, watchedSinceMs: last?.watchedSinceMs ?? nowMs };
+    const evidence = { ...sample, partitions, watchedSinceMs: last?.watchedSinceMs ?? nowMs };
     this.#last.delete(groupId);
     this.#last.set(groupId, evidence);
     if (this.#last.size > MAX_GROUPS) this.#last.delete(this.#last.keys().next().value ?? '');

@@ -6,9 +6,9 @@ import { count } from '../../base/text/counts.ts';
 import { durationText } from '../../base/text/durations.ts';
 import type { SeenReading } from '../../broker/operations.ts';
 import { listed, type Terminal } from '../words.ts';
-import { commitsAhead, fetchesOnDemand, repeats, replays } from './libraries.ts';
+import { commitsAhead, fetchesOnDemand, pausesOnPurpose, repeats, replays } from './libraries.ts';
 import { firstArrival, isWaiting, lastMoveMs, maxOf, sumOf, type Waiting } from './marks.ts';
-import * as say from './phrases.ts';
+import * as phrases from './phrases.ts';
 import { type GroupReader, openReadings } from './readers.ts';
 import type { Rhythm } from './rhythm.ts';
 import type { GroupEvidence, Judgement, PartitionEvidence } from './types.ts';
@@ -17,7 +17,7 @@ import type { GroupEvidence, Judgement, PartitionEvidence } from './types.ts';
 const PAUSE_MS = 10_000;
 const STREAMS_PAUSE_MS = 40_000;
 const SLACK_MS = 2000;
-/** A look at another Kafka has to last this long to see one default commit. */
+/** Another Kafka must be watched for this long, to see one commit at the default interval. */
 export const WATCH_MS = 5500;
 /** Few programs commit less often than once a minute. */
 const RARE_COMMIT_MS = 65_000;
@@ -26,6 +26,8 @@ const LONG_PAUSE_MS = 300_000;
 /** A fetch waits for up to five seconds at the broker, and heartbeats come as often. */
 const FETCH_PAUSE_MS = 7000;
 const HEARTBEAT_PAUSE_MS = 10_000;
+/** The consumer of a retry topic pauses until its next record is due. */
+const PLANNED_PAUSE_MS = 30_000;
 /** The time that a program may take for a record when nothing is known about it. Large batches have quick records. */
 const SMALL_BATCH = { count: 30, recordMs: 1200 };
 const LARGE_BATCH_RECORD_MS = 300;
@@ -34,16 +36,17 @@ const LARGE_BATCH_RECORD_MS = 300;
 interface Stall {
   readonly partition: Waiting;
   readonly sinceMs: number;
-  /** The time of the pause without that in which the reader was busy with older records. */
+  /** The length of the pause, without the time in which the reader was busy with older records. */
   readonly pauseMs: number;
   /** Undefined when the reader's connection is not known for certain. */
   readonly reading: SeenReading | undefined;
   readonly isFetching: boolean;
   /** True when a connection that may be the reader's has stopped fetching. */
-  readonly mayRest: boolean;
+  readonly mayHaveStopped: boolean;
 }
 
-type Cause = 'repeats' | 'replays' | 'silent' | 'holds' | 'ignores' | 'fetches' | 'unseen' | 'outside';
+/** The behaviour of a reader during a pause; `CAUSES` and `DOUBTS` have each in words. */
+type Cause = 'repeats' | 'replays' | 'pauses' | 'silent' | 'holds' | 'ignores' | 'fetches' | 'unseen' | 'outside';
 
 function stallOf(partition: Waiting, reader: GroupReader, rhythm: Rhythm, evidence: GroupEvidence): Stall {
   const { nowMs, watchedSinceMs } = evidence;
@@ -51,10 +54,10 @@ function stallOf(partition: Waiting, reader: GroupReader, rhythm: Rhythm, eviden
   const assignedMs =
     watchedSinceMs ??
     reader.life?.assignedMs ??
-    (reader.memberId === null ? maxOf(readings, (it) => it.firstMs) : nowMs);
-  const awaitedMs = maxOf(readings, (it) =>
-    it.awaitedOffset <= partition.log.endOffset - partition.lag && it.awaitedOffset <= partition.next + 1
-      ? it.awaitedUntilMs
+    (reader.memberId === null ? maxOf(readings, (reading) => reading.firstMs) : nowMs);
+  const awaitedMs = maxOf(readings, (reading) =>
+    reading.awaitedOffset <= partition.log.endOffset - partition.lag && reading.awaitedOffset <= partition.next + 1
+      ? reading.awaitedUntilMs
       : 0,
   );
   const reading = readings.length === 1 ? readings[0] : undefined;
@@ -72,7 +75,7 @@ function stallOf(partition: Waiting, reader: GroupReader, rhythm: Rhythm, eviden
     pauseMs: nowMs - Math.max(sinceMs, busyMs),
     reading,
     isFetching: readings.some(({ lastMs }) => nowMs - lastMs < FETCH_PAUSE_MS),
-    mayRest: readings.length === 0 || readings.some(({ lastMs }) => nowMs - lastMs >= FETCH_PAUSE_MS),
+    mayHaveStopped: readings.length === 0 || readings.some(({ lastMs }) => nowMs - lastMs >= FETCH_PAUSE_MS),
   };
 }
 
@@ -87,7 +90,7 @@ function batchMs(stalls: readonly Stall[], { recordMs }: Rhythm): number {
   });
   // A program that commits in the middle of a batch does not wait for its end.
   if (held.some(({ isBegun }) => isBegun)) return 0;
-  const total = sumOf(held, (it) => it.count);
+  const total = sumOf(held, (batch) => batch.count);
   const small = Math.min(total, SMALL_BATCH.count);
   const guessMs = small * SMALL_BATCH.recordMs + (total - small) * LARGE_BATCH_RECORD_MS;
   if (recordMs === undefined) return Math.min(guessMs, LONG_PAUSE_MS);
@@ -103,7 +106,7 @@ function commonDivisor(a: number, b: number): number {
 }
 
 /** Judges a reader that goes on fetching and does not commit. */
-function ofFetching(stall: Stall, uncommitted: number, { steps }: Rhythm, evidence: GroupEvidence) {
+function judgeFetching(stall: Stall, uncommitted: number, { steps }: Rhythm, evidence: GroupEvidence) {
   const takesRecords = stall.reading !== undefined && fetchesOnDemand(stall.reading, evidence);
   const isLong = stall.pauseMs >= RARE_COMMIT_MS;
   if (takesRecords) {
@@ -131,7 +134,7 @@ function causeOf(
     return ['outside', isOld || isOverdue ? 'standing' : 'unclear'];
   }
   if (repeats(partition, reading)) return ['repeats', 'standing'];
-  if (reader.life !== undefined && nowMs - reader.life.heardMs >= HEARTBEAT_PAUSE_MS && stall.mayRest)
+  if (reader.life !== undefined && nowMs - reader.life.heardMs >= HEARTBEAT_PAUSE_MS && stall.mayHaveStopped)
     return ['silent', 'standing'];
   if (pauseMs < LONG_PAUSE_MS && replays(partition, reading)) return ['replays', 'unclear'];
   if (stall.isFetching) {
@@ -139,15 +142,17 @@ function causeOf(
     // The commits of the other partitions show that this one is left out.
     const isLeftOut = rhythm.moves.filter(({ timeMs }) => timeMs > stall.sinceMs + PAUSE_MS / 2).length >= 2;
     return [
-      stall.mayRest ? 'unseen' : 'fetches',
-      isLeftOut ? 'standing' : ofFetching(stall, uncommitted, rhythm, evidence),
+      stall.mayHaveStopped ? 'unseen' : 'fetches',
+      isLeftOut ? 'standing' : judgeFetching(stall, uncommitted, rhythm, evidence),
     ];
   }
+  if (reader.life !== undefined && nowMs - stall.sinceMs < PLANNED_PAUSE_MS && pausesOnPurpose(reading, evidence))
+    return ['pauses', 'unclear'];
   const holds = (reading?.sentOffset ?? 0) > partition.next;
   return [holds ? 'holds' : 'ignores', pauseMs < batchMs(stalls, rhythm) ? 'unclear' : 'standing'];
 }
 
-const CAUSES: Readonly<Record<Exclude<Cause, 'replays'>, string>> = {
+const CAUSES: Readonly<Record<Exclude<Cause, 'replays' | 'pauses'>, string>> = {
   repeats: 'goes back to that record again and again, as a program does that cannot handle it.',
   silent: 'is connected, but sends neither fetches nor heartbeats: it hangs in a record, or its process is frozen.',
   holds:
@@ -157,6 +162,13 @@ const CAUSES: Readonly<Record<Exclude<Cause, 'replays'>, string>> = {
   unseen:
     'hangs in a record, or does not commit. Another program has the same client id, so its fetches do not tell which.',
   outside: 'hangs in a record, is dead, or does not commit. This Kafka does not tell which.',
+};
+
+/** The healthy explanation of a pause that is not yet long enough for a verdict. */
+const DOUBTS: Readonly<Partial<Record<Cause, string>>> = {
+  replays: 'reads older records again',
+  pauses: 'has paused the partition on purpose',
+  holds: 'works through a long batch',
 };
 
 /** Judges the partitions of one reader in which records wait; undefined when none of them has paused for longer than usual. */
@@ -170,10 +182,10 @@ export function standing(
   const { groupType, assignor, account } = evidence;
   const leastMs =
     groupType === 'streams' || assignor === 'stream' ? STREAMS_PAUSE_MS : account === null ? WATCH_MS : PAUSE_MS;
-  const usualMs = Math.max(leastMs, 2 * rhythm.pauseMs + SLACK_MS, rhythm.maxPauseMs + SLACK_MS);
+  const usualPauseMs = Math.max(leastMs, 2 * rhythm.pauseMs + SLACK_MS, rhythm.maxPauseMs + SLACK_MS);
   const all = waiting.map((partition) => stallOf(partition, reader, rhythm, evidence));
   const found = all
-    .filter(({ pauseMs }) => pauseMs >= usualMs)
+    .filter(({ pauseMs }) => pauseMs >= usualPauseMs)
     .map((stall) => ({ stall, result: causeOf(stall, all, reader, rhythm, evidence) }))
     // The record in which a program hangs lies where it has worked last.
     .sort(
@@ -181,7 +193,9 @@ export function standing(
         Number(b.result[0] === 'repeats') - Number(a.result[0] === 'repeats') ||
         lastMoveMs(b.stall.partition) - lastMoveMs(a.stall.partition),
     );
-  const worst = ['standing', 'unclear', 'reads'].flatMap((it) => found.find(({ result }) => result[1] === it) ?? [])[0];
+  const worst = ['standing', 'unclear', 'reads'].flatMap(
+    (wanted) => found.find(({ result }) => result[1] === wanted) ?? [],
+  )[0];
   if (worst === undefined) return undefined;
   const stalled = found.map(({ stall }) => stall.partition);
   return judgementOf(worst.stall, worst.result, stalled, reader, evidence, terminal);
@@ -197,23 +211,23 @@ function judgementOf(
 ): Judgement {
   const { nowMs, partitions } = evidence;
   const place = {
-    ...say.placeOf(partition),
+    ...phrases.placeOf(partition),
     ...(cause === 'repeats' && reading && { offset: reading.repeatedOffset }),
   };
-  const [group, client] = [say.groupText(evidence), say.clientText(reader)];
+  const [group, client] = [phrases.groupText(evidence), phrases.clientText(reader)];
   const bound = cause === 'outside' ? 'at least ' : '';
   const time = `${bound}${durationText(nowMs - sinceMs)}`;
-  const elsewhere = cause === 'repeats' || cause === 'ignores' ? '' : say.elsewhereText(stalled, partition);
+  const elsewhere = cause === 'repeats' || cause === 'ignores' ? '' : phrases.elsewhereText(stalled, partition);
   const isAll = partitions.filter(isWaiting).length === stalled.length;
-  const scope = isAll ? '' : `in ${listed(stalled, say.partitionText)}, `;
+  const scope = isAll ? '' : `in ${listed(stalled, phrases.partitionText)}, `;
   const hasCommits = partitions.some(hasCommit);
   const base = {
     sinceMs,
     place,
     client: reader.clientId,
-    topics: say.topicsOf(stalled),
-    evidence: [`${scope}${say.waitingText(stalled, nowMs)}`, say.nextText(stalled)],
-    ...say.showRecordCommand(terminal, place),
+    topics: phrases.topicsOf(stalled),
+    evidence: [`${scope}${phrases.waitingText(stalled, nowMs)}`, phrases.nextText(stalled)],
+    ...phrases.showRecordCommand(terminal, place),
   };
   if (result !== 'standing' && cause === 'fetches' && !hasCommits && nowMs - sinceMs >= RARE_COMMIT_MS) {
     const meaning =
@@ -224,14 +238,9 @@ function judgementOf(
     const kind = result === 'reads' ? 'working' : 'unknown';
     return { kind, severity: 'note', rule: 'nothing-committed', sentence, sinceMs, client: reader.clientId };
   }
-  if (result === 'unclear' || cause === 'replays') {
-    const doubt =
-      cause === 'replays'
-        ? 'reads older records again'
-        : cause === 'holds'
-          ? 'works through a long batch'
-          : 'commits rarely';
-    const sentence = `${group} has committed nothing in ${say.partitionText(place)} for ${time}, at offset ${count(place.offset)}. I cannot tell yet whether ${client} ${doubt}, or hangs.`;
+  if (result === 'unclear' || cause === 'replays' || cause === 'pauses') {
+    const doubt = DOUBTS[cause] ?? 'commits rarely';
+    const sentence = `${group} has committed nothing in ${phrases.partitionText(place)} for ${time}, at offset ${count(place.offset)}. I cannot tell yet whether ${client} ${doubt}, or hangs.`;
     return { ...base, kind: 'unknown', severity: 'note', rule: 'group-unclear', sentence };
   }
   const isOneBehind = cause === 'fetches' && hasCommits && isAll && stalled.every(({ lag }) => lag === 1);
@@ -242,18 +251,20 @@ function judgementOf(
     const sentence = `${group} is working: ${client} takes its records, and has not committed for ${time}.${offByOne}`;
     return { kind: 'working', severity: 'note', rule: 'group-working', sentence, sinceMs, client: reader.clientId };
   }
-  const fetchedMs = maxOf(reader.partitions, (it) => maxOf(openReadings(reader, it), ({ lastMs }) => lastMs));
+  const fetchedMs = maxOf(reader.partitions, (partition) =>
+    maxOf(openReadings(reader, partition), ({ lastMs }) => lastMs),
+  );
   const isAhead = cause === 'fetches' && commitsAhead(reader, partition, reading);
   const before = isAhead
     ? ` librdkafka by default commits a record as it hands it out, so look at offset ${count(place.offset - 1)} first.`
     : '';
   return {
     ...base,
-    ...(isAhead && say.showRecordCommand(terminal, { ...place, offset: place.offset - 1 }, 2)),
+    ...(isAhead && phrases.showRecordCommand(terminal, { ...place, offset: place.offset - 1 }, 2)),
     kind: 'standing',
     severity: nowMs - sinceMs > LONG_PAUSE_MS ? 'problem' : 'warning',
     rule: hasCommits ? 'group-stands-still' : 'nothing-committed',
-    sentence: `${say.stoodText(evidence, place, sinceMs, bound)}${hasCommits ? '' : ', and has never committed an offset'}. Its client ${client} ${CAUSES[cause]}${before}${offByOne || elsewhere}`,
+    sentence: `${phrases.stoodText(evidence, place, sinceMs, bound)}${hasCommits ? '' : ', and has never committed an offset'}. Its client ${client} ${CAUSES[cause]}${before}${offByOne || elsewhere}`,
     notFetchingSinceMs: reading !== undefined && nowMs - fetchedMs >= PAUSE_MS ? fetchedMs : null,
   };
 }

@@ -6,10 +6,10 @@ import { listed, type Terminal } from '../words.ts';
 import { cannotTell, healthy, REBALANCING } from './healthy.ts';
 import { heldOffsets, heldRecords, isHeld } from './held.ts';
 import { firstArrival, isWaiting, lagMsOf, lastMoveMs, maxOf, sumOf, type Waiting } from './marks.ts';
-import { crashing, died, storm } from './membership.ts';
-import { overrunsOften, putOut } from './overruns.ts';
+import { crashing, deadMemberVerdict, rebalanceStorm } from './membership.ts';
+import { removedWhileBusy, repeatedOverruns } from './overruns.ts';
 import { fallingBehind } from './pace.ts';
-import * as say from './phrases.ts';
+import * as phrases from './phrases.ts';
 import { type GroupReader, readersOf } from './readers.ts';
 import { explainedByRefusal } from './refused.ts';
 import { rhythmOf } from './rhythm.ts';
@@ -44,7 +44,7 @@ export function verdictOf(evidence: GroupEvidence, terminal: Terminal): Verdict 
   const hasPlace = place !== null && (kind === 'standing' || kind === 'crashing');
   return {
     group: evidence.groupId,
-    label: hasPlace ? `${LABELS[kind]} at ${say.partitionText(place)} offset ${count(place.offset)}` : LABELS[kind],
+    label: hasPlace ? `${LABELS[kind]} at ${phrases.partitionText(place)} offset ${count(place.offset)}` : LABELS[kind],
     evidence: [],
     sinceMs: null,
     client: null,
@@ -64,17 +64,17 @@ export function verdictOf(evidence: GroupEvidence, terminal: Terminal): Verdict 
 }
 
 /** The sentences about the records that a group has not read. A trouble stands alone, because it is more urgent. */
-function leftOutBy({ kind }: Judgement, { partitions }: GroupEvidence): string[] {
+function leftOutBy({ kind, severity }: Judgement, { partitions }: GroupEvidence): string[] {
   if (kind !== 'caught-up' && kind !== 'stopped' && kind !== 'working') return [];
   const isEstimate = partitions.some(({ account }) => account?.isSkipEstimate);
-  const doubt = kind === 'working' ? undefined : doubtSentence('it', partitions);
+  const doubt = kind === 'working' || severity !== 'note' ? undefined : doubtSentence('it', partitions);
   return [...missedSentences('It', missedIn(partitions), isEstimate), ...(doubt === undefined ? [] : [doubt])];
 }
 
-/** A first start takes until the next heartbeat. The doctor's rules for streams groups look for the cause. */
+/** Judges a streams group without tasks. That is normal until the next heartbeat after its first start. Other rules find the cause. */
 function notReady(evidence: GroupEvidence): Judgement {
   const sinceMs = evidence.watchedSinceMs ?? evidence.account?.rebalancesMs.at(-1) ?? null;
-  const sentence = `${say.groupText(evidence)} is not ready, so its members have no tasks.`;
+  const sentence = `${phrases.groupText(evidence)} is not ready, so its members have no tasks.`;
   const base = { label: 'not ready', rule: null, sinceMs, sentence };
   const isLasting = evidence.nowMs - (sinceMs ?? 0) >= WATCH_MS;
   return isLasting
@@ -97,31 +97,33 @@ function judge(evidence: GroupEvidence, waiting: readonly Waiting[], terminal: T
     const sinceMs = watchedSinceMs === null ? (life?.joinedMs ?? life?.assignedMs ?? firstFetchMs) : watchedSinceMs + 1;
     return { reader, rhythm: rhythmOf(reader, sinceMs, nowMs) };
   });
-  const usualMs = maxOf(readers, ({ rhythm }) => rhythm.pauseMs);
+  const usualPauseMs = maxOf(readers, ({ rhythm }) => rhythm.pauseMs);
   const owners = new Map(readers.flatMap(({ reader }) => reader.partitions.map((partition) => [partition, reader])));
   const held = new Set(waiting.filter((partition) => isHeld(partition, owners.get(partition), evidence)));
-  const transaction = heldOffsets(usualMs, evidence, terminal) ?? heldRecords([...held], usualMs, evidence, terminal);
+  const transaction =
+    heldOffsets(usualPauseMs, evidence, terminal) ?? heldRecords([...held], usualPauseMs, evidence, terminal);
   const dead = deadMembers(evidence);
   const trouble =
-    overrunsOften(evidence, waiting, terminal) ??
+    repeatedOverruns(evidence, waiting, terminal) ??
     crashing(evidence, dead, terminal) ??
-    storm(evidence, terminal) ??
-    died(evidence, dead, terminal);
+    rebalanceStorm(evidence, terminal) ??
+    deadMemberVerdict(evidence, dead, terminal);
   if (trouble !== undefined) return trouble;
   if (transaction?.kind === 'held') return transaction;
   const onlyHeld = held.size === waiting.length ? transaction : undefined;
   if (readers.length === 0 && onlyHeld !== undefined) return { ...onlyHeld, kind: 'held' };
-  if (readers.length === 0) return putOut(evidence, waiting, terminal) ?? withoutReaders(evidence, waiting, terminal);
+  if (readers.length === 0)
+    return removedWhileBusy(evidence, waiting, terminal) ?? withoutReaders(evidence, waiting, terminal);
   const found = (groupType === 'share' ? [] : readers).flatMap(({ reader, rhythm }) => {
     const own = reader.partitions.filter(isWaiting).filter((partition) => !held.has(partition));
     if (own.length === 0) return [];
     const stall = standing(reader, own, rhythm, evidence, terminal);
     return [stall, stall?.kind === 'standing' ? undefined : fallingBehind(reader, rhythm, evidence, terminal)].flatMap(
-      (it) => it ?? [],
+      (judgement) => judgement ?? [],
     );
   });
   const worst = (['standing', 'falling-behind', 'unknown', 'working'] as const).flatMap(
-    (kind) => found.find((it) => it.kind === kind) ?? [],
+    (kind) => found.find((judgement) => judgement.kind === kind) ?? [],
   )[0];
   if (worst?.kind === 'standing') return worst;
   const unassigned = withoutOwner(
@@ -136,7 +138,7 @@ function judge(evidence: GroupEvidence, waiting: readonly Waiting[], terminal: T
     onlyHeld ??
     healthy(
       evidence,
-      waiting.filter((it) => owners.has(it) || isWanted(evidence, it)),
+      waiting.filter((partition) => owners.has(partition) || isWanted(evidence, partition)),
       readers[0]?.reader,
     )
   );
@@ -151,7 +153,7 @@ function isWanted({ members, state }: GroupEvidence, { topic, committed }: Waiti
   return REBALANCING.has(state) || members.some(({ topics }) => topics.includes(topic));
 }
 
-/** Records that wait for a member, because a rebalance does not end or nobody has noticed a new partition. */
+/** Judges records that wait for a member, because a rebalance does not end or nobody has noticed a new partition. */
 function withoutOwner(
   evidence: GroupEvidence,
   waiting: readonly Waiting[],
@@ -171,11 +173,11 @@ function withoutOwner(
       : undefined;
   const cause =
     late !== undefined
-      ? `A rebalance waits for ${say.clientText(late)}, which is still busy with its records.`
+      ? `A rebalance waits for ${phrases.clientText(late)}, which is still busy with its records.`
       : REBALANCING.has(state)
         ? 'A rebalance does not end.'
         : 'No member has this partition; clients notice a new one after metadata.max.age.ms.';
-  const place = say.placeOf(first);
+  const place = phrases.placeOf(first);
   return {
     kind: 'standing',
     severity: 'warning',
@@ -183,24 +185,25 @@ function withoutOwner(
     sinceMs,
     place,
     client: late?.clientId ?? null,
-    topics: say.topicsOf(left),
-    sentence: `${say.stoodText(evidence, place, sinceMs)}. ${cause}`,
-    evidence: [say.waitingText(left, nowMs), say.nextText(left)],
-    ...say.describeCommand(terminal, evidence),
+    topics: phrases.topicsOf(left),
+    sentence: `${phrases.stoodText(evidence, place, sinceMs)}. ${cause}`,
+    evidence: [phrases.waitingText(left, nowMs), phrases.nextText(left)],
+    ...phrases.describeCommand(terminal, evidence),
   };
 }
 
+/** Judges a group that has neither members nor a reader with `assign()`. */
 function withoutReaders(evidence: GroupEvidence, waiting: readonly Waiting[], terminal: Terminal): Judgement {
   const { nowMs, account, groupType, partitions, watchedSinceMs } = evidence;
-  const group = say.groupText(evidence);
+  const group = phrases.groupText(evidence);
   const ended = (account?.lives ?? []).filter(({ end }) => end !== null);
   const last = ended.at(-1);
   const sinceMs = last === undefined ? null : (last.closedMs ?? last.end?.timeMs ?? null);
   const base = { sinceMs, client: last?.clientId ?? null };
-  const gone =
+  const lastMemberText =
     last === undefined || sinceMs === null
       ? ''
-      : `: its last member ${say.clientText(last)} ended ${say.agoText(nowMs - sinceMs)}${last.closedMs !== null && last.end?.kind === 'expired' ? ', without leaving the group' : ''}`;
+      : `: its last member ${phrases.clientText(last)} ended ${phrases.agoText(nowMs - sinceMs)}${last.closedMs !== null && last.end?.kind === 'expired' ? ', without leaving the group' : ''}`;
   const [first] = waiting;
   if (first === undefined)
     return {
@@ -208,26 +211,28 @@ function withoutReaders(evidence: GroupEvidence, waiting: readonly Waiting[], te
       kind: 'stopped',
       severity: 'note',
       rule: null,
-      sentence: `${group} is stopped${gone}. No record is known to wait for it.`,
+      sentence: `${group} is stopped${lastMemberText}. No record is known to wait for it.`,
     };
-  const records = say.waitingText(waiting, nowMs);
+  const records = phrases.waitingText(waiting, nowMs);
   // A job joins, commits and leaves at intervals.
   const gaps = ended.slice(1).map(({ joinedMs }, i) => (joinedMs ?? 0) - (ended[i]?.end?.timeMs ?? 0));
-  const returns = gaps.length > 0 && gaps.slice(-3).every((gapMs) => gapMs >= 0) && last?.end?.kind === 'left';
+  const comesBack = gaps.length > 0 && gaps.slice(-3).every((gapMs) => gapMs >= 0) && last?.end?.kind === 'left';
   const joinedMs = last?.joinedMs ?? 0;
   const hasFoundNothing = waiting.every(({ readings, next }) =>
-    readings.some((it) => it.clientId === last?.clientId && it.firstMs >= joinedMs && it.sentOffset === next),
+    readings.some(
+      (reading) => reading.clientId === last?.clientId && reading.firstMs >= joinedMs && reading.sentOffset === next,
+    ),
   );
   const hasReadAll =
-    waiting.every((it) => firstArrival(it, nowMs).toMs >= joinedMs) &&
+    waiting.every((partition) => firstArrival(partition, nowMs).toMs >= joinedMs) &&
     (hasFoundNothing || maxOf(partitions, lastMoveMs) >= (ended.at(-2)?.joinedMs ?? 0));
   if (
-    returns &&
+    comesBack &&
     hasReadAll &&
     gaps.length >= 2 &&
     nowMs - (sinceMs ?? 0) < 2 * maxOf(gaps.slice(-3), (gapMs) => gapMs) + SLACK_MS
   ) {
-    const sentence = `${group} is working: ${say.clientText(last)} joins, reads and leaves at intervals. ${records}.`;
+    const sentence = `${group} is working: ${phrases.clientText(last)} joins, reads and leaves at intervals. ${records}.`;
     return { ...base, kind: 'working', severity: 'note', rule: 'group-working', sentence };
   }
   const movesSeen = partitions.flatMap(({ moves }) =>
@@ -242,15 +247,15 @@ function withoutReaders(evidence: GroupEvidence, waiting: readonly Waiting[], te
   const mayAssign = account === null && (groupType === 'classic' || groupType === 'consumer');
   const sentence = mayAssign
     ? `${group} has no members, and ${records}. Its application is stopped, or it reads with assign() and commits later.`
-    : `${group} has no members, so it is stopped${gone}. ${records}.`;
+    : `${group} has no members, so it is stopped${lastMemberText}. ${records}.`;
   return {
     ...base,
     kind: 'stopped',
     severity: 'warning',
     rule: 'group-without-members',
-    topics: say.topicsOf(waiting),
+    topics: phrases.topicsOf(waiting),
     sentence,
-    evidence: [`in ${listed(waiting, say.partitionText)}`],
-    ...say.showRecordCommand(terminal, say.placeOf(first)),
+    evidence: [`in ${listed(waiting, phrases.partitionText)}`],
+    ...phrases.showRecordCommand(terminal, phrases.placeOf(first)),
   };
 }
