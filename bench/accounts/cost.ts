@@ -5,11 +5,12 @@
 import { produceRequest, produceResponse } from '../../src/protocol/messages/00-produce.ts';
 import { fetchRequest, fetchResponse } from '../../src/protocol/messages/01-fetch.ts';
 import { offsetCommitRequest, offsetCommitResponse } from '../../src/protocol/messages/08-offset-commit.ts';
+import { findCoordinatorRequest, findCoordinatorResponse } from '../../src/protocol/messages/10-find-coordinator.ts';
 import { createTopicsRequest, createTopicsResponse } from '../../src/protocol/messages/19-create-topics.ts';
 import { buildRelease } from '../../test/releases/builds.ts';
 import { batchOf } from '../../test/support/batches.ts';
 import { connectTo, type KafkaConnection } from '../../test/support/raw-client.ts';
-import { coordinatorOf } from '../../test/support/raw-transactions.ts';
+import { until } from '../../test/support/wait.ts';
 import { cpuSecondsDuring, IDLE_MS, idleCost, untilQuiet } from '../idle/idle-cpu.ts';
 import { median, type Row, startBroker } from '../support.ts';
 
@@ -54,7 +55,10 @@ async function open(clone: string | undefined) {
   const connection = await connectTo(broker.bootstrap);
   const topics = [{ name: TOPIC, numPartitions: 1, replicationFactor: 1 }];
   await connection.send(createTopicsRequest, createTopicsResponse, 5, { topics, timeoutMs: 10_000 });
-  await coordinatorOf(broker.bootstrap, TOPIC, 0);
+  await until('the group takes commits', async () => {
+    await connection.send(findCoordinatorRequest, findCoordinatorResponse, 2, { key: TOPIC });
+    return (await CASES['OffsetCommit']?.(connection, 0)) === 0;
+  });
   return { broker, connection };
 }
 
