@@ -24,6 +24,7 @@ const REBALANCE_MS = 6000;
 const LINGER_MS = 25;
 /** After this many waits in vain, a group is not waited for even when it has committed in between. */
 const MAX_STALLS = 2;
+const DEFAULT_TIMER = { fromMs: 4000, toMs: 5200 };
 const REMEMBERED_STALLS = 100;
 const REBALANCING: ReadonlySet<string> = new Set([
   'PreparingRebalance',
@@ -91,8 +92,11 @@ export async function awaitRest(
   await pollUntil(polling, async (_, pauses) => {
     const before = work;
     if (pauses > 0) work = await read(true);
-    if (work.progress !== before.progress || work.isRebalancing !== before.isRebalancing)
+    if (work.progress !== before.progress || work.isRebalancing !== before.isRebalancing) {
+      const finished = holders?.filter(({ groupId }) => !work.lags.has(groupId)) ?? [];
+      noteTimers(visit, finished, clock.monotonicMs() - movedMs);
       [movedMs, holders] = [clock.monotonicMs(), undefined];
+    }
     const stillMs = clock.monotonicMs() - movedMs;
     if (stillMs < (isBusy(work) ? (work.isRebalancing ? REBALANCE_MS : QUIET_MS) : LINGER_MS)) return false;
     holders ??= work.lags.size === 0 ? [] : (await work.findHolders()).filter(mayFinish);
@@ -107,6 +111,15 @@ export async function awaitRest(
   }));
   if (stalled.length > 0) writeMemo(target, 'stalls', '', [...stalled, ...stalls].slice(0, REMEMBERED_STALLS));
   return work.lags;
+}
+
+/** A group that commits after about 5 s probably does so by its client's default timer, and then makes each test wait for nothing. */
+function noteTimers({ notes }: Visit, finished: readonly Holder[], waitedMs: number): void {
+  if (waitedMs < DEFAULT_TIMER.fromMs || waitedMs > DEFAULT_TIMER.toMs) return;
+  for (const { groupId } of finished)
+    notes.push(
+      `ottla has waited about 5 s for a commit of the group ${safeLine(groupId)}; if it commits by a timer, auto.commit.interval.ms=100 makes the tests faster`,
+    );
 }
 
 export function noteBusyGroups(visit: Visit, lags: Work['lags']): void {

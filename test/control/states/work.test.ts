@@ -49,7 +49,7 @@ test('a paused consumer, and one that a test has left, do not use up the timeout
   expect((await broker.restore(state, { keepMembers: true, timeoutMs: NEVER_MS })).notes).toEqual([...BUSY, ...BUSY]);
 });
 
-test('a long-lived group for which a return has waited in vain is not waited for again', async () => {
+test('a long-lived group for which a return has waited in vain is not waited for again, and a commit by a timer is named', async () => {
   const clock = new ManualClock();
   const folder = temporaryFolder();
   onTestFinished(() => removeFolder(folder));
@@ -57,8 +57,14 @@ test('a long-lived group for which a return has waited in vain is not waited for
     ...{ clock, timeoutMs, pauseMs },
     sleep: async (delayMs) => void clock.advance(delayMs),
   });
-  const visit = { session: { clock, target: { folder: () => folder } }, client: async () => ({ polling }) };
-  const secondsFor = async (members: string, commits: string, timeoutMs: number | undefined): Promise<number> => {
+  const notes: string[] = [];
+  const visit = { notes, session: { clock, target: { folder: () => folder } }, client: async () => ({ polling }) };
+  const secondsFor = async (
+    members: string,
+    commits: string,
+    timeoutMs: number | undefined,
+    commitMs = NEVER_MS,
+  ): Promise<number> => {
     const startMs = clock.monotonicMs();
     const work: Work = {
       ...{
@@ -70,7 +76,9 @@ test('a long-lived group for which a return has waited in vain is not waited for
       },
       findHolders: async () => [{ groupId: 'cache', members, commits }],
     };
-    await awaitRest(visit as unknown as Visit, async () => work, timeoutMs);
+    const done: Work = { ...work, lags: new Map(), progress: 'committed' };
+    const read = async (): Promise<Work> => (clock.monotonicMs() - startMs < commitMs ? work : done);
+    await awaitRest(visit as unknown as Visit, read, timeoutMs);
     return Math.floor((clock.monotonicMs() - startMs) / 1000);
   };
   // Without a timeout, a return ends before jest ends its hook.
@@ -82,6 +90,9 @@ test('a long-lived group for which a return has waited in vain is not waited for
   expect(await secondsFor('b', 'first', 10_000)).toBe(10);
   expect(await secondsFor('b', 'second', 10_000)).toBe(10);
   expect(await secondsFor('b', 'third', 10_000)).toBe(1);
+  expect(notes).toEqual([]);
+  expect(await secondsFor('c', 'none', 10_000, 4900)).toBe(4);
+  expect(notes).toEqual([expect.stringContaining('auto.commit.interval.ms=100 makes the tests faster')]);
 });
 
 test('a transaction that a test has left open is named, and the application behind it is not blamed', async () => {
