@@ -55,9 +55,11 @@ describe('folders', () => {
 });
 
 describe('imports and exports', { timeout: 300_000 }, () => {
-  test('every file and export is used, and no imports form a cycle at run time', async () => {
-    expect(await knip(root)).toEqual({ code: 0, output: '' });
-  });
+  // `npm test` runs the same check as a part of the lint. A CI run that has it says so.
+  if (process.env['OTTLA_HAS_LINT'] !== '1')
+    test('every file and export is used, and no imports form a cycle at run time', async () => {
+      expect(await knip(root)).toEqual({ code: 0, output: '' });
+    });
 
   test('the check finds each of these, and allows a cycle of types', async () => {
     const { code, output } = await knip(
