@@ -38,7 +38,7 @@ export type { Content, ReadOptions, RecordToWrite, StoredRecord } from './contro
 export type { Seed, SeedGroup, SeedRecord, SeedResult, SeedSchema, SeedTopic } from './control/seeds/types.ts';
 export type { RememberOptions, Restored, RestoreOptions } from './control/states/types.ts';
 export type { WaitOptions } from './control/waiting.ts';
-export type { Finding } from './doctor/types.ts';
+export type { PublicFinding as Finding } from './doctor/types.ts';
 export type { Fault } from './testing/fault-helpers.ts';
 export type { FaultOptions } from './testing/options.ts';
 export type { AclRule, SecurityOptions } from './testing/security-options.ts';

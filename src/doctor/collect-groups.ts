@@ -59,6 +59,8 @@ export async function collectGroups(
     if (failures.length === ids.length) lateParts++;
     const described = [...succeeded(results).values()].filter(readsRecords);
     const found = await withOffsets(client, described, options);
+    for (const { groupId, offsetsError } of found)
+      if (offsetsError?.errorName === 'REQUEST_TIMED_OUT') unanswered.push(groupId);
     const all = found.flatMap(({ partitions }) => partitions);
     const topics = await topicsOf([...new Set(all.map(({ topic }) => topic))]);
     const logs = await collectLogs(client, topics, all, patience);

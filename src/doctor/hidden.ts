@@ -69,8 +69,8 @@ export async function collectHidden(
         (error: unknown) => (error instanceof KafkaError ? error.errorName : Promise.reject(error)),
       );
   const isCluster = refusal === 'CLUSTER_AUTHORIZATION_FAILED';
-  // The cluster has no authorizer, or it does not tell.
-  if (refusal !== undefined && !isCluster) return undefined;
+  // The cluster has no authorizer, or it does not tell. A late answer says nothing, so the search goes on.
+  if (refusal !== undefined && refusal !== 'REQUEST_TIMED_OUT' && !isCluster) return undefined;
   // The folders of the brokers list all topics.
   const dirs = isCluster ? [] : [...succeeded(await describeLogDirs(client, answering, OPTIONS)).values()].flat();
   const stored = new Set(dirs.flatMap(({ replicas }) => replicas.map(({ topic }) => topic)));

@@ -4,6 +4,14 @@ import type { Verdict } from '../inspect/verdict/kinds.ts';
 /** A finding of the doctor. The page, `ottla doctor` and other tools show the same findings. */
 export type Finding<Name extends string = string> = FindingFields<Name> & Offer;
 
+/** A finding as the library exports it. It is an interface, so that users can extend it. */
+export interface PublicFinding extends FindingFields<string> {
+  /** A command that helps, ready to paste; null when there is none. */
+  readonly command: string | null;
+  /** The purpose of the command, if there is one. */
+  readonly commandPurpose?: string;
+}
+
 interface FindingFields<Name extends string> {
   /** The name of the rule, such as `more-members-than-partitions`. */
   readonly rule: Name;

@@ -1,5 +1,5 @@
 /** Finds out which needs of the rules an examination could not meet, and says so. */
-import { counted, plural } from '../base/text/counts.ts';
+import { counted } from '../base/text/counts.ts';
 import { listed, nameText } from '../inspect/words.ts';
 import type { Facts } from './facts.ts';
 import type { Hidden } from './hidden.ts';
@@ -34,7 +34,7 @@ export function gapsOf(
   missed: MissedGroups,
   missingAccount: string | undefined,
 ): Gap[] {
-  const { cluster, evidence, inside } = facts;
+  const { cluster, groups, evidence, inside } = facts;
   const { quorum, logDirs, silent, late, isHidden } = cluster;
   const gaps: Gap[] = [];
   const lacks = (need: Need, isLacking: boolean, text: string | null = null): void => {
@@ -62,6 +62,13 @@ export function gapsOf(
     missed.beyondLimitCount > 0,
     `${counted(missed.beyondLimitCount, 'more group')}: it examines only so many at once. Name one with --group`,
   );
+  const unmeasured = groups.flatMap(({ partitions }) =>
+    partitions.flatMap(({ topic, partition, log }) => {
+      const leader = cluster.topics.get(topic)?.partitions[partition]?.leader ?? -1;
+      return log === undefined && leader >= 0 && !silent.has(leader) ? `${topic}-${partition}` : [];
+    }),
+  );
+  lacks('groups', unmeasured.length > 0, `the offsets of ${listed([...new Set(unmeasured)])}: ${LATE}`);
   const withoutHistory = evidence.flatMap(({ account, groupId }) => (account === null ? groupId : []));
   const historyOf = withoutHistory.length > 0 ? groupsText(withoutHistory) : 'all groups';
   const reason = missingAccount ?? (inside === undefined ? 'only a broker of ottla tells that' : LATE);
@@ -83,19 +90,16 @@ export function checkableStates(gaps: readonly Gap[]): string[] {
   return RULES.flatMap(({ needs, healthy }) => (gaps.some(({ need }) => needs.includes(need)) ? [] : (healthy ?? [])));
 }
 
-/** The note about a gap. Its evidence counts the checks that needed the missing facts. */
+/** The note about a gap. */
 export function gapNotes({ need, text }: Gap): Finding[] {
   if (text === null) return [];
-  const states = RULES.flatMap(({ needs, healthy }) => (needs.includes(need) ? (healthy ?? []) : []));
   return [
     {
       rule: need === 'inside' ? CLIENTS_NOT_EXAMINED : need === 'history' ? 'history-not-examined' : 'not-examined',
       severity: 'note',
       about: {},
       sentence: `The doctor could not see ${text}.`,
-      evidence: [
-        `${counted(states.length, 'check')} ${plural(states.length, 'needs', 'need')} that, such as "${states.at(-1)}"`,
-      ],
+      evidence: [],
       command: null,
     },
   ];

@@ -88,6 +88,15 @@ test('a broker that does not tell its clients takes "All is well" away', async (
   expect(findings).toMatchObject([{ rule: 'clients-not-examined', sentence: expect.stringContaining('1 broker') }]);
 });
 
+test('a broker that greets and then is late does not ask for a login', async ({ onTestFinished }) => {
+  const cluster = await FakeCluster.start(1);
+  onTestFinished(() => cluster.close());
+  cluster.broker(1).on(describeClusterRequest, describeClusterResponse, () => 'silence');
+  const { code, stdout } = await runCaptured(doctorTool, ['-b', cluster.bootstrap]);
+  expect(code).toBe(2);
+  expect(stdout).toContain('has answered at first, and then not in time');
+});
+
 test('late answers of a single broker are named, and are no lost controller and no dead broker', async ({
   onTestFinished,
 }) => {

@@ -27,7 +27,9 @@ export class ToolBench {
   }
 
   static async start(topics: readonly TopicDefinition[], page = false): Promise<ToolBench> {
-    return new ToolBench(await startBroker({ topics, page, config: { 'group.initial.rebalance.delay.ms': 0 } }));
+    return new ToolBench(
+      await startBroker({ topics, ...(page && { page }), config: { 'group.initial.rebalance.delay.ms': 0 } }),
+    );
   }
 
   async close(): Promise<void> {

@@ -41,7 +41,7 @@ export const CLIENT_RULES: readonly Rule[] = [
     healthy: 'no client is seen to rely on an answer that Apache Kafka does not give',
     find: kindnessFindings,
   },
-  clientRule('unreachable-address', 'clients can reach the addresses that they are told'),
+  { ...clientRule('unreachable-address', 'clients can reach the addresses that they are told'), isDoubt: true },
 ];
 
 /** The problems that still last. */
@@ -62,7 +62,7 @@ function* clientFindings(wanted: ClientProblemKind, { nowMs, terminal, cluster, 
     const times = `${counted(count, 'time')} in ${durationText(lastMs - firstMs)}, the last time ${last}`;
     yield {
       rule: kind,
-      severity: kind === 'throttled' || subject.isGuess === true ? 'warning' : 'problem',
+      severity: subject.isGuess === true ? 'note' : kind === 'throttled' ? 'warning' : 'problem',
       about: {
         ...(topic === undefined ? {} : { topic }),
         ...(group === undefined ? {} : { group }),

@@ -214,7 +214,8 @@ function coordinatorText(wait: Wait, { topic, factorConfig }: { topic: string; f
   const partitions = survey.topics?.get(topic)?.partitions;
   const own = partitions && coordinatorPartition(wait.subject.coordinated?.id ?? '', partitions.length);
   const factor = Number(configOf(survey, factorConfig));
-  const brokers = [...(survey.nodes?.values() ?? [])].filter(({ isFenced }) => !isFenced).length;
+  // A controller also places replicas on fenced brokers.
+  const brokers = survey.nodes?.size ?? 0;
   const isTooSmall = survey.topics !== undefined && partitions === undefined && brokers > 0 && factor > brokers;
   const why = isTooSmall
     ? `${topic} cannot be created, because ${factorConfig} is ${factor} and the cluster has ${counted(brokers, 'broker')}`

@@ -152,6 +152,8 @@ function causeOf(
   return [holds ? 'holds' : 'ignores', pauseMs < batchMs(stalls, rhythm) ? 'unclear' : 'standing'];
 }
 
+const UNWANTED =
+  'has got this partition, but does not subscribe to its topic: two applications probably use the same group id.';
 const CAUSES: Readonly<Record<Exclude<Cause, 'replays' | 'pauses'>, string>> = {
   repeats: 'goes back to that record again and again, as a program does that cannot handle it.',
   silent: 'is connected, but sends neither fetches nor heartbeats: it hangs in a record, or its process is frozen.',
@@ -254,6 +256,8 @@ function judgementOf(
   const fetchedMs = maxOf(reader.partitions, (partition) =>
     maxOf(openReadings(reader, partition), ({ lastMs }) => lastMs),
   );
+  const wanted = evidence.members.find(({ memberId }) => memberId === partition.memberId)?.topics ?? [];
+  const isUnwanted = evidence.groupType === 'classic' && wanted.length > 0 && !wanted.includes(place.topic);
   const isAhead = cause === 'fetches' && commitsAhead(reader, partition, reading);
   const before = isAhead
     ? ` librdkafka by default commits a record as it hands it out, so look at offset ${count(place.offset - 1)} first.`
@@ -264,7 +268,7 @@ function judgementOf(
     kind: 'standing',
     severity: nowMs - sinceMs > LONG_PAUSE_MS ? 'problem' : 'warning',
     rule: hasCommits ? 'group-stands-still' : 'nothing-committed',
-    sentence: `${phrases.stoodText(evidence, place, sinceMs, bound)}${hasCommits ? '' : ', and has never committed an offset'}. Its client ${client} ${CAUSES[cause]}${before}${offByOne || elsewhere}`,
+    sentence: `${phrases.stoodText(evidence, place, sinceMs, bound)}${hasCommits ? '' : ', and has never committed an offset'}. Its client ${client} ${isUnwanted ? UNWANTED : CAUSES[cause]}${before}${offByOne || elsewhere}`,
     notFetchingSinceMs: reading !== undefined && nowMs - fetchedMs >= PAUSE_MS ? fetchedMs : null,
   };
 }

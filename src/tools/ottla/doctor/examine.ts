@@ -1,3 +1,4 @@
+import { causesOf } from '../../../base/errors.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { silentLogger } from '../../../base/logger.ts';
 import type { NodeNews } from '../../../client/environment.ts';
@@ -14,6 +15,7 @@ import { isWaiting } from '../../../inspect/verdict/marks.ts';
 import { GroupObserver } from '../../../inspect/verdict/observer.ts';
 import { WATCH_MS } from '../../../inspect/verdict/standing.ts';
 import type { GroupEvidence } from '../../../inspect/verdict/types.ts';
+import { PeerError } from '../../../network/errors.ts';
 import { isAnyListening, openTarget, timeoutsOf } from '../../shared/connection/ottla-session.ts';
 import { printJson } from '../../shared/json-output.ts';
 import { localAccounts } from '../../shared/local-nodes/local-accounts.ts';
@@ -42,6 +44,7 @@ export async function examine(options: DoctorCommandOptions, io: ToolIo): Promis
   const properties = withOwnDefaults(timeoutsOf(TIMEOUT_MS), settings).set('client.id', DOCTOR_CLIENT_ID);
   let client: KafkaClient | undefined;
   let second: KafkaClient | undefined;
+  let hasGreeted = false;
   const hungUp = new Set<string>();
   const advertised = new AdvertisedAddresses();
   try {
@@ -50,7 +53,13 @@ export async function examine(options: DoctorCommandOptions, io: ToolIo): Promis
     const { clock, random } = io;
     const nodeNews = (news: NodeNews): void => {
       advertised.hear(news);
-      if (news.isBroker === true) hungUp.add(`${news.host}:${news.port}`);
+      if (news.isBroker !== true) return;
+      // The doctor itself gives up a connection whose answer is late.
+      const isClosedByBroker = causesOf(news.error).some(
+        (cause) => cause instanceof PeerError && cause.kind !== 'silent',
+      );
+      if (isClosedByBroker) hungUp.add(`${news.host}:${news.port}`);
+      else hasGreeted = true;
     };
     client = await KafkaClient.create('admin', properties, {
       clock,
@@ -89,7 +98,12 @@ export async function examine(options: DoctorCommandOptions, io: ToolIo): Promis
     if (!(error instanceof KafkaError)) throw error;
     const { unreachable } = await import('./unreachable.ts');
     const securityProtocol = client?.config.securityProtocol ?? 'PLAINTEXT';
-    const attempt = { error, securityProtocol, hungUp, hasAnswered: advertised.hasAnswered };
+    const attempt = {
+      error,
+      securityProtocol,
+      hungUp,
+      hasAnswered: advertised.hasAnswered || (hasGreeted && hungUp.size === 0),
+    };
     await print(concluded({ findings: await unreachable(addresses, attempt, io), checked: [] }));
     return UNREACHABLE;
   } finally {

@@ -21,7 +21,7 @@ export interface FailedAttempt {
   readonly securityProtocol: string;
   /** The addresses that answered like a broker and then hung up, as `host:port`. */
   readonly hungUp: ReadonlySet<string>;
-  /** True when a broker has let the doctor in, and has answered a question. */
+  /** True when a broker has answered a question, and has not hung up for lack of a login. */
   readonly hasAnswered: boolean;
 }
 
@@ -70,7 +70,7 @@ async function examineAddress(address: string, attempt: FailedAttempt, io: ToolI
     );
   }
   const reason = javaMessageOf(error);
-  if (attempt.hasAnswered) {
+  if (attempt.hasAnswered && error instanceof KafkaError && error.errorName === 'REQUEST_TIMED_OUT') {
     const sentence = `The broker at ${address} has answered at first, and then not in time. It or this machine is overloaded, or a fault holds up its answers.`;
     return finding('no-answer', sentence, NO_OFFER, [reason]);
   }

@@ -51,9 +51,13 @@ test('JSON has them as numbers', async () => {
   ]);
 });
 
-test("a pipe, and a broker that is not known as ottla's, show only the lag", async () => {
+test('a pipe, and a broker that does not serve its page, show only the lag', async () => {
   expect(await describeJobs({ env })).toMatch(/LAG\njobs +jobs +0 +\d +104\n$/);
-  expect(await describeJobs({ terminal: true })).toContain('104 records are not finished');
+  await using plain = await startBroker();
+  const other = await busyQueue(plain.bootstrapServers);
+  const argv = ['--bootstrap-server', plain.bootstrapServers, '--describe', '--group', 'jobs'];
+  const { stdout } = await runCaptured(tool, argv, { terminal: true }).finally(() => other.close());
+  expect(stdout).toContain('104 records are not finished');
 });
 
 test('a full window names the record that holds it up', async () => {
