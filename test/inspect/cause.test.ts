@@ -18,6 +18,7 @@ interface Scene {
   readonly fullDiskOf?: number;
   readonly hasNoController?: boolean;
   readonly roles?: string;
+  readonly offsetsFactor?: number;
 }
 
 const IDS = [1, 2, 3];
@@ -29,7 +30,7 @@ function surveyOf(scene: Scene): Survey {
   const configs = new Map([
     ['process.roles', roles],
     ['controller.quorum.voters', '1@a:1,2@b:1,3@c:1'],
-    ['offsets.topic.replication.factor', '3'],
+    ['offsets.topic.replication.factor', String(scene.offsetsFactor ?? 3)],
   ]);
   const answering = IDS.filter((id) => !frozen.includes(id) && !fenced.includes(id));
   const voters = IDS.map((replicaId) => ({
@@ -134,8 +135,8 @@ test.each<[WaitSubject, ErrorName | undefined, Scene, string | undefined]>([
   [
     GROUP,
     'COORDINATOR_NOT_AVAILABLE',
-    { fenced: [3] },
-    'the group g has no coordinator that can work: __consumer_offsets cannot be created, because offsets.topic.replication.factor is 3 and the cluster has 2 brokers',
+    { fenced: [3], offsetsFactor: 4 },
+    'the group g has no coordinator that can work: __consumer_offsets cannot be created, because offsets.topic.replication.factor is 4 and the cluster has 3 brokers',
   ],
 ])('%j after %s in %j', (subject, refusal, scene, text) => {
   const wait = new Wait(subject, 0).note(refusal && namedError(refusal));

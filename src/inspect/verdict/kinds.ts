@@ -88,6 +88,6 @@ export const RULES_OF_VERDICTS = [
   { names: ['group-at-the-end', 'group-working'], needs: ['groups'], healthy: null },
 ] as const;
 
-export type VerdictRule = (typeof RULES_OF_VERDICTS)[number]['names'][number];
+type VerdictRule = (typeof RULES_OF_VERDICTS)[number]['names'][number];
 
 export const VERDICT_RULES: ReadonlySet<string> = new Set(RULES_OF_VERDICTS.flatMap(({ names }) => names));
