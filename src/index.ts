@@ -33,7 +33,7 @@ export type {
   PassedTime,
   Rebalance,
 } from './control/force/types.ts';
-export type { GroupExpectation, GroupWaitResult, SkippedRecords } from './control/group-status.ts';
+export type { GroupExpectation, GroupWaitResult, SkippedRecords } from './control/groups/status.ts';
 export type { Content, ReadOptions, RecordToWrite, StoredRecord } from './control/records/records.ts';
 export type { Seed, SeedGroup, SeedRecord, SeedResult, SeedSchema, SeedTopic } from './control/seeds/types.ts';
 export type { RememberOptions, Restored, RestoreOptions } from './control/states/types.ts';

@@ -8,7 +8,7 @@ import { clear } from './clear.ts';
 import { clientOptionsOf } from './client-options.ts';
 import { flag, name, nothing, oneOf, timeoutMs, wholeNumber } from './fields.ts';
 import { findings, refusals } from './findings.ts';
-import { waitForGroup } from './groups.ts';
+import { waitForGroup } from './groups/wait.ts';
 
 const finding = v.object({
   rule: name('The name of the rule.'),

@@ -1,7 +1,7 @@
 /** The coordinator's account of each group: who came and went, and why. It changes only with a request, and has no timer. */
 import type { Clock } from '../base/clock.ts';
 import type { AssignedPartitions, GroupEvent } from './group-events.ts';
-import { CommitHistory, type CommitSeries, type Committer } from './offsets/commit-series.ts';
+import { CommitHistory, type CommitSeries } from './offsets/commit-series.ts';
 
 /** The limits of the account. The groups that were not heard of for the longest time are forgotten first. */
 const MAX_GROUPS = 5000;
@@ -62,6 +62,14 @@ export interface Owner extends Pick<Life, 'clientId' | 'connectedMs' | 'assigned
   readonly groupId: string;
 }
 
+interface Commit {
+  readonly groupId: string;
+  /** Empty for a client outside the group, and for a transaction that names no member. */
+  readonly memberId: string;
+  readonly isTransactional?: boolean;
+  readonly connection?: MemberConnection | undefined;
+}
+
 interface Present {
   readonly life: Life;
   connection?: MemberConnection;
@@ -71,6 +79,8 @@ class Account {
   readonly present = new Map<string, Present>();
   readonly topics = new Set<string>();
   readonly commits = new CommitHistory();
+  /** The number of its last move to the end of all accounts. */
+  movedAt = 0;
   ended: Life[] = [];
   rebalancesMs: number[] = [];
   committer: GroupAccount['committer'] = null;
@@ -104,6 +114,7 @@ function lifeOf({ life, connection }: Present): Life {
 export class GroupAccounts {
   readonly #clock: Clock;
   readonly #accounts = new Map<string, Account>();
+  #moveCount = 0;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -153,22 +164,24 @@ export class GroupAccounts {
     this.#accountOf(groupId).committer = { clientId, host };
   }
 
-  /**
-   * Gives the function that notes each offset of an accepted commit.
-   * @param memberId empty for a client outside the group, and for a transaction that names no member
-   */
-  committing(groupId: string, memberId: string, connection: MemberConnection, isTransactional: boolean) {
+  /** Notes one offset of an accepted commit. */
+  committed(
+    commit: Commit,
+    topic: string,
+    partition: number,
+    before: number | null,
+    offset: number,
+    nowMs: number,
+  ): void {
+    const { groupId, memberId, connection, isTransactional } = commit;
+    if (connection === undefined) return;
     const { present, commits } = this.#accountOf(groupId);
-    const nowMs = this.#clock.nowMs();
-    const named = present.get(memberId)?.life;
-    const { clientId, connectedMs } = connection;
+    const member =
+      memberId !== '' ? present.get(memberId)?.life : isTransactional ? ownerOf(present, topic, partition) : undefined;
     // A member that this coordinator has not heard of may have read at any time.
-    const stranger = { memberId, clientId, connectedMs: memberId === '' ? connectedMs : 0, assignedMs: 0 };
-    return (topic: string, partition: number, before: number | null, offset: number): void => {
-      const committer: Committer | undefined =
-        named ?? (isTransactional && memberId === '' ? ownerOf(present, topic, partition) : undefined);
-      commits.add(topic, partition, committer ?? stranger, before, offset, nowMs);
-    };
+    const connectedMs = memberId === '' ? connection.connectedMs : 0;
+    const committer = member ?? { memberId, clientId: connection.clientId, connectedMs, assignedMs: 0 };
+    commits.add(topic, partition, committer, before, offset, nowMs);
   }
 
   seriesOf(groupId: string, topic: string, partition: number): CommitSeries[] {
@@ -223,9 +236,13 @@ export class GroupAccounts {
     }
   }
 
+  /** Moves an account to the end of the map before it gets old. A move at every commit would be too slow. */
   #accountOf(groupId: string): Account {
     const accounts = this.#accounts;
-    const account = accounts.get(groupId) ?? new Account();
+    const known = accounts.get(groupId);
+    if (known !== undefined && this.#moveCount - known.movedAt < MAX_GROUPS / 2) return known;
+    const account = known ?? new Account();
+    account.movedAt = ++this.#moveCount;
     accounts.delete(groupId);
     accounts.set(groupId, account);
     if (accounts.size > MAX_GROUPS) accounts.delete(accounts.keys().next().value ?? '');

@@ -219,12 +219,19 @@ export class GroupCoordinator {
       for (const { name, topicId, partitions } of topics) answers.addError(name, topicId, partitions, errorCode);
       return { topics: answers.topics };
     };
-    this.runtime.onKey(request.groupId, reply, fail, (shard, answer) => {
-      const { records, topics: results } = commitOffsets(
-        shard,
-        { ...request, topics, connection: context.connection },
-        apiVersion,
-      );
+    const { groupId, memberId, groupInstanceId, generationIdOrMemberEpoch, retentionTimeMs } = request;
+    const { connection } = context;
+    const commit = {
+      groupId,
+      memberId,
+      groupInstanceId,
+      generationIdOrMemberEpoch,
+      retentionTimeMs,
+      topics,
+      connection,
+    };
+    this.runtime.onKey(groupId, reply, fail, (shard, answer) => {
+      const { records, topics: results } = commitOffsets(shard, commit, apiVersion);
       const { splitsLargeCommits, messageMaxBytes } = this.#options.config;
       const done = (error?: KafkaError): void => {
         if (error !== undefined) {

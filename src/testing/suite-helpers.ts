@@ -6,8 +6,8 @@ import { type ClearOptions, checkClear, clear } from '../control/clear.ts';
 import { type ClientOptions, clientOptionsOf } from '../control/client-options.ts';
 import { findings, refusals } from '../control/findings.ts';
 import type { ForceCalls } from '../control/force/types.ts';
-import type { GroupExpectation, GroupWaitResult } from '../control/group-status.ts';
-import { waitForGroup } from '../control/groups.ts';
+import type { GroupExpectation, GroupWaitResult } from '../control/groups/status.ts';
+import { waitForGroup } from '../control/groups/wait.ts';
 import { checkOptions, shown } from '../control/options.ts';
 import { produce } from '../control/records/produce.ts';
 import { eachRecord, hasRecords, listRecords } from '../control/records/read.ts';
@@ -28,8 +28,7 @@ import { warnProcess } from './options.ts';
 import { definitionOf, type TopicDefinition } from './topics.ts';
 
 /** A result that a function with the type `Promise<void>` may return too. Programs for release 0.4.0 do that with a wait. */
-// biome-ignore lint/suspicious/noConfusingVoidType: only this type is assignable to void
-type Discardable<T> = T & void;
+type Discardable<T> = T & ReturnType<() => void>;
 
 /** Methods that a test uses to write and check records. */
 export interface SuiteHelpers extends FaultHelpers, ForceCalls {

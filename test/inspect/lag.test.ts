@@ -4,7 +4,7 @@ import { alterConsumerGroupOffsets } from '../../src/client/admin/groups/group-o
 import { deleteRecords } from '../../src/client/admin/topics/offsets.ts';
 import { KafkaClient } from '../../src/client/index.ts';
 import { allSucceeded } from '../../src/client/results.ts';
-import { readGroupStatus } from '../../src/control/group-status.ts';
+import { readGroupStatus } from '../../src/control/groups/status.ts';
 import { Doctor } from '../../src/doctor/diagnose.ts';
 import { type Broker, startBroker } from '../../src/index.ts';
 import { type CountLimits, RecordCounter } from '../../src/inspect/record-counter.ts';

@@ -3,7 +3,7 @@ import { listGroups } from '../../client/admin/groups/list-groups.ts';
 import { succeeded } from '../../client/results.ts';
 import { type DescribedGroup, describeGroups } from '../../inspect/groups.ts';
 import { clearWith } from '../clear.ts';
-import { readGroupStatus } from '../group-status.ts';
+import { readGroupStatus } from '../groups/status.ts';
 import { removeOwnRecords } from '../records/removal.ts';
 import { findTopics, restoreShapes } from '../seeds/writing/topics.ts';
 import { deleteOwnTopics, ownTopics } from '../use/ownership.ts';

@@ -5,7 +5,7 @@ import { safeLine } from '../../base/text/escape.ts';
 import { pollUntil } from '../../base/waiting/deadline.ts';
 import type { GroupView, LogRange } from '../../broker/operations.ts';
 import { partitionName } from '../../client/types.ts';
-import { readGroupStatus } from '../group-status.ts';
+import { readGroupStatus } from '../groups/status.ts';
 import { accountsOf } from '../remote.ts';
 import { steadyMembers } from './members.ts';
 import { digestOf, readMemo, type State, writeMemo } from './state.ts';

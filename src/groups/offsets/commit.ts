@@ -81,8 +81,7 @@ export function commitOffsets(ctx: ShardContext, commit: OffsetsToCommit, apiVer
 function decide(ctx: ShardContext, commit: OffsetsToCommit, expireTimestampMs: number | null): CommitDecision {
   const commitTimestampMs = ctx.clock.nowMs();
   const records: CoordinatorRecord[] = [];
-  const { groupId, memberId, connection, isTransactional = false } = commit;
-  const note = connection && ctx.events.accounts.committing(groupId, memberId, connection, isTransactional);
+  const { groupId } = commit;
   const topics = commit.topics.map(({ name, topicId, partitions }) => ({
     name,
     topicId,
@@ -94,7 +93,8 @@ function decide(ctx: ShardContext, commit: OffsetsToCommit, expireTimestampMs: n
         return { partitionIndex, errorCode: ErrorCode.OFFSET_METADATA_TOO_LARGE };
       }
       const fields = { offset, leaderEpoch, metadata, commitTimestampMs, expireTimestampMs, topicId };
-      note?.(name, partitionIndex, ctx.offsets.get(groupId, name, partitionIndex)?.latest?.offset ?? null, offset);
+      const before = ctx.offsets.get(groupId, name, partitionIndex)?.latest?.offset ?? null;
+      ctx.events.accounts.committed(commit, name, partitionIndex, before, offset, commitTimestampMs);
       records.push(newOffsetCommitRecord(groupId, name, partitionIndex, fields));
       return { partitionIndex, errorCode: ErrorCode.NONE };
     }),

@@ -1,7 +1,7 @@
 /** Sets of offsets as short lists of ranges. */
 
 /** The offsets from the first number up to the second, which is not included. */
-export type Span = readonly [offset: number, endOffset: number];
+type Span = readonly [offset: number, endOffset: number];
 /** Sorted, and without empty or touching spans. */
 export type Spans = readonly Span[];
 

@@ -3,7 +3,7 @@ import { Kafka, logLevel } from 'kafkajs';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { alterConsumerGroupOffsets } from '../../../src/client/admin/groups/group-offsets.ts';
 import { Fetcher } from '../../../src/client/consumer/fetcher.ts';
-import { readGroupStatus } from '../../../src/control/group-status.ts';
+import { readGroupStatus } from '../../../src/control/groups/status.ts';
 import type { Broker } from '../../../src/index.ts';
 import type { FlowEvent } from '../../../src/page/flow/api.ts';
 import { brokers } from '../../broker/harness.ts';

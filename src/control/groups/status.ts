@@ -1,23 +1,23 @@
 /** Reads the state of a group as the waits see it. */
-import { KafkaError } from '../base/kafka-error.ts';
-import { CONTROL_CLIENT_ID } from '../base/own-clients.ts';
-import type { BrokerAccount } from '../broker/operations.ts';
-import type { KafkaClient } from '../client/index.ts';
-import { succeeded } from '../client/results.ts';
-import { accountFor } from '../inspect/account/account.ts';
-import type { MissedRecords, SkipCause } from '../inspect/account/kinds.ts';
-import { missedIn } from '../inspect/account/totals.ts';
-import { type AccountSource, NO_ACCOUNTS } from '../inspect/accounts.ts';
+import { KafkaError } from '../../base/kafka-error.ts';
+import { CONTROL_CLIENT_ID } from '../../base/own-clients.ts';
+import type { BrokerAccount } from '../../broker/operations.ts';
+import type { KafkaClient } from '../../client/index.ts';
+import { succeeded } from '../../client/results.ts';
+import { accountFor } from '../../inspect/account/account.ts';
+import type { MissedRecords, SkipCause } from '../../inspect/account/kinds.ts';
+import { missedIn } from '../../inspect/account/totals.ts';
+import { type AccountSource, NO_ACCOUNTS } from '../../inspect/accounts.ts';
 import {
   describeGroups,
   type GroupFacts,
   type GroupPartitionFacts,
   isOtherType,
   withOffsets,
-} from '../inspect/groups.ts';
-import { RecordCounter } from '../inspect/record-counter.ts';
-import { ledPartitions } from '../inspect/silent-brokers.ts';
-import { readAllTopics, readLogOffsets } from '../inspect/topics.ts';
+} from '../../inspect/groups.ts';
+import { RecordCounter } from '../../inspect/record-counter.ts';
+import { ledPartitions } from '../../inspect/silent-brokers.ts';
+import { readAllTopics, readLogOffsets } from '../../inspect/topics.ts';
 
 /** The expected state of a group. */
 export interface GroupExpectation {

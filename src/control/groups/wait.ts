@@ -1,10 +1,14 @@
-import { counted } from '../base/text/counts.ts';
-import { waitText } from '../base/text/durations.ts';
-import { within } from '../base/waiting/deadline.ts';
-import type { KafkaClient } from '../client/index.ts';
-import { type AccountSource, missingPositions, readAccounts } from '../inspect/accounts.ts';
-import { offerLines } from '../inspect/offer.ts';
-import { listed } from '../inspect/words.ts';
+import { counted } from '../../base/text/counts.ts';
+import { waitText } from '../../base/text/durations.ts';
+import { within } from '../../base/waiting/deadline.ts';
+import type { KafkaClient } from '../../client/index.ts';
+import { type AccountSource, missingPositions, readAccounts } from '../../inspect/accounts.ts';
+import { offerLines } from '../../inspect/offer.ts';
+import { listed } from '../../inspect/words.ts';
+import { accountsOf } from '../remote.ts';
+import type { Session } from '../session.ts';
+import { Leftovers } from '../states/leftovers.ts';
+import { waitUntil } from '../waiting.ts';
 import {
   awaitsApplication,
   type GroupExpectation,
@@ -14,11 +18,7 @@ import {
   groupWatch,
   readGroup,
   resultOf,
-} from './group-status.ts';
-import { accountsOf } from './remote.ts';
-import type { Session } from './session.ts';
-import { Leftovers } from './states/leftovers.ts';
-import { waitUntil } from './waiting.ts';
+} from './status.ts';
 
 const POLL_MS = 10;
 /** A member that has not fetched this long after it got a partition is paused, or nobody polls it. */
@@ -115,7 +115,7 @@ function accountSource(session: Session, client: KafkaClient, deadlineMs = Numbe
 
 async function verdictSentence(session: Session, client: KafkaClient, groupId: string): Promise<string | undefined> {
   const [{ GroupObserver }, group] = await Promise.all([
-    import('../inspect/verdict/observer.ts'),
+    import('../../inspect/verdict/observer.ts'),
     readGroup(client, groupId),
   ]);
   if (group === undefined) return undefined;
