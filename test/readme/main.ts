@@ -5,5 +5,5 @@ import { repository } from '../support/processes.ts';
 import { playFirstSteps } from './first-steps.ts';
 import { PICTURE, pictureOf } from './picture.ts';
 
-writeFileSync(join(repository, PICTURE), pictureOf(await playFirstSteps(9092)));
+writeFileSync(join(repository, PICTURE), pictureOf(await playFirstSteps()));
 console.log(`wrote ${PICTURE}`);

@@ -1,4 +1,4 @@
-/** Draws the text of terminals as an SVG picture, one window below the other. */
+/** Draws the text of a terminal as an SVG picture. */
 import { COLUMNS } from './first-steps.ts';
 
 export const PICTURE = 'docs/images/first-steps.svg';
@@ -6,7 +6,6 @@ export const PICTURE = 'docs/images/first-steps.svg';
 const CELL = 8.4;
 const LINE = 19;
 const PADDING = 14;
-const GAP = 10;
 const WIDTH = COLUMNS * CELL + 2 * PADDING;
 /** The class for each parameter of `ESC [ … m` that these commands use. */
 const CLASSES: Readonly<Record<string, string>> = { 1: 'bold', 2: 'dim', 32: 'green', 22: '', 39: '' };
@@ -17,7 +16,7 @@ const STYLE =
 const escaped = (text: string): string => text.replaceAll('&', '&amp;').replaceAll('<', '&lt;');
 
 /** Returns the rows that a line of output takes, as SVG. */
-function rowsOf(line: string): string[] {
+export function rowsOf(line: string): string[] {
   const rows = [''];
   let column = 0;
   let name = line.startsWith('$ ') ? 'bold' : '';
@@ -38,19 +37,18 @@ function rowsOf(line: string): string[] {
   return rows;
 }
 
-/** Draws the terminals of the first steps, without those of the broker and of Kafka's tools. */
-export function pictureOf(terminals: readonly string[]): string {
-  const shapes: string[] = [];
-  let top = 0;
-  for (const terminal of terminals.slice(1, -1)) {
-    const rows = terminal.trimEnd().split('\n').flatMap(rowsOf);
-    const height = rows.length * LINE + 2 * PADDING;
-    shapes.push(
-      `<rect y="${top}" width="${WIDTH}" height="${height}" rx="8" fill="#161b22"/>`,
-      ...rows.map((row, i) => `<text x="${PADDING}" y="${top + PADDING + (i + 1) * LINE - 5}">${row}</text>`),
-    );
-    top += height + GAP;
-  }
-  const size = `width="${WIDTH}" height="${top - GAP}" viewBox="0 0 ${WIDTH} ${top - GAP}"`;
+/** The commands and their output. The first output is left out, because it only tells what to try next. */
+export function shownLines(outputs: ReadonlyMap<string, string>): string[] {
+  return [...outputs].slice(1).flatMap(([line, output]) => `$ ${line}\n${output}`.trimEnd().split('\n'));
+}
+
+export function pictureOf(outputs: ReadonlyMap<string, string>): string {
+  const rows = shownLines(outputs).flatMap(rowsOf);
+  const height = rows.length * LINE + 2 * PADDING;
+  const shapes = [
+    `<rect width="${WIDTH}" height="${height}" rx="8" fill="#161b22"/>`,
+    ...rows.map((row, i) => `<text x="${PADDING}" y="${PADDING + (i + 1) * LINE - 5}">${row}</text>`),
+  ];
+  const size = `width="${WIDTH}" height="${height}" viewBox="0 0 ${WIDTH} ${height}"`;
   return `<svg xmlns="http://www.w3.org/2000/svg" ${size} xml:space="preserve">\n<style>${STYLE}</style>\n${shapes.join('\n')}\n</svg>\n`;
 }

@@ -289,16 +289,14 @@ describe.skipIf(isMissing('javac', 'mvn'))('the jar for Java', { timeout: WAIT_M
     expect(leftovers()).toEqual([]);
   });
 
-  test('has the examples of its page and of the README in the samples', () => {
+  test('has the examples of its page in the samples', () => {
     const lines = (text: string): string => text.replaceAll(/^ +|^\n/gm, '');
     const sources = readdirSync(samples, { recursive: true, encoding: 'utf8' })
       .filter((path) => /\.java$|pom\.xml$/.test(path))
       .map((path) => lines(readFileSync(join(samples, path), 'utf8')))
       .join('');
-    const pages = ['docs/guides/java.md', 'README.md']
-      .map((page) => readFileSync(join(repository, page), 'utf8'))
-      .join('');
-    const examples = pages.match(/(?<=^```(?:java|xml)\n)[^`]+/gm) ?? [];
+    const page = readFileSync(join(repository, 'docs/guides/java.md'), 'utf8');
+    const examples = page.match(/(?<=^```(?:java|xml)\n)[^`]+/gm) ?? [];
     expect(examples.length).toBeGreaterThan(4);
     // An example may leave out the tests at the end of its class.
     expect(examples.filter((example) => !sources.includes(lines(example).replace(/}\n$/, '')))).toEqual([]);

@@ -1,24 +1,26 @@
-/** Goal: the README's first steps show what it says, and its picture is their output. */
+/** Goal: the README's first steps work in one terminal, and its picture is their output. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { expect, test } from 'vitest';
 import { playFirstSteps } from '../../readme/first-steps.ts';
-import { PICTURE, pictureOf } from '../../readme/picture.ts';
+import { PICTURE, rowsOf, shownLines } from '../../readme/picture.ts';
 import { HAS_TERMINALS, repository } from '../../support/processes.ts';
 
-/** Times and ports differ, and so does the consumer that gets partition 0. */
-const withoutNumbers = (picture: string): string[] => picture.replaceAll(/\d+/g, 'N').split(/\r?\n/);
-
-test.skipIf(!HAS_TERMINALS)('two consumers share six records, as in the picture', async () => {
-  const terminals = await playFirstSteps(0);
-  const [, first = '', second = '', , kafka] = terminals.map(stripVTControlCharacters);
-  const valuesIn = (text: string): string => Array.from(text.matchAll(/ \d:\d {2}(.*)/g), ([, value]) => value).join();
-  expect([valuesIn(first), valuesIn(second)].sort()).toEqual(['1,3,5', '2,4,6']);
-  expect(kafka).toMatch(/Partition +Leader/);
-  const drawn = readFileSync(join(repository, PICTURE), 'utf8');
-  // On a busy machine, the commands also say what they are waiting for.
-  const printed = withoutNumbers(pictureOf(terminals));
-  const outdated = withoutNumbers(drawn).filter((row) => !printed.includes(row));
-  expect(outdated, 'run "npm run picture"').toEqual([]);
+test.skipIf(!HAS_TERMINALS)('a broker, a topic, both console tools and a cluster', { timeout: 300_000 }, async () => {
+  const outputs = await playFirstSteps();
+  const outputOf = (start: string): string =>
+    stripVTControlCharacters([...outputs].find(([line]) => line.startsWith(start))?.[1] ?? '');
+  expect(outputOf('ottla serve')).toContain('ready on 127.0.0.1:9092');
+  expect(outputOf('kafka-console-consumer')).toMatch(/1\n2\n3\n/);
+  expect(outputOf('ottla groups')).toMatch(/workers +classic +0 +0 +orders/);
+  expect(outputOf('ottla cluster start')).toContain('3 brokers ready on localhost:9092,localhost:9093,localhost:9094');
+  // On a busy machine, the commands also say what they are waiting for, and then take that line back.
+  const lasting = shownLines(outputs).map((line) => line.split('\x1b[1G').at(-1) ?? '');
+  const printed = lasting
+    .flatMap((line) => rowsOf(stripVTControlCharacters(line)))
+    .map((row) => row.replaceAll(/<.*?>/g, ''));
+  const drawn = readFileSync(join(repository, PICTURE), 'utf8').match(/<text .*/g) ?? [];
+  const outdated = drawn.map((row) => row.replaceAll(/<.*?>/g, '')).filter((row) => !printed.includes(row));
+  expect([drawn.length > 10, outdated], 'run "npm run picture"').toEqual([true, []]);
 });

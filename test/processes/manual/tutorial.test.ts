@@ -6,19 +6,10 @@ import { delimiter, join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
 import { codeBlocks } from '../../support/pages.ts';
-import {
-  BackgroundProcess,
-  HAS_TERMINALS,
-  ottla,
-  removeFolder,
-  repository,
-  run,
-  temporaryFolder,
-} from '../../support/processes.ts';
+import { HAS_TERMINALS, ottla, removeFolder, repository, run, temporaryFolder } from '../../support/processes.ts';
 import { untilSettled } from '../../support/settled.ts';
 
 interface Step {
-  /** A command line, or `^C`. */
   readonly command: string;
   readonly shown: readonly string[];
 }
@@ -58,9 +49,11 @@ test('a line that differs, or stands in the wrong order, is missing', () => {
   expect(missingLines(['2 records', 'removed …', '12 records'], output)).toEqual(['2 records', '12 records']);
 });
 
-test('each command of the tutorial shows some of its output', () => {
+test('each command of the tutorial shows some of its output, but the console producer has none', () => {
   expect(STEPS.length).toBeGreaterThan(15);
-  expect(STEPS.filter(({ shown }) => shown.length === 0)).toEqual([]);
+  expect(STEPS.filter(({ shown }) => shown.length === 0)).toMatchObject([
+    { command: expect.stringContaining('kafka-console-producer') },
+  ]);
 });
 
 test.skipIf(!HAS_TERMINALS)('from a first record to a failover', { timeout: 300_000 }, async () => {
@@ -75,11 +68,9 @@ test.skipIf(!HAS_TERMINALS)('from a first record to a failover', { timeout: 300_
     XDG_DATA_HOME: folder,
   };
   const options = { cwd: folder, env };
-  let server: BackgroundProcess | undefined;
   let ports: string[] = [];
   onTestFinished(async () => {
-    await server?.stop();
-    await ottla('ottla', ['cluster', 'purge', '--yes'], options);
+    for (const name of ['default', 'cluster']) await ottla('ottla', ['purge', name, '--yes'], options);
     removeFolder(folder);
   });
 
@@ -93,19 +84,9 @@ test.skipIf(!HAS_TERMINALS)('from a first record to a failover', { timeout: 300_
   }
 
   async function perform(command: string): Promise<string> {
-    if (command.startsWith('ottla serve')) {
-      server = new BackgroundProcess('script', atTerminal(`exec ${command} --port 0`), options);
-      ports = (await server.untilPrinted(/ready on [\d.]+:(\d+).*Ctrl-C/s)).slice(1);
-      return server.stdout;
-    }
-    if (command === '^C' && server !== undefined) {
-      server.child.stdin.write('\x03');
-      await expect.poll(() => server?.exit, PATIENT).toMatchObject({ code: 0 });
-      return server.stdout.replace('^C', '');
-    }
-    if (!command.startsWith('ottla cluster start --')) return outputOf(withPorts(command));
+    if (!command.includes('--detach')) return outputOf(withPorts(command));
     const output = await outputOf(`${command} --port 0`);
-    ports = /ready on (\S+)/.exec(output)?.[1]?.match(/\d+/g) ?? [];
+    ports = /ready on (\S+)/.exec(output)?.[1]?.match(/(?<=:)\d+/g) ?? [];
     return output;
   }
 
@@ -115,7 +96,7 @@ test.skipIf(!HAS_TERMINALS)('from a first record to a failover', { timeout: 300_
         .map((line) => `"${command}" does not print "${line}", but:\n${output}`)
         .join('');
     // Replicas take a moment to catch up, and the page tells the reader to repeat this command.
-    if (command.includes('--describe')) await expect.poll(async () => check(await perform(command)), PATIENT).toBe('');
+    if (command.includes(' describe ')) await expect.poll(async () => check(await perform(command)), PATIENT).toBe('');
     else expect(check(await perform(command))).toBe('');
     // A reader types the next command long after all brokers know a new topic.
     if (command.includes('--create')) await untilSettled(ports.map((port) => `localhost:${port}`).join(','));
