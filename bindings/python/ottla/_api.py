@@ -20,11 +20,12 @@ from ._results import (
     Rebalance,
     RecordedRequest,
     SeedResult,
+    SkippedRecords,
 )  # fmt: skip
 
 __all__ = [
     "Broker", "Cleanup", "ClientOptions", "Cluster", "ClusterNode", "ContainerAddresses", "Content", "CoordinatorMove",
     "ExpiredLocks", "ExpiredTransaction", "Fault", "FaultState", "Finding", "GroupMember", "GroupStatus", "KafkaError",
-    "LeaderMove", "Partition", "Rebalance", "Record", "RecordedRequest", "SeedResult", "StoredRecord", "Topic",
-    "start_broker", "start_cluster",
+    "LeaderMove", "Partition", "Rebalance", "Record", "RecordedRequest", "SeedResult", "SkippedRecords", "StoredRecord",
+    "Topic", "start_broker", "start_cluster",
 ]  # fmt: skip

@@ -200,7 +200,7 @@ class Broker:
     ) -> results.GroupStatus:
         """Waits until a group has exactly `members`, or at most `lag` uncommitted records; by default for a member."""
         answer = self._call("GET /groups/{}", group, members=members, lag=lag, timeout_ms=timeout_ms)
-        return from_json(results.GroupStatus, answer)
+        return from_json(results.GroupStatus, {"skipped": [], **answer})
 
     def seed(self, seed: Seed) -> results.SeedResult:
         """Writes the topics, schemas, records and offsets of a seed file, or of a dict with the content of one."""

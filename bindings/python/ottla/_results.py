@@ -56,9 +56,23 @@ class ContainerAddresses:
 
 
 @dataclass(frozen=True)
+class SkippedRecords:
+    """Records of one partition that a group has gone past without getting them. `offset` is the first of them."""
+
+    topic: str
+    partition: int
+    offset: int
+    count: int
+    cause: Literal["latest", "reset", "seek", "seed"]
+
+
+@dataclass(frozen=True)
 class GroupStatus:
+    """Only a wait for a lag looks for skipped records. Two statuses are equal when their state and members are."""
+
     state: str
     members: int
+    skipped: list[SkippedRecords] = dataclasses.field(default_factory=list, compare=False)
 
 
 @dataclass(frozen=True)

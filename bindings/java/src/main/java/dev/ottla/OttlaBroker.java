@@ -93,7 +93,9 @@ public final class OttlaBroker implements AutoCloseable {
     /** Waits up to 4 s until a group has a member with its partitions. */
     public GroupStatus waitForGroup(String group) { return waitForGroup(group, new GroupExpectation()); }
     /** Waits until a consumer, share or streams group is in this state. */
-    public GroupStatus waitForGroup(String group, GroupExpectation state) { return call(GroupStatus.class, "GET", group(group, ""), state.fields); }
+    public GroupStatus waitForGroup(String group, GroupExpectation state) {
+        return call(Results.GroupAnswer.class, "GET", group(group, ""), state.fields).status();
+    }
     /** Deletes all records, faults, recorded requests and groups without members, and aborts open transactions. Topics stay. */
     public void clear() { clear(new ClearOptions()); }
     /** Clears with further work. */

@@ -1,7 +1,9 @@
 package dev.ottla;
 
+import java.lang.ref.WeakReference;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 
 /** The answers of the calls. A component that does not apply is null. */
 public final class Results {
@@ -14,7 +16,26 @@ public final class Results {
     /** A state that the broker has remembered, by its id. */
     public record State(String state) {}
     /** A group's state by Kafka's name, and the number of its members. */
-    public record GroupStatus(String state, int members) {}
+    public record GroupStatus(String state, int members) {
+        // A third component would break the record patterns of existing programs, and a record has no other fields.
+        private static final Map<WeakReference<GroupStatus>, List<SkippedRecords>> SKIPPED = new ConcurrentHashMap<>();
+
+        /** The records that the group has gone past without getting them. Only a wait for a lag looks for them. */
+        public List<SkippedRecords> skipped() {
+            return SKIPPED.entrySet().stream().filter(it -> it.getKey().get() == this).map(Map.Entry::getValue).findAny().orElse(List.of());
+        }
+    }
+    /** Records of one partition from {@code offset} on. The cause is {@code latest}, {@code reset}, {@code seek} or {@code seed}. */
+    public record SkippedRecords(String topic, int partition, long offset, long count, String cause) {}
+    /** The whole answer of a wait for a group. */
+    record GroupAnswer(String state, int members, List<SkippedRecords> skipped) {
+        GroupStatus status() {
+            GroupStatus status = new GroupStatus(state, members);
+            GroupStatus.SKIPPED.keySet().removeIf(key -> key.get() == null);
+            if (skipped != null) GroupStatus.SKIPPED.put(new WeakReference<>(status), skipped);
+            return status;
+        }
+    }
     /** A finding of the doctor. The severity is {@code problem}, {@code warning} or {@code note}; the command helps. */
     public record Finding(String rule, String severity, About about, String sentence, List<String> evidence, String command,
             String commandPurpose) {}

@@ -49,7 +49,10 @@ final class Front {
             case "restore" -> Map.of("notes", kafka.restore(state("state"), fill(new RestoreOptions(), input)));
             case "topics" -> Map.of("topics", kafka.topics());
             case "deleteTopic" -> Map.of("deleted", kafka.deleteTopic(text("topic")));
-            case "waitForGroup" -> kafka.waitForGroup(text("group"), fill(new GroupExpectation(), input));
+            case "waitForGroup" -> {
+                Results.GroupStatus status = kafka.waitForGroup(text("group"), fill(new GroupExpectation(), input));
+                yield Map.of("state", status.state(), "members", status.members(), "skipped", status.skipped());
+            }
             case "seed" -> kafka.seed(ScenariosTest.GSON.fromJson(input, new TypeToken<Map<String, Object>>() {}));
             case "fault" -> {
                 Fault fault = kafka.fault(fill(new FaultRule(), input));
