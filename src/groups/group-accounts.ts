@@ -53,6 +53,8 @@ export interface GroupAccount {
   readonly rebalancesMs: readonly number[];
   /** The topics in which members have had partitions. */
   readonly topics: readonly string[];
+  /** For each of them, the time of the first assignment. */
+  readonly topicsSinceMs: readonly number[];
   /** The client that has last committed without being a member. */
   readonly committer: { readonly clientId: string; readonly host: string } | null;
 }
@@ -77,7 +79,8 @@ interface Present {
 
 class Account {
   readonly present = new Map<string, Present>();
-  readonly topics = new Set<string>();
+  /** The time at which a member first got partitions of each topic. */
+  readonly topics = new Map<string, number>();
   readonly commits = new CommitHistory();
   /** The number of its last move to the end of all accounts. */
   movedAt = 0;
@@ -138,7 +141,8 @@ export class GroupAccounts {
       const { life } = account.present.get(memberId) ?? account.begin(memberId, event.clientId ?? '', null, timeMs);
       life.assignedMs = timeMs;
       if (partitions.length > 0) life.partitions = event.partitions;
-      for (const { topic } of partitions) if (account.topics.size < MAX_TOPICS) account.topics.add(topic);
+      for (const { topic } of partitions)
+        if (account.topics.size < MAX_TOPICS && !account.topics.has(topic)) account.topics.set(topic, timeMs);
     }
   }
 
@@ -206,7 +210,7 @@ export class GroupAccounts {
   of(groupId: string): GroupAccount {
     const { present, ended, rebalancesMs, topics, committer } = this.#accounts.get(groupId) ?? new Account();
     const lives = [...ended, ...Array.from(present.values(), lifeOf)];
-    return { groupId, lives, rebalancesMs, topics: [...topics], committer };
+    return { groupId, lives, rebalancesMs, topics: [...topics.keys()], topicsSinceMs: [...topics.values()], committer };
   }
 
   /** The members of all groups that have got partitions since some time. */

@@ -17,7 +17,8 @@ export async function readAccounts(source: AccountSource, question: Partial<Acco
   return {
     groups: all.flatMap(({ groups }) => groups),
     readings: all.flatMap(({ readings }) => readings),
-    // A broker of an earlier release tells neither of these two.
+    // A broker of an earlier release tells none of these three.
+    shareRuns: all.flatMap(({ shareRuns }) => shareRuns ?? []),
     deliveries: all.flatMap(({ deliveries }) => deliveries ?? []),
     owners: all.flatMap(({ owners }) => owners ?? []),
     ends: all.flatMap(({ ends }) => ends),

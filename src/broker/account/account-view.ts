@@ -15,7 +15,7 @@ import type { ReplicaManager } from '../partitions/replica-manager.ts';
 import type { SeenRefusal } from '../requests/refusals/refusal-account.ts';
 import type { Refusals } from '../requests/refusals/refusals.ts';
 import type { ShareDelivery } from '../share/share-delivery.ts';
-import type { ShareLeader } from '../share/share-leader.ts';
+import type { ShareRun } from '../share/share-runs.ts';
 import { deliveriesOf, type SeenDeliveries, type SeenDelivery } from './delivery-view.ts';
 
 export type { CommitSeries, Life, Owner, SeenDeliveries, SeenDelivery, SeenRefusal };
@@ -101,8 +101,9 @@ export interface BrokerAccount {
   /** The past ends of the partitions that this broker leads, oldest first. An end grows evenly between two marks. */
   readonly ends: readonly (Place & { readonly marks: readonly Mark[] })[];
   /** The partitions in which share groups have a start offset on this broker. */
-  readonly shares: readonly (Place &
-    Pick<ShareLeader, 'beginning'> & { readonly groupId: string; readonly hasMoved: boolean })[];
+  readonly shares: readonly (Place & { readonly groupId: string; readonly hasMoved: boolean })[];
+  /** The offsets that the share groups have worked through on this broker, also before their last member ended. */
+  readonly shareRuns: readonly (Place & ShareRun)[];
   /** The members of any group that have just got partitions. */
   readonly newcomers: readonly Life[];
   /** The clients whose questions for offsets a fault has hit, and the end of its effect. */
@@ -127,6 +128,10 @@ export function viewAccount(
     owners: topics.length === 0 ? [] : accounts.ownersOf(new Set(topics)),
     ends: endsOf(context, parts, growingTopics),
     shares: sharesOf(context, parts, groupIds),
+    shareRuns: (parts.shareDelivery.ifBuilt?.runs.of(new Set(groupIds)) ?? []).flatMap((run) => {
+      const topic = context.image.topicById(run.topicId)?.name;
+      return topic === undefined ? [] : { ...run, topic };
+    }),
     newcomers: topics.length === 0 ? [] : [...accounts.assignedSince(nowMs - NEWCOMER_MS)],
     hindered: [...faults.hindered.values()],
     refusals: wantsRefusals ? parts.refusals.all().filter((seen) => allowanceOf(seen) !== ALWAYS) : [],
@@ -227,8 +232,8 @@ function sharesOf({ clock, image }: NodeContext, parts: Parts, groupIds: readonl
     if (loaded.length === 0) return [];
     const moved = parts.replicaManager.recent.shares.read(step - SHARE_STEPS, step, (it) => it.groupId === groupId);
     const names = new Set(Array.from(moved.keys(), (it) => `${image.topicById(it.topicId)?.name} ${it.partition}`));
-    return loaded.map(({ partition: { topic, partition }, beginning }) => {
-      return { groupId, topic, partition, beginning, hasMoved: names.has(`${topic} ${partition}`) };
+    return loaded.map(({ partition: { topic, partition } }) => {
+      return { groupId, topic, partition, hasMoved: names.has(`${topic} ${partition}`) };
     });
   });
 }

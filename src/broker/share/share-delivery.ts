@@ -9,6 +9,7 @@ import type { Purgatory } from '../partitions/purgatory.ts';
 import { deliverySettings } from './delivery-settings.ts';
 import { type SharePartitionView, viewOf } from './partition-view.ts';
 import { type LeaderOwner, ShareLeader, type ShareLeaderOptions } from './share-leader.ts';
+import { ShareRuns } from './share-runs.ts';
 import { FINAL_EPOCH, ShareSession } from './share-session.ts';
 
 export interface ShareDeliveryOptions extends ShareLeaderOptions {
@@ -26,6 +27,7 @@ interface DeliveryGroup extends LeaderOwner {
  * after its last session. Offsets can be reset only in a group without members, so the next fetch sees the new state.
  */
 export class ShareDelivery {
+  readonly runs = new ShareRuns();
   readonly #options: ShareDeliveryOptions;
   readonly #groups = new Map<string, DeliveryGroup>();
   #sessionCount = 0;
@@ -101,6 +103,7 @@ export class ShareDelivery {
       const group: DeliveryGroup = {
         groupId,
         settings: this.settings(groupId),
+        runs: this.runs,
         sessions: new Map(),
         leaders: new Map(),
         changed: (leader) => this.#changed(group, leader),

@@ -13,6 +13,7 @@ import type { BufferPool } from '../listeners/buffer-pool.ts';
 import type { Partition } from '../partitions/partition.ts';
 import type { RecentTraffic, ShareProgress } from '../partitions/recent-traffic.ts';
 import { type DeadLetterOptions, DeadLetterSender } from './dead-letter-sender.ts';
+import type { ShareRun, ShareRuns } from './share-runs.ts';
 
 export interface ShareLeaderOptions extends DeadLetterOptions {
   readonly persister: Pick<Persister, 'read' | 'write'>;
@@ -25,6 +26,7 @@ export interface ShareLeaderOptions extends DeadLetterOptions {
 export interface LeaderOwner {
   readonly groupId: string;
   readonly settings: DeliverySettings;
+  readonly runs: ShareRuns;
   /** Called when the share partition is loaded, has written its state, or is closed. */
   changed(leader: ShareLeader): void;
 }
@@ -59,14 +61,13 @@ const READ_GROWTH = 4;
 export class ShareLeader {
   readonly partition: Partition;
   readonly deadLetters: DeadLetterSender;
-  /** The group's start offset and that of the log when the state was loaded. `isChosen`: the group had no start offset before. */
-  beginning: { readonly offset: number; readonly logStartOffset: number; readonly isChosen: boolean } | undefined;
   readonly #options: ShareLeaderOptions;
   readonly #group: LeaderOwner;
   readonly #key: SharePartitionKey;
   readonly #progress: ShareProgress;
   #leaderEpoch: number;
   #stateEpoch = 0;
+  #run: ShareRun | undefined;
   #share: SharePartition | undefined;
   #error: KafkaError | undefined;
   /** True while the start offset depends on the time of loading, and only this broker knows it. */
@@ -116,7 +117,14 @@ export class ShareLeader {
     try {
       this.#stateEpoch = stateEpoch;
       const offset = startOffset < 0 ? this.#chooseStart() : startOffset;
-      this.beginning = { offset, logStartOffset: this.partition.log.logStartOffset, isChosen: startOffset < 0 };
+      const { logStartOffset } = this.partition.log;
+      this.#run = this.#group.runs.begin({
+        ...this.#key,
+        stateEpoch,
+        offset,
+        logStartOffset,
+        isChosen: startOffset < 0,
+      });
       this.#share = new SharePartition(host, new Window(offset, stateBatches));
       this.#changed();
     } catch (error) {
@@ -241,6 +249,7 @@ export class ShareLeader {
   close(error = new KafkaError('NOT_LEADER_OR_FOLLOWER')): void {
     if (this.#error !== undefined) return;
     this.#error = error;
+    if (this.#run !== undefined) this.#run.endOffset = this.#share?.window.startOffset ?? this.#run.offset;
     this.#share?.close();
     this.#share = undefined;
     this.deadLetters.close();

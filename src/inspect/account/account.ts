@@ -14,7 +14,7 @@ import { type LogOffsets, type Logs, readLogOffsets, readTopics, type TopicFacts
 import { Histories, nameOf } from './histories.ts';
 import type { MissedRecords, PartitionAccount } from './kinds.ts';
 import { type Ledger, ledgerOf, shareLedgerOf } from './ledger.ts';
-import { type Spans, span, union, without } from './spans.ts';
+import { common, type Spans, sizeOf, span, union, without } from './spans.ts';
 
 type Topics = ReadonlyMap<string, TopicFacts>;
 
@@ -94,13 +94,22 @@ interface Sorted {
   readonly ledger: Ledger | undefined;
 }
 
+const openSpans = ({ waiting, mayWait, skipped }: Ledger): Spans => union(waiting, mayWait, ...skipped.values());
+/** Without a history these would be all records before the commit, and that is not worth a download. */
+const pastSpans = ({ read, unknown, doubt }: Ledger): Spans => (doubt === 'no-account' ? [] : union(read, unknown));
+
 /** The logs in which records must be told from markers and gaps, each from the first offset that matters. */
-function logsToCount(sorted: readonly Sorted[], topics: Topics, options: AccountOptions): CountedLog[] {
+function logsToCount(
+  sorted: readonly Sorted[],
+  topics: Topics,
+  options: AccountOptions,
+  spansOf: (ledger: Ledger) => Spans,
+): CountedLog[] {
   const logs = new Map<string, CountedLog>();
   for (const { entry, log, ledger } of sorted) {
     const name = nameOf(entry);
     if (log === undefined || ledger === undefined || (options.isCounted && options.logs?.has(name))) continue;
-    const [first] = union(ledger.waiting, ledger.mayWait, ...ledger.skipped.values());
+    const [first] = spansOf(ledger);
     if (first === undefined || first[0] >= (logs.get(name)?.fromOffset ?? Number.POSITIVE_INFINITY)) continue;
     const { topic, partition } = entry;
     logs.set(name, {
@@ -121,9 +130,11 @@ function counted({ entry, log, ledger }: Sorted, counter: RecordCounter): GroupP
   if (log === undefined || ledger === undefined) return bare;
   const countsOf = (spans: Spans) =>
     spans.map(([offset, endOffset]) => counter.count({ topic, partition, offset, endOffset }));
-  const countOf = (spans: Spans): number => countsOf(spans).reduce((sum, { count }) => sum + count, 0);
-  const isExact = (spans: Spans): boolean =>
-    countsOf(spans.filter(([offset]) => offset >= log.startOffset)).every((part) => part.isExact);
+  const gone = span(0, log.startOffset);
+  // A counter that has run for long knows the markers among deleted offsets. A new one does not, and both must give one number.
+  const countOf = (spans: Spans): number =>
+    countsOf(without(spans, gone)).reduce((sum, { count }) => sum + count, sizeOf(common(spans, gone)));
+  const isExact = (spans: Spans): boolean => countsOf(without(spans, gone)).every((part) => part.isExact);
   const missed = [...ledger.skipped, ['deleted', ledger.deleted] as const].flatMap(
     ([cause, spans]): MissedRecords[] => {
       const count = countOf(spans);
@@ -188,7 +199,9 @@ export async function accountFor<G extends GroupFacts>(
     seen = await ask(namesOf());
   }
   const histories = new Histories(seen, topics);
-  const shares = new Map(seen.shares.map((share) => [`${nameOf(share)} ${share.groupId}`, share]));
+  // After a move of the leader, several brokers have a run. The one that has got furthest comes last, and counts.
+  const runs = seen.shareRuns.toSorted((a, b) => a.stateEpoch - b.stateEpoch || a.offset - b.offset);
+  const shares = new Map(runs.map((share) => [`${nameOf(share)} ${share.groupId}`, share]));
   const partitions = partitionsOf();
   const sorted = groups.map((group, at) => {
     const historyOf = histories.of(group);
@@ -202,7 +215,10 @@ export async function accountFor<G extends GroupFacts>(
       return { entry, log, ledger: shareLedgerOf(entry.committed, log, floorOffset, share, history !== undefined) };
     });
   });
-  const counting = counter.follow(client, logsToCount(sorted.flat(), topics, options));
+  const count = (spansOf: typeof openSpans) =>
+    counter.follow(client, logsToCount(sorted.flat(), topics, options, spansOf));
+  // The lag comes first, so that a long past does not use up the limits. A wait shows no other numbers.
+  const counting = count(openSpans).then(() => (options.isForVerdict ? count(pastSpans) : undefined));
   await (options.timeoutMs === undefined
     ? counting
     : within(client.environment.clock, options.timeoutMs, counting, true));

@@ -69,6 +69,7 @@ export class Histories {
         moves,
         deliveries,
         rebalancesMs: group.rebalancesMs,
+        beganMs: group.topicsSinceMs[group.topics.indexOf(entry.topic)],
         lives: group.lives.filter((life) => mayHaveHad(life, entry)),
         reader:
           memberId === undefined

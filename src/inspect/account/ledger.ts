@@ -14,6 +14,8 @@ export interface PartitionHistory extends Audience {
   readonly series: readonly CommitSeries[];
   readonly moves: readonly Mark[];
   readonly rebalancesMs: readonly number[];
+  /** The time at which a member first got partitions of the topic. */
+  readonly beganMs: number | undefined;
   /** The members that have had the partition, oldest first. */
   readonly lives: readonly Life[];
   /** The client that reads the partition for the group now. */
@@ -74,6 +76,12 @@ function logStartAt(timeMs: number, { deletions }: PartitionHistory, log: LogOff
   return deletions.find(([movedMs]) => movedMs > timeMs)?.[1] ?? log.startOffset;
 }
 
+/** The start of the log when a group without a commit began. Earlier members may have come and gone before the present story. */
+function firstOffsetOf(story: Story, fallbackOffset: number, history: PartitionHistory, log: LogOffsets): number {
+  const offset = story[0]?.logStartOffset ?? fallbackOffset;
+  return history.beganMs === undefined ? offset : Math.min(offset, logStartAt(history.beganMs, history, log));
+}
+
 /** The offsets that other members have got before a time. They may have handled them without a commit. */
 function sentToOthers({ lives, deliveries }: PartitionHistory, stay: Stay | undefined): Spans {
   const others = lives.filter((life) => life.memberId !== stay?.memberId || life.connectedMs !== stay.connectedMs);
@@ -128,7 +136,7 @@ function enterSeries(
   const { beforeOffset, highestOffset, clientId, memberId, firstMs } = series;
   const logStartOffset = logStartAt(firstMs, history, log);
   if (memberId === '' && isOffsetTool(clientId)) {
-    const passed = span(beforeOffset ?? logStartOffset, highestOffset);
+    const passed = span(beforeOffset ?? firstOffsetOf([], logStartOffset, history, log), highestOffset);
     const cause = clientId === CONTROL_CLIENT_ID ? 'seed' : 'reset';
     // The marker of a transaction is never committed, so an offset that was sent and deleted may have been no record.
     const doubtful = common(passed, span(0, logStartOffset), sentToOthers(history, series));
@@ -138,7 +146,7 @@ function enterSeries(
   }
   const stories = storiesOf(series, history);
   const [story = []] = stories;
-  const passed = span(beforeOffset ?? story[0]?.logStartOffset ?? logStartOffset, highestOffset);
+  const passed = span(beforeOffset ?? firstOffsetOf(story, logStartOffset, history, log), highestOffset);
   const sent = stories.map((one) => without(offsetsIn(one), soughtWithin(one, series, history)));
   ledger.enter('read', common(span(0, highestOffset), common(...sent)));
   const maybe = union(
@@ -177,7 +185,7 @@ function lastReader(
 function enterUncommitted(ledger: Ledger, committed: number | null, history: PartitionHistory, log: LogOffsets): void {
   const { stay, stories = [] } = lastReader(history, committed) ?? {};
   const [story = []] = stories;
-  const from = committed ?? story[0]?.logStartOffset ?? log.startOffset;
+  const from = committed ?? firstOffsetOf(story, log.startOffset, history, log);
   const gone = span(from, log.startOffset);
   const maybe = union(offsetsIn(stories.flat()), sentToOthers(history, stay));
   ledger.enter('waiting', span(Math.max(from, log.startOffset), log.endOffset));
@@ -226,16 +234,18 @@ export function shareLedgerOf(
   startOffset: number | null,
   log: LogOffsets,
   floorOffset: number,
-  share: BrokerAccount['shares'][number] | undefined,
+  run: BrokerAccount['shareRuns'][number] | undefined,
   hasAccount: boolean,
 ): Ledger {
-  const { beginning } = share ?? {};
-  const ledger = ledgerOf(startOffset ?? beginning?.offset ?? null, log, floorOffset, undefined);
+  // A group without a session and without a start offset begins anew.
+  const place = startOffset ?? (run?.endOffset === null ? run.offset : null);
+  const ledger = ledgerOf(place, log, floorOffset, undefined);
   // The stored start offset lags behind the deliveries.
   ledger.enter('unknown', ledger.deleted);
   if (hasAccount) ledger.doubt = 'forgotten';
-  if (beginning === undefined) return ledger;
-  if (beginning.isChosen) ledger.enter('latest', span(beginning.logStartOffset, beginning.offset));
-  ledger.enter('read', span(Math.max(beginning.offset, log.startOffset), startOffset ?? 0));
+  if (run === undefined || place === null) return ledger;
+  if (run.isChosen) ledger.enter('latest', span(run.logStartOffset, Math.min(run.offset, place)));
+  ledger.enter('unknown', span(run.offset, run.logStartOffset));
+  ledger.enter('read', span(Math.max(run.offset, log.startOffset), Math.min(place, run.endOffset ?? place)));
   return ledger;
 }

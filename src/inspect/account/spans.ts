@@ -9,6 +9,10 @@ export function span(offset: number, endOffset: number): Spans {
   return offset < endOffset ? [[offset, endOffset]] : [];
 }
 
+export function sizeOf(set: Spans): number {
+  return set.reduce((size, [offset, endOffset]) => size + endOffset - offset, 0);
+}
+
 export function union(...sets: readonly Spans[]): Spans {
   const joined: [number, number][] = [];
   for (const [offset, endOffset] of sets.flat().sort((a, b) => a[0] - b[0])) {

@@ -1,0 +1,42 @@
+/** A leader's account of the offsets that share groups have worked through. It outlasts their members. `inspect/account` reads it. */
+import type { SharePartitionKey } from '../../share/persister.ts';
+
+const MAX_RUNS = 10_000;
+
+/** The offsets of a partition that a share group has gone through without a reset. */
+export interface ShareRun extends SharePartitionKey {
+  /** A reset raises it. */
+  readonly stateEpoch: number;
+  /** The start offsets of the group and of the log at the beginning. */
+  readonly offset: number;
+  readonly logStartOffset: number;
+  /** True when the group had no start offset before. */
+  readonly isChosen: boolean;
+  /** The group's start offset when its last session ended; null while it has one. */
+  endOffset: number | null;
+}
+
+export class ShareRuns {
+  /** The run that was loaded last comes last. */
+  readonly #runs = new Map<string, ShareRun>();
+
+  /** Called when a share partition is loaded. Returns the earlier run if the group goes on where that has ended. */
+  begin(loaded: Omit<ShareRun, 'endOffset'>): ShareRun {
+    const key = `${loaded.topicId} ${loaded.partition} ${loaded.groupId}`;
+    const earlier = this.#runs.get(key);
+    const goesOn =
+      earlier?.stateEpoch === loaded.stateEpoch &&
+      !loaded.isChosen &&
+      loaded.logStartOffset <= loaded.offset &&
+      loaded.offset <= (earlier.endOffset ?? -1);
+    const run = { ...(goesOn ? earlier : loaded), endOffset: null };
+    this.#runs.delete(key);
+    this.#runs.set(key, run);
+    if (this.#runs.size > MAX_RUNS) this.#runs.delete(this.#runs.keys().next().value ?? '');
+    return run;
+  }
+
+  of(groupIds: ReadonlySet<string>): ShareRun[] {
+    return [...this.#runs.values()].filter(({ groupId }) => groupIds.has(groupId));
+  }
+}

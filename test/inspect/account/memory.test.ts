@@ -1,0 +1,122 @@
+/** Goal: the memory behind the account has limits, and a replica that forgets says since when it is complete. */
+import { describe, expect, test } from 'vitest';
+import { CONTROL_CLIENT_ID } from '../../../src/base/own-clients.ts';
+import type { Recipient } from '../../../src/broker/listeners/readings.ts';
+import { Deliveries } from '../../../src/broker/partitions/deliveries.ts';
+import { CommitHistory } from '../../../src/groups/offsets/commit-series.ts';
+import { ManualClock } from '../../support/clock.ts';
+
+const range = (count: number): number[] => Array.from({ length: count }, (_, i) => i);
+
+describe('deliveries', () => {
+  function replica(replicaCount = 1) {
+    const clock = new ManualClock();
+    const log = { logStartOffset: 0, highWatermark: 1_000_000 };
+    const deliveries = new Deliveries({ clock, replicaCount: () => replicaCount }, log, true);
+    const connect = (): Recipient => ({ clientId: 'app', connectedMs: clock.nowMs(), closedMs: undefined });
+    const fetch = (recipient: Recipient, offset: number, count: number): void => {
+      clock.advance(1);
+      deliveries.asked(recipient, offset);
+      deliveries.sent(recipient, offset, offset + count);
+    };
+    return { clock, log, deliveries, connect, fetch };
+  }
+
+  test('a reader without gaps needs one entry', () => {
+    const { deliveries, connect, fetch } = replica();
+    const reader = connect();
+    for (const i of range(1000)) fetch(reader, i * 10, 10);
+    expect(deliveries).toMatchObject({ completeSinceMs: 0, all: [{ firstOffset: 0, endOffset: 10_000, rewinds: [] }] });
+  });
+
+  test.each([
+    [1, 200],
+    [1000, 50],
+    [100_000, 8],
+  ])('with %i replicas, each keeps the last %i closed connections', (replicaCount, limit) => {
+    const { clock, deliveries, connect, fetch } = replica(replicaCount);
+    const readers = range(300).map((offset) => {
+      const reader = connect();
+      fetch(reader, offset, 1);
+      reader.closedMs = clock.nowMs();
+      return reader;
+    });
+    expect(deliveries.all.map(({ firstOffset }) => firstOffset)).toEqual(range(300).slice(-limit));
+    expect(deliveries.completeSinceMs).toBe(readers[299 - limit]?.closedMs);
+  });
+
+  test('a reader that seeks all the time pushes out only its own entries', () => {
+    const { clock, deliveries, connect, fetch } = replica();
+    const [steady, seeker] = [connect(), connect()];
+    fetch(steady, 0, 5);
+    for (const i of range(1000)) fetch(seeker, i * 10, 1);
+    expect([deliveries.all.length, deliveries.all[0]?.recipient]).toEqual([200, steady]);
+    expect(deliveries.completeSinceMs).toBe(clock.nowMs());
+  });
+
+  test('a reader that finds no room is noted when another has closed', () => {
+    const { clock, deliveries, connect, fetch } = replica();
+    const readers = range(201).map(connect);
+    const [first, late] = [readers[0], readers[200]] as [Recipient, Recipient];
+    for (const reader of readers) fetch(reader, 0, 1);
+    expect(deliveries.all.map(({ recipient }) => recipient).includes(late)).toBe(false);
+    expect(deliveries.completeSinceMs).toBeGreaterThan(clock.nowMs());
+    first.closedMs = clock.nowMs();
+    clock.advance(1000);
+    fetch(late, 1, 1);
+    expect([deliveries.all.length, deliveries.all.at(-1)?.firstOffset]).toEqual([200, 1]);
+  });
+
+  test('rewinds beyond the limit are merged into the last one', () => {
+    const { deliveries, connect, fetch } = replica();
+    const reader = connect();
+    for (const i of range(50)) fetch(reader, i * 5, 20);
+    expect(deliveries.all[0]?.rewinds.map(([, offset]) => offset)).toEqual([5, 10, 15, 20, 25, 30, 35, 245]);
+  });
+
+  test('only the last deletions are kept', () => {
+    const { deliveries, log } = replica();
+    for (const offset of range(21)) {
+      log.logStartOffset = offset;
+      deliveries.logChanged();
+    }
+    expect(deliveries.deletions.map(([, offset]) => offset)).toEqual(range(20).slice(-8));
+  });
+});
+
+describe('commit series', () => {
+  const member = (id: number) => ({ memberId: `m${id}`, clientId: 'app', connectedMs: id, assignedMs: id });
+
+  test('the commits of one member are one series', () => {
+    const history = new CommitHistory();
+    for (const i of range(1000)) history.add('orders', 0, member(1), i, i + 1, i);
+    expect(history.of('orders', 0)).toMatchObject([{ beforeOffset: 0, firstOffset: 1, highestOffset: 1000 }]);
+  });
+
+  test.each([
+    [1, 100],
+    [100, 20],
+    [2000, 4],
+  ])('with %i partitions, each keeps the last %i series', (partitionCount, limit) => {
+    const history = new CommitHistory();
+    for (const partition of range(partitionCount)) history.add('orders', partition, member(0), null, 0, 0);
+    for (const i of range(300)) history.add('orders', 0, member(i + 1), i, i + 1, i);
+    expect(history.of('orders', 0).map(({ beforeOffset }) => beforeOffset)).toEqual(range(300).slice(-limit));
+  });
+
+  test('a job that finds nothing to read does not push out the history', () => {
+    const history = new CommitHistory();
+    history.add('orders', 0, member(0), null, 7, 0);
+    for (const i of range(300)) history.add('orders', 0, member(i + 1), 7, 7, i);
+    expect(history.of('orders', 0).map(({ memberId }) => memberId)).toEqual(['m0', 'm300']);
+  });
+
+  test('each reset by a tool is a series, and a deleted topic gives its room back', () => {
+    const history = new CommitHistory();
+    const tool = { memberId: '', clientId: CONTROL_CLIENT_ID, connectedMs: 1, assignedMs: 0 };
+    for (const partition of range(2000)) history.add('wide', partition, tool, null, 0, 0);
+    history.forgetTopic('wide');
+    for (const i of range(300)) history.add('orders', 0, tool, i, i + 1, i);
+    expect([history.of('wide', 0).length, history.of('orders', 0).length]).toEqual([0, 100]);
+  });
+});
