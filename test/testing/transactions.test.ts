@@ -33,7 +33,11 @@ test('records returns only what is committed', async () => {
 
 test('a wait for the records of an open transaction says why it fails', async () => {
   const { broker, producer } = await afterCommitAndAbort();
-  await expect(broker.waitForRecords('t', 2, { timeoutMs: 100 })).rejects.toThrow(/expected 2$/);
+  const before = String(await broker.waitForRecords('t', 2, { timeoutMs: 100 }).catch(String));
+  expect([before.split('\n')[0], before.includes('transaction')]).toEqual([
+    expect.stringMatching(/expected 2$/),
+    false,
+  ]);
   await producer.untilWritten('t', 'open');
   const failure = () => broker.waitForRecords('t', 2, { timeoutMs: 200 }).catch(String);
   await expect.poll(failure).toContain('an open transaction holds back');

@@ -59,7 +59,7 @@ export function waitForGroup(
             groupId,
             status,
             expected,
-            group?.partitions.some(({ account }) => account?.mayWait) ?? false,
+            group?.partitions.some(({ committed, lag }) => committed === null && lag !== 0) ?? false,
           );
         return undefined;
       }

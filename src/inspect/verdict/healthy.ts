@@ -1,6 +1,7 @@
 /** The verdict on a group in which no trouble was found. It says that a group has read everything only when its account says so. */
 import { counted, plural } from '../../base/text/counts.ts';
 import { totalsOf } from '../account/totals.ts';
+import { stateWord } from '../state-words.ts';
 import { listed, nameText } from '../words.ts';
 import { isWaiting, lastMoveMs, maxOf, sumOf, type Waiting } from './marks.ts';
 import { retriedPartition } from './membership.ts';
@@ -79,7 +80,15 @@ export function healthy(
     const sentence = `${group} is dividing its partitions among its members. That takes a moment.`;
     const sinceMs = account?.rebalancesMs.at(-1) ?? null;
     const facts = [`state ${state}`, counted(members.length, 'member')];
-    return { ...base, kind: 'working', rule: 'group-rebalancing', sinceMs, sentence, evidence: facts };
+    return {
+      ...base,
+      kind: 'working',
+      label: stateWord(state),
+      rule: 'group-rebalancing',
+      sinceMs,
+      sentence,
+      evidence: facts,
+    };
   }
   const silent = partitions.filter(({ log }) => log === null);
   if (silent.length > 0)

@@ -42,6 +42,8 @@ export interface VerdictFields {
   /** The records that wait for the group, and the age of the oldest of them; null when that is not known. */
   readonly lag: number;
   readonly lagMs: number | null;
+  /** False when no broker has told the group's history. The verdict may then miss a trouble. */
+  readonly hasHistory: boolean;
   /** The account of the group's records, and the places of those that it has skipped or lost. */
   readonly records: RecordCounts;
   readonly missed: readonly MissedRecords[];

@@ -10,7 +10,7 @@ export type { Place, Verdict, VerdictKind } from './kinds.ts';
 
 /** The part of a verdict that differs from case to case. */
 export type Judgement = Pick<VerdictFields, 'kind' | 'severity' | 'rule' | 'sentence'> &
-  Partial<Omit<VerdictFields, 'group' | 'lag' | 'lagMs' | 'records' | 'missed' | 'summary'>> &
+  Partial<Omit<VerdictFields, 'group' | 'lag' | 'lagMs' | 'records' | 'missed' | 'summary' | 'hasHistory'>> &
   (Offer | { readonly command?: never; readonly commandPurpose?: never });
 
 export interface MemberEvidence {

@@ -57,6 +57,7 @@ export function verdictOf(evidence: GroupEvidence, terminal: Terminal): Verdict 
     sentence: [judged.sentence, ...leftOutBy(judged, evidence)].join(' '),
     place,
     lag: sumOf(uncommitted, ({ account, lag }) => account?.counts.waiting ?? lag),
+    hasHistory: evidence.account !== null,
     records: totalsOf(evidence.partitions).records,
     missed: missedIn(evidence.partitions),
     lagMs: waiting.length === 0 ? null : maxOf(waiting, (partition) => lagMsOf(partition, evidence.nowMs)),
@@ -176,7 +177,9 @@ function withoutOwner(
       ? `A rebalance waits for ${phrases.clientText(late)}, which is still busy with its records.`
       : REBALANCING.has(state)
         ? 'A rebalance does not end.'
-        : 'No member has this partition; clients notice a new one after metadata.max.age.ms.';
+        : members.every(({ topics }) => topics.includes(first.topic))
+          ? 'No member has this partition; clients notice a new one after metadata.max.age.ms.'
+          : 'No member has this partition, and only some subscribe to its topic: two applications probably use the same group id.';
   const place = phrases.placeOf(first);
   return {
     kind: 'standing',

@@ -111,7 +111,7 @@ test('ottla topics and the flow link a group to the topic in which it has ended 
     return JSON.parse(stdout)[0].readBy;
   };
   const verdict = { kind: 'stopped', topics: ['orders'] };
-  await expect.poll(readers, { timeout: 60_000 }).toMatchObject([{ group: 'sender', lag: null, verdict }]);
+  await expect.poll(readers, { timeout: 60_000 }).toMatchObject([{ group: 'sender', lag: 1, verdict }]);
   const events = await EventReader.open(`${broker.url}/_/flow/live`);
   const edges = async () => (await events.next<FlowEvent | null>('flow'))?.edges;
   await expect
