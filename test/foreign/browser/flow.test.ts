@@ -109,14 +109,14 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
         9,
         { groupId: '__proto__', generationIdOrMemberEpoch: -1, topics },
       ]);
-      await link(page, /^__proto__ reads sensor-77: stuck, lag 1; stopped/).waitFor();
+      await link(page, /^__proto__ reads sensor-77: stopped, lag 1; stopped/).waitFor();
       const folded = page.getByRole('button', { name: /^Unfold 199 topics/ });
       await link(page, /^Application <b>gate<\/b>/).waitFor();
 
       await page.keyboard.press('j');
       const place = await folded.boundingBox();
       await producer.send({ topic: 'sensor-77', messages: Array.from({ length: 1000 }, () => ({ value: 'c' })) });
-      await link(page, /stuck, lag 1,001/).waitFor();
+      await link(page, /stopped, lag 1,001/).waitFor();
       expect(await folded.boundingBox()).toEqual(place);
       expect(await page.locator(':focus strong').textContent()).toBe('<b>gate</b>');
 
@@ -131,7 +131,7 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
         '[...document.querySelectorAll("main, .flow-part")].some((it) => it.scrollWidth > it.clientWidth)';
       await expect.poll(() => page.evaluate(overflow), PATIENT).toBe(false);
       await page.getByLabel('As a table', { exact: true }).check();
-      await link(page, /^stuck: stopped/).click();
+      await link(page, /^stopped/).click();
       await page.waitForURL(/\/groups\/__proto__$/);
       expect(page.errors).toEqual([]);
     });

@@ -141,7 +141,7 @@ describe.skipIf(isMissing(apacheKafka))('Apache Kafka', () => {
       page.setDefaultTimeout(60_000);
       await page.getByRole('link', { name: 'audit reads users: unknown' }).waitFor();
       await reader.stop('SIGTERM');
-      await page.getByRole('link', { name: 'billing reads orders: stuck, lag 1; stopped' }).click();
+      await page.getByRole('link', { name: 'billing reads orders: stopped, lag 1; stopped' }).click();
       await page.getByText('lag 1, at most 1').waitFor();
       await broker.produce('orders', ['c']);
       for (const text of [

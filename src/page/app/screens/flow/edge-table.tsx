@@ -21,7 +21,7 @@ export function EdgeTable({
     const { kind, topic, group, recordsPerSecond, lag, stuck, faults } = edge;
     const application = applications.get(edge.application);
     const href = application && applicationHref(application);
-    const reason = stuck === null ? troubleOf(edge) : `stuck: ${stuck}`;
+    const reason = stuck ?? troubleOf(edge);
     const trouble = [...(reason === undefined ? [] : [reason]), ...faults.map((id) => `fault ${id}`)];
     return (
       <tr key={JSON.stringify([edge.application, kind, topic, group])}>

@@ -104,7 +104,7 @@ function Status({ flow }: { readonly flow: FlowEvent }): JSX.Element {
     <p class="flow-status" role="status">
       {first === undefined ? (
         <span class="faint">
-          {counted(flow.applications.length, 'application')}, {counted(topicCount, 'topic')}. Nothing is stuck.
+          {counted(flow.applications.length, 'application')}, {counted(topicCount, 'topic')}. No reader is in trouble.
         </span>
       ) : (
         <a
@@ -117,7 +117,7 @@ function Status({ flow }: { readonly flow: FlowEvent }): JSX.Element {
                 : to('groups', first.group)
           }
         >
-          <strong>{count(stuck.length)} stuck:</strong> {name} on {first.topic}, {first.stuck}
+          <strong>{count(stuck.length)} in trouble:</strong> {name} on {first.topic}, {first.stuck}
           {stuck.length > 1 && `; and ${count(stuck.length - 1)} more`}
         </a>
       )}

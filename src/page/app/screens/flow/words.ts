@@ -84,8 +84,10 @@ export function labelOf(edges: readonly FlowEdge[]): string[] {
   const lag = lags.length === 0 ? [] : [`${lags.length > 1 ? 'Σ ' : ''}lag ${total}`];
   if (edges.some(({ holdsReaders }) => holdsReaders)) return ['open', 'transaction'];
   const isBehind = edges.some(({ verdict }) => verdict?.kind === 'falling-behind');
-  const isStuck = edges.some(({ stuck }) => stuck !== null);
-  const first = isStuck ? ['stuck'] : isBehind ? ['falling behind'] : rateLines(edges);
+  // The kind of a troubled verdict is the first word of its label on all screens. A reader without a group has no verdict.
+  const states = new Set(edges.flatMap(({ stuck, verdict }) => (stuck === null ? [] : (verdict?.kind ?? 'standing'))));
+  const trouble = states.size > 1 ? 'in trouble' : [...states][0];
+  const first = trouble !== undefined ? [trouble] : isBehind ? ['falling behind'] : rateLines(edges);
   if (!edges.some(({ faults }) => faults.length > 0)) return [...first, ...lag];
-  return isStuck ? ['stuck, fault', ...lag] : ['fault', lag[0] ?? `${short(rateOf(edges))}/s`];
+  return trouble !== undefined ? [`${trouble}, fault`, ...lag] : ['fault', lag[0] ?? `${short(rateOf(edges))}/s`];
 }
