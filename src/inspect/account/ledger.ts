@@ -8,10 +8,11 @@ import { type Audience, CONNECTING_MS, offsetsIn, type Stay, type Story, stories
 
 /** A client commits the offset of a seek a moment before it fetches from there. */
 const SEEK_MS = 2000;
+/** A client that has lost its connections is back within this time. */
+const RECONNECT_MS = 5 * 60_000;
 
 /** The facts that the coordinator and all replicas of a partition have told. */
 export interface PartitionHistory extends Audience {
-  readonly series: readonly CommitSeries[];
   readonly moves: readonly Mark[];
   readonly rebalancesMs: readonly number[];
   /** The time at which a member first got partitions of the topic. */
@@ -82,7 +83,7 @@ function firstOffsetOf(story: Story, fallbackOffset: number, history: PartitionH
   return history.beganMs === undefined ? offset : Math.min(offset, logStartAt(history.beganMs, history, log));
 }
 
-/** The offsets that other members have got before a time. They may have handled them without a commit. */
+/** The offsets that other members, or the lost connections of a client outside the group, have got. They may be handled without a commit. */
 function sentToOthers({ lives, deliveries }: PartitionHistory, stay: Stay | undefined): Spans {
   const others = lives.filter((life) => life.memberId !== stay?.memberId || life.connectedMs !== stay.connectedMs);
   const isOf = (life: Life, { clientId, firstMs }: SeenDelivery): boolean =>
@@ -90,7 +91,14 @@ function sentToOthers({ lives, deliveries }: PartitionHistory, stay: Stay | unde
     firstMs >= life.connectedMs - CONNECTING_MS &&
     firstMs <=
       Math.min(life.closedMs ?? life.end?.timeMs ?? Number.POSITIVE_INFINITY, stay?.lastMs ?? Number.POSITIVE_INFINITY);
-  return offsetsIn(deliveries.filter((delivery) => others.some((life) => isOf(life, delivery))));
+  const isLost = ({ clientId, closedMs }: SeenDelivery): boolean =>
+    stay?.memberId === '' &&
+    clientId === stay.clientId &&
+    !isOffsetTool(clientId) &&
+    closedMs !== null &&
+    closedMs <= stay.connectedMs + CONNECTING_MS &&
+    closedMs > stay.connectedMs - RECONNECT_MS;
+  return offsetsIn(deliveries.filter((delivery) => isLost(delivery) || others.some((life) => isOf(life, delivery))));
 }
 
 /** The offsets that a client has got, and that its program may have sought past. A rebalance or a replay explains a rewind too. */

@@ -27,6 +27,7 @@ export interface Stay
 export interface Audience {
   readonly groupId: string;
   readonly deliveries: readonly SeenDelivery[];
+  readonly series: readonly CommitSeries[];
   /** The members of other groups that have had the partition. */
   readonly rivals: readonly Owner[];
 }
@@ -49,7 +50,9 @@ function isDuring({ connectedMs, lastMs }: Stay, { firstMs, closedMs }: SeenDeli
 export function unexplained(stay: Stay, { deliveries, rivals }: Audience): SeenDelivery[] {
   const isOfRival = ({ clientId }: SeenDelivery): boolean =>
     clientId !== stay.clientId && rivals.some((rival) => rival.clientId === clientId);
-  return deliveries.filter((delivery) => isDuring(stay, delivery) && !isOfRival(delivery));
+  return deliveries.filter(
+    (delivery) => delivery.firstMs <= stay.lastMs && isDuring(stay, delivery) && !isOfRival(delivery),
+  );
 }
 
 function mayBeOwn(stay: Stay, groupId: string, delivery: SeenDelivery): boolean {
@@ -81,13 +84,21 @@ function withEarlier(connection: Story, candidates: readonly Story[]): Story {
   return before === undefined ? connection : [...withEarlier(before, candidates), ...connection];
 }
 
+/** A client outside the group gets a new stay with each connection. These are the stays in which it has committed right before. */
+function earlierStays({ memberId, clientId, connectedMs }: Stay, series: readonly CommitSeries[]): Stay[] {
+  if (memberId !== '') return [];
+  const before = series.filter(({ lastMs }) => lastMs <= connectedMs);
+  const own = before.slice(before.findLastIndex((other) => other.memberId !== '' || other.clientId !== clientId) + 1);
+  return own.map((other) => ({ ...other, lastMs: connectedMs }));
+}
+
 /** Keeps the stories that pass a test, unless none does. */
 function prefer(stories: readonly Story[], passes: (story: Story) => boolean): readonly Story[] {
   return stories.some(passes) ? stories.filter(passes) : stories;
 }
 
 /** The stories that fit a stay; none when no connection is known to be the reader's. */
-export function storiesOf(stay: Stay, { groupId, deliveries, rivals }: Audience): readonly Story[] {
+export function storiesOf(stay: Stay, { groupId, deliveries, rivals, series }: Audience): readonly Story[] {
   const named = deliveries.filter(({ clientId }) => clientId === stay.clientId).sort((a, b) => a.firstMs - b.firstMs);
   const connections = [...groupBy(named, ({ nodeId, connection }) => `${nodeId} ${connection}`).values()];
   const candidates = connections.filter((connection) => connection.some((one) => mayBeOwn(stay, groupId, one)));
@@ -95,7 +106,11 @@ export function storiesOf(stay: Stay, { groupId, deliveries, rivals }: Audience)
   const namesakes = rivals.filter(({ clientId }) => clientId === stay.clientId);
   const takenCount = rivalCount(candidates, others, namesakes);
   if (candidates.length <= takenCount) return [];
-  const chains = candidates.map((connection) => withEarlier(connection, candidates));
+  const stays = [stay, ...earlierStays(stay, series)];
+  const linkable = connections.filter((connection) =>
+    connection.some((one) => stays.some((each) => mayBeOwn(each, groupId, one))),
+  );
+  const chains = candidates.map((connection) => withEarlier(connection, linkable));
   const isContinued = (chain: Story): boolean =>
     chains.some((other) => other.length > chain.length && other[chain.length - 1] === chain.at(-1));
   const { firstOffset, firstMs = Number.POSITIVE_INFINITY, highestOffset } = stay;

@@ -30,6 +30,11 @@ export function nextLook(admin: KafkaClient, target: Target, io: ToolIo): GroupO
   return observer;
 }
 
+/** Makes the next command begin as it would in a new process. */
+export function forgetLastLook(): void {
+  last = undefined;
+}
+
 /** A sentence with its line end. At a terminal it is wrapped, because `--watch` cuts long lines. */
 export function paragraph(sentence: string, io: ToolIo): string {
   const line = safeLine(sentence);

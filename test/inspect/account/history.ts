@@ -1,0 +1,280 @@
+/** Generates the history of one group from a seed, step by step, and keeps its ledger. */
+import { Kafka, logLevel } from 'kafkajs';
+import { type Random, seededRandom } from '../../../src/base/random.ts';
+import { GroupConsumer } from '../../../src/client/consumer/group/group-consumer.ts';
+import type { SuiteHelpers } from '../../../src/index.ts';
+import { runNamed } from '../../../src/tools/main.ts';
+import { forgetLastLook } from '../../../src/tools/shared/daily/verdicts.ts';
+import { coordinatorOf, RawProducer } from '../../support/raw-transactions.ts';
+import { type Case, untilAnswered } from '../../support/side-by-side.ts';
+import { TestIo } from '../../support/tool-io.ts';
+import { until } from '../../support/wait.ts';
+import { PartitionLedger } from './ledger.ts';
+import { leaderOf, metadataOf, Reader, type ReaderSettings } from './reader.ts';
+
+/** A `healthy` history has no trouble. A `plain` one has troubles, but no twin and no broker that forgets. A `wild` one has all. */
+export const TEMPERS = ['healthy', 'plain', 'wild'] as const;
+export type Temper = (typeof TEMPERS)[number];
+
+/** A broker or a cluster. */
+export interface Stage {
+  readonly kafka: SuiteHelpers & { readonly bootstrapServers: string; readonly url: string };
+  /** Restarts the broker, or moves the group's coordinator. */
+  forget(groupId: string): Promise<void>;
+  readonly isCluster: boolean;
+}
+
+const ALL_BYTES = 1 << 20;
+
+export class History {
+  readonly stage: Stage;
+  readonly temper: Temper;
+  readonly groupId: string;
+  readonly random: Random;
+  readonly protocol: ReaderSettings['protocol'];
+  readonly reset: ReaderSettings['reset'];
+  /** The second topic is compacted, and may be created late. */
+  readonly topics: readonly [string, string];
+  readonly ledgers: PartitionLedger[] = [];
+  readonly readers: Reader[] = [];
+  readonly strangers: Reader[] = [];
+  readonly diary: string[] = [];
+  rebalanceCount = 0;
+  isUnsettled = false;
+  /** Called while a new partition has no reader yet. */
+  unsettled: (() => Promise<void>) | undefined;
+  #producer: RawProducer | undefined;
+  #memberCount = 0;
+
+  constructor(stage: Stage, seed: number) {
+    this.stage = stage;
+    this.random = seededRandom(seed);
+    this.temper = TEMPERS[seed % TEMPERS.length] ?? 'wild';
+    this.groupId = `group${seed}`;
+    this.topics = [`orders${seed}`, `prices${seed}`];
+    this.protocol = this.pick(['classic', 'classic', 'consumer', 'consumer', 'assign'] as const);
+    this.reset = this.temper === 'healthy' ? 'earliest' : this.pick(['earliest', 'latest'] as const);
+    this.note(`${this.temper}, ${this.protocol}, ${this.reset}`);
+  }
+
+  get bootstrap(): string {
+    return this.stage.kafka.bootstrapServers;
+  }
+
+  pick<T>(choices: readonly T[]): T {
+    return choices[this.random.int(choices.length)] as T;
+  }
+
+  note(text: string): void {
+    this.diary.push(text);
+  }
+
+  doubt(cause: string, ledgers = this.ledgers): void {
+    for (const { doubts } of ledgers) doubts.add(cause);
+  }
+
+  async ottla(...argv: string[]): Promise<string> {
+    const io = Object.assign(new TestIo(''), { env: { OTTLA_BOOTSTRAP_SERVERS: this.bootstrap } });
+    // A new process would not have the counts of the last command.
+    forgetLastLook();
+    await runNamed('ottla', argv, io);
+    if (io.stdout.text === '') throw new Error(`ottla ${argv.join(' ')}: ${io.stderr.text}`);
+    return io.stdout.text;
+  }
+
+  async send(to: PartitionLedger | 'coordinator', request: Case): Promise<void> {
+    const address =
+      to === 'coordinator' ? coordinatorOf(this.bootstrap, this.groupId, 0) : leaderOf(this.bootstrap, to);
+    await untilAnswered(await address, request);
+  }
+
+  async createTopic(name: string, partitions: number): Promise<void> {
+    this.note(`create ${name} with ${partitions} partitions`);
+    const configs = name === this.topics[1] ? { 'cleanup.policy': 'compact,delete' } : {};
+    await this.stage.kafka.createTopic({ name, partitions, configs });
+    for (let partition = 0; partition < partitions; partition++)
+      this.ledgers.push(new PartitionLedger(name, partition));
+  }
+
+  /** The value of each record is its offset. */
+  async produce(ledger: PartitionLedger, count: number): Promise<void> {
+    this.note(`produce ${ledger.end}..${ledger.end + count - 1} to ${ledger.name}`);
+    const { topic, partition, end } = ledger;
+    const records = Array.from({ length: count }, (_, i) => ({
+      partition,
+      key: this.pick([...'abcd']),
+      value: `${end + i}`,
+    }));
+    // ottla counts by the headers of batches, so it does not know which records compaction has left in a batch.
+    for (const batch of topic === this.topics[1] ? records.map((record) => [record]) : [records])
+      await this.stage.kafka.produce(topic, batch);
+    ledger.slots.push(...records.map(() => 'record' as const));
+  }
+
+  /** Writes records in a transaction, which may also hold a reader's position in partition 0. */
+  async transact(ledger: PartitionLedger, isCommitted: boolean, reader?: Reader): Promise<void> {
+    this.#producer ??= await RawProducer.start(this.bootstrap, `${this.groupId}-writer`);
+    const producer = this.#producer;
+    producer.address = await coordinatorOf(this.bootstrap, producer.transactionalId, 1);
+    await producer.settled();
+    const leader = await leaderOf(this.bootstrap, ledger);
+    const count = 1 + this.random.int(3);
+    this.note(
+      `${isCommitted ? 'commit' : 'abort'} a transaction with ${ledger.end}..${ledger.end + count - 1} of ${ledger.name}`,
+    );
+    for (let i = 0; i < count; i++) {
+      await producer.untilWritten(ledger.topic, `${ledger.end}`, { index: ledger.partition, leader });
+      ledger.slots.push(isCommitted ? 'record' : 'filler');
+    }
+    const [source, place] = [...(reader?.places ?? [])].find(([{ partition }]) => partition === 0) ?? [];
+    if (reader !== undefined && source !== undefined && place !== undefined) {
+      this.note(`  with offset ${place.position} of ${source.name}`);
+      const member = {
+        memberId: reader.memberId,
+        generationId: reader.generation,
+        generationIdOrMemberEpoch: reader.generation,
+      };
+      await until('the offset is in the transaction', async () => {
+        const response = await producer.commitOffset(this.groupId, source.topic, place.position, 5, member);
+        return JSON.stringify(response).includes('"errorCode":0');
+      });
+      if (isCommitted) source.commit(place.position);
+    }
+    await producer.end(isCommitted);
+    ledger.slots.push('filler');
+  }
+
+  newReader(changes: Partial<ReaderSettings> = {}): Reader {
+    const { groupId, protocol, reset, topics } = this;
+    const settings = { groupId, protocol, reset, topics, clientId: `app-${groupId}`, isJudged: true };
+    const reader = new Reader({ bootstrap: () => this.bootstrap, ...settings, ...changes });
+    if (reader.settings.protocol === 'consumer') reader.memberId = `member-${++this.#memberCount}`;
+    return reader;
+  }
+
+  /** Notes a cause of the manual: a member has got records and ended without a commit, and the next one may begin after them. */
+  doubtUncommitted(ledgers: Iterable<PartitionLedger>, nextStart: (ledger: PartitionLedger) => number): void {
+    for (const ledger of ledgers) {
+      const isLeftBehind = (offset: number) => offset >= (ledger.committed ?? 0) && offset < nextStart(ledger);
+      if ([...ledger.fetched].some(isLeftBehind)) ledger.doubts.add('fetched records without a commit');
+    }
+  }
+
+  /** Gives the partitions to the present readers. Those of a careful application commit first. */
+  async rebalance(isCareful: boolean): Promise<void> {
+    const { readers, ledgers } = this;
+    this.rebalanceCount++;
+    if (isCareful) for (const reader of readers) await reader.commit();
+    const isOutOfRange = ({ committed = -1, logStart }: PartitionLedger) => committed < logStart;
+    this.doubtUncommitted(ledgers, (it) => (this.reset === 'latest' && isOutOfRange(it) ? it.end : 0));
+    const plan = new Map(readers.map((reader, i) => [reader, ledgers.filter((_, k) => k % readers.length === i)]));
+    if (this.protocol === 'consumer') await this.#reconcile();
+    else if (this.protocol === 'classic') {
+      for (const reader of readers) await reader.own([]);
+      for (const reader of readers) await reader.askForMemberId();
+      await Promise.all(readers.map((reader) => reader.joinAndSync(plan)));
+      for (const [reader, owned] of plan) await reader.own(owned);
+    } else {
+      const isPartial = this.temper !== 'healthy' && this.random.int(2) === 0;
+      for (const [reader, owned] of plan)
+        await reader.own([...reader.places.keys()].filter((it) => owned.includes(it)));
+      for (const [reader, owned] of plan)
+        await reader.own(owned.filter(({ partition }) => !isPartial || partition === 0));
+    }
+    const placesOf = ({ places }: Reader) =>
+      [...places].map(([{ name }, { position, next }]) => `${name}@${position}/${next}`);
+    this.note(`  rebalance${isCareful ? ' after commits' : ''}: ${readers.map(placesOf).join(' | ')}`);
+  }
+
+  async #reconcile(): Promise<void> {
+    const { topics } = await metadataOf(this.bootstrap);
+    const topicIds = new Map(topics.map(({ name, topicId }) => [name ?? '', topicId]));
+    await until('the members have all partitions', async () => {
+      let hasChanged = false;
+      for (const reader of this.readers) hasChanged = (await reader.heartbeat(this.ledgers, topicIds)) || hasChanged;
+      const isOwned = (ledger: PartitionLedger) => this.readers.some(({ places }) => places.has(ledger));
+      const isOneEpoch = new Set(this.readers.map(({ generation }) => generation)).size === 1;
+      return this.readers.length === 0 || (!hasChanged && isOneEpoch && this.ledgers.every(isOwned));
+    });
+  }
+
+  /** Lets the readers process and commit all records. */
+  async drain(): Promise<void> {
+    this.note('drain');
+    for (const reader of this.readers) {
+      for (const ledger of [...reader.places.keys()]) {
+        await until(`${ledger.name} is read`, async () => {
+          await reader.fetch(ledger, ALL_BYTES);
+          reader.process(ledger, Number.POSITIVE_INFINITY);
+          return reader.places.get(ledger)?.position === ledger.end;
+        });
+      }
+      await reader.commit();
+    }
+  }
+
+  /** Runs a library's consumer until it has committed all records. Each partition needs a commit in its log, or `earliest`. */
+  async runLibrary(): Promise<void> {
+    const isKafkajs = this.protocol === 'classic';
+    this.note(`run ${isKafkajs ? 'kafkajs' : "ottla's consumer"} to the end`);
+    // The last record shows that the consumer is at the end.
+    for (const ledger of this.ledgers) await this.produce(ledger, 1);
+    const got = (topic: string, partition: number, offset: number): void => {
+      const ledger = this.ledgers.find((it) => it.topic === topic && it.partition === partition);
+      for (const offsets of [ledger?.fetched, ledger?.processed]) offsets?.add(offset);
+      seen.add(`${ledger?.name}@${offset + 1}`);
+    };
+    const seen = new Set<string>();
+    const isDone = () => this.ledgers.every(({ name, end }) => seen.has(`${name}@${end}`));
+    await (isKafkajs ? this.#runKafkajs(got, isDone) : this.#runOwnConsumer(got, isDone));
+    for (const ledger of this.ledgers) ledger.commit(ledger.end);
+    this.rebalanceCount += 2;
+  }
+
+  async #runKafkajs(got: (topic: string, partition: number, offset: number) => void, isDone: () => boolean) {
+    const kafka = new Kafka({
+      clientId: `app-${this.groupId}`,
+      brokers: this.bootstrap.split(','),
+      logLevel: logLevel.NOTHING,
+    });
+    const consumer = kafka.consumer({ groupId: this.groupId, maxWaitTimeInMs: 10 });
+    await consumer.subscribe({ topics: [...new Set(this.ledgers.map(({ topic }) => topic))], fromBeginning: true });
+    await consumer.run({
+      eachMessage: async ({ topic, partition, message }) => got(topic, partition, Number(message.offset)),
+    });
+    try {
+      await until('kafkajs has got all records', isDone);
+      await consumer.commitOffsets(
+        this.ledgers.map(({ topic, partition, end }) => ({ topic, partition, offset: `${end}` })),
+      );
+    } finally {
+      await consumer.disconnect();
+    }
+  }
+
+  async #runOwnConsumer(got: (topic: string, partition: number, offset: number) => void, isDone: () => boolean) {
+    const properties = {
+      'bootstrap.servers': this.bootstrap,
+      'client.id': `app-${this.groupId}`,
+      'group.id': this.groupId,
+      'group.protocol': 'consumer',
+      'auto.offset.reset': 'earliest',
+      'isolation.level': 'read_committed',
+    };
+    const topics = [...new Set(this.ledgers.map(({ topic }) => topic))];
+    const consumer = await GroupConsumer.create(new Map(Object.entries(properties)), { topics });
+    try {
+      await until('the consumer has got all records', async () => {
+        await consumer.poll(20, ({ offset }, topic, partition) => got(topic, partition, offset));
+        return isDone();
+      });
+      await consumer.commit();
+    } finally {
+      await consumer.close();
+    }
+  }
+
+  close(): void {
+    for (const reader of [...this.readers, ...this.strangers]) reader.disconnect();
+  }
+}

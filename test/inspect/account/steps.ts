@@ -1,0 +1,267 @@
+/** The things that may happen to a group. A step that does not fit the present state does nothing. */
+import { untilAnswered } from '../../support/side-by-side.ts';
+import { type History, TEMPERS, type Temper } from './history.ts';
+import { PartitionLedger } from './ledger.ts';
+import type { Reader } from './reader.ts';
+
+type Step = (history: History) => Promise<void>;
+
+/** The doctor rightly warns of a group that rebalances more often. */
+const MAX_HEALTHY_REBALANCES = 3;
+const mayRebalance = (it: History) => it.temper !== 'healthy' || it.rebalanceCount < MAX_HEALTHY_REBALANCES;
+const isCareful = (it: History) => it.temper === 'healthy' || it.random.int(3) > 0;
+const offsetIn = (it: History, { logStart, end }: PartitionLedger) => logStart + it.random.int(end - logStart + 1);
+
+/** A step of one reader in one of its partitions. */
+function ofReader(step: (history: History, reader: Reader, ledger: PartitionLedger) => Promise<void>): Step {
+  return async (it) => {
+    const reader = it.pick(it.readers.filter(({ places }) => places.size > 0)) as Reader | undefined;
+    if (reader !== undefined) await step(it, reader, it.pick([...reader.places.keys()]));
+  };
+}
+
+const produce: Step = (it) => it.produce(it.pick(it.ledgers), 1 + it.random.int(6));
+
+const poll = ofReader(async (it, reader, ledger) => {
+  // Some libraries fetch ahead, while the application still has records.
+  if (reader.places.get(ledger)?.buffer.length === 0 || it.random.int(2) === 0)
+    await reader.fetch(ledger, it.pick([1, 1 << 20]));
+  reader.process(ledger, it.pick([1, 2, 100]));
+  const { position, next } = reader.places.get(ledger) ?? {};
+  it.note(`poll ${ledger.name} to ${position}, fetched to ${next}`);
+});
+
+const commit = ofReader(async (it, reader) => {
+  it.note(`commit ${[...reader.places].map(([{ name }, { position }]) => `${name}@${position}`)}`);
+  await reader.commit();
+});
+
+export const join: Step = async (it) => {
+  if (it.readers.length >= 3 || (it.readers.length > 0 && !mayRebalance(it))) return;
+  it.note('join');
+  it.readers.push(it.newReader());
+  await it.rebalance(isCareful(it));
+};
+
+const leave: Step = async (it) => {
+  if (it.readers.length === 0 || !mayRebalance(it)) return;
+  const [reader] = it.readers.splice(it.random.int(it.readers.length), 1);
+  const commits = isCareful(it);
+  it.note(`leave ${commits ? 'after' : 'without'} a commit`);
+  if (commits) await reader?.commit();
+  const others = isCareful(it);
+  if (others) for (const other of it.readers) await other.commit();
+  await reader?.leave();
+  await it.rebalance(false);
+};
+
+const stop: Step = async (it) => {
+  while (it.readers.length > 0) await leave(it);
+};
+
+const addPartition: Step = async (it) => {
+  const [name] = it.topics;
+  const count = it.ledgers.filter(({ topic }) => topic === name).length + 1;
+  if (count > 4 || !mayRebalance(it)) return;
+  it.note('add a partition');
+  await untilAnswered(it.bootstrap, [37, 3, { topics: [{ name, count, assignments: null }], timeoutMs: 60_000 }]);
+  await it.stage.kafka.createTopic({ name, partitions: count });
+  await takeUp(it, new PartitionLedger(name, count - 1));
+};
+
+/** The members hear of a new partition only after it may have got records. */
+async function takeUp(it: History, ledger: PartitionLedger): Promise<void> {
+  ledger.isLate = it.ledgers.some(({ topic, beganAt }) => topic === ledger.topic && beganAt !== undefined);
+  if (!it.ledgers.includes(ledger)) it.ledgers.push(ledger);
+  if (it.random.int(2) === 0) await it.produce(ledger, 2);
+  await it.unsettled?.();
+  await it.rebalance(isCareful(it));
+}
+
+export const createSecondTopic: Step = async (it) => {
+  await it.createTopic(it.topics[1], 1);
+  await takeUp(it, it.ledgers.at(-1) as PartitionLedger);
+};
+
+const addTopic: Step = async (it) => {
+  if (it.ledgers.every(({ topic }) => topic !== it.topics[1]) && mayRebalance(it)) await createSecondTopic(it);
+};
+
+const transact: Step = async (it) => {
+  const ledger = it.pick(it.ledgers.filter(({ topic }) => topic === it.topics[0]));
+  await it.transact(ledger, it.random.int(3) > 0, it.random.int(2) === 0 ? it.pick(it.readers) : undefined);
+};
+
+const runLibrary: Step = async (it) => {
+  if (it.readers.length === 0 && it.protocol !== 'assign' && mayRebalance(it)) await it.runLibrary();
+};
+
+const reconnect = ofReader(async (it, reader) => {
+  it.note('lose the connections');
+  // Only a commit ties the connections of a client outside the group to that group.
+  const unknown = [...reader.places.keys()].filter(
+    ({ committed }) => it.protocol === 'assign' && committed === undefined,
+  );
+  if (unknown.length > 0 && it.temper === 'healthy') await reader.commit();
+  else it.doubt('lost connections before the first commit', unknown);
+  reader.disconnect();
+  for (const ledger of [...reader.places.keys()]) await reader.fetch(ledger, 1);
+  await reader.commit();
+});
+
+/** A reader of another group or of none. A twin has the client id of the group's readers. */
+function stranger(isTwin: boolean): Step {
+  return async (it) => {
+    const groupId = it.pick(['', `other-${it.groupId}-${it.strangers.length}`]);
+    const reset = it.pick(['earliest', 'latest'] as const);
+    it.note(`a ${isTwin ? 'twin' : 'stranger'} of the group "${groupId}" reads from ${reset}`);
+    const reader = it.newReader({
+      groupId,
+      reset,
+      protocol: 'assign',
+      isJudged: false,
+      ...(!isTwin && { clientId: 'other' }),
+    });
+    it.strangers.push(reader);
+    if (isTwin) it.doubt('a twin');
+    await reader.own(it.ledgers);
+    for (const each of it.strangers) {
+      for (const ledger of [...each.places.keys()]) {
+        await each.fetch(ledger, 1 << 20);
+        each.process(ledger, 100);
+      }
+      if (each.settings.groupId !== '') await each.commit();
+    }
+  };
+}
+
+const seek = ofReader(async (it, reader, ledger) => {
+  const offset = offsetIn(it, ledger);
+  it.note(`seek to ${ledger.name}@${offset}`);
+  it.doubtUncommitted([ledger], () => (offset < (reader.places.get(ledger)?.next ?? 0) ? offset : 0));
+  reader.seek(ledger, offset);
+  await reader.fetch(ledger, 1);
+});
+
+const reset: Step = async (it) => {
+  if (it.ledgers.every(({ committed }) => committed === undefined)) return;
+  await stop(it);
+  const ledger = it.pick(it.ledgers);
+  const { topic, partition } = ledger;
+  const offset = offsetIn(it, ledger);
+  const isByTool = it.random.int(2) === 0;
+  it.note(`reset ${ledger.name} to ${offset} by ${isByTool ? 'the tool' : 'a client'}`);
+  it.doubtUncommitted([ledger], () => offset);
+  if (!isByTool && it.strangers.length > 0) it.doubt('a commit for the reading of another client', [ledger]);
+  const topics = [{ name: topic, partitions: [{ partitionIndex: partition, committedOffset: offset }] }];
+  if (isByTool)
+    await it.ottla(
+      'groups',
+      'reset',
+      it.groupId,
+      '-t',
+      topic,
+      '-p',
+      `${partition}`,
+      '--to',
+      `${offset}`,
+      '--yes',
+      '--output',
+      'json',
+    );
+  else await it.send('coordinator', [8, 8, { groupId: it.groupId, topics }]);
+  ledger.commit(offset);
+};
+
+const deleteRecords: Step = async (it) => {
+  const ledger = it.pick(it.ledgers);
+  const offset = offsetIn(it, ledger);
+  it.note(`delete ${ledger.name} before ${offset}`);
+  const topics = [{ name: ledger.topic, partitions: [{ partitionIndex: ledger.partition, offset }] }];
+  await it.send(ledger, [21, 2, { topics, timeoutMs: 60_000 }]);
+  ledger.logStart = offset;
+  it.doubtUncommitted([ledger], () => offset);
+};
+
+const applyRetention: Step = async (it) => {
+  const { topic } = it.pick(it.ledgers);
+  it.note(`retention empties ${topic}`);
+  await it.stage.kafka.applyRetention(topic, { afterMs: 30 * 86_400_000 });
+  for (const ledger of it.ledgers) if (ledger.topic === topic) ledger.logStart = ledger.end;
+  it.doubtUncommitted(it.ledgers, ({ logStart }) => logStart);
+};
+
+const compact: Step = async (it) => {
+  const ledger = it.ledgers.find(({ topic }) => topic === it.topics[1]);
+  if (ledger === undefined) return;
+  await it.stage.kafka.compact(ledger.topic);
+  const left = (await it.stage.kafka.records(ledger.topic)).map(({ offset }) => Number(offset));
+  it.note(`compact ${ledger.name} to ${left}`);
+  for (let offset = ledger.logStart; offset < ledger.end; offset++)
+    if (!left.includes(offset)) ledger.slots[offset] = 'compacted';
+};
+
+const refuse = ofReader(async (it, reader, ledger) => {
+  const [api, error] = it.pick([
+    ['OffsetCommit', 'OFFSET_METADATA_TOO_LARGE'],
+    ['Fetch', 'TOPIC_AUTHORIZATION_FAILED'],
+    [it.protocol === 'consumer' ? 'ConsumerGroupHeartbeat' : 'JoinGroup', 'COORDINATOR_NOT_AVAILABLE'],
+  ] as const);
+  it.note(`refuse ${api}`);
+  const fault = await it.stage.kafka.fault({ api, error, clientId: reader.settings.clientId, times: 1 });
+  if (api === 'OffsetCommit') await reader.commit(true);
+  else if (api === 'Fetch') await reader.fetch(ledger, 1);
+  else await it.rebalance(true);
+  await fault.remove();
+});
+
+const forget: Step = async (it) => {
+  if (it.ledgers.every(({ committed }) => committed === undefined)) return;
+  it.note('the coordinator forgets');
+  it.doubt('a new coordinator');
+  it.close();
+  await it.stage.forget(it.groupId);
+};
+
+const moveLeader: Step = async (it) => {
+  if (!it.stage.isCluster) return;
+  const { topic, partition, name } = it.pick(it.ledgers);
+  it.note(`move the leader of ${name}`);
+  await it.stage.kafka.moveLeader(topic, partition);
+};
+
+const drain: Step = (it) => it.drain();
+
+/** Each temper also has the steps of the milder ones. A step that is listed more often happens more often. */
+const STEPS: Readonly<Record<Temper, readonly Step[]>> = {
+  healthy: [
+    produce,
+    produce,
+    produce,
+    produce,
+    poll,
+    poll,
+    poll,
+    poll,
+    commit,
+    commit,
+    join,
+    join,
+    leave,
+    drain,
+    addPartition,
+    addTopic,
+    transact,
+    runLibrary,
+    reconnect,
+    stranger(false),
+    compact,
+    moveLeader,
+  ],
+  plain: [produce, seek, seek, reset, reset, stop, join, deleteRecords, applyRetention, refuse],
+  wild: [stranger(true), stranger(true), forget],
+};
+
+export function nextStep(history: History): Step {
+  return history.pick(TEMPERS.slice(0, TEMPERS.indexOf(history.temper) + 1).flatMap((temper) => STEPS[temper]));
+}

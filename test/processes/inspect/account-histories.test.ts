@@ -1,0 +1,17 @@
+/**
+ * Goal: the account of a group's records also agrees with the judge's ledger in a cluster whose leaders and coordinator move.
+ * OTTLA_ACCOUNT_SEEDS=FIRST,COUNT chooses other seeds.
+ */
+import { afterAll, beforeAll, test } from 'vitest';
+import { type RunningCluster, startCluster } from '../../../src/index.ts';
+import { CONFIG, judge, seedsOf } from '../../inspect/account/judge.ts';
+
+let kafka: RunningCluster;
+beforeAll(async () => {
+  kafka = await startCluster({ brokers: 2, config: { ...CONFIG, 'default.replication.factor': 2 } });
+});
+afterAll(() => kafka.close());
+
+test.each(seedsOf(3))('history %i', async (seed) => {
+  await judge({ kafka, isCluster: true, forget: async (groupId) => void (await kafka.moveCoordinator(groupId)) }, seed);
+});
