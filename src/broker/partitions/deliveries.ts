@@ -86,7 +86,8 @@ export class Deliveries {
   /** Notes a response with records. */
   sent(recipient: Recipient, fetchOffset: number, nextOffset: number): void {
     const delivery = this.#lastOf(recipient);
-    if (delivery === undefined || fetchOffset !== delivery.nextOffset) return;
+    // A fetch that waits for records may outlast its connection.
+    if (delivery === undefined || fetchOffset !== delivery.nextOffset || recipient.closedMs !== undefined) return;
     delivery.responseOffset = fetchOffset;
     delivery.nextOffset = nextOffset;
     if (nextOffset > delivery.endOffset) delivery.endOffset = nextOffset;

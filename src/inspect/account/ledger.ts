@@ -79,8 +79,10 @@ function logStartAt(timeMs: number, { deletions }: PartitionHistory, log: LogOff
 
 /** The start of the log when a group without a commit began. Earlier members may have come and gone before the present story. */
 function firstOffsetOf(story: Story, fallbackOffset: number, history: PartitionHistory, log: LogOffsets): number {
-  const offset = story[0]?.logStartOffset ?? fallbackOffset;
-  return history.beganMs === undefined ? offset : Math.min(offset, logStartAt(history.beganMs, history, log));
+  const { beganMs } = history;
+  // An older delivery belongs to another program with the same client id.
+  const offset = story.find(({ firstMs }) => firstMs >= (beganMs ?? 0))?.logStartOffset ?? fallbackOffset;
+  return beganMs === undefined ? offset : Math.min(offset, logStartAt(beganMs, history, log));
 }
 
 /** The offsets that other members, or the lost connections of a client outside the group, have got. They may be handled without a commit. */

@@ -7,7 +7,10 @@ import { startBroker } from '../../../src/index.ts';
 import { removeFolder, temporaryFolder } from '../../support/processes.ts';
 import { CONFIG, judge, seedsOf } from './judge.ts';
 
-test.each(seedsOf(30))('history %i', async (seed) => {
+/** These seeds have found faults: a consumer with assign() loses its connections, and a twin is older than the group. */
+const HARD_SEEDS = [30, 53];
+
+test.each(seedsOf(24).concat(process.env['OTTLA_ACCOUNT_SEEDS'] ? [] : HARD_SEEDS))('history %i', async (seed) => {
   const options = { page: true, config: CONFIG, dataDir: temporaryFolder() };
   const stage = {
     kafka: await startBroker(options),

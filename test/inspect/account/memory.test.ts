@@ -29,6 +29,15 @@ describe('deliveries', () => {
     expect(deliveries).toMatchObject({ completeSinceMs: 0, all: [{ firstOffset: 0, endOffset: 10_000, rewinds: [] }] });
   });
 
+  test('the answer to a fetch whose connection has closed is no delivery', () => {
+    const { clock, deliveries, connect } = replica();
+    const reader = connect();
+    deliveries.asked(reader, 1);
+    reader.closedMs = clock.nowMs();
+    deliveries.sent(reader, 1, 4);
+    expect(deliveries.all).toMatchObject([{ firstOffset: 1, endOffset: 1 }]);
+  });
+
   test.each([
     [1, 200],
     [1000, 50],
