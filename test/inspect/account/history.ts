@@ -58,7 +58,7 @@ export class History {
   }
 
   get bootstrap(): string {
-    return this.stage.kafka.bootstrapServers;
+    return this.stage.kafka.bootstrapServers.split(',')[0] ?? '';
   }
 
   pick<T>(choices: readonly T[]): T {
@@ -234,7 +234,7 @@ export class History {
   async #runKafkajs(got: (topic: string, partition: number, offset: number) => void, isDone: () => boolean) {
     const kafka = new Kafka({
       clientId: `app-${this.groupId}`,
-      brokers: this.bootstrap.split(','),
+      brokers: [this.bootstrap],
       logLevel: logLevel.NOTHING,
     });
     const consumer = kafka.consumer({ groupId: this.groupId, maxWaitTimeInMs: 10 });

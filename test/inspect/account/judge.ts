@@ -136,7 +136,9 @@ async function checkOtherViews(
 async function checkHealth(history: History, { verdict }: ShownGroup): Promise<void> {
   expect(verdict?.sentence).toContain('has read everything');
   const findings = (await history.stage.kafka.doctor()).filter(({ severity }) => severity !== 'note');
-  expect(findings.map(({ sentence }) => sentence)).toEqual([]);
+  // The histories of a cluster share it.
+  const own = findings.filter(({ about }) => !history.stage.isCluster || about.group === history.groupId);
+  expect(own.map(({ sentence }) => sentence)).toEqual([]);
 }
 
 async function check(history: History, depth: 'group' | 'wait' | 'all'): Promise<ShownGroup | undefined> {

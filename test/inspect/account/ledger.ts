@@ -21,7 +21,7 @@ export class PartitionLedger {
   committed: number | undefined;
   /** The log start when the group first had a place here. */
   beganAt: number | undefined;
-  /** The offset at which the present reader began, and the one that it hands to the application next. */
+  /** The lowest offset at which the present reader has been, and the one that it hands to the application next. */
   reader: { readonly start: number; position: number } | undefined;
   /** The offsets that a library of the group has fetched, and those that it has handed to the application. */
   readonly fetched = new Set<number>();

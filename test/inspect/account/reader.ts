@@ -212,7 +212,7 @@ export class Reader {
   #moveTo(ledger: PartitionLedger, position: number): void {
     Object.assign(this.places.get(ledger) ?? {}, { position });
     if (!this.settings.isJudged || ledger.reader === undefined) return;
-    ledger.reader.position = position;
+    ledger.reader = { start: Math.min(ledger.reader.start, position), position };
     ledger.reach(position);
   }
 
