@@ -1,5 +1,5 @@
 /**
- * Produce, key 0, versions 3-13. Versions 0-2 are advertised but not served (KAFKA-18659). v7: zstd. v8: the response
+ * Produce, key 0. Versions 0-2 are advertised but not served (KAFKA-18659). v7: zstd. v8: the response
  * lists refused records (KIP-467). v10: NOT_LEADER_OR_FOLLOWER comes with the current leader (KIP-951). v11: TRANSACTION_ABORTABLE.
  * v12: a transactional batch adds its partition to the transaction (KIP-890). v13: topics by id.
  *
@@ -85,6 +85,7 @@ const TEMPORARY_VERIFICATION_ERRORS: ReadonlySet<number> = new Set([
 export const produce = defineHandler({
   request: produceRequest,
   response: produceResponse,
+  versions: { min: 3, max: 13 },
   advertisedVersions: { min: 0, max: 13 },
   listeners: ['broker'],
   needs: [checked('WRITE', 'TOPIC'), checked('WRITE', 'TRANSACTIONAL_ID')],

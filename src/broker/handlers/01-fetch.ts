@@ -1,5 +1,5 @@
 /**
- * Fetch, key 1, versions 4-18. v7: sessions (KIP-227). v9: leader epochs are checked (KIP-320). v11: consumers may read
+ * Fetch, key 1. v7: sessions (KIP-227). v9: leader epochs are checked (KIP-320). v11: consumers may read
  * from followers (KIP-392). v12: followers find the offset where logs diverge (KIP-595). v13: topics by id.
  * v16: NOT_LEADER_OR_FOLLOWER and FENCED_LEADER_EPOCH come with the current leader (KIP-951). A controller listener
  * serves the metadata log.
@@ -16,6 +16,7 @@ const FIRST_VERSION_WITH_TOPIC_IDS = 13;
 export const fetch = defineHandler({
   request: fetchRequest,
   response: fetchResponse,
+  versions: { min: 4, max: 18 },
   listeners: ['broker', 'controller'],
   needs: [checked('READ', 'TOPIC'), checked('CLUSTER_ACTION', 'CLUSTER')],
   handle(services, request, context, reply) {

@@ -1,5 +1,5 @@
 /**
- * ListOffsets, key 2, versions 1-11: finds offsets by timestamp. Special timestamps: -1 latest, -2 earliest, -3 (v7)
+ * ListOffsets, key 2: finds offsets by timestamp. Special timestamps: -1 latest, -2 earliest, -3 (v7)
  * largest timestamp, -4 (v8) earliest local, -5 (v9) latest tiered, -6 (v11) earliest pending upload. v2: isolation
  * level. v4: leader epochs. v5: OFFSET_NOT_AVAILABLE when the leader does not know the offset yet; older versions get
  * LEADER_NOT_AVAILABLE.
@@ -41,6 +41,7 @@ const SPECIAL_TIMESTAMPS: ReadonlyMap<number, number> = new Map([
 export const listOffsets = defineHandler({
   request: listOffsetsRequest,
   response: listOffsetsResponse,
+  versions: { min: 1, max: 11 },
   listeners: ['broker'],
   needs: [checked('DESCRIBE', 'TOPIC')],
   handle(services, request, context, reply) {

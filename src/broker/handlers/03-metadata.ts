@@ -1,5 +1,5 @@
 /**
- * Metadata, key 3, versions 0-13. v0: an empty topic list means all topics; replicas that are down are left out and
+ * Metadata, key 3. v0: an empty topic list means all topics; replicas that are down are left out and
  * reported as REPLICA_NOT_AVAILABLE. v1: null means all topics. v4: allowAutoTopicCreation. v8: authorized operations
  * of topics. v8-10: authorized operations of the cluster. v10: topic ids in the response. v12: topic ids in the
  * request.
@@ -44,6 +44,7 @@ const NO_TOPICS: ReadonlySet<string> = new Set();
 export const metadata = defineHandler({
   request: metadataRequest,
   response: metadataResponse,
+  versions: { min: 0, max: 13 },
   listeners: ['broker'],
   needs: [
     checked('DESCRIBE', 'TOPIC'),

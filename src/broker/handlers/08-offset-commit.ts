@@ -1,5 +1,5 @@
 /**
- * OffsetCommit, key 8, versions 2-10: stores the committed offsets of a group.
+ * OffsetCommit, key 8: stores the committed offsets of a group.
  *
  * v2-4: the client may set a retention time. v6: leader epochs (KIP-320). v7: static members (KIP-345). v9: member
  * epochs, and GROUP_ID_NOT_FOUND for an unknown group (KIP-848). v10: topics by id. Topics and partitions that do not
@@ -13,6 +13,7 @@ import { checked, onGroup } from '../requests/needs.ts';
 export const offsetCommit = defineHandler({
   request: offsetCommitRequest,
   response: offsetCommitResponse,
+  versions: { min: 2, max: 10 },
   listeners: ['broker'],
   needs: [onGroup('READ'), checked('READ', 'TOPIC')],
   handle(services, request, context, reply) {

@@ -1,5 +1,5 @@
 /**
- * OffsetFetch, key 9, versions 1-10: returns committed offsets of groups; without topics, those of all partitions.
+ * OffsetFetch, key 9: returns committed offsets of groups; without topics, those of all partitions.
  *
  * v2: an error for the whole group. v5: leader epochs (KIP-320). v7: requireStable (KIP-447). v8: several groups. v9:
  * member epochs (KIP-848). v10: topics by id. A partition without an offset gets -1, also when the group is unknown.
@@ -12,6 +12,7 @@ import { checked } from '../requests/needs.ts';
 export const offsetFetch = defineHandler({
   request: offsetFetchRequest,
   response: offsetFetchResponse,
+  versions: { min: 1, max: 10 },
   listeners: ['broker'],
   needs: [checked('DESCRIBE', 'GROUP'), checked('DESCRIBE', 'TOPIC')],
   handle: (services, request, context, reply) => services.groups.fetchOffsets(request, context, reply),

@@ -1,5 +1,5 @@
 /**
- * FindCoordinator, key 10, versions 0-6: finds the broker that coordinates a group, a transactional id or a share
+ * FindCoordinator, key 10: finds the broker that coordinates a group, a transactional id or a share
  * partition. The first request creates the coordinator's topic and waits for it (the kindness `new-coordinator`). The error
  * is COORDINATOR_NOT_AVAILABLE while the key's partition has no leader.
  *
@@ -40,6 +40,7 @@ interface Coordinator {
 export const findCoordinator = defineHandler({
   request: findCoordinatorRequest,
   response: findCoordinatorResponse,
+  versions: { min: 0, max: 6 },
   listeners: ['broker'],
   needs: [checked('DESCRIBE', 'GROUP'), checked('DESCRIBE', 'TRANSACTIONAL_ID'), checked('CLUSTER_ACTION', 'CLUSTER')],
   handle(services, request, context, reply) {

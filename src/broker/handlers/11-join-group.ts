@@ -1,5 +1,5 @@
 /**
- * JoinGroup, key 11, versions 0-9: a member joins or rejoins its classic group and gets the new generation.
+ * JoinGroup, key 11: a member joins or rejoins its classic group and gets the new generation.
  *
  * v1: a separate rebalance timeout. v4: a new member first gets its id, with MEMBER_ID_REQUIRED (KIP-394). v5: static
  * members (KIP-345). v7: protocol type in the response. v8: reason (KIP-800). v9: skipAssignment (KIP-814).
@@ -14,6 +14,7 @@ const FIRST_VERSION_WITH_NULLABLE_PROTOCOL_NAME = 7;
 export const joinGroup = defineHandler({
   request: joinGroupRequest,
   response: joinGroupResponse,
+  versions: { min: 0, max: 9 },
   listeners: ['broker'],
   // The join of a classic member can renew the patterns of a consumer group, which match only visible topics.
   needs: [onGroup('READ'), checked('DESCRIBE', 'TOPIC')],

@@ -1,5 +1,5 @@
 /**
- * Heartbeat, key 12, versions 0-4: keeps a member's session alive. REBALANCE_IN_PROGRESS tells the member to rejoin.
+ * Heartbeat, key 12: keeps a member's session alive. REBALANCE_IN_PROGRESS tells the member to rejoin.
  *
  * v3: static members (KIP-345). While the group is loading, the response has no error.
  */
@@ -11,6 +11,7 @@ import { onGroup } from '../requests/needs.ts';
 export const heartbeat = defineHandler({
   request: heartbeatRequest,
   response: heartbeatResponse,
+  versions: { min: 0, max: 4 },
   listeners: ['broker'],
   needs: [onGroup('READ')],
   handle(services, request, context, reply) {

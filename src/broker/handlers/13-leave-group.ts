@@ -1,5 +1,5 @@
 /**
- * LeaveGroup, key 13, versions 0-5: members leave their group at once, before their sessions time out.
+ * LeaveGroup, key 13: members leave their group at once, before their sessions time out.
  *
  * v3: several members, each with its own error; administrators name static members without a member id (KIP-345).
  * v5: reasons (KIP-800).
@@ -12,6 +12,7 @@ import { onGroup } from '../requests/needs.ts';
 export const leaveGroup = defineHandler({
   request: leaveGroupRequest,
   response: leaveGroupResponse,
+  versions: { min: 0, max: 5 },
   listeners: ['broker'],
   needs: [onGroup('READ')],
   handle: (services, request, context, reply) => services.groups.leaveGroup(request, context, reply),

@@ -1,5 +1,5 @@
 /**
- * SyncGroup, key 14, versions 0-5: the group leader sends the assignment, and every member gets its part.
+ * SyncGroup, key 14: the group leader sends the assignment, and every member gets its part.
  *
  * v3: static members (KIP-345). v5: protocol type and name are required; without them the error is
  * INCONSISTENT_GROUP_PROTOCOL (KIP-559).
@@ -12,6 +12,7 @@ import { checked } from '../requests/needs.ts';
 export const syncGroup = defineHandler({
   request: syncGroupRequest,
   response: syncGroupResponse,
+  versions: { min: 0, max: 5 },
   listeners: ['broker'],
   needs: [checked('READ', 'GROUP')],
   handle: (services, request, context, reply) => services.groups.syncGroup(request, context, reply),

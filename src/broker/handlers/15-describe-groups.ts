@@ -1,5 +1,5 @@
 /**
- * DescribeGroups, key 15, versions 0-6: describes the classic groups that this broker coordinates.
+ * DescribeGroups, key 15: describes the classic groups that this broker coordinates.
  *
  * v3: authorized operations (KIP-430). v4: group instance ids. v6: GROUP_ID_NOT_FOUND with a message for an unknown
  * group (KIP-1043). The state of an unknown group is Dead in all versions.
@@ -13,6 +13,7 @@ import { describeVisible } from './group-permissions.ts';
 export const describeGroups = defineHandler({
   request: describeGroupsRequest,
   response: describeGroupsResponse,
+  versions: { min: 0, max: 6 },
   listeners: ['broker'],
   needs: [checked('DESCRIBE', 'GROUP')],
   handle(services, request, context, reply) {

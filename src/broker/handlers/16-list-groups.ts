@@ -1,5 +1,5 @@
 /**
- * ListGroups, key 16, versions 0-5: lists the groups of all types that this broker coordinates.
+ * ListGroups, key 16: lists the groups of all types that this broker coordinates.
  *
  * v4: states, and a filter by state (KIP-518). v5: types, and a filter by type (KIP-848). Filters ignore case.
  */
@@ -11,6 +11,7 @@ import { checked } from '../requests/needs.ts';
 export const listGroups = defineHandler({
   request: listGroupsRequest,
   response: listGroupsResponse,
+  versions: { min: 0, max: 5 },
   listeners: ['broker'],
   needs: [checked('DESCRIBE', 'CLUSTER'), checked('DESCRIBE', 'GROUP')],
   handle(services, request, context, reply) {

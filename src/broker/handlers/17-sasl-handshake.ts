@@ -1,5 +1,5 @@
 /**
- * SaslHandshake, key 17, versions 0-1: begins a login, or renews a session that has an end (KIP-368). After version 0 the tokens
+ * SaslHandshake, key 17: begins a login, or renews a session that has an end (KIP-368). After version 0 the tokens
  * come without a request header. Listeners without logins respond ILLEGAL_SASL_STATE, as Kafka does.
  */
 import { KafkaError } from '../../base/kafka-error.ts';
@@ -11,6 +11,7 @@ const FIRST_VERSION_WITH_SASL_AUTHENTICATE = 1;
 export const saslHandshake = defineHandler({
   request: saslHandshakeRequest,
   response: saslHandshakeResponse,
+  versions: { min: 0, max: 1 },
   listeners: ['broker', 'controller'],
   needs: [],
   handle({ listeners }, { mechanism }, { connection, clientId, apiVersion }, reply) {

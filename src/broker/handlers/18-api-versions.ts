@@ -1,5 +1,5 @@
 /**
- * ApiVersions, key 18, versions 0-5: the APIs in the dispatch table that this listener serves, and the feature levels
+ * ApiVersions, key 18: the APIs in the dispatch table that this listener serves, and the feature levels
  * (KIP-584). The dispatcher responds to unknown versions (KIP-511).
  *
  * v3: the client's name and version are checked. v4: features with a minimum of 0 are listed; older clients cannot read
@@ -25,6 +25,7 @@ const SOFTWARE_NAME = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/;
 export const apiVersions = defineHandler({
   request: apiVersionsRequest,
   response: apiVersionsResponse,
+  versions: { min: 0, max: 5 },
   listeners: ['broker', 'controller'],
   needs: [],
   handle(services, request, context, reply) {

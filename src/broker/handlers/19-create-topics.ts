@@ -1,4 +1,4 @@
-/** CreateTopics, key 19, versions 2-7: the active controller creates the topics. One may fail while others succeed. */
+/** CreateTopics, key 19: the active controller creates the topics. One may fail while others succeed. */
 
 import { createTopicsRequest, createTopicsResponse } from '../../protocol/messages/19-create-topics.ts';
 import { defineHandler } from '../requests/handler.ts';
@@ -10,6 +10,7 @@ const FIRST_VERSION_WITH_QUOTA_ERROR = 6;
 export const createTopics = defineHandler({
   request: createTopicsRequest,
   response: createTopicsResponse,
+  versions: { min: 2, max: 7 },
   listeners: ['broker', 'controller'],
   needs: [checked('CREATE', 'CLUSTER'), checked('CREATE', 'TOPIC'), checked('DESCRIBE_CONFIGS', 'TOPIC')],
   forwarded: true,

@@ -1,4 +1,4 @@
-/** DeleteTopics, key 20, versions 1-6: deletes topics by name, since version 6 also by id (KIP-516). */
+/** DeleteTopics, key 20: deletes topics by name, since version 6 also by id (KIP-516). */
 
 import { deleteTopicsRequest, deleteTopicsResponse } from '../../protocol/messages/20-delete-topics.ts';
 import { defineHandler } from '../requests/handler.ts';
@@ -10,6 +10,7 @@ const FIRST_VERSION_WITH_QUOTA_ERROR = 5;
 export const deleteTopics = defineHandler({
   request: deleteTopicsRequest,
   response: deleteTopicsResponse,
+  versions: { min: 1, max: 6 },
   listeners: ['broker', 'controller'],
   needs: [checked('DELETE', 'CLUSTER'), checked('DELETE', 'TOPIC'), checked('DESCRIBE', 'TOPIC')],
   forwarded: true,

@@ -1,5 +1,5 @@
 /**
- * DeleteRecords, key 21, versions 0-2: moves the log start offset; offset -1 means the high watermark. The response
+ * DeleteRecords, key 21: moves the log start offset; offset -1 means the high watermark. The response
  * waits until all replicas have moved theirs, at most timeoutMs.
  */
 
@@ -35,6 +35,7 @@ interface Pending {
 export const deleteRecords = defineHandler({
   request: deleteRecordsRequest,
   response: deleteRecordsResponse,
+  versions: { min: 0, max: 2 },
   listeners: ['broker'],
   needs: [checked('DELETE', 'TOPIC')],
   handle(services, request, context, reply) {

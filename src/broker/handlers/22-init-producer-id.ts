@@ -1,5 +1,5 @@
 /**
- * InitProducerId, key 22, versions 0-5 (6 is unstable): gives an idempotent producer an id from the block that the
+ * InitProducerId, key 22: gives an idempotent producer an id from the block that the
  * controller assigned to this broker. A transactional id keeps its producer id and gets the next epoch.
  *
  * v3: a producer can continue after an error (KIP-360). v4: PRODUCER_FENCED.
@@ -17,6 +17,7 @@ const FIRST_VERSION_WITH_PRODUCER_FENCED = 4;
 export const initProducerId = defineHandler({
   request: initProducerIdRequest,
   response: initProducerIdResponse,
+  // Version 6 is unstable.
   versions: { min: 0, max: 5 },
   listeners: ['broker'],
   needs: [onTransactionalId('WRITE'), checked('IDEMPOTENT_WRITE', 'CLUSTER'), checked('WRITE', 'TOPIC')],

@@ -1,4 +1,4 @@
-/** OffsetForLeaderEpoch, key 23, versions 2-4: the end offset of an epoch in the leader's log (KIP-101, KIP-320). */
+/** OffsetForLeaderEpoch, key 23: the end offset of an epoch in the leader's log (KIP-101, KIP-320). */
 
 import { ErrorCode, errorCodeOf } from '../../protocol/error-codes.ts';
 import {
@@ -12,6 +12,7 @@ import { checked, split } from '../requests/needs.ts';
 export const offsetForLeaderEpoch = defineHandler({
   request: offsetForLeaderEpochRequest,
   response: offsetForLeaderEpochResponse,
+  versions: { min: 2, max: 4 },
   listeners: ['broker'],
   needs: [checked('CLUSTER_ACTION', 'CLUSTER'), checked('DESCRIBE', 'TOPIC')],
   handle(services, request, { access }, reply) {

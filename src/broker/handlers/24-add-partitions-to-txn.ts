@@ -1,5 +1,5 @@
 /**
- * AddPartitionsToTxn, key 24, versions 0-5: adds partitions to a transaction, all of them or none.
+ * AddPartitionsToTxn, key 24: adds partitions to a transaction, all of them or none.
  *
  * v2: PRODUCER_FENCED. v4: the sender is a broker, which adds or verifies the partitions of several transactions (KIP-890).
  */
@@ -33,6 +33,7 @@ interface TransactionResult {
 export const addPartitionsToTxn = defineHandler({
   request: addPartitionsToTxnRequest,
   response: addPartitionsToTxnResponse,
+  versions: { min: 0, max: 5 },
   listeners: ['broker'],
   needs: [checked('WRITE', 'TRANSACTIONAL_ID'), checked('WRITE', 'TOPIC'), checked('CLUSTER_ACTION', 'CLUSTER')],
   handle(services, request, { apiVersion, access }, reply) {

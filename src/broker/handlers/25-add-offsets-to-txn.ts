@@ -1,5 +1,5 @@
 /**
- * AddOffsetsToTxn, key 25, versions 0-4: adds a group's partition of `__consumer_offsets` to a transaction.
+ * AddOffsetsToTxn, key 25: adds a group's partition of `__consumer_offsets` to a transaction.
  *
  * v2: PRODUCER_FENCED. Clients of `transaction.version` 2 do not send this request.
  */
@@ -15,6 +15,7 @@ const FIRST_VERSION_WITH_PRODUCER_FENCED = 2;
 export const addOffsetsToTxn = defineHandler({
   request: addOffsetsToTxnRequest,
   response: addOffsetsToTxnResponse,
+  versions: { min: 0, max: 4 },
   listeners: ['broker'],
   needs: [onTransactionalId('WRITE'), onGroup('READ')],
   handle({ groups, transactions }, request, { apiVersion }, reply) {

@@ -1,5 +1,5 @@
 /**
- * EndTxn, key 26, versions 0-5: commits or aborts a transaction.
+ * EndTxn, key 26: commits or aborts a transaction.
  *
  * v2: PRODUCER_FENCED. v5: the end raises the epoch, and the response has the id and epoch to continue with (KIP-890).
  */
@@ -16,6 +16,7 @@ const FIRST_VERSION_WITH_EPOCH_BUMP = 5;
 export const endTxn = defineHandler({
   request: endTxnRequest,
   response: endTxnResponse,
+  versions: { min: 0, max: 5 },
   listeners: ['broker'],
   needs: [onTransactionalId('WRITE')],
   handle({ transactions }, request, { apiVersion }, reply) {

@@ -1,5 +1,5 @@
 /**
- * WriteTxnMarkers, key 27, versions 1-2: ends transactions in partitions that this broker leads. The sender is a
+ * WriteTxnMarkers, key 27: ends transactions in partitions that this broker leads. The sender is a
  * coordinator, or a tool that aborts a hanging transaction (KIP-664).
  *
  * v2: a marker of `transaction.version` 2 must raise the epoch (KIP-1228).
@@ -19,6 +19,7 @@ const MAX_WRITES = 5000;
 export const writeTxnMarkers = defineHandler({
   request: writeTxnMarkersRequest,
   response: writeTxnMarkersResponse,
+  versions: { min: 1, max: 2 },
   listeners: ['broker'],
   needs: [checked('ALTER', 'CLUSTER'), checked('CLUSTER_ACTION', 'CLUSTER')],
   handle({ transactions }, request, { access }, reply) {

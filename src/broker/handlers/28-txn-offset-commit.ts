@@ -1,5 +1,5 @@
 /**
- * TxnOffsetCommit, key 28, versions 0-6: stores offsets that become valid when their transaction commits.
+ * TxnOffsetCommit, key 28: stores offsets that become valid when their transaction commits.
  *
  * v3: the group checks the member (KIP-447). v4: TRANSACTION_ABORTABLE. v5: the request adds the group's partition to the
  * transaction (KIP-890). v6: topics by id, GROUP_ID_NOT_FOUND and STALE_MEMBER_EPOCH (KIP-1319).
@@ -21,6 +21,7 @@ const FIRST_VERSION_WITH_IMPLICIT_ADD = 5;
 export const txnOffsetCommit = defineHandler({
   request: txnOffsetCommitRequest,
   response: txnOffsetCommitResponse,
+  versions: { min: 0, max: 6 },
   listeners: ['broker'],
   needs: [onTransactionalId('WRITE'), onGroup('READ'), checked('READ', 'TOPIC')],
   handle({ groups, replicaManager, transactions }, request, context, reply) {

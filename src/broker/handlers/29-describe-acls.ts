@@ -1,4 +1,4 @@
-/** DescribeAcls, key 29, versions 1-3: the committed ACLs that match a filter, grouped by their resource pattern. */
+/** DescribeAcls, key 29: the committed ACLs that match a filter, grouped by their resource pattern. */
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { hasUnknownElements, matchesAclFilter } from '../../metadata/controller/security/acls.ts';
@@ -10,6 +10,7 @@ import { onCluster } from '../requests/needs.ts';
 export const describeAcls = defineHandler({
   request: describeAclsRequest,
   response: describeAclsResponse,
+  versions: { min: 1, max: 3 },
   listeners: ['broker', 'controller'],
   needs: [onCluster('DESCRIBE')],
   handle({ security, image }, request, _context, reply) {

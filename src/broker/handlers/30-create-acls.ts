@@ -1,4 +1,4 @@
-/** CreateAcls, key 30, versions 1-3: each entry is created or refused separately. */
+/** CreateAcls, key 30: each entry is created or refused separately. */
 
 import { KafkaError } from '../../base/kafka-error.ts';
 import { hasUnknownElements } from '../../metadata/controller/security/acls.ts';
@@ -9,6 +9,7 @@ import { onCluster } from '../requests/needs.ts';
 export const createAcls = defineHandler({
   request: createAclsRequest,
   response: createAclsResponse,
+  versions: { min: 1, max: 3 },
   listeners: ['broker', 'controller'],
   needs: [onCluster('ALTER')],
   forwarded: true,

@@ -1,4 +1,4 @@
-/** DeleteAcls, key 31, versions 1-3: deletes the ACLs that match filters, and lists them. */
+/** DeleteAcls, key 31: deletes the ACLs that match filters, and lists them. */
 
 import { KafkaError } from '../../base/kafka-error.ts';
 import { hasUnknownElements } from '../../metadata/controller/security/acls.ts';
@@ -9,6 +9,7 @@ import { onCluster } from '../requests/needs.ts';
 export const deleteAcls = defineHandler({
   request: deleteAclsRequest,
   response: deleteAclsResponse,
+  versions: { min: 1, max: 3 },
   listeners: ['broker', 'controller'],
   needs: [onCluster('ALTER')],
   forwarded: true,

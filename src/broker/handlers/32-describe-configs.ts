@@ -1,5 +1,5 @@
 /**
- * DescribeConfigs, key 32, versions 1-4: the configs of topics, groups, client metrics subscriptions, this broker, and
+ * DescribeConfigs, key 32: the configs of topics, groups, client metrics subscriptions, this broker, and
  * all brokers. Topics and groups inherit values from this broker. The configs of a node's loggers are their levels.
  *
  * v3: documentation, in ottla's own words.
@@ -57,6 +57,7 @@ type Resource = DescribeConfigsRequest['resources'][number];
 export const describeConfigs = defineHandler({
   request: describeConfigsRequest,
   response: describeConfigsResponse,
+  versions: { min: 1, max: 4 },
   listeners: ['broker', 'controller'],
   needs: [
     checked('DESCRIBE_CONFIGS', 'TOPIC'),

@@ -1,4 +1,4 @@
-/** AlterConfigs, key 33, versions 0-2: the old API, which removes every config that the request does not name. */
+/** AlterConfigs, key 33: the old API, which removes every config that the request does not name. */
 
 import type { Callback } from '../../base/callback.ts';
 import type { AlterResult } from '../../metadata/controller/config-changes.ts';
@@ -10,6 +10,7 @@ import { alterConfigs as alterAll, originOf, refuseAlterations } from './alter-c
 export const alterConfigs = defineHandler({
   request: alterConfigsRequest,
   response: alterConfigsResponse,
+  versions: { min: 0, max: 2 },
   listeners: ['broker', 'controller'],
   needs: [checked('ALTER_CONFIGS', 'TOPIC'), checked('ALTER_CONFIGS', 'GROUP'), checked('ALTER_CONFIGS', 'CLUSTER')],
   forwarded: true,

@@ -1,5 +1,5 @@
 /**
- * AlterReplicaLogDirs, key 34, versions 1-2 (KIP-113): starts to move replicas to other data folders of this broker. For a
+ * AlterReplicaLogDirs, key 34 (KIP-113): starts to move replicas to other data folders of this broker. For a
  * replica that is not here yet, the error is REPLICA_NOT_AVAILABLE, and its log will be created in the requested folder.
  */
 
@@ -19,6 +19,7 @@ import type { BrokerServices } from '../requests/services.ts';
 export const alterReplicaLogDirs = defineHandler({
   request: alterReplicaLogDirsRequest,
   response: alterReplicaLogDirsResponse,
+  versions: { min: 1, max: 2 },
   listeners: ['broker'],
   needs: [onCluster('ALTER')],
   handle(services, request, _context, reply) {

@@ -1,5 +1,5 @@
 /**
- * DescribeLogDirs, key 35, versions 1-5: the size of each partition in each data folder. v4: the size of the disk. v5:
+ * DescribeLogDirs, key 35: the size of each partition in each data folder. v4: the size of the disk. v5:
  * cordoned folders. A replica that moves is listed in both folders. A null topic list means all partitions.
  */
 
@@ -21,6 +21,7 @@ const PARTITIONS_PER_MS = 500;
 export const describeLogDirs = defineHandler({
   request: describeLogDirsRequest,
   response: describeLogDirsResponse,
+  versions: { min: 1, max: 5 },
   listeners: ['broker'],
   needs: [onCluster('DESCRIBE')],
   expectedMs: ({ image }, { topics }) => (topics === null ? image.partitionCount / PARTITIONS_PER_MS : 0),

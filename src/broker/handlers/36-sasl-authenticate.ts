@@ -1,4 +1,4 @@
-/** SaslAuthenticate, key 36, versions 0-2: answers one token of a login. v1: the answer says when the session ends (KIP-368). */
+/** SaslAuthenticate, key 36: answers one token of a login. v1: the answer says when the session ends (KIP-368). */
 import { KafkaError } from '../../base/kafka-error.ts';
 import { saslAuthenticateRequest, saslAuthenticateResponse } from '../../protocol/messages/36-sasl-authenticate.ts';
 import { defineHandler } from '../requests/handler.ts';
@@ -6,6 +6,7 @@ import { defineHandler } from '../requests/handler.ts';
 export const saslAuthenticate = defineHandler({
   request: saslAuthenticateRequest,
   response: saslAuthenticateResponse,
+  versions: { min: 0, max: 2 },
   listeners: ['broker', 'controller'],
   needs: [],
   handle(_, { authBytes }, { connection: { login } }, reply) {

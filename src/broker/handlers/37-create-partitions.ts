@@ -1,4 +1,4 @@
-/** CreatePartitions, key 37, versions 0-3 (KIP-195): adds partitions to topics. */
+/** CreatePartitions, key 37 (KIP-195): adds partitions to topics. */
 
 import { createPartitionsRequest, createPartitionsResponse } from '../../protocol/messages/37-create-partitions.ts';
 import { defineHandler } from '../requests/handler.ts';
@@ -10,6 +10,7 @@ const FIRST_VERSION_WITH_QUOTA_ERROR = 3;
 export const createPartitions = defineHandler({
   request: createPartitionsRequest,
   response: createPartitionsResponse,
+  versions: { min: 0, max: 3 },
   listeners: ['broker', 'controller'],
   needs: [checked('ALTER', 'TOPIC')],
   forwarded: true,

@@ -1,4 +1,4 @@
-/** CreateDelegationToken, key 38, versions 1-3 (KIP-48). From version 3 on, the token can be for another user (KIP-373). */
+/** CreateDelegationToken, key 38 (KIP-48). From version 3 on, the token can be for another user (KIP-373). */
 import { KafkaError } from '../../base/kafka-error.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import {
@@ -15,6 +15,7 @@ import { isTokenRequestAllowed, withRequesterIfKnown } from './token-requests.ts
 export const createDelegationToken = defineHandler({
   request: createDelegationTokenRequest,
   response: createDelegationTokenResponse,
+  versions: { min: 1, max: 3 },
   listeners: ['broker', 'controller'],
   needs: [checked('CREATE_TOKENS', 'USER')],
   forwarded: true,

@@ -1,4 +1,4 @@
-/** RenewDelegationToken, key 39, versions 1-2 (KIP-48): gives a token a new expiry time, within its maximum lifetime. */
+/** RenewDelegationToken, key 39 (KIP-48): gives a token a new expiry time, within its maximum lifetime. */
 import type { TokenExpiry } from '../../metadata/controller/security/delegation-tokens.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import {
@@ -11,6 +11,7 @@ import { isTokenRequestAllowed } from './token-requests.ts';
 export const renewDelegationToken = defineHandler({
   request: renewDelegationTokenRequest,
   response: renewDelegationTokenResponse,
+  versions: { min: 1, max: 2 },
   listeners: ['broker', 'controller'],
   // ACLs do not count here: only the owner and the renewers of the token may do it.
   needs: [],

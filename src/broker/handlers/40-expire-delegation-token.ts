@@ -1,4 +1,4 @@
-/** ExpireDelegationToken, key 40, versions 1-2 (KIP-48): ends a token now, or sets its expiry time. */
+/** ExpireDelegationToken, key 40 (KIP-48): ends a token now, or sets its expiry time. */
 import type { TokenExpiry } from '../../metadata/controller/security/delegation-tokens.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import {
@@ -11,6 +11,7 @@ import { isTokenRequestAllowed } from './token-requests.ts';
 export const expireDelegationToken = defineHandler({
   request: expireDelegationTokenRequest,
   response: expireDelegationTokenResponse,
+  versions: { min: 1, max: 2 },
   listeners: ['broker', 'controller'],
   // ACLs do not count here: only the owner and the renewers of the token may do it.
   needs: [],

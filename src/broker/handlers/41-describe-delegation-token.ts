@@ -1,4 +1,4 @@
-/** DescribeDelegationToken, key 41, versions 1-3 (KIP-48): the tokens that the user may see, with their HMACs. */
+/** DescribeDelegationToken, key 41 (KIP-48): the tokens that the user may see, with their HMACs. */
 import { KafkaError } from '../../base/kafka-error.ts';
 import { tokenSecretKey } from '../../metadata/controller/security/delegation-tokens.ts';
 import type { DelegationToken } from '../../metadata/security-image.ts';
@@ -19,6 +19,7 @@ const TOKEN_MS = 0.01;
 export const describeDelegationToken = defineHandler({
   request: describeDelegationTokenRequest,
   response: describeDelegationTokenResponse,
+  versions: { min: 1, max: 3 },
   listeners: ['broker', 'controller'],
   needs: [checked('DESCRIBE', 'DELEGATION_TOKEN'), checked('DESCRIBE_TOKENS', 'USER')],
   expectedMs: ({ image }) => image.security.delegationTokens.size * TOKEN_MS,

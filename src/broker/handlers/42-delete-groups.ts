@@ -1,4 +1,4 @@
-/** DeleteGroups, key 42, versions 0-3: deletes groups without members, and their offsets. Each has its own error. */
+/** DeleteGroups, key 42: deletes groups without members, and their offsets. Each has its own error. */
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import { deleteGroupsRequest, deleteGroupsResponse } from '../../protocol/messages/42-delete-groups.ts';
 import { defineHandler } from '../requests/handler.ts';
@@ -7,6 +7,7 @@ import { checked, split } from '../requests/needs.ts';
 export const deleteGroups = defineHandler({
   request: deleteGroupsRequest,
   response: deleteGroupsResponse,
+  versions: { min: 0, max: 3 },
   listeners: ['broker'],
   needs: [checked('DELETE', 'GROUP')],
   handle(services, request, context, reply) {

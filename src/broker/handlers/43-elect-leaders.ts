@@ -1,4 +1,4 @@
-/** ElectLeaders, key 43, versions 0-2: elects preferred leaders, since version 1 also unclean ones (KIP-460). */
+/** ElectLeaders, key 43: elects preferred leaders, since version 1 also unclean ones (KIP-460). */
 
 import { electLeadersRequest, electLeadersResponse } from '../../protocol/messages/43-elect-leaders.ts';
 import { defineHandler } from '../requests/handler.ts';
@@ -9,6 +9,7 @@ const FIRST_VERSION_WITH_REQUEST_ERROR = 1;
 export const electLeaders = defineHandler({
   request: electLeadersRequest,
   response: electLeadersResponse,
+  versions: { min: 0, max: 2 },
   listeners: ['broker', 'controller'],
   needs: [onCluster('ALTER')],
   forwarded: true,

@@ -1,4 +1,4 @@
-/** IncrementalAlterConfigs, key 44, versions 0-1 (KIP-339): sets, deletes, appends to and subtracts from configs. */
+/** IncrementalAlterConfigs, key 44 (KIP-339): sets, deletes, appends to and subtracts from configs. */
 
 import type { Callback } from '../../base/callback.ts';
 import type { AlterResult } from '../../metadata/controller/config-changes.ts';
@@ -13,6 +13,7 @@ import { alterConfigs, originOf, refuseAlterations } from './alter-configs.ts';
 export const incrementalAlterConfigs = defineHandler({
   request: incrementalAlterConfigsRequest,
   response: incrementalAlterConfigsResponse,
+  versions: { min: 0, max: 1 },
   listeners: ['broker', 'controller'],
   needs: [
     checked('ALTER_CONFIGS', 'TOPIC'),

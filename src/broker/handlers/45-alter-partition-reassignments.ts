@@ -1,4 +1,4 @@
-/** AlterPartitionReassignments, key 45, versions 0-1 (KIP-455, KIP-860): starts or cancels reassignments. */
+/** AlterPartitionReassignments, key 45 (KIP-455, KIP-860): starts or cancels reassignments. */
 
 import {
   alterPartitionReassignmentsRequest,
@@ -10,6 +10,7 @@ import { onCluster } from '../requests/needs.ts';
 export const alterPartitionReassignments = defineHandler({
   request: alterPartitionReassignmentsRequest,
   response: alterPartitionReassignmentsResponse,
+  versions: { min: 0, max: 1 },
   listeners: ['broker', 'controller'],
   needs: [onCluster('ALTER')],
   forwarded: true,

@@ -1,4 +1,4 @@
-/** ListPartitionReassignments, key 46, version 0 (KIP-455): lists ongoing reassignments. */
+/** ListPartitionReassignments, key 46 (KIP-455): lists ongoing reassignments. */
 
 import {
   listPartitionReassignmentsRequest,
@@ -10,6 +10,7 @@ import { onCluster } from '../requests/needs.ts';
 export const listPartitionReassignments = defineHandler({
   request: listPartitionReassignmentsRequest,
   response: listPartitionReassignmentsResponse,
+  versions: { min: 0, max: 0 },
   listeners: ['broker', 'controller'],
   needs: [onCluster('DESCRIBE')],
   forwarded: true,

@@ -1,5 +1,5 @@
 /**
- * OffsetDelete, key 47, version 0: deletes offsets of a group (KIP-496). A topic that a member subscribes to gets the
+ * OffsetDelete, key 47: deletes offsets of a group (KIP-496). A topic that a member subscribes to gets the
  * error GROUP_SUBSCRIBED_TO_TOPIC.
  */
 
@@ -10,6 +10,7 @@ import { checked, onGroup } from '../requests/needs.ts';
 export const offsetDelete = defineHandler({
   request: offsetDeleteRequest,
   response: offsetDeleteResponse,
+  versions: { min: 0, max: 0 },
   listeners: ['broker'],
   needs: [onGroup('DELETE'), checked('READ', 'TOPIC')],
   handle: (services, request, context, reply) => services.groups.deleteOffsets(request, context, reply),

@@ -1,5 +1,5 @@
 /**
- * DescribeClientQuotas, key 48, versions 0-1 (KIP-546): the quotas of the entities that match every component. With
+ * DescribeClientQuotas, key 48 (KIP-546): the quotas of the entities that match every component. With
  * `strict`, an entity must have no other components.
  */
 
@@ -25,6 +25,7 @@ const ENTITY_TYPES: ReadonlySet<string> = new Set(['ip', 'user', 'client-id']);
 export const describeClientQuotas = defineHandler({
   request: describeClientQuotasRequest,
   response: describeClientQuotasResponse,
+  versions: { min: 0, max: 1 },
   listeners: ['broker'],
   needs: [onCluster('DESCRIBE_CONFIGS')],
   handle(services, request, _context, reply) {

@@ -1,4 +1,4 @@
-/** AlterClientQuotas, key 49, versions 0-1 (KIP-546): sets and removes quotas. */
+/** AlterClientQuotas, key 49 (KIP-546): sets and removes quotas. */
 
 import { isIP } from 'node:net';
 import { alterClientQuotasRequest, alterClientQuotasResponse } from '../../protocol/messages/49-alter-client-quotas.ts';
@@ -13,6 +13,7 @@ const LOOKUP_TIMEOUT_MS = 2000;
 export const alterClientQuotas = defineHandler({
   request: alterClientQuotasRequest,
   response: alterClientQuotasResponse,
+  versions: { min: 0, max: 1 },
   listeners: ['broker', 'controller'],
   needs: [onCluster('ALTER_CONFIGS')],
   forwarded: true,

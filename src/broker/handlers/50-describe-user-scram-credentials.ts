@@ -1,4 +1,4 @@
-/** DescribeUserScramCredentials, key 50, version 0 (KIP-554): mechanisms and iterations; no users means all users. */
+/** DescribeUserScramCredentials, key 50 (KIP-554): mechanisms and iterations; no users means all users. */
 
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
@@ -13,6 +13,7 @@ import { checked } from '../requests/needs.ts';
 export const describeUserScramCredentials = defineHandler({
   request: describeUserScramCredentialsRequest,
   response: describeUserScramCredentialsResponse,
+  versions: { min: 0, max: 0 },
   listeners: ['broker', 'controller'],
   needs: [checked('DESCRIBE', 'CLUSTER')],
   handle(services, request, context, reply) {

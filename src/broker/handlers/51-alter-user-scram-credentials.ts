@@ -1,4 +1,4 @@
-/** AlterUserScramCredentials, key 51, version 0 (KIP-554): sets and deletes credentials. */
+/** AlterUserScramCredentials, key 51 (KIP-554): sets and deletes credentials. */
 
 import {
   alterUserScramCredentialsRequest,
@@ -10,6 +10,7 @@ import { onCluster } from '../requests/needs.ts';
 export const alterUserScramCredentials = defineHandler({
   request: alterUserScramCredentialsRequest,
   response: alterUserScramCredentialsResponse,
+  versions: { min: 0, max: 0 },
   listeners: ['broker', 'controller'],
   needs: [onCluster('ALTER')],
   forwarded: true,

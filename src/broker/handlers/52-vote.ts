@@ -1,4 +1,4 @@
-/** Vote, key 52, versions 0-2 (KIP-595, KIP-996): a candidate of the metadata quorum asks for a vote. */
+/** Vote, key 52 (KIP-595, KIP-996): a candidate of the metadata quorum asks for a vote. */
 
 import { voteRequest, voteResponse } from '../../protocol/messages/52-vote.ts';
 import { defineHandler } from '../requests/handler.ts';
@@ -8,6 +8,7 @@ import { raftContext } from './raft-context.ts';
 export const vote = defineHandler({
   request: voteRequest,
   response: voteResponse,
+  versions: { min: 0, max: 2 },
   listeners: ['controller'],
   needs: [onCluster('CLUSTER_ACTION')],
   handle(services, request, context, reply) {

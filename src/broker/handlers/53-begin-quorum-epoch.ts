@@ -1,4 +1,4 @@
-/** BeginQuorumEpoch, key 53, versions 0-1 (KIP-595): a new leader of the metadata quorum announces itself. */
+/** BeginQuorumEpoch, key 53 (KIP-595): a new leader of the metadata quorum announces itself. */
 
 import { beginQuorumEpochRequest, beginQuorumEpochResponse } from '../../protocol/messages/53-begin-quorum-epoch.ts';
 import { defineHandler } from '../requests/handler.ts';
@@ -8,6 +8,7 @@ import { raftContext } from './raft-context.ts';
 export const beginQuorumEpoch = defineHandler({
   request: beginQuorumEpochRequest,
   response: beginQuorumEpochResponse,
+  versions: { min: 0, max: 1 },
   listeners: ['controller'],
   needs: [onCluster('CLUSTER_ACTION')],
   handle(services, request, context, reply) {

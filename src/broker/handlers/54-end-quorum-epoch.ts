@@ -1,4 +1,4 @@
-/** EndQuorumEpoch, key 54, versions 0-1 (KIP-595): the leader of the metadata quorum steps down. */
+/** EndQuorumEpoch, key 54 (KIP-595): the leader of the metadata quorum steps down. */
 
 import { endQuorumEpochRequest, endQuorumEpochResponse } from '../../protocol/messages/54-end-quorum-epoch.ts';
 import { defineHandler } from '../requests/handler.ts';
@@ -8,6 +8,7 @@ import { raftContext } from './raft-context.ts';
 export const endQuorumEpoch = defineHandler({
   request: endQuorumEpochRequest,
   response: endQuorumEpochResponse,
+  versions: { min: 0, max: 1 },
   listeners: ['controller'],
   needs: [onCluster('CLUSTER_ACTION')],
   handle(services, request, context, reply) {

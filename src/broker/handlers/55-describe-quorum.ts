@@ -1,4 +1,4 @@
-/** DescribeQuorum, key 55, versions 0-2 (KIP-595, KIP-853): describes the metadata quorum; only its leader can. */
+/** DescribeQuorum, key 55 (KIP-595, KIP-853): describes the metadata quorum; only its leader can. */
 
 import { describeQuorumRequest, describeQuorumResponse } from '../../protocol/messages/55-describe-quorum.ts';
 import { defineHandler } from '../requests/handler.ts';
@@ -8,6 +8,7 @@ import { raftContext } from './raft-context.ts';
 export const describeQuorum = defineHandler({
   request: describeQuorumRequest,
   response: describeQuorumResponse,
+  versions: { min: 0, max: 2 },
   listeners: ['broker', 'controller'],
   needs: [onCluster('DESCRIBE')],
   forwarded: true,

@@ -1,4 +1,4 @@
-/** AlterPartition, key 56, versions 2-3 (KIP-497): a partition's leader changes its ISR. */
+/** AlterPartition, key 56 (KIP-497): a partition's leader changes its ISR. */
 
 import { alterPartitionRequest, alterPartitionResponse } from '../../protocol/messages/56-alter-partition.ts';
 import { defineHandler } from '../requests/handler.ts';
@@ -7,6 +7,7 @@ import { onCluster } from '../requests/needs.ts';
 export const alterPartition = defineHandler({
   request: alterPartitionRequest,
   response: alterPartitionResponse,
+  versions: { min: 2, max: 3 },
   listeners: ['controller'],
   needs: [onCluster('CLUSTER_ACTION')],
 

@@ -1,4 +1,4 @@
-/** UpdateFeatures, key 57, versions 0-2 (KIP-584, KIP-1022): changes the feature levels of the cluster. */
+/** UpdateFeatures, key 57 (KIP-584, KIP-1022): changes the feature levels of the cluster. */
 
 import { updateFeaturesRequest, updateFeaturesResponse } from '../../protocol/messages/57-update-features.ts';
 import { defineHandler } from '../requests/handler.ts';
@@ -7,6 +7,7 @@ import { onCluster } from '../requests/needs.ts';
 export const updateFeatures = defineHandler({
   request: updateFeaturesRequest,
   response: updateFeaturesResponse,
+  versions: { min: 0, max: 2 },
   listeners: ['broker', 'controller'],
   needs: [onCluster('ALTER')],
   forwarded: true,

@@ -1,5 +1,5 @@
 /**
- * Envelope, key 58, version 0 (KIP-590): a broker forwards a client's request to the active controller. The envelope
+ * Envelope, key 58 (KIP-590): a broker forwards a client's request to the active controller. The envelope
  * contains the response for the client. A controller that is not active sets NOT_CONTROLLER on the envelope, not on
  * that response.
  */
@@ -16,6 +16,7 @@ const SIZE_BYTES = 4;
 export const envelope = defineHandler({
   request: envelopeRequest,
   response: envelopeResponse,
+  versions: { min: 0, max: 0 },
   listeners: ['controller'],
   needs: [onCluster('CLUSTER_ACTION')],
 

@@ -1,4 +1,4 @@
-/** FetchSnapshot, key 59, versions 0-1 (KIP-630): reads a part of a snapshot of the metadata log. */
+/** FetchSnapshot, key 59 (KIP-630): reads a part of a snapshot of the metadata log. */
 
 import { fetchSnapshotRequest, fetchSnapshotResponse } from '../../protocol/messages/59-fetch-snapshot.ts';
 import { defineHandler } from '../requests/handler.ts';
@@ -8,6 +8,7 @@ import { raftContext } from './raft-context.ts';
 export const fetchSnapshot = defineHandler({
   request: fetchSnapshotRequest,
   response: fetchSnapshotResponse,
+  versions: { min: 0, max: 1 },
   listeners: ['controller'],
   needs: [onCluster('CLUSTER_ACTION')],
   handle(services, request, context, reply) {

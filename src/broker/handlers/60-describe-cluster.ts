@@ -1,5 +1,5 @@
 /**
- * DescribeCluster, key 60, versions 0-2: the nodes of the cluster. v1: endpointType, which must match the listener
+ * DescribeCluster, key 60: the nodes of the cluster. v1: endpointType, which must match the listener
  * (KIP-919). v2: fenced brokers, if the request wants them (KIP-1073).
  */
 
@@ -21,6 +21,7 @@ const CONTROLLERS = 2;
 export const describeCluster = defineHandler({
   request: describeClusterRequest,
   response: describeClusterResponse,
+  versions: { min: 0, max: 2 },
   listeners: ['broker', 'controller'],
   needs: [checked('DESCRIBE', 'CLUSTER'), checked('ALTER', 'CLUSTER')],
   handle(services, request, context, reply) {

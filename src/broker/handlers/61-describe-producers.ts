@@ -1,4 +1,4 @@
-/** DescribeProducers, key 61, version 0 (KIP-664): the active producers of this broker's replicas, leaders and followers. */
+/** DescribeProducers, key 61 (KIP-664): the active producers of this broker's replicas, leaders and followers. */
 
 import { oncePerKey } from '../../base/once-per-key.ts';
 import type { PartitionLog } from '../../log/partition-log.ts';
@@ -12,6 +12,7 @@ import type { BrokerServices } from '../requests/services.ts';
 export const describeProducers = defineHandler({
   request: describeProducersRequest,
   response: describeProducersResponse,
+  versions: { min: 0, max: 0 },
   listeners: ['broker'],
   needs: [checked('READ', 'TOPIC')],
   handle(services, request, { access }, reply) {

@@ -1,4 +1,4 @@
-/** BrokerRegistration, key 62, versions 0-4 (KIP-631): a broker joins the cluster. */
+/** BrokerRegistration, key 62 (KIP-631): a broker joins the cluster. */
 
 import {
   brokerRegistrationRequest,
@@ -10,6 +10,7 @@ import { onCluster } from '../requests/needs.ts';
 export const brokerRegistration = defineHandler({
   request: brokerRegistrationRequest,
   response: brokerRegistrationResponse,
+  versions: { min: 0, max: 4 },
   listeners: ['controller'],
   needs: [onCluster('CLUSTER_ACTION')],
 

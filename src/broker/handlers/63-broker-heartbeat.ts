@@ -1,4 +1,4 @@
-/** BrokerHeartbeat, key 63, versions 0-2 (KIP-631): a broker reports that it is alive, or asks to shut down. */
+/** BrokerHeartbeat, key 63 (KIP-631): a broker reports that it is alive, or asks to shut down. */
 
 import { brokerHeartbeatRequest, brokerHeartbeatResponse } from '../../protocol/messages/63-broker-heartbeat.ts';
 import { defineHandler } from '../requests/handler.ts';
@@ -7,6 +7,7 @@ import { onCluster } from '../requests/needs.ts';
 export const brokerHeartbeat = defineHandler({
   request: brokerHeartbeatRequest,
   response: brokerHeartbeatResponse,
+  versions: { min: 0, max: 2 },
   listeners: ['controller'],
   needs: [onCluster('CLUSTER_ACTION')],
 

@@ -1,4 +1,4 @@
-/** UnregisterBroker, key 64, version 0 (KIP-631): removes the registration of a broker that will not return. */
+/** UnregisterBroker, key 64 (KIP-631): removes the registration of a broker that will not return. */
 
 import { unregisterBrokerRequest, unregisterBrokerResponse } from '../../protocol/messages/64-unregister-broker.ts';
 import { defineHandler } from '../requests/handler.ts';
@@ -7,6 +7,7 @@ import { onCluster } from '../requests/needs.ts';
 export const unregisterBroker = defineHandler({
   request: unregisterBrokerRequest,
   response: unregisterBrokerResponse,
+  versions: { min: 0, max: 0 },
   listeners: ['broker', 'controller'],
   needs: [onCluster('ALTER')],
   forwarded: true,

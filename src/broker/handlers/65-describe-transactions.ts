@@ -1,4 +1,4 @@
-/** DescribeTransactions, key 65, version 0 (KIP-664): the states of transactional ids that this broker coordinates. */
+/** DescribeTransactions, key 65 (KIP-664): the states of transactional ids that this broker coordinates. */
 
 import { inHashOrder, topicPartitionHash } from '../../base/java/hash.ts';
 import { oncePerKey } from '../../base/once-per-key.ts';
@@ -14,6 +14,7 @@ import { checked } from '../requests/needs.ts';
 export const describeTransactions = defineHandler({
   request: describeTransactionsRequest,
   response: describeTransactionsResponse,
+  versions: { min: 0, max: 0 },
   listeners: ['broker'],
   needs: [checked('DESCRIBE', 'TRANSACTIONAL_ID'), checked('DESCRIBE', 'TOPIC')],
   handle({ transactions }, request, { access }, reply) {

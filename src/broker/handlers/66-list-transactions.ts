@@ -1,5 +1,5 @@
 /**
- * ListTransactions, key 66, versions 0-2 (KIP-664): the transactional ids that this broker coordinates.
+ * ListTransactions, key 66 (KIP-664): the transactional ids that this broker coordinates.
  *
  * v1: a filter by duration (KIP-994). v2: a pattern for the ids (KIP-1152).
  */
@@ -19,6 +19,7 @@ const SLICE_MS = 4;
 export const listTransactions = defineHandler({
   request: listTransactionsRequest,
   response: listTransactionsResponse,
+  versions: { min: 0, max: 2 },
   listeners: ['broker'],
   needs: [checked('DESCRIBE', 'TRANSACTIONAL_ID')],
   handle(services, request, { link, access }, reply) {

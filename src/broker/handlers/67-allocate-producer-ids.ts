@@ -1,4 +1,4 @@
-/** AllocateProducerIds, key 67, version 0 (KIP-730): a broker gets a block of producer ids. */
+/** AllocateProducerIds, key 67 (KIP-730): a broker gets a block of producer ids. */
 
 import {
   allocateProducerIdsRequest,
@@ -10,6 +10,7 @@ import { onCluster } from '../requests/needs.ts';
 export const allocateProducerIds = defineHandler({
   request: allocateProducerIdsRequest,
   response: allocateProducerIdsResponse,
+  versions: { min: 0, max: 0 },
   listeners: ['controller'],
   needs: [onCluster('CLUSTER_ACTION')],
   forwarded: true,

@@ -1,5 +1,5 @@
 /**
- * ConsumerGroupHeartbeat, key 68, versions 0-1: a member of a consumer group (KIP-848) joins, reports its subscription
+ * ConsumerGroupHeartbeat, key 68: a member of a consumer group (KIP-848) joins, reports its subscription
  * and its partitions, and gets its assignment. It leaves with epoch -1; a static member leaves for a while with -2.
  *
  * v1: subscriptions by regular expression; the member creates its own id (KIP-1082). The error is UNSUPPORTED_VERSION
@@ -20,6 +20,7 @@ import { noteHeartbeat } from './heartbeats.ts';
 export const consumerGroupHeartbeat = defineHandler({
   request: consumerGroupHeartbeatRequest,
   response: consumerGroupHeartbeatResponse,
+  versions: { min: 0, max: 1 },
   listeners: ['broker'],
   checkFeature: requireConsumerGroups,
   needs: [onGroup('READ'), checked('DESCRIBE', 'TOPIC')],

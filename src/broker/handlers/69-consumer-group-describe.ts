@@ -1,5 +1,5 @@
 /**
- * ConsumerGroupDescribe, key 69, versions 0-1: describes the consumer groups (KIP-848) that this broker coordinates.
+ * ConsumerGroupDescribe, key 69: describes the consumer groups (KIP-848) that this broker coordinates.
  *
  * v1: tells whether a member uses the classic protocol (KIP-1099). An unknown group, or a group of another type, gets
  * GROUP_ID_NOT_FOUND. UNSUPPORTED_VERSION means the same as in ConsumerGroupHeartbeat.
@@ -17,6 +17,7 @@ import { describeVisible, HIDDEN_ASSIGNMENT } from './group-permissions.ts';
 export const consumerGroupDescribe = defineHandler({
   request: consumerGroupDescribeRequest,
   response: consumerGroupDescribeResponse,
+  versions: { min: 0, max: 1 },
   listeners: ['broker'],
   needs: [checked('DESCRIBE', 'GROUP'), checked('DESCRIBE', 'TOPIC')],
   handle(services, request, context, reply) {

@@ -1,4 +1,4 @@
-/** ControllerRegistration, key 70, version 0 (KIP-919): a controller registers its endpoints and supported features. */
+/** ControllerRegistration, key 70 (KIP-919): a controller registers its endpoints and supported features. */
 
 import {
   controllerRegistrationRequest,
@@ -10,6 +10,7 @@ import { messageWithoutNeed, onCluster } from '../requests/needs.ts';
 export const controllerRegistration = defineHandler({
   request: controllerRegistrationRequest,
   response: controllerRegistrationResponse,
+  versions: { min: 0, max: 0 },
   listeners: ['controller'],
   needs: [onCluster('CLUSTER_ACTION')],
 

@@ -1,4 +1,4 @@
-/** GetTelemetrySubscriptions, key 71, version 0 (KIP-714): tells a client its instance id and the metrics to send. */
+/** GetTelemetrySubscriptions, key 71 (KIP-714): tells a client its instance id and the metrics to send. */
 import {
   getTelemetrySubscriptionsRequest,
   getTelemetrySubscriptionsResponse,
@@ -8,6 +8,7 @@ import { defineHandler } from '../requests/handler.ts';
 export const getTelemetrySubscriptions = defineHandler({
   request: getTelemetrySubscriptionsRequest,
   response: getTelemetrySubscriptionsResponse,
+  versions: { min: 0, max: 0 },
   listeners: ['broker'],
   needs: [],
   handle({ monitoring }, request, context, reply) {

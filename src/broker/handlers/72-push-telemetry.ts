@@ -1,10 +1,11 @@
-/** PushTelemetry, key 72, version 0 (KIP-714): takes the metrics of a client. */
+/** PushTelemetry, key 72 (KIP-714): takes the metrics of a client. */
 import { pushTelemetryRequest, pushTelemetryResponse } from '../../protocol/messages/72-push-telemetry.ts';
 import { defineHandler } from '../requests/handler.ts';
 
 export const pushTelemetry = defineHandler({
   request: pushTelemetryRequest,
   response: pushTelemetryResponse,
+  versions: { min: 0, max: 0 },
   listeners: ['broker'],
   needs: [],
   handle({ monitoring }, request, context, reply) {

@@ -1,4 +1,4 @@
-/** AssignReplicasToDirs, key 73, version 0 (KIP-858): a broker reports which log directories hold its replicas. */
+/** AssignReplicasToDirs, key 73 (KIP-858): a broker reports which log directories hold its replicas. */
 
 import {
   assignReplicasToDirsRequest,
@@ -10,6 +10,7 @@ import { onCluster } from '../requests/needs.ts';
 export const assignReplicasToDirs = defineHandler({
   request: assignReplicasToDirsRequest,
   response: assignReplicasToDirsResponse,
+  versions: { min: 0, max: 0 },
   listeners: ['controller'],
   needs: [onCluster('CLUSTER_ACTION')],
 

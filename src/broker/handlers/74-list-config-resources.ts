@@ -1,5 +1,5 @@
 /**
- * ListConfigResources, key 74, versions 0-1 (KIP-1142): lists the resources that have configs. Version 0 lists only
+ * ListConfigResources, key 74 (KIP-1142): lists the resources that have configs. Version 0 lists only
  * client metrics subscriptions. In version 1 an empty type list means all types.
  */
 
@@ -25,6 +25,7 @@ const ALL_TYPES = [RESOURCE_GROUP, RESOURCE_CLIENT_METRICS, RESOURCE_BROKER_LOGG
 export const listConfigResources = defineHandler({
   request: listConfigResourcesRequest,
   response: listConfigResourcesResponse,
+  versions: { min: 0, max: 1 },
   listeners: ['broker'],
   needs: [onCluster('DESCRIBE_CONFIGS')],
   handle(services, request, { apiVersion }, reply) {

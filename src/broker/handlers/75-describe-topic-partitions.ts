@@ -1,5 +1,5 @@
 /**
- * DescribeTopicPartitions, key 75, version 0 (KIP-966): describes topics in the order of their names. A response has at
+ * DescribeTopicPartitions, key 75 (KIP-966): describes topics in the order of their names. A response has at
  * most min(responsePartitionLimit, max.request.partition.size.limit) partitions; `nextCursor` is the start of the next
  * page.
  */
@@ -25,6 +25,7 @@ type TopicAnswer = NonNullable<DescribeTopicPartitionsResponseInput['topics']>[n
 export const describeTopicPartitions = defineHandler({
   request: describeTopicPartitionsRequest,
   response: describeTopicPartitionsResponse,
+  versions: { min: 0, max: 0 },
   listeners: ['broker'],
   needs: [checked('DESCRIBE', 'TOPIC')],
   handle(services, request, context, reply) {

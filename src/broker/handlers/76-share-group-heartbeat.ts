@@ -1,5 +1,5 @@
 /**
- * ShareGroupHeartbeat, key 76, version 1: a member of a share group (KIP-932) joins, reports its subscription and gets
+ * ShareGroupHeartbeat, key 76: a member of a share group (KIP-932) joins, reports its subscription and gets
  * its assignment. It leaves with epoch -1. The error is UNSUPPORTED_VERSION while share.version is finalised at 0.
  */
 
@@ -20,6 +20,7 @@ const MAX_MEMBER_ID_LENGTH = 36;
 export const shareGroupHeartbeat = defineHandler({
   request: shareGroupHeartbeatRequest,
   response: shareGroupHeartbeatResponse,
+  versions: { min: 1, max: 1 },
   listeners: ['broker'],
   checkFeature: requireShareGroups,
   needs: [onGroup('READ'), checked('DESCRIBE', 'TOPIC')],

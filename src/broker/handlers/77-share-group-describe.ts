@@ -1,5 +1,5 @@
 /**
- * ShareGroupDescribe, key 77, version 1: describes the share groups (KIP-932) that this broker coordinates. An unknown
+ * ShareGroupDescribe, key 77: describes the share groups (KIP-932) that this broker coordinates. An unknown
  * group, or a group of another type, gets GROUP_ID_NOT_FOUND.
  */
 
@@ -15,6 +15,7 @@ import { describeVisible, HIDDEN_ASSIGNMENT } from './group-permissions.ts';
 export const shareGroupDescribe = defineHandler({
   request: shareGroupDescribeRequest,
   response: shareGroupDescribeResponse,
+  versions: { min: 1, max: 1 },
   listeners: ['broker'],
   needs: [checked('DESCRIBE', 'GROUP'), checked('DESCRIBE', 'TOPIC')],
   handle(services, request, context, reply) {

@@ -1,5 +1,5 @@
 /**
- * ShareFetch, key 78, versions 1-2 (KIP-932). v2: the number of records can be an exact limit (KIP-1206), and a request
+ * ShareFetch, key 78 (KIP-932). v2: the number of records can be an exact limit (KIP-1206), and a request
  * can renew locks instead of fetching (KIP-1222).
  */
 
@@ -15,6 +15,7 @@ import { ShareFetchCall } from './share-fetch-call.ts';
 export const shareFetch = defineHandler({
   request: shareFetchRequest,
   response: shareFetchResponse,
+  versions: { min: 1, max: 2 },
   listeners: ['broker'],
   needs: [checked('READ', 'GROUP'), checked('READ', 'TOPIC')],
   handle(services, request, context, reply) {

@@ -1,4 +1,4 @@
-/** ShareAcknowledge, key 79, versions 1-2 (KIP-932). v2: locks can be renewed (KIP-1222). */
+/** ShareAcknowledge, key 79 (KIP-932). v2: locks can be renewed (KIP-1222). */
 
 import { KafkaError } from '../../base/kafka-error.ts';
 import { shareAcknowledgeRequest, shareAcknowledgeResponse } from '../../protocol/messages/79-share-acknowledge.ts';
@@ -11,6 +11,7 @@ import { acknowledgeAll, leaderAfterError, shareMemberOf } from './share-acknowl
 export const shareAcknowledge = defineHandler({
   request: shareAcknowledgeRequest,
   response: shareAcknowledgeResponse,
+  versions: { min: 1, max: 2 },
   listeners: ['broker'],
   needs: [checked('READ', 'GROUP'), checked('READ', 'TOPIC')],
   handle(services, request, context, reply) {

@@ -1,4 +1,4 @@
-/** AddRaftVoter, key 80, versions 0-1 (KIP-853): adds a voter to the metadata quorum. */
+/** AddRaftVoter, key 80 (KIP-853): adds a voter to the metadata quorum. */
 
 import { addRaftVoterRequest, addRaftVoterResponse } from '../../protocol/messages/80-add-raft-voter.ts';
 import { defineHandler } from '../requests/handler.ts';
@@ -8,6 +8,7 @@ import { raftContext } from './raft-context.ts';
 export const addRaftVoter = defineHandler({
   request: addRaftVoterRequest,
   response: addRaftVoterResponse,
+  versions: { min: 0, max: 1 },
   listeners: ['broker', 'controller'],
   needs: [onCluster('ALTER')],
   forwarded: true,

@@ -1,4 +1,4 @@
-/** RemoveRaftVoter, key 81, version 0 (KIP-853): removes a voter from the metadata quorum. */
+/** RemoveRaftVoter, key 81 (KIP-853): removes a voter from the metadata quorum. */
 
 import { removeRaftVoterRequest, removeRaftVoterResponse } from '../../protocol/messages/81-remove-raft-voter.ts';
 import { defineHandler } from '../requests/handler.ts';
@@ -8,6 +8,7 @@ import { raftContext } from './raft-context.ts';
 export const removeRaftVoter = defineHandler({
   request: removeRaftVoterRequest,
   response: removeRaftVoterResponse,
+  versions: { min: 0, max: 0 },
   listeners: ['broker', 'controller'],
   needs: [onCluster('ALTER')],
   forwarded: true,

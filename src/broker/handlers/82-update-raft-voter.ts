@@ -1,4 +1,4 @@
-/** UpdateRaftVoter, key 82, version 0 (KIP-853): a voter reports its new endpoints. */
+/** UpdateRaftVoter, key 82 (KIP-853): a voter reports its new endpoints. */
 
 import { updateRaftVoterRequest, updateRaftVoterResponse } from '../../protocol/messages/82-update-raft-voter.ts';
 import { defineHandler } from '../requests/handler.ts';
@@ -8,6 +8,7 @@ import { raftContext } from './raft-context.ts';
 export const updateRaftVoter = defineHandler({
   request: updateRaftVoterRequest,
   response: updateRaftVoterResponse,
+  versions: { min: 0, max: 0 },
   listeners: ['controller'],
   needs: [onCluster('CLUSTER_ACTION')],
   handle(services, request, context, reply) {

@@ -1,5 +1,5 @@
 /**
- * InitializeShareGroupState, key 83, version 0: the group coordinator gives share partitions an empty state with a
+ * InitializeShareGroupState, key 83: the group coordinator gives share partitions an empty state with a
  * start offset (KIP-932). An older state epoch gets FENCED_STATE_EPOCH.
  */
 
@@ -14,6 +14,7 @@ import { answerEachPartition, failEachPartition } from './share-state-request.ts
 export const initializeShareGroupState = defineHandler({
   request: initializeShareGroupStateRequest,
   response: initializeShareGroupStateResponse,
+  versions: { min: 0, max: 0 },
   listeners: ['broker'],
   needs: [onCluster('CLUSTER_ACTION')],
   handle({ share }, request, _context, reply) {

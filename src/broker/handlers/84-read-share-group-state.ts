@@ -1,5 +1,5 @@
 /**
- * ReadShareGroupState, key 84, version 0: the leader of a partition reads the state of a share group (KIP-932). From
+ * ReadShareGroupState, key 84: the leader of a partition reads the state of a share group (KIP-932). From
  * then on, older leaders get FENCED_LEADER_EPOCH.
  */
 
@@ -14,6 +14,7 @@ import { answerEachPartition, failEachPartition } from './share-state-request.ts
 export const readShareGroupState = defineHandler({
   request: readShareGroupStateRequest,
   response: readShareGroupStateResponse,
+  versions: { min: 0, max: 0 },
   listeners: ['broker'],
   needs: [onCluster('CLUSTER_ACTION')],
   handle({ share }, request, _context, reply) {

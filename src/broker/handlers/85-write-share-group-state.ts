@@ -1,5 +1,5 @@
 /**
- * WriteShareGroupState, key 85, versions 0-1: the leader of a partition stores the states of records (KIP-932). Apache
+ * WriteShareGroupState, key 85: the leader of a partition stores the states of records (KIP-932). Apache
  * Kafka's brokers may send several writes for one partition, and expect one answer. v1: the number of completed
  * deliveries (KIP-1226).
  */
@@ -16,6 +16,7 @@ import { answerEachPartition, failEachPartition } from './share-state-request.ts
 export const writeShareGroupState = defineHandler({
   request: writeShareGroupStateRequest,
   response: writeShareGroupStateResponse,
+  versions: { min: 0, max: 1 },
   listeners: ['broker'],
   needs: [onCluster('CLUSTER_ACTION')],
   handle({ share }, request, _context, reply) {

@@ -1,5 +1,5 @@
 /**
- * DeleteShareGroupState, key 86, version 0: the group coordinator deletes the state of share partitions (KIP-932).
+ * DeleteShareGroupState, key 86: the group coordinator deletes the state of share partitions (KIP-932).
  * State that does not exist is no error.
  */
 
@@ -14,6 +14,7 @@ import { answerEachPartition, failEachPartition } from './share-state-request.ts
 export const deleteShareGroupState = defineHandler({
   request: deleteShareGroupStateRequest,
   response: deleteShareGroupStateResponse,
+  versions: { min: 0, max: 0 },
   listeners: ['broker'],
   needs: [onCluster('CLUSTER_ACTION')],
   handle({ share }, request, _context, reply) {

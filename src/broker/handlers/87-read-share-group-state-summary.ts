@@ -1,5 +1,5 @@
 /**
- * ReadShareGroupStateSummary, key 87, versions 0-1: reads the start offsets and epochs of share partitions, and fences
+ * ReadShareGroupStateSummary, key 87: reads the start offsets and epochs of share partitions, and fences
  * nobody (KIP-932). v1: the number of completed deliveries (KIP-1226).
  */
 
@@ -14,6 +14,7 @@ import { answerEachPartition, failEachPartition } from './share-state-request.ts
 export const readShareGroupStateSummary = defineHandler({
   request: readShareGroupStateSummaryRequest,
   response: readShareGroupStateSummaryResponse,
+  versions: { min: 0, max: 1 },
   listeners: ['broker'],
   needs: [onCluster('CLUSTER_ACTION')],
   handle({ share }, request, _context, reply) {

@@ -1,5 +1,5 @@
 /**
- * StreamsGroupHeartbeat, key 88, versions 0-1: a thread of a Kafka Streams application joins with its topology, reports its
+ * StreamsGroupHeartbeat, key 88: a thread of a Kafka Streams application joins with its topology, reports its
  * tasks and gets new ones (KIP-1071). The broker creates the internal topics of the topology.
  *
  * v1: the response can ask for the description of the topology (KIP-1331) and names missing client tags. The error is
@@ -26,6 +26,7 @@ import { isValidTopicName } from './topic-names.ts';
 export const streamsGroupHeartbeat = defineHandler({
   request: streamsGroupHeartbeatRequest,
   response: streamsGroupHeartbeatResponse,
+  versions: { min: 0, max: 1 },
   listeners: ['broker'],
   checkFeature: requireStreamsGroups,
   needs: [onGroup('READ'), checked('DESCRIBE', 'TOPIC'), checked('CREATE', 'CLUSTER'), checked('CREATE', 'TOPIC')],

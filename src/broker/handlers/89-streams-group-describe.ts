@@ -1,5 +1,5 @@
 /**
- * StreamsGroupDescribe, key 89, versions 0-1: describes the streams groups (KIP-1071) that this broker coordinates.
+ * StreamsGroupDescribe, key 89: describes the streams groups (KIP-1071) that this broker coordinates.
  *
  * v1: the name of the assignor and, on request, the description of the topology (KIP-1331). An unknown group, or a group of
  * another type, gets GROUP_ID_NOT_FOUND. UNSUPPORTED_VERSION means the same as in StreamsGroupHeartbeat.
@@ -17,6 +17,7 @@ import { describeVisible, topicsOfTopology } from './group-permissions.ts';
 export const streamsGroupDescribe = defineHandler({
   request: streamsGroupDescribeRequest,
   response: streamsGroupDescribeResponse,
+  versions: { min: 0, max: 1 },
   listeners: ['broker'],
   needs: [checked('DESCRIBE', 'GROUP'), checked('DESCRIBE', 'TOPIC')],
   handle(services, request, context, reply) {

@@ -1,5 +1,5 @@
 /**
- * DescribeShareGroupOffsets, key 90, versions 0-1: returns the start offsets of share groups (KIP-932), or -1 where
+ * DescribeShareGroupOffsets, key 90: returns the start offsets of share groups (KIP-932), or -1 where
  * there is none. Null topics mean all partitions that have state. v1: the lag (KIP-1226).
  */
 import { errorFields } from '../../groups/answers.ts';
@@ -15,6 +15,7 @@ import { requireShareGroups } from './group-features.ts';
 export const describeShareGroupOffsets = defineHandler({
   request: describeShareGroupOffsetsRequest,
   response: describeShareGroupOffsetsResponse,
+  versions: { min: 0, max: 1 },
   listeners: ['broker'],
   needs: [checked('DESCRIBE', 'GROUP'), checked('DESCRIBE', 'TOPIC')],
   handle(services, request, context, reply) {

@@ -1,5 +1,5 @@
 /**
- * AlterShareGroupOffsets, key 91, version 0: sets start offsets of a share group without members (KIP-932). The
+ * AlterShareGroupOffsets, key 91: sets start offsets of a share group without members (KIP-932). The
  * partitions lose their delivery counts. An unknown group is created.
  */
 
@@ -16,6 +16,7 @@ import { requireShareGroups } from './group-features.ts';
 export const alterShareGroupOffsets = defineHandler({
   request: alterShareGroupOffsetsRequest,
   response: alterShareGroupOffsetsResponse,
+  versions: { min: 0, max: 0 },
   listeners: ['broker'],
   checkFeature: requireShareGroups,
   needs: [onGroup('READ'), checked('READ', 'TOPIC')],

@@ -1,5 +1,5 @@
 /**
- * DeleteShareGroupOffsets, key 92, version 0: deletes the state that a share group without members has for topics
+ * DeleteShareGroupOffsets, key 92: deletes the state that a share group without members has for topics
  * (KIP-932). The next member starts where share.auto.offset.reset says.
  */
 
@@ -16,6 +16,7 @@ import { requireShareGroups } from './group-features.ts';
 export const deleteShareGroupOffsets = defineHandler({
   request: deleteShareGroupOffsetsRequest,
   response: deleteShareGroupOffsetsResponse,
+  versions: { min: 0, max: 0 },
   listeners: ['broker'],
   checkFeature: requireShareGroups,
   needs: [onGroup('DELETE'), checked('READ', 'TOPIC')],

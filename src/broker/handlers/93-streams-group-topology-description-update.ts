@@ -1,5 +1,5 @@
 /**
- * StreamsGroupTopologyDescriptionUpdate, key 93, version 0: a member sends the description of its topology, after a
+ * StreamsGroupTopologyDescriptionUpdate, key 93: a member sends the description of its topology, after a
  * heartbeat response has asked for it (KIP-1331).
  *
  * The error is UNSUPPORTED_VERSION as in StreamsGroupHeartbeat, and when group.streams.topology.description.plugin.class
@@ -17,6 +17,7 @@ import { requireStreamsGroups } from './group-features.ts';
 export const streamsGroupTopologyDescriptionUpdate = defineHandler({
   request: streamsGroupTopologyDescriptionUpdateRequest,
   response: streamsGroupTopologyDescriptionUpdateResponse,
+  versions: { min: 0, max: 0 },
   listeners: ['broker'],
   checkFeature: requireStreamsGroups,
   needs: [onGroup('READ')],

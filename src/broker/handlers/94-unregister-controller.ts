@@ -1,4 +1,4 @@
-/** UnregisterController, key 94, version 0: removes the registration of a controller that will not return. */
+/** UnregisterController, key 94: removes the registration of a controller that will not return. */
 
 import {
   unregisterControllerRequest,
@@ -10,6 +10,7 @@ import { onCluster } from '../requests/needs.ts';
 export const unregisterController = defineHandler({
   request: unregisterControllerRequest,
   response: unregisterControllerResponse,
+  versions: { min: 0, max: 0 },
   listeners: ['broker', 'controller'],
   needs: [onCluster('ALTER')],
   forwarded: true,

@@ -5,6 +5,7 @@
  *     export const describeCluster = defineHandler({
  *       request: describeClusterRequest,
  *       response: describeClusterResponse,
+ *       versions: { min: 0, max: 2 },
  *       listeners: ['broker', 'controller'],
  *       needs: [checked('DESCRIBE', 'CLUSTER')],
  *       handle(services, request, context, reply) {
@@ -57,8 +58,8 @@ export interface HandlerError {
 export interface ApiHandler<Q extends Fields = Fields, P extends Fields = Fields> {
   readonly request: MessageSchema<Q>;
   readonly response: MessageSchema<P>;
-  /** The supported versions; default: all versions of the schema. */
-  readonly versions?: VersionRange;
+  /** The versions that `handle` honours. Only these are served and advertised, even if the schema has more. */
+  readonly versions: VersionRange;
   /** The versions in the ApiVersions response, if they differ (Produce, KAFKA-18659). */
   readonly advertisedVersions?: VersionRange;
   /** The types of listener that serve the API. */
@@ -128,7 +129,7 @@ const INTRODUCTIONS: ReadonlySet<number> = new Set([3, 10, 17, 18, 22, 36, 60, 7
 export function defineHandler<Q extends Fields, P extends Fields>(
   handler: ApiHandler<Q, P>,
 ): RegisteredHandler & { readonly definition: ApiHandler<Q, P> } {
-  const versions = handler.versions ?? handler.request.versions;
+  const { versions } = handler;
   return {
     definition: handler,
     apiKey: handler.request.apiKey,
