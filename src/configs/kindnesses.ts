@@ -54,6 +54,11 @@ const TABLE = {
     kafka: 'has a heartbeat of 5 s, assigns once a second, and resolves patterns every 10 s',
     noticedBy: 'tests with a second member or a new topic; short timeouts',
   },
+  'repeated-tasks': {
+    here: 'a member of a streams group that has missed a change of its tasks within an epoch gets them again',
+    kafka: 'tells each change once, so the member keeps its old tasks, or is removed after the rebalance timeout',
+    noticedBy: 'Kafka Streams applications that lose the response to a heartbeat',
+  },
   'short-fetch': {
     here: 'a fetch waits 200 ms at most on a broker of `startBroker` without `keepAlive`',
     kafka: 'waits as long as the client asks',

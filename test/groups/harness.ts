@@ -117,7 +117,7 @@ const TOPIC_IDS: ReadonlyMap<string, Topic> = new Map([
 /** Kafka's defaults, with the kindnesses that the coordinator itself knows. */
 export const defaultGroupCoordinatorConfig = groupCoordinatorConfig(
   new BrokerConfig(new Map(), new Map()),
-  new Set(['large-commit', 'share-assignment']),
+  new Set(['large-commit', 'share-assignment', 'repeated-tasks']),
 );
 export const { consumer: defaultMembershipConfig, streamsTasks: defaultStreamsTaskConfig } =
   defaultGroupCoordinatorConfig;

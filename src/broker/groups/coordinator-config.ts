@@ -90,6 +90,7 @@ function streamsTaskConfig(config: BrokerConfig, kindnesses: Kindnesses): Stream
     maxStandbyReplicas: config.number('group.streams.max.standby.replicas'),
     minTaskOffsetIntervalMs: config.number('group.streams.min.task.offset.interval.ms'),
     keepsDescriptions: plugin !== '',
+    repeatsTasks: kindnesses.has('repeated-tasks'),
   };
 }
 

@@ -11,7 +11,7 @@ import type { ShardContext } from '../shard-context.ts';
 import type { GroupRequestContext } from '../types.ts';
 import { ownedTasks, readTaskOffsets, validateOwnedTasks, withRequestFields } from './heartbeat-request.ts';
 import { admit, leave, requestShutdown } from './membership.ts';
-import { type Reconciliation, reconcile } from './reconcile.ts';
+import { mayStillRun, type Reconciliation, reconcile } from './reconcile.ts';
 import { requireStreamsGroup, StreamsGroup } from './streams-group.ts';
 import {
   hasSameAssignment,
@@ -149,6 +149,7 @@ function agreeOnTopology(group: StreamsGroup, offered: Topology | null, records:
 function responseOf(ctx: ShardContext, step: Step, apiVersion: number): HeartbeatResult {
   const { group, fitted, settings, request, after, endpointInformationEpoch } = step;
   const canDescribe = apiVersion >= FIRST_VERSION_WITH_DESCRIPTION && after.topologyEpoch >= fitted.topology.epoch;
+  const isRepeated = ctx.config.streamsTasks.repeatsTasks && hasMissedTasks(step);
   return {
     memberId: after.memberId,
     memberEpoch: after.memberEpoch,
@@ -162,14 +163,20 @@ function responseOf(ctx: ShardContext, step: Step, apiVersion: number): Heartbea
     partitionsByUserEndpoint:
       endpointInformationEpoch === request.endpointInformationEpoch ? null : endpointsOf(ctx, step),
     missingTopics: fitted.missingTopics,
-    ...(step.hasNewTasks || runsOtherTasks(step) ? listTasks(after.tasks) : {}),
+    ...(step.hasNewTasks || isRepeated ? listTasks(after.tasks) : {}),
   };
 }
 
-// Tasks can also change within an epoch. After a lost response a member reports what it runs, and only that shows what it has missed.
-function runsOtherTasks({ request, after }: Step): boolean {
+/**
+ * Tasks can also change within an epoch, and then only a member's report shows that the response was lost. A member that has heard the
+ * last change gets no repetition, whatever it reports: it may take the next response with tasks for a new assignment.
+ */
+function hasMissedTasks({ request, before, after }: Step): boolean {
   const owned = ownedTasks(request);
-  return owned !== undefined && !hasSameTasks(readTasks(owned), after.tasks);
+  if (owned === undefined || hasSameTasks(readTasks(owned), after.tasks)) return false;
+  if (before.state === MemberState.UnrevokedTasks) return mayStillRun(owned, before.tasksPendingRevocation);
+  // Otherwise the last change came with the epoch, and the member has sent that epoch.
+  return before.previousMemberEpoch === before.memberEpoch;
 }
 
 function statusesOf({ group, fitted, settings, request, after, target }: Step, apiVersion: number): Status[] {

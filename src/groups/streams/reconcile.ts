@@ -35,7 +35,7 @@ export function reconcile(input: Reconciliation): StreamsGroupMember {
   throw new KafkaError('FENCED_MEMBER_EPOCH', message);
 }
 
-function mayStillRun(owned: TaskLists | undefined, tasks: Tasks): boolean {
+export function mayStillRun(owned: TaskLists | undefined, tasks: Tasks): boolean {
   return owned === undefined || someTask(owned, (id, role) => tasks.get(id)?.role === role);
 }
 

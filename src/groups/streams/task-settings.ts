@@ -23,6 +23,8 @@ export interface StreamsTaskConfig extends TaskSettings {
   readonly minTaskOffsetIntervalMs: number;
   /** True when group.streams.topology.description.plugin.class is set. */
   readonly keepsDescriptions: boolean;
+  /** True to tell a member its tasks again when it has missed a change within its epoch (the kindness `repeated-tasks`). */
+  readonly repeatsTasks: boolean;
 }
 
 /** The group's own configs within the broker's bounds, or the broker's if the group has none. */

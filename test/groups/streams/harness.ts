@@ -9,11 +9,15 @@ export function thread(memberId: string, fields: Heartbeat = {}): StreamThread {
   return new StreamThread('g', memberId, TOPOLOGY, fields);
 }
 
-/** A coordinator for the streams group `g`, with room for five members. Its assignments do not wait. */
+/** A coordinator for the streams group `g`, with room for five members. By default, its assignments do not wait. */
 export class StreamsHarness extends GroupHarness {
-  constructor(config: Partial<StreamsTaskConfig> = {}) {
+  constructor(config: Partial<StreamsTaskConfig> = {}, assignmentIntervalMs = 0) {
     super({
-      streams: { ...defaultMembershipConfig, maxSize: 5, assignmentIntervalMs: { value: 0, min: 0, max: 15_000 } },
+      streams: {
+        ...defaultMembershipConfig,
+        maxSize: 5,
+        assignmentIntervalMs: { value: assignmentIntervalMs, min: 0, max: 15_000 },
+      },
       streamsTasks: { ...defaultStreamsTaskConfig, initialRebalanceDelayMs: 0, ...config },
     });
     this.topics.set('log', { id: `${'l'.repeat(21)}A`, partitions: 4 });

@@ -123,6 +123,61 @@ describe('tasks', () => {
     },
   );
 
+  test('without the kindness, a member is told a change within its epoch only once', () => {
+    const h = new StreamsHarness({ repeatsTasks: false }).load();
+    const [a, b] = [thread('a'), thread('b')];
+    for (const member of [a, b]) h.beat(member);
+    h.streamsHeartbeat(1, a.request());
+    h.settle(a, b);
+    expect([active(a), active(b), h.group?.groupState]).toEqual([ALL, [], 'Reconciling']);
+  });
+
+  test.each([1, 2, 3, 4, 5])('every task runs in the end, whichever responses are lost (seed %i)', (seed) => {
+    const random = seededRandom(seed);
+    const h = new StreamsHarness({ standbyReplicas: seed % 2 }).load();
+    const members = [...'abc'].map((id) => thread(id));
+    for (let step = 1; step <= 600; step++) {
+      const member = members[random.int(3)] ?? thread('a');
+      if (random.int(2) === 0) h.streamsHeartbeat(1, member.request());
+      else if (h.beat(member, member.memberEpoch > 0 && random.int(4) === 0 ? { memberEpoch: -1 } : {}).errorCode !== 0)
+        member.memberEpoch = 0;
+      if (step % 15 !== 0) continue;
+      for (const fenced of members.filter((each) => h.beat(each).errorCode !== 0)) fenced.memberEpoch = 0;
+      h.settle(...members);
+      expect([members.flatMap(active).sort(), members.flatMap(standby).sort(), h.group?.groupState]).toEqual([
+        ALL,
+        seed % 2 === 0 ? [] : ALL,
+        'Stable',
+      ]);
+    }
+  });
+
+  // Kafka's StreamsGroupHeartbeatRequestTest.testDynamicGroupConfig does this. The new assignment waits for its interval.
+  test.each([
+    { repeatsTasks: false, isFirstAlone: false },
+    { repeatsTasks: false, isFirstAlone: true },
+    { repeatsTasks: true, isFirstAlone: false },
+    { repeatsTasks: true, isFirstAlone: true },
+  ])('after a new standby replica, members that report no tasks next hear of standbys: %o', (given) => {
+    const h = new StreamsHarness({ repeatsTasks: given.repeatsTasks }, 1000).load();
+    const [a, b] = [thread('a'), thread('b')];
+    const untilTasks = (member: StreamThread, fields = {}) => {
+      for (let beat = 0; beat < 20 && h.beat(member, fields).activeTasks === null; beat++) h.clock.advance(100);
+    };
+    // A first member that is alone gets all tasks, and must give up two of them.
+    if (!given.isFirstAlone) h.topics.delete('log');
+    h.beat(a);
+    h.topics.set('log', { id: `${'l'.repeat(21)}A`, partitions: 4 });
+    h.beat(b);
+    untilTasks(a);
+    h.beat(b);
+    expect([active(a).length, standby(a), standby(b)]).toEqual([2, [], []]);
+    h.groupConfigs.set('g', new Map([['streams.num.standby.replicas', '1']]));
+    for (const member of [a, b]) untilTasks(member, OWNS_NOTHING);
+    expect([standby(a), standby(b)]).toEqual([active(b), active(a)]);
+    expect([a, b].flatMap(standby).sort()).toEqual(ALL);
+  });
+
   test('a warm-up task of a stored target is handed out, and becomes active without a pause', () => {
     const h = new StreamsHarness().load();
     const [a, b] = [thread('a'), thread('b')];

@@ -1,6 +1,5 @@
 /** The requests of streams groups. */
 
-import { isDeepStrictEqual } from 'node:util';
 import { beforeAll, test } from 'vitest';
 import { seededRandom } from '../../../../src/base/random.ts';
 import type { ListGroupsResponse } from '../../../../src/protocol/messages/16-list-groups.ts';
@@ -75,16 +74,7 @@ class Talk {
         list.sort((a, b) => `${a.topic} ${a.partitions}`.localeCompare(`${b.topic} ${b.partitions}`));
       }
     }
-    const known = thread.owned;
-    const { memberEpoch } = thread;
-    thread.accept(response);
-    // Only ottla repeats the tasks to a member that reports others. A repetition tells it nothing new, so it is not compared.
-    const isRepeated =
-      Array.isArray(fields.activeTasks) &&
-      memberEpoch > 0 &&
-      response.errorCode === 0 &&
-      isDeepStrictEqual(thread.owned, known);
-    this.note(JSON.stringify(request), isRepeated ? { ...response, ...UNREPORTED } : response);
+    this.note(JSON.stringify(request), thread.accept(response));
   }
 
   async describe(version = 1): Promise<void> {
