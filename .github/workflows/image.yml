@@ -1,5 +1,5 @@
-# Builds the image with Docker, and starts it with the real Kafka modules of Testcontainers. The release calls this workflow with
-# `publish`, which needs the variable IMAGE_NAME and the secrets IMAGE_USER and IMAGE_TOKEN.
+# Builds the image with Docker, and starts it with the real Kafka modules of Testcontainers. The release calls this workflow for
+# these tests, and later again with `publish`, which needs the variable IMAGE_NAME and the secrets IMAGE_USER and IMAGE_TOKEN.
 name: image
 
 on:
@@ -8,7 +8,7 @@ on:
   workflow_call:
     inputs:
       publish:
-        description: Push the image after the modules have passed
+        description: Push the image instead of testing it
         type: boolean
         default: false
     secrets:
@@ -26,7 +26,13 @@ env:
 
 jobs:
   modules:
-    runs-on: ubuntu-latest
+    if: ${{ !inputs.publish }}
+    strategy:
+      fail-fast: false
+      matrix:
+        # The release pushes an image for each of these processors.
+        os: [ubuntu-latest, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.os }}
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v5
@@ -77,8 +83,8 @@ jobs:
 
   publish:
     if: inputs.publish
-    needs: modules
     runs-on: ubuntu-latest
+    environment: release
     timeout-minutes: 45
     env:
       IMAGE_NAME: ${{ vars.IMAGE_NAME }}
@@ -86,8 +92,8 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - uses: docker/setup-qemu-action@v3
-      - uses: docker/setup-buildx-action@v3
+      - uses: docker/setup-qemu-action@v4
+      - uses: docker/setup-buildx-action@v4
       - name: Log in
         env:
           IMAGE_USER: ${{ secrets.IMAGE_USER }}

@@ -1,5 +1,6 @@
 # Publishes the version of a tag. CONTRIBUTING.md lists the accounts, secrets and variables that it needs.
-# Nothing is published unless all tests have passed. Each registry has a job of its own, so a failed one can be run again.
+# Nothing is published unless all tests have passed, also those of the image. Each registry has a job of its own, so a failed one
+# can be run again. npm comes first, because only there can the owner still reject the version.
 name: release
 
 on:
@@ -10,11 +11,15 @@ permissions:
   contents: read
 
 jobs:
-  # macOS and Windows have never run the tests, so they cannot hold up a release.
+  # macOS and Windows have never run the tests, so they cannot hold up a release. Nor can a Node that came out today.
   test:
     uses: ./.github/workflows/test.yml
     with:
       systems: '["ubuntu-latest"]'
+      nodes: '["20", "22", "24"]'
+
+  test-image:
+    uses: ./.github/workflows/image.yml
 
   # This job builds the same files with a throwaway key, so that the judges never see the real one.
   judge:
@@ -75,14 +80,14 @@ jobs:
           RELEASE_EMAIL: ${{ vars.RELEASE_EMAIL }}
           RELEASE_GPG_KEY: ${{ secrets.RELEASE_GPG_KEY }}
           RELEASE_GPG_PASSPHRASE: ${{ secrets.RELEASE_GPG_PASSPHRASE }}
-      - uses: actions/upload-artifact@v5
+      - uses: actions/upload-artifact@v6
         with:
           name: release
           path: release
           if-no-files-found: error
 
   npm:
-    needs: [test, judge, build]
+    needs: [test, test-image, judge, build]
     runs-on: ubuntu-latest
     environment: release
     permissions:
@@ -92,27 +97,33 @@ jobs:
         with:
           node-version: '24'
           package-manager-cache: false
-      - uses: actions/download-artifact@v6
+      - uses: actions/download-artifact@v7
         with:
           name: release
-      # Without a token, npm logs in as a trusted publisher.
+      # The manual of npm 12 is the first to say that staging can create a package.
+      - run: npm install --global npm@12.2.3
+      # The version becomes public when the owner approves it. Without a token, npm logs in as a trusted publisher.
       - run: |
+          if [[ "$(npm view "ottla@${GITHUB_REF_NAME#v}" dist.shasum)" == "$(sha1sum ./ottla-*.tgz | cut -d' ' -f1)" ]]; then
+            echo 'The owner has already published this tarball.'
+            exit
+          fi
           if [[ -n $NPM_TOKEN ]]; then
             registry="$(npm config get registry)"
             npm config set "${registry#https:}:_authToken" "$NPM_TOKEN"
           fi
-          npm publish --provenance --access public ./ottla-*.tgz
+          npm stage publish --provenance --access public ./ottla-*.tgz
         env:
           NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
 
   pypi:
-    needs: [test, judge, build]
+    needs: npm
     runs-on: ubuntu-latest
     environment: release
     permissions:
       id-token: write
     steps:
-      - uses: actions/download-artifact@v6
+      - uses: actions/download-artifact@v7
         with:
           name: release
       - run: mkdir dist && mv ./*.whl dist
@@ -122,11 +133,11 @@ jobs:
           skip-existing: true
 
   maven-central:
-    needs: [test, judge, build]
+    needs: npm
     runs-on: ubuntu-latest
     environment: release
     steps:
-      - uses: actions/download-artifact@v6
+      - uses: actions/download-artifact@v7
         with:
           name: release
       # The action writes the checksums itself.
@@ -138,13 +149,13 @@ jobs:
           token: ${{ secrets.CENTRAL_TOKEN }}
 
   github:
-    needs: [test, judge, build]
+    needs: npm
     runs-on: ubuntu-latest
     environment: release
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v6
+      - uses: actions/download-artifact@v7
         with:
           name: release
       - run: |
@@ -155,7 +166,7 @@ jobs:
           GH_TOKEN: ${{ github.token }}
 
   image:
-    needs: [test, judge, build]
+    needs: npm
     uses: ./.github/workflows/image.yml
     with:
       publish: true

@@ -12,6 +12,10 @@ on:
         description: the runners, as a list in JSON
         type: string
         required: true
+      nodes:
+        description: the versions of Node, as a list in JSON
+        type: string
+        required: true
 
 permissions:
   contents: read
@@ -22,7 +26,7 @@ jobs:
       fail-fast: false
       matrix:
         os: ${{ fromJSON(inputs.systems || '["ubuntu-latest", "macos-latest", "windows-latest"]') }}
-        node: ['20', '22', '24', 'latest']
+        node: ${{ fromJSON(inputs.nodes || '["20", "22", "24", "latest"]') }}
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30
     steps:

@@ -140,14 +140,15 @@ describe('records', () => {
     await broker.produce('later', ['a']);
     await broker.produce('later', ['b']);
     expect(valuesOf(await waiting)).toEqual(['a', 'b']);
-    await expect(broker.waitForRecords('later', 3, { timeoutMs: 50 })).rejects.toThrow(
-      'later has 2 records, the last ones "a", "b", after 50 ms, expected 3',
-    );
+    // On a busy machine the broker may not answer within 50 ms, and the error then says only that.
+    const failsWith = (topic: string, count: number, message: string) =>
+      vi.waitFor(() => expect(broker.waitForRecords(topic, count, { timeoutMs: 50 })).rejects.toThrow(message), {
+        timeout: PATIENT.timeoutMs,
+      });
+    await failsWith('later', 3, 'later has 2 records, the last ones "a", "b", after 50 ms, expected 3');
     await broker.produce('single', ['a']);
-    await expect(broker.waitForRecords('single', 2, { timeoutMs: 50 })).rejects.toThrow(
-      'single has 1 record, the last one "a", after 50 ms, expected 2',
-    );
-    await expect(broker.waitForRecords('other', 1, { timeoutMs: 50 })).rejects.toThrow('there is no topic other');
+    await failsWith('single', 2, 'single has 1 record, the last one "a", after 50 ms, expected 2');
+    await failsWith('other', 1, 'there is no topic other');
     await expect(broker.records('other')).rejects.toThrow('there is no topic other');
   });
 });

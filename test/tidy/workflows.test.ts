@@ -1,0 +1,72 @@
+/** Goal: a release publishes nothing before all tests and the owner's approval, and GitHub's runners can run every action. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { parse } from 'yaml';
+import { repository } from '../support/processes.ts';
+
+interface Job {
+  readonly needs?: string | string[];
+  readonly if?: string;
+  readonly environment?: string;
+  readonly uses?: string;
+  readonly with?: { readonly publish?: boolean };
+  readonly steps?: readonly { readonly uses?: string; readonly run?: string }[];
+}
+
+const FOLDER = '.github/workflows';
+const jobsOf = (path: string): Record<string, Job> => parse(readFileSync(join(repository, path), 'utf8')).jobs;
+const release = jobsOf(`${FOLDER}/release.yml`);
+const image = jobsOf(`${FOLDER}/image.yml`);
+/** Every other job of the release counts as one that publishes. */
+const CHECKS = ['test', 'test-image', 'judge', 'build'];
+
+function jobsBefore(name: string): string[] {
+  return [release[name]?.needs ?? []].flat().flatMap((needed) => [needed, ...jobsBefore(needed)]);
+}
+
+test.each(Object.entries(release).filter(([name]) => !CHECKS.includes(name)))(
+  'the job %s waits for all checks, for npm and for the approval',
+  (name, job) => {
+    expect([name, ...jobsBefore(name)]).toEqual(expect.arrayContaining([...CHECKS, 'npm']));
+    // A condition such as always() would let the job run after a failure.
+    expect(job.if).toBeUndefined();
+    expect((job.with?.publish ? image['publish'] : job)?.environment).toBe('release');
+  },
+);
+
+test("the release's first call of the image's workflow runs all its tests, and pushes nothing", () => {
+  expect(release['test-image']).toEqual({ uses: `./${FOLDER}/image.yml` });
+  for (const [name, job] of Object.entries(image))
+    expect(job.if, name).toMatch(name === 'publish' ? /^inputs\.publish$/ : /^\S+ !inputs\.publish \S+$/);
+});
+
+test('npm gets a staged version, because it refuses a direct one from tokens and new trusted publishers', () => {
+  const commands = release['npm']?.steps?.map(({ run }) => run).join('\n');
+  expect(commands?.match(/npm (?:stage )?publish/g)).toEqual(['npm stage publish']);
+});
+
+/** The first major version of each action that runs on Node 24; the runners have no Node 20. An action in a container has 0. */
+const FIRST_VERSIONS: Record<string, number> = {
+  'actions/checkout': 5,
+  'actions/download-artifact': 7,
+  'actions/setup-dotnet': 5,
+  'actions/setup-go': 6,
+  'actions/setup-java': 5,
+  'actions/setup-node': 5,
+  'actions/setup-python': 6,
+  'actions/upload-artifact': 6,
+  'docker/setup-buildx-action': 4,
+  'docker/setup-qemu-action': 4,
+  'pypa/gh-action-pypi-publish': 0,
+  'spring-io/central-publish-action': 0,
+};
+
+test.each(readdirSync(join(repository, FOLDER)))('%s has only actions that the runners can run', (file) => {
+  const steps = Object.values(jobsOf(`${FOLDER}/${file}`)).flatMap((job) => job.steps ?? []);
+  const isRunnable = (action: string): boolean => {
+    const [, name = '', major] = /^(.+)@\D*(\d+)/.exec(action) ?? [];
+    return Number(major) >= (FIRST_VERSIONS[name] ?? Number.POSITIVE_INFINITY);
+  };
+  expect(steps.flatMap(({ uses }) => uses ?? []).filter((action) => !isRunnable(action))).toEqual([]);
+});
