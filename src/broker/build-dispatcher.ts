@@ -71,7 +71,13 @@ export function buildDispatcher(
         return parts.transactions.get().verifier;
       },
     },
-    monitoring: { loggers, telemetry: parts.telemetry, kindnessNotes: parts.kindnessNotes, refusals: parts.refusals },
+    monitoring: {
+      loggers,
+      telemetry: parts.telemetry,
+      kindnessNotes: parts.kindnessNotes,
+      refusals: parts.refusals,
+      missedSubscriptions: parts.missedSubscriptions,
+    },
   });
   return dispatcher;
 }

@@ -25,6 +25,7 @@ import { BrokerChannels } from './peers/broker-channel.ts';
 import { endOffsetsThrough } from './peers/end-offsets.ts';
 import { producerIdsFrom } from './peers/producer-ids.ts';
 import { KindnessNotes } from './requests/kindness-notes.ts';
+import { MissedSubscriptions } from './requests/missed-subscriptions.ts';
 import { Refusals } from './requests/refusals/refusals.ts';
 import { ClientTelemetry } from './requests/telemetry/client-telemetry.ts';
 import { nodeAuthorizer } from './security/authorizer.ts';
@@ -207,7 +208,7 @@ function buildFeatures(
     brokers.close();
   };
   const kindnessNotes = new KindnessNotes({ image, replicaManager, problems: listeners.problems });
-  const notes = { kindnessNotes, refusals };
+  const notes = { kindnessNotes, refusals, missedSubscriptions: new MissedSubscriptions() };
   const topics = { autoTopics, internalReplicas, coordinatorPartitions };
   return { transactions, producerIds, ...topics, ...notes, shareState, groups, shareDelivery, stopCoordinators };
 }

@@ -18,6 +18,7 @@ export async function readAccounts(source: AccountSource, question: Partial<Acco
     groups: all.flatMap(({ groups }) => groups),
     readings: all.flatMap(({ readings }) => readings),
     // A broker of an earlier release tells none of these three.
+    missedSubscriptions: all.flatMap(({ missedSubscriptions }) => missedSubscriptions ?? []),
     shareRuns: all.flatMap(({ shareRuns }) => shareRuns ?? []),
     deliveries: all.flatMap(({ deliveries }) => deliveries ?? []),
     owners: all.flatMap(({ owners }) => owners ?? []),

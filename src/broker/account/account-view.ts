@@ -12,6 +12,7 @@ import type { ConnectionInfo } from '../listeners/connection-info.ts';
 import type { Listeners } from '../listeners/listeners.ts';
 import type { Reader } from '../listeners/readings.ts';
 import type { ReplicaManager } from '../partitions/replica-manager.ts';
+import type { MissedSubscription, MissedSubscriptions } from '../requests/missed-subscriptions.ts';
 import type { SeenRefusal } from '../requests/refusals/refusal-account.ts';
 import type { Refusals } from '../requests/refusals/refusals.ts';
 import type { ShareDelivery } from '../share/share-delivery.ts';
@@ -30,6 +31,7 @@ const MAX_READINGS = 20_000;
 interface Parts {
   readonly listeners: Listeners;
   readonly refusals: Refusals;
+  readonly missedSubscriptions: MissedSubscriptions;
   readonly replicaManager: ReplicaManager;
   readonly groups: { readonly coordinator: GroupCoordinator };
   readonly shareDelivery: { readonly ifBuilt: ShareDelivery | undefined };
@@ -108,6 +110,7 @@ export interface BrokerAccount {
   readonly newcomers: readonly Life[];
   /** The clients whose questions for offsets a fault has hit, and the end of its effect. */
   readonly hindered: readonly (Client & { readonly untilMs: number })[];
+  readonly missedSubscriptions: readonly MissedSubscription[];
   /** The refusals of the last minutes, without those that are always normal. A broker of an earlier release has none. */
   readonly refusals?: readonly SeenRefusal[];
 }
@@ -134,6 +137,9 @@ export function viewAccount(
     }),
     newcomers: topics.length === 0 ? [] : [...accounts.assignedSince(nowMs - NEWCOMER_MS)],
     hindered: [...faults.hindered.values()],
+    missedSubscriptions: parts.missedSubscriptions.all.filter(({ existing }) =>
+      existing.some((name) => topics.includes(name)),
+    ),
     refusals: wantsRefusals ? parts.refusals.all().filter((seen) => allowanceOf(seen) !== ALWAYS) : [],
   };
 }

@@ -67,6 +67,8 @@ export const metadata = defineHandler({
     const answer = (): void => {
       const response = call.response();
       noteProblems(services, context, response);
+      if (!request.allowAutoTopicCreation && request.topics !== null)
+        services.monitoring.missedSubscriptions.note(context.connection, context.clientId, response, services.clock);
       reply(response);
     };
     const isWithinQuota = () => context.meter?.mayMutate(services.config.number('num.partitions')) ?? true;

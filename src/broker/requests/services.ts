@@ -20,6 +20,7 @@ import type { Transactions } from '../transactions/transactions.ts';
 import type { ClusterView } from './cluster-view.ts';
 import type { FetchSessionCache } from './fetch-session.ts';
 import type { KindnessNotes } from './kindness-notes.ts';
+import type { MissedSubscriptions } from './missed-subscriptions.ts';
 import type { Refusals } from './refusals/refusals.ts';
 import type { ForwardedClient, RequestContext } from './request-context.ts';
 import type { ClientTelemetry } from './telemetry/client-telemetry.ts';
@@ -76,5 +77,6 @@ export interface BrokerServices extends FromNode<'nodeId' | 'clusterId' | 'clock
     readonly telemetry: ClientTelemetry;
     readonly kindnessNotes: KindnessNotes;
     readonly refusals: Refusals;
+    readonly missedSubscriptions: MissedSubscriptions;
   };
 }

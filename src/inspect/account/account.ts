@@ -11,6 +11,7 @@ import { type AccountSource, readAccounts } from '../accounts.ts';
 import type { GroupFacts, GroupPartitionFacts } from '../groups.ts';
 import type { CountedLog, RecordCounter } from '../record-counter.ts';
 import { type LogOffsets, type Logs, readLogOffsets, readTopics, type TopicFacts } from '../topics.ts';
+import { furtherTopics } from './further-topics.ts';
 import { Histories, nameOf } from './histories.ts';
 import type { MissedRecords, PartitionAccount } from './kinds.ts';
 import { type Ledger, ledgerOf, shareLedgerOf } from './ledger.ts';
@@ -190,9 +191,9 @@ export async function accountFor<G extends GroupFacts>(
   let logs = await withLogs(client, partitionsOf().flat(), topics, options);
   const asked = namesOf();
   let seen = await (groups.length === 0 ? readAccounts(async () => [], {}) : ask(asked));
-  // A member may end before its first commit, and then only the coordinator knows its topics.
-  const earlier = new Map(seen.groups.map(({ groupId, topics: names }) => [groupId, names]));
-  for (const [at, groupId] of groupIds.entries()) for (const name of earlier.get(groupId) ?? []) own[at]?.add(name);
+  const coordinated = new Map(seen.groups.map((group) => [group.groupId, group]));
+  for (const [at, group] of groups.entries())
+    for (const name of furtherTopics(group, coordinated.get(group.groupId), seen)) own[at]?.add(name);
   if (namesOf().length > asked.length) {
     topics = await withTopics(client, namesOf(), { ...options, topics });
     logs = await withLogs(client, partitionsOf().flat(), topics, { ...options, logs });

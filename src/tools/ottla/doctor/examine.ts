@@ -11,6 +11,7 @@ import { CONTROLLER_LEADS } from '../../../doctor/rules/cluster.ts';
 import type { Diagnosis, Finding } from '../../../doctor/types.ts';
 import { unknownGroup, unknownTopic } from '../../../doctor/unknown-names.ts';
 import { CLIENTS_NOT_EXAMINED } from '../../../doctor/unseen.ts';
+import { RecordCounter } from '../../../inspect/record-counter.ts';
 import { isWaiting } from '../../../inspect/verdict/marks.ts';
 import { GroupObserver } from '../../../inspect/verdict/observer.ts';
 import { WATCH_MS } from '../../../inspect/verdict/standing.ts';
@@ -27,6 +28,8 @@ import type { DoctorCommandOptions } from './command.ts';
 import { type InsideAnswers, insideFindings } from './inside.ts';
 import { printDiagnosis } from './print.ts';
 
+/** Traffic to a cluster that the user has named may be slow or cost money. */
+const GUEST_LIMITS = { maxBytes: 16_000_000, maxOffsets: 2_000_000 };
 /** A broker answers within milliseconds. */
 const TIMEOUT_MS = 5000;
 const PROBLEMS = 1;
@@ -76,7 +79,11 @@ export async function examine(options: DoctorCommandOptions, io: ToolIo): Promis
     const asked = insideFindings(second, io);
     const doctor = new Doctor(client, {
       terminal,
-      observer: new GroupObserver(accounts, terminal),
+      observer: new GroupObserver(
+        accounts,
+        terminal,
+        target.isNamed ? { counter: new RecordCounter(GUEST_LIMITS) } : {},
+      ),
       missingAccount: accounts.missing,
       knowsController: async () => (await asked).diagnoses.some((it) => it?.checked.includes(CONTROLLER_LEADS)),
     });

@@ -119,7 +119,9 @@ public final class OttlaBroker implements AutoCloseable {
     }
 
     /** Returns the findings of the doctor. */
-    public List<Finding> doctor() { return list(Finding.class, "findings", "GET", "/doctor", NONE); }
+    public List<Finding> doctor() {
+        return list(Results.FindingAnswer.class, "findings", "GET", "/doctor", NONE).stream().map(Results.FindingAnswer::finding).toList();
+    }
     /** Returns a sentence for each refused client. */
     public List<String> refusals() { return list(String.class, "refusals", "GET", "/refusals", NONE); }
     /** Writes a seed that is given as maps and lists, with the members {@code topics}, {@code schemas} and {@code groups}. */

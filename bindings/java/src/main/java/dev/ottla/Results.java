@@ -1,9 +1,7 @@
 package dev.ottla;
 
-import java.lang.ref.WeakReference;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 
 /** The answers of the calls. A component that does not apply is null. */
 public final class Results {
@@ -17,28 +15,29 @@ public final class Results {
     public record State(String state) {}
     /** A group's state by Kafka's name, and the number of its members. */
     public record GroupStatus(String state, int members) {
-        // A third component would break the record patterns of existing programs, and a record has no other fields.
-        private static final Map<WeakReference<GroupStatus>, List<SkippedRecords>> SKIPPED = new ConcurrentHashMap<>();
+        private static final Additions<GroupStatus, List<SkippedRecords>> SKIPPED = new Additions<>();
 
         /** The records that the group has gone past without getting them. Only a wait for a lag looks for them. */
-        public List<SkippedRecords> skipped() {
-            return SKIPPED.entrySet().stream().filter(it -> it.getKey().get() == this).map(Map.Entry::getValue).findAny().orElse(List.of());
-        }
+        public List<SkippedRecords> skipped() { return SKIPPED.of(this, List.of()); }
     }
     /** Records of one partition from {@code offset} on. The cause is {@code latest}, {@code reset}, {@code seek} or {@code seed}. */
     public record SkippedRecords(String topic, int partition, long offset, long count, String cause) {}
     /** The whole answer of a wait for a group. */
     record GroupAnswer(String state, int members, List<SkippedRecords> skipped) {
-        GroupStatus status() {
-            GroupStatus status = new GroupStatus(state, members);
-            GroupStatus.SKIPPED.keySet().removeIf(key -> key.get() == null);
-            if (skipped != null) GroupStatus.SKIPPED.put(new WeakReference<>(status), skipped);
-            return status;
-        }
+        GroupStatus status() { return GroupStatus.SKIPPED.add(new GroupStatus(state, members), skipped); }
     }
     /** A finding of the doctor. The severity is {@code problem}, {@code warning} or {@code note}; the command helps. */
-    public record Finding(String rule, String severity, About about, String sentence, List<String> evidence, String command,
-            String commandPurpose) {}
+    public record Finding(String rule, String severity, About about, String sentence, List<String> evidence, String command) {
+        private static final Additions<Finding, String> PURPOSES = new Additions<>();
+
+        /** The purpose of the command; null without a command. */
+        public String commandPurpose() { return PURPOSES.of(this, null); }
+    }
+    /** The whole answer for a finding. */
+    record FindingAnswer(String rule, String severity, About about, String sentence, List<String> evidence, String command,
+            String commandPurpose) {
+        Finding finding() { return Finding.PURPOSES.add(new Finding(rule, severity, about, sentence, evidence, command), commandPurpose); }
+    }
     /** The subject of a finding. */
     public record About(String topic, Integer partition, String group, String client, Integer node) {}
     /** The numbers of things in a seed. */

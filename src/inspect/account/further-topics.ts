@@ -1,0 +1,45 @@
+/** Finds the topics of a group that its description does not name. */
+import type { BrokerAccount, CoordinatedGroup, Owner } from '../../broker/operations.ts';
+import type { GroupFacts } from '../groups.ts';
+import { CONNECTING_MS } from './stories.ts';
+
+function isJoiningAt(timeMs: number, { connectedMs, assignedMs }: Pick<Owner, 'connectedMs' | 'assignedMs'>): boolean {
+  return connectedMs - CONNECTING_MS <= timeMs && timeMs <= assignedMs;
+}
+
+/**
+ * The topics in which members have had partitions, because a member may end before its first commit. Also those that were missing when a
+ * member of librdkafka joined, unless a member of another group with the same client id may have asked for them.
+ */
+export function furtherTopics(
+  { groupId, members }: GroupFacts,
+  history: CoordinatedGroup | undefined,
+  seen: BrokerAccount,
+): string[] {
+  const { topics = [], lives = [] } = history ?? {};
+  const missed = (seen.missedSubscriptions.length === 0 ? [] : members).flatMap(
+    ({ memberId, clientId, subscribedTopics }) => {
+      const life = lives.findLast((other) => other.memberId === memberId);
+      const subscription = subscribedTopics.toSorted().join();
+      const requests = seen.missedSubscriptions.filter(
+        (request) =>
+          request.clientId === clientId &&
+          request.existing.join() === subscription &&
+          life &&
+          isJoiningAt(request.timeMs, life),
+      );
+      const rivals = seen.owners.filter(
+        (owner) =>
+          owner.groupId !== groupId &&
+          owner.clientId === clientId &&
+          requests.some(
+            ({ timeMs, existing }) =>
+              isJoiningAt(timeMs, owner) && owner.partitions.every(({ topic }) => existing.includes(topic)),
+          ),
+      );
+      if (requests.length <= rivals.length) return [];
+      return requests[0]?.missing.filter((topic) => requests.every(({ missing }) => missing.includes(topic))) ?? [];
+    },
+  );
+  return [...topics, ...missed];
+}
