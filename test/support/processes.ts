@@ -96,7 +96,7 @@ async function askBrokerToStop(pid: number | undefined, env: NodeJS.ProcessEnv):
 }
 
 /** Only the speed of the machine decides whether a stop prints this line. */
-const SLOW_STOP = /^waiting for .*; Ctrl-C again ends this at once\n/m;
+const SLOW_STOP = /^waiting for .*; (?:Ctrl-C again|another SIG\w+) ends this at once\n/m;
 
 export class BackgroundProcess {
   readonly child: ChildProcessWithoutNullStreams;

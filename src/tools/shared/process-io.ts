@@ -209,7 +209,8 @@ export class InterruptGuard {
   #endOrReport(signal: Interrupt, waitsFor: string | undefined): void {
     makeRoomForLine({ stderr: this.#stderr });
     if (waitsFor !== undefined) {
-      this.#stderr.write(`waiting for ${waitsFor}; Ctrl-C again ends this at once\n`);
+      const again = signal === 'SIGINT' ? 'Ctrl-C again' : `another ${signal}`;
+      this.#stderr.write(`waiting for ${waitsFor}; ${again} ends this at once\n`);
       return;
     }
     this.#stderr.write('ended before everything was finished: something did not answer in time\n');

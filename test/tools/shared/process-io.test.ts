@@ -87,6 +87,16 @@ test('a tool that says what it waits for gets more time, and a message tells the
   expect(ends).toEqual([130]);
 });
 
+test('after SIGTERM, that message speaks of no key', () => {
+  const { guard, clock, ends, send, stderr } = guarded();
+  guard.listen(() => {}, 'the broker to stop');
+  send('SIGTERM');
+  clock.advance(60_000);
+  expect(stderr.text).toBe('waiting for the broker to stop; another SIGTERM ends this at once\n');
+  send('SIGTERM');
+  expect(ends).toEqual([143]);
+});
+
 test('when no tool listens, a signal has its default effect', () => {
   const { guard, signals } = guarded();
   guard.listen(() => {}, undefined)();
