@@ -1,20 +1,30 @@
 /** The part of the image's scripts that needs ottla's code. The Containerfile bundles it into dist/image.cjs. */
-import { existsSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, rmSync, writeFileSync, writeSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { createServer } from 'node:net';
+import { hostname } from 'node:os';
+import { dirname } from 'node:path';
 import { safeLine } from '../src/base/text/escape.ts';
-import { propertiesText, readPropertiesFile } from '../src/configs/properties.ts';
+import { listOf, propertiesText, readPropertiesFile } from '../src/configs/properties.ts';
+import { checkWritable } from './data-folder.ts';
+import { checkIsBroker, REGISTRY_ADVICE, ZOOKEEPER_ADVICE } from './other-services.ts';
 import { brokerProperties, serveOptions, thisContainer } from './settings.ts';
 
 const PROPERTIES_FILE = '/etc/kafka/kafka.properties';
+/** The script `launch` opens this descriptor. */
+const CONTAINER_STDOUT = 3;
 const environment = { ...process.env } as Record<string, string>;
 const say = (text: string): void => console.error(`ottla: ${safeLine(text)}`);
 
 function configure(): void {
+  checkWritable('the folder of settings', dirname(PROPERTIES_FILE));
   // Some start scripts go on after a failure. They must not find the file of an earlier start.
   rmSync(PROPERTIES_FILE, { force: true });
   const container = thisContainer(environment);
+  checkIsBroker(container, hostname());
   const properties = brokerProperties(container);
+  for (const name of ['log.dirs', 'metadata.log.dir'])
+    for (const folder of listOf(properties.get(name))) checkWritable('the data folder', folder);
   for (const warning of container.warnings) say(warning);
   writeFileSync(PROPERTIES_FILE, propertiesText(Object.fromEntries(properties)), { mode: 0o600 });
 }
@@ -26,15 +36,20 @@ async function serve(): Promise<void> {
   // `ottla serve` would let the raw variables win over the file. KAFKA_OPTS names a JAAS file.
   for (const name of Object.keys(environment)) if (/^KAFKA_(?!OPTS$)/.test(name)) delete process.env[name];
   process.argv.splice(2, Number.POSITIVE_INFINITY, 'serve', '--config', PROPERTIES_FILE, ...options);
+  process.once('exit', (code) => {
+    if (code === 0) writeSync(CONTAINER_STDOUT, '{"event":"stopped"}\n');
+  });
   const launcher: typeof import('../src/tools/main-launch.ts') = createRequire(__filename)('./launch.cjs');
   await launcher.launch('ottla');
 }
 
 function zookeeper(file: string | undefined): void {
-  const port = Number((file && readPropertiesFile(file, process.cwd()).get('clientPort')) || 2181);
+  // A service may name the file that Kafka's images have.
+  const port = Number((file && existsSync(file) && readPropertiesFile(file, process.cwd()).get('clientPort')) || 2181);
+  const text = `there is no ZooKeeper in this image; its port ${port} only accepts connections. A service that runs only this can be deleted`;
   createServer((socket) => socket.destroy())
     .on('error', fail)
-    .listen(port, () => say(`there is no ZooKeeper in this image; its port ${port} only accepts connections`));
+    .listen(port, () => say(text));
 }
 
 function fail(error: unknown): void {
@@ -45,6 +60,8 @@ function fail(error: unknown): void {
 async function main([verb, ...words]: readonly string[]): Promise<void> {
   if (verb === 'configure') configure();
   else if (verb === 'serve') await serve();
+  else if (verb === 'no-zookeeper') fail(ZOOKEEPER_ADVICE);
+  else if (verb === 'no-registry') fail(REGISTRY_ADVICE);
   else zookeeper(words.find((word) => !word.startsWith('-')));
 }
 

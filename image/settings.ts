@@ -13,6 +13,7 @@ import { topicsOfVariable } from '../src/cluster/compose/planning/topics.ts';
 import { splitWords } from '../src/cluster/compose/shell/shell.ts';
 import { listOf, type Properties } from '../src/configs/properties.ts';
 import { STANDARD_AUTHORIZER } from '../src/security/setup/node-properties.ts';
+import { Volumes } from './data-folder.ts';
 
 /** The nodes of a cluster must agree on an id, also when no variable gives one. */
 const DEFAULT_CLUSTER_ID = 'b3R0bGEtY29udGFpbmVycw';
@@ -47,7 +48,9 @@ export function brokerProperties(container: Container): Properties {
   if (given.get('zookeeper.connect') && !given.get('process.roles')) checkIsOnlyBroker(container, properties);
   byDefault('process.roles', 'broker,controller');
   byDefault('controller.listener.names', 'CONTROLLER');
-  byDefault('log.dirs', given.get('log.dir') || (container.isBitnami ? '/bitnami/kafka/data' : '/var/lib/kafka/data'));
+  const volumes = new Volumes(container.isBitnami);
+  byDefault('log.dirs', given.get('log.dir') || volumes.dataFolder());
+  for (const warning of volumes.warnings(listOf(properties.get('log.dirs')))) container.warn(warning);
   byDefault('ssl.truststore.password', passwordOf(container, 'TRUSTSTORE'));
   if (AUTHORIZERS.includes(given.get('authorizer.class.name') ?? ''))
     properties.set('authorizer.class.name', STANDARD_AUTHORIZER);

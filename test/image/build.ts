@@ -1,5 +1,5 @@
 /** Builds the image with buildah, on a base that is made of this machine's Debian packages and its Node. Nothing is pulled. */
-import { existsSync, mkdirSync, realpathSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { isMissing, repository, run } from '../support/processes.ts';
 
@@ -31,6 +31,7 @@ interface ImageConfig {
   readonly WorkingDir: string;
   readonly Entrypoint?: readonly string[] | null;
   readonly Cmd: readonly string[];
+  readonly Volumes?: Readonly<Record<string, unknown>>;
 }
 
 export interface Image {
@@ -39,6 +40,7 @@ export interface Image {
   /** The folder with the files of its base. */
   readonly base: string;
   readonly config: ImageConfig;
+  readonly buildLog: string;
 }
 
 /** True when this machine cannot build and start the image. Only root can become the image's user. */
@@ -78,11 +80,17 @@ export async function buildImage(folder: string): Promise<Image> {
   if (!existsSync(cache)) throw new Error(`${cache} is missing; run npm ci first`);
   mkdirSync(join(home, '.npm/_cacache'), { recursive: true });
   writeFileSync(join(home, '.npmrc'), 'offline=true\nupdate-notifier=false\n');
+  const log = join(folder, 'build.log');
   await buildah(
-    ...['build', '--isolation', 'chroot', '--pull-never', '--build-arg', 'BASE=localhost/base'],
+    ...['build', '--logfile', log, '--isolation', 'chroot', '--pull-never', '--build-arg', 'BASE=localhost/base'],
     ...['--volume', `${home}:/root`, '--volume', `${cache}:/root/.npm/_cacache`],
     ...['-f', 'image/Containerfile', '-t', 'ottla', repository],
   );
   const { config } = JSON.parse(await buildah('inspect', '--type', 'image', 'ottla')).OCIv1;
-  return { root: await buildah('mount', await buildah('from', '--pull-never', 'ottla')), base, config };
+  return {
+    root: await buildah('mount', await buildah('from', '--pull-never', 'ottla')),
+    base,
+    config,
+    buildLog: readFileSync(log, 'utf8'),
+  };
 }

@@ -42,6 +42,8 @@ export interface ContainerOptions {
   readonly ports?: Readonly<Record<number, number>>;
   /** The folders of this machine, by their paths in the container. */
   readonly volumes?: Readonly<Record<string, string>>;
+  /** Like `--read-only`. */
+  readonly isReadOnly?: boolean;
 }
 
 /** Starts a process that only keeps its namespaces alive. */
@@ -101,9 +103,12 @@ export class Engine {
     await this.#shell(`ip link add cable${number} master docker0 type veth peer name eth0 netns ${namespaces.child.pid}
       ip link set cable${number} up
       ${rules.join('\n')}`);
-    const mounts = Object.entries(volumes).map(([target, source]) => `mount --bind '${source}' 'root${target}'`);
+    const mounts = Object.entries(volumes).map(
+      ([target, source]) => `mount --mkdir --bind '${source}' 'root${target}'`,
+    );
     const script = `${MOUNT_ROOT}
       ${mounts.join('\n')}
+      ${options.isReadOnly ? 'mount -o remount,bind,ro root' : ''}
       hostname ${name}
       ip link set lo up
       ip address add ${address}/24 dev eth0

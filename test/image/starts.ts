@@ -17,6 +17,8 @@ export interface ModuleStart {
   readonly script: (container: Container) => readonly string[];
   /** A line of the log, or the ports that must be open. */
   readonly waitsFor: RegExp | readonly number[];
+  /** A command with which the user waits, because the module does not. */
+  readonly userWaitsWith?: readonly string[];
 }
 
 const COMMON = {
@@ -190,6 +192,10 @@ export const MODULES: Readonly<Record<string, ModuleStart>> = {
     [9093, 2181],
   ),
   'Node with KRaft': belowSh({ ...KRAFT, ...NODE, CLUSTER_ID }, [], [9093]),
+  'Node 12, with the wait of the guide': {
+    ...belowSh({ ...KRAFT, ...NODE, CLUSTER_ID }, [], []),
+    userWaitsWith: ['cub', 'kafka-ready', '-b', 'localhost:9092', '1', '60'],
+  },
   '.NET for Apache': dotnet({ ...DOTNET, ...ROLES }, [], '/etc/kafka/docker/run', RUNNING),
   '.NET for Confluent': dotnet(
     { ...DOTNET, ...ZOOKEEPER },

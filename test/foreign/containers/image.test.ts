@@ -2,10 +2,10 @@
  * Goal: the image stands in for Confluent's and Apache's. It is built from its Containerfile, and started as the modules of
  * Testcontainers and compose files start theirs. kcat then uses it through a mapped port. No container engine takes part.
  */
-import { chmodSync, existsSync, mkdtempSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { buildImage, cannotRunImage, type Image } from '../../image/build.ts';
+import { buildImage, cannotRunImage, type Image, outputOf } from '../../image/build.ts';
 import { type Container, type ContainerOptions, Engine } from '../../image/engine.ts';
 import { ONE_NODE, SERVICES } from '../../image/services.ts';
 import { CONFLUENT, GO, MAPPED_PORT, MODULES, type ModuleStart, NODE_WITH_SCRAM, RUNNING } from '../../image/starts.ts';
@@ -59,7 +59,28 @@ async function started(options: ContainerOptions = {}): Promise<{ container: Con
   return { container, log };
 }
 
-async function startAs(container: Container, { path, mode, script, waitsFor }: ModuleStart) {
+/** A folder for a volume, with empty files. */
+function volume(files: readonly string[] = [], mode = 0o777, name = ''): string {
+  const path = join(mkdtempSync(join(folder, 'volume-')), name);
+  mkdirSync(path, { recursive: true });
+  for (const file of files) {
+    mkdirSync(dirname(join(path, file)), { recursive: true });
+    chmodSync(dirname(join(path, file)), 0o777);
+    writeFileSync(join(path, file), '');
+  }
+  chmodSync(path, mode);
+  return path;
+}
+
+/** Runs a container that ends by itself. Its default command only writes the properties and prints the data folder. */
+async function finished(options: ContainerOptions) {
+  const command = ['bash', '-c', `${CONFLUENT}/configure && sed -n 's/^log.dirs=//p' /etc/kafka/kafka.properties`];
+  const container = await engine.create({ command, ...options });
+  const log = container.start();
+  return { code: await container.ended(), stdout: log.stdout.trim(), stderr: log.stderr };
+}
+
+async function startAs(container: Container, { path, mode, script, waitsFor, userWaitsWith }: ModuleStart) {
   const log = container.start();
   await container.copy(path, `${script(container).join('\n')}\n`, mode);
   await until('process 1 runs', () => container.pid);
@@ -68,6 +89,7 @@ async function startAs(container: Container, { path, mode, script, waitsFor }: M
     const check = `cat /proc/net/tcp* | awk '{print $2}' | grep -i :${port.toString(16).padStart(4, '0')}`;
     await container.exec(['/bin/sh', '-c', `until ${check}; do sleep 0.2; done`]);
   }
+  if (userWaitsWith !== undefined) await container.exec(userWaitsWith);
   return log;
 }
 
@@ -202,6 +224,78 @@ describe.skipIf(isSkipped)('compose files', () => {
   });
 });
 
+describe.skipIf(isSkipped)('volumes', () => {
+  const [OWN, APACHE, COMBINED] = ['/var/lib/kafka/data', '/tmp/kafka-logs', '/tmp/kraft-combined-logs'];
+  const DATA = ['meta.properties'];
+
+  test.each<[Record<string, string[]>, Record<string, string>, string, RegExp?]>([
+    [{ [COMBINED]: [] }, {}, COMBINED],
+    [{ '/tmp': [] }, {}, APACHE],
+    [{ '/tmp': ['kraft-combined-logs/meta.properties'] }, {}, COMBINED],
+    [{ '/tmp': ['script.sh'] }, {}, OWN],
+    [{ '/bitnami': [] }, {}, '/bitnami/kafka/data'],
+    [{ '/tmp': [], [COMBINED]: [] }, {}, COMBINED],
+    [{ [OWN]: [], [APACHE]: [] }, {}, OWN],
+    [{ [OWN]: [], [APACHE]: DATA }, {}, APACHE],
+    [{ '/var/lib/kafka': ['data/meta.properties'], [APACHE]: DATA }, {}, OWN, /data in \/tmp\/kafka-logs is not used/],
+    [{ [OWN]: [] }, { KAFKA_LOG_DIRS: COMBINED }, COMBINED, /volume at \/var\/lib\/kafka\/data is not used/],
+    [{ [APACHE]: [] }, { KAFKA_LOG_DIRS: `${APACHE}/one` }, `${APACHE}/one`],
+  ])('with %j and %j, the data is in %s', async (files, env, expected, warning = /^$/) => {
+    const volumes = Object.fromEntries(Object.entries(files).map(([path, names]) => [path, volume(names)]));
+    expect(await finished({ volumes, env })).toEqual({
+      code: 0,
+      stdout: expected,
+      stderr: expect.stringMatching(warning),
+    });
+  });
+
+  test("the image's own volume hides no volume of a user, and yields to one", async () => {
+    expect(Object.keys(image.config.Volumes ?? {})).toEqual(['/var/lib/kafka']);
+    const anonymous = volume(['data/meta.properties'], 0o777, `${'a'.repeat(64)}/_data`);
+    const volumes = { '/var/lib/kafka': anonymous, [APACHE]: volume() };
+    expect(await finished({ volumes })).toEqual({ code: 0, stdout: APACHE, stderr: '' });
+  });
+
+  test.each<[() => ContainerOptions, RegExp]>([
+    [
+      () => ({ volumes: { [OWN]: volume([], 0o755) } }),
+      /kafka\/data is not writable for the user id 1000: .*chown -R 1000:1000/,
+    ],
+    [
+      () => ({ user: '7:8', volumes: { [APACHE]: volume([...DATA, '.lock']) } }),
+      /logs is not writable .* id 7: .*-R 7:8/,
+    ],
+    [() => ({ isReadOnly: true }), /\/etc\/kafka is not writable for the user id 1000: .*--volume \/etc\/kafka\n/],
+  ])('an unwritable folder is named with the user and the remedy (%#)', async (options, message) => {
+    expect(await finished(options())).toMatchObject({ code: 1, stderr: expect.stringMatching(message) });
+  });
+});
+
+describe.skipIf(isSkipped)('in the service of another program', () => {
+  const [ZOOKEEPER, REGISTRY] = [/needs no ZooKeeper. Delete this service/, /Delete this service.*--schema-registry/];
+
+  test.each<[ContainerOptions, RegExp]>([
+    [{ env: { ZOOKEEPER_CLIENT_PORT: '2181', KAFKA_OPTS: '-Dx=y' }, command: [`${CONFLUENT}/run`] }, ZOOKEEPER],
+    [{ env: { ZOO_MY_ID: '1' } }, ZOOKEEPER],
+    [{ env: { ALLOW_ANONYMOUS_LOGIN: 'yes' } }, ZOOKEEPER],
+    [{ name: 'zookeeper' }, ZOOKEEPER],
+    [{ command: ['zkServer.sh', 'start-foreground'] }, ZOOKEEPER],
+    [{ env: { SCHEMA_REGISTRY_HOST_NAME: 'registry', KAFKA_BOOTSTRAP_SERVERS: 'kafka:9092' } }, REGISTRY],
+    [{ env: { SCHEMA_REGISTRY_KAFKA_BROKERS: 'PLAINTEXT://kafka:9092' } }, REGISTRY],
+    [{ command: ['/opt/bitnami/scripts/schema-registry/run.sh'] }, REGISTRY],
+  ])('%j says what to do', async (options, advice) => {
+    expect(await finished(options)).toEqual({ code: 1, stdout: '', stderr: expect.stringMatching(advice) });
+  });
+
+  test.each<Record<string, string>>([
+    { KAFKA_ZOOKEEPER_CONNECT: 'zookeeper:2181', ZOOKEEPER_CLIENT_PORT: '2181' },
+    { KAFKA_SCHEMA_REGISTRY_URL: 'http://registry:8081' },
+    { SCHEMA_REGISTRY_URL: 'http://registry:8081', ZOOKEEPER_PORT: 'tcp://10.0.0.1:2181' },
+  ])('%j is still a broker', async (env) => {
+    expect(await finished({ env })).toMatchObject({ code: 0 });
+  });
+});
+
 describe.skipIf(isSkipped)('the image', () => {
   const get = async (url: string, ...more: string[]): Promise<string> =>
     (await engine.run(['curl', '-4', '-s', '-w', ' %{http_code}', ...more, url])).stdout;
@@ -212,6 +306,7 @@ describe.skipIf(isSkipped)('the image', () => {
     await expectRoundTrip(9092);
     expect(await expectCleanStop(container)).toBe(0);
     expect(log.stderr).toBe('');
+    expect(log.stdout).toMatch(/\{"event":"stopped"\}\n$/);
     await container.start().untilPrinted(RUNNING);
     await expectRoundTrip(9092, 'second');
     expect((await kcat(9092, ['-C', '-t', 'orders', '-e'])).stdout).toBe('first\nsecond\n');
@@ -222,15 +317,14 @@ describe.skipIf(isSkipped)('the image', () => {
     expect(await container.ended()).toBe(0);
   });
 
-  test('gives the data of a volume to a new container, with any user', async () => {
-    const volume = mkdtempSync(join(folder, 'volume-'));
-    chmodSync(volume, 0o777);
-    const options = { user: '54321:54321', volumes: { '/var/lib/kafka/data': volume } };
+  test('gives the data of a volume to a new container, with any user and at the path of any image', async () => {
+    const data = volume();
+    const options = { user: '54321:54321', volumes: { '/tmp/kafka-logs': data } };
     const { container } = await started(options);
     await expectRoundTrip(9092);
     await container.stop('SIGKILL');
     const env = { KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://localhost:9192', KAFKA_LISTENERS: 'PLAINTEXT://:9092' };
-    await started({ ...options, name: 'next', env, ports: { 9192: 9092 } });
+    await started({ ...options, volumes: { '/var/lib/kafka/data': data }, name: 'next', env, ports: { 9192: 9092 } });
     expect((await kcat(9192, ['-C', '-t', 'orders', '-e'])).stdout).toBe('first\n');
   });
 
@@ -240,6 +334,17 @@ describe.skipIf(isSkipped)('the image', () => {
     log.child.stdin.end('typed');
     expect(await container.ended()).toBe(7);
     expect(log.stdout).toMatch(/^ottla \d.*\ntyped$/);
+  });
+
+  test('is built without a warning of esbuild', () => {
+    expect(image.buildLog).toContain('esbuild image/main.ts');
+    expect(image.buildLog).not.toContain('[WARNING]');
+  });
+
+  test('has a tag that pins the release, and is three numbers from 8 on', async () => {
+    const { version } = JSON.parse(readFileSync(join(repository, 'package.json'), 'utf8')) as { version: string };
+    const digits = version.split('.').map((part) => part.padStart(2, '0'));
+    expect(await outputOf(join(repository, 'image/pinned-tag'), '8.4.0')).toBe(`8.4.${Number(digits.join(''))}`);
   });
 
   test('holds the licences', () => {
@@ -256,9 +361,13 @@ describe.skipIf(isSkipped)('the image', () => {
   });
 
   test('--schema-registry opens the registry, and not the page', async () => {
-    await started({ env: { OTTLA_OPTIONS: '--schema-registry' }, ports: { 40001: 8081 } });
+    await started({
+      env: { OTTLA_OPTIONS: '--schema-registry --allowed-host schema-registry' },
+      ports: { 40001: 8081 },
+    });
     expect(await get('http://localhost:40001/subjects')).toBe('[] 200');
     expect(await get('http://localhost:40001/subjects', '-H', 'Host: kafka:8081')).toBe('[] 200');
+    expect(await get('http://localhost:40001/subjects', '-H', 'Host: schema-registry:8081')).toBe('[] 200');
     expect(await get('http://localhost:40001/', '-H', 'Accept: text/html')).not.toMatch(/<html/);
   });
 
