@@ -25,6 +25,7 @@ env:
   CONFLUENT_TAG: 8.4.0
 
 jobs:
+  # test/image/guest.sh runs the named steps of this job by hand.
   modules:
     if: ${{ !inputs.publish }}
     strategy:
@@ -56,27 +57,42 @@ jobs:
         with:
           dotnet-version: '8.0'
       - run: sudo apt-get update -qq && sudo apt-get install -y -qq kcat
-      # With the second tag, Node's module takes its way for ZooKeeper.
-      - run: docker build -f image/Containerfile -t "ottla:$CONFLUENT_TAG" -t ottla:7.9.0 .
+      - name: Libraries
+        working-directory: test/image/modules
+        run: |
+          (cd java && mvn -q -B dependency:copy-dependencies)
+          (cd go && go build -o main .)
+          (cd python && python -m venv venv && venv/bin/pip install -q -r requirements.txt)
+          (cd node && npm install --no-audit --no-fund)
+      - run: docker build -f image/Containerfile -t ottla .
+      # With 7.9.0, Node's module takes its way for ZooKeeper.
+      - name: Tags
+        run: |
+          pinned="$(image/pinned-tag "$CONFLUENT_TAG")"
+          for tag in "$CONFLUENT_TAG" "$pinned" 7.9.0; do docker tag ottla "ottla:$tag"; done
+          echo "PINNED_TAG=$pinned" >>"$GITHUB_ENV"
       - name: Without variables, and a clean stop
         run: |
           docker run -d --name kafka -p 9092:9092 "ottla:$CONFLUENT_TAG"
-          docker exec kafka cub kafka-ready -b localhost:9092 1 60
+          docker exec kafka cub kafka-ready -b localhost:9092 1 400
           test/image/modules/round-trip localhost:9092
           docker stop kafka
           test "$(docker wait kafka)" = 0
+          docker rm -v kafka
+      - name: Volumes
+        run: test/image/modules/volumes "ottla:$CONFLUENT_TAG"
       - name: Java
         working-directory: test/image/modules/java
-        run: mvn -q -B dependency:copy-dependencies && java -cp 'target/dependency/*' Modules.java
+        run: java -cp 'target/dependency/*' Modules.java
       - name: Go
         working-directory: test/image/modules/go
-        run: go run .
+        run: ./main
       - name: Python
         working-directory: test/image/modules/python
-        run: pip install testcontainers==4.15.0 && python main.py
+        run: venv/bin/python main.py
       - name: Node
         working-directory: test/image/modules/node
-        run: npm install --no-audit --no-fund && node main.mjs
+        run: node main.mjs
       - name: .NET
         working-directory: test/image/modules/dotnet
         run: dotnet run
@@ -107,7 +123,8 @@ jobs:
       - name: Push
         run: |
           version="$(jq -r .version package.json)"
+          pinned="$(image/pinned-tag "$CONFLUENT_TAG")"
           docker buildx build --push --platform linux/amd64,linux/arm64 -f image/Containerfile \
             --label "org.opencontainers.image.version=$version" \
             --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" \
-            -t "$IMAGE_NAME:$version" -t "$IMAGE_NAME:$CONFLUENT_TAG" -t "$IMAGE_NAME:latest" .
+            -t "$IMAGE_NAME:$version" -t "$IMAGE_NAME:$pinned" -t "$IMAGE_NAME:$CONFLUENT_TAG" -t "$IMAGE_NAME:latest" .

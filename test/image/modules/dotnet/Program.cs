@@ -2,9 +2,10 @@
 using System.Diagnostics;
 using Testcontainers.Kafka;
 
+var image = "ottla:" + Environment.GetEnvironmentVariable("PINNED_TAG");
 foreach (var vendor in new[] { KafkaVendor.Confluent, KafkaVendor.ApacheSoftwareFoundation })
 {
-    await using var container = new KafkaBuilder("ottla:8.4.0").WithVendor(vendor).Build();
+    await using var container = new KafkaBuilder(image).WithVendor(vendor).Build();
     await container.StartAsync();
     using var check = Process.Start("bash", new[] { "../round-trip", container.GetBootstrapAddress() });
     await check.WaitForExitAsync();

@@ -4,6 +4,7 @@ package main
 import (
 	"context"
 	"log"
+	"os"
 	"os/exec"
 
 	"github.com/testcontainers/testcontainers-go/modules/kafka"
@@ -11,7 +12,7 @@ import (
 
 func main() {
 	ctx := context.Background()
-	container, err := kafka.Run(ctx, "ottla:8.4.0")
+	container, err := kafka.Run(ctx, "ottla:"+os.Getenv("PINNED_TAG"))
 	if err != nil {
 		log.Fatal(err)
 	}

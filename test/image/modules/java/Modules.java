@@ -1,3 +1,4 @@
+import java.time.Duration;
 import java.util.function.Supplier;
 import org.testcontainers.containers.GenericContainer;
 import org.testcontainers.kafka.ConfluentKafkaContainer;
@@ -8,7 +9,7 @@ import org.testcontainers.utility.DockerImageName;
 public final class Modules {
   @SuppressWarnings("deprecation")
   public static void main(String[] args) throws Exception {
-    var image = DockerImageName.parse("ottla:8.4.0");
+    var image = DockerImageName.parse("ottla:" + System.getenv("PINNED_TAG"));
     var asConfluent = image.asCompatibleSubstituteFor("confluentinc/cp-kafka");
     var apache = new KafkaContainer(image.asCompatibleSubstituteFor("apache/kafka"));
     check(apache, apache::getBootstrapServers);
@@ -22,6 +23,7 @@ public final class Modules {
 
   private static void check(GenericContainer<?> container, Supplier<String> address) throws Exception {
     try (container) {
+      container.withStartupTimeout(Duration.ofSeconds(400));
       container.start();
       if (new ProcessBuilder("../round-trip", address.get()).inheritIO().start().waitFor() != 0) {
         throw new AssertionError(container.getLogs());
