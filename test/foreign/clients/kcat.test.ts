@@ -1,8 +1,7 @@
 /** Goal: kcat, and so librdkafka, works with ottla unchanged: produce, consume, list, groups, offset queries, codecs. */
 
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import type { GroupOverview } from '../../../src/inspect/group-overview.ts';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import {
   BackgroundProcess,
   isMissing,
@@ -32,25 +31,6 @@ describe.skipIf(isMissing('kcat'))('kcat', () => {
     expect(stdout).toContain(`broker 1 at ${broker.bootstrap}`);
     expect(stdout).toContain('topic "words" with 3 partitions');
     expect(stdout).toContain('partition 2, leader 1, replicas: 1, isrs: 1');
-  });
-
-  test('a topic that was missing when a member joined is in the lag of its group, and of no other', async () => {
-    const command = (...words: string[]) => ottla('ottla', [...words, '-b', broker.bootstrap]);
-    await command('topics', 'create', 'sales');
-    const joinGroup = async (group: string, ...topics: string[]) => {
-      const member = new BackgroundProcess('kcat', ['-b', broker.bootstrap, '-E', '-G', group, ...topics]);
-      onTestFinished(() => void member.child.kill('SIGKILL'));
-      expect((await command('wait', '--group', group, '--timeout', '60s')).code).toBe(0);
-    };
-    await joinGroup('books', 'sales', 'returns');
-    await joinGroup('tills', 'sales');
-    await kcat(['-P', '-t', 'returns'], 'one kettle\n');
-    // The member may find the topic by itself. It then begins at the end.
-    const unread = async () =>
-      JSON.parse((await command('groups', 'books', 'tills', '--output', 'json')).stdout).map(
-        ({ records }: GroupOverview) => records.waiting + records.skipped,
-      );
-    await expect.poll(unread, { timeout: 60_000 }).toEqual([1, 0]);
   });
 
   test('produces to a topic that does not exist yet and reads it back', async () => {

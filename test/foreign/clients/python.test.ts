@@ -2,7 +2,16 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { isMissing, ottla, repository, run, type ServedBroker, serve } from '../../support/processes.ts';
+import type { GroupOverview } from '../../../src/inspect/group-overview.ts';
+import {
+  BackgroundProcess,
+  isMissing,
+  ottla,
+  repository,
+  run,
+  type ServedBroker,
+  serve,
+} from '../../support/processes.ts';
 
 /** The Python that .ci/run installs; OTTLA_PYTHON may name another one that has confluent-kafka. */
 const virtualEnvironment = join(repository, 'node_modules/.cache/ottla-python/bin/python');
@@ -38,6 +47,18 @@ committed = sum(p.offset for p in consumer.committed(consumer.assignment(), 10))
 consumer.close()
 groups = [g.group_id for g in admin.list_consumer_groups().result(10).valid]
 print('read %d committed %d groups %s' % (len(seen), committed, groups))
+`;
+
+/** A member that never commits. */
+const MEMBER_SCRIPT = `
+import sys
+from confluent_kafka import Consumer
+
+bootstrap, group, *topics = sys.argv[1:]
+consumer = Consumer({'bootstrap.servers': bootstrap, 'group.id': group, 'auto.offset.reset': 'earliest', 'enable.auto.commit': False})
+consumer.subscribe(topics)
+while True:
+    consumer.poll(0.1)
 `;
 
 /** KIP-848 members: by pattern and static. A group also changes to the new protocol and back while it has members. */
@@ -205,6 +226,25 @@ describe.skipIf(isMissing(python) || !existsSync(python))('confluent-kafka for P
   });
   afterAll(async () => {
     await broker.stop();
+  });
+
+  test('a topic that was missing when a member joined is in the lag of its group, and of no other', async () => {
+    const command = (...words: string[]) => ottla('ottla', [...words, '-b', broker.bootstrap], { input: 'kettle\n' });
+    await command('topics', 'create', 'sales');
+    const joinGroup = async (group: string, ...topics: string[]) => {
+      const member = new BackgroundProcess(python, ['-c', MEMBER_SCRIPT, broker.bootstrap, group, ...topics]);
+      onTestFinished(() => void member.child.kill('SIGKILL'));
+      expect((await command('wait', '--group', group, '--timeout', '50s')).code).toBe(0);
+    };
+    await joinGroup('books', 'sales', 'returns');
+    await joinGroup('tills', 'sales');
+    await command('topics', 'create', 'returns');
+    await command('produce', 'returns');
+    const lags = async () =>
+      JSON.parse((await command('groups', 'books', 'tills', '--output', 'json')).stdout).map(
+        ({ lag }: GroupOverview) => lag,
+      );
+    await expect.poll(lags, { timeout: 60_000 }).toEqual([1, 0]);
   });
 
   test('creates a topic, produces a thousand records idempotently and reads them in a group', async () => {
