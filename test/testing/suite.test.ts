@@ -3,15 +3,15 @@ import http from 'node:http';
 import { syncBuiltinESMExports } from 'node:module';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { listTopics } from '../../src/client/admin/topics/list-topics.ts';
-import { broker, endLastRun, prepareFile, rememberOptions, startRun } from '../../src/testing/setups/suite.ts';
+import { broker, endRun, prepareFile, rememberOptions, startRun } from '../../src/testing/setups/suite.ts';
 import { clientOf } from '../support/secured-http.ts';
 
-afterAll(() => endLastRun());
+afterAll(() => endRun());
 
 test('its address is in broker.url and in SCHEMA_REGISTRY_URL', async () => {
-  rememberOptions({ schemaRegistry: true });
+  const project = rememberOptions({ schemaRegistry: true });
   await startRun();
-  await prepareFile();
+  await prepareFile(project);
   expect(process.env['SCHEMA_REGISTRY_URL']).toBe(broker.url);
   const body = JSON.stringify({ schema: '"string"' });
   await fetch(`${broker.url}/subjects/a-value/versions`, { method: 'POST', body });
@@ -21,10 +21,10 @@ test('its address is in broker.url and in SCHEMA_REGISTRY_URL', async () => {
 });
 
 test('it takes faults and forced actions, although its broker runs in another process', async () => {
-  await endLastRun();
-  rememberOptions({ topics: [{ name: 'prices', configs: { 'cleanup.policy': 'compact' } }] });
+  await endRun();
+  const project = rememberOptions({ topics: [{ name: 'prices', configs: { 'cleanup.policy': 'compact' } }] });
   await startRun();
-  await prepareFile();
+  await prepareFile(project);
   await broker.produce(
     'prices',
     ['1', '2'].map((value) => ({ key: 'tea', value })),
@@ -51,6 +51,21 @@ test('its calls work in a test that forbids HTTP requests, as nock and msw do', 
   expect(await broker.faults()).toContainEqual(expect.objectContaining({ error: 'UNKNOWN_SERVER_ERROR' }));
   await broker.clear();
   expect(await broker.faults()).toEqual([]);
+});
+
+test('a worker that goes on with another project keeps nothing of the last one', async () => {
+  const rich = { per: 'run', schemaRegistry: true, users: { shop: 'secret' }, topics: ['orders'] } as const;
+  const [first, second] = [rememberOptions(rich), rememberOptions({ topics: ['invoices'] })];
+  const names = () => Object.keys(process.env).sort();
+  await prepareFile(second);
+  const plain = names();
+  await prepareFile(first);
+  expect(names()).not.toEqual(plain);
+  await broker.produce('orders', ['kept']);
+  await prepareFile(second);
+  expect([names(), await broker.topics()]).toEqual([plain, ['invoices']]);
+  await prepareFile(rememberOptions({ ...rich }));
+  expect(await broker.records('orders')).toMatchObject([{ value: 'kept' }]);
 });
 
 test("the run's port serves nobody who lacks its key", async () => {

@@ -1,1 +1,2 @@
-module.exports = () => require('./library.js')('library-test-file').suite.prepareFile();
+module.exports = () =>
+  require('./library.js')('library-test-file').suite.prepareFile(globalThis.OTTLA_SUITE_PROJECT ?? '');

@@ -1,1 +1,1 @@
-module.exports = () => require('./library.js')('library').suite.endLastRun();
+module.exports = () => require('./library.js')('library').suite.endRun();

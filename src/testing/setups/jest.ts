@@ -1,5 +1,6 @@
 import { join } from 'node:path';
-import { needsTurns, type RunOptions, rememberOptions } from './suite.ts';
+import { jestRunnerPath } from './jest-runner.ts';
+import { needsTurns, PROJECT, type RunOptions, rememberOptions } from './suite.ts';
 
 export { broker, type FileBroker, type RunOptions } from './suite.ts';
 
@@ -16,6 +17,20 @@ export interface OwnSettings {
   readonly [name: string]: unknown;
 }
 
+/** The settings that give the files of one project their brokers. */
+function forFiles(options: RunOptions, project: string, settings: OwnSettings = {}) {
+  // jest reads `maxWorkers` only in the root, but each project can have its own runner.
+  const canTakeTurns = (): boolean => settings['runner'] === undefined && jestRunnerPath() !== undefined;
+  return {
+    ...(needsTurns(options) && (canTakeTurns() ? { runner: join(__dirname, 'jest-serial.js') } : { maxWorkers: 1 })),
+    ...(options.restore && {
+      setupFilesAfterEnv: [join(__dirname, 'jest-restore.js'), settings['setupFilesAfterEnv'] ?? []].flat(),
+    }),
+    globals: { ...(settings['globals'] as object | undefined), [PROJECT]: project },
+    setupFiles: [join(__dirname, 'jest-file.js'), ...(settings.setupFiles ?? [])],
+  };
+}
+
 /**
  * Gives each test file a broker: `module.exports = ottla({ topics: ['orders'] }, { testEnvironment: 'node' })` in
  * jest.config.js. The second argument has the project's own settings. Test files import the broker from this module as
@@ -28,15 +43,16 @@ export function ottla<S extends OwnSettings>(options: RunOptions = {}, settings?
       `jest takes one ${name}, and ottla needs it; call yours in a file of setupFiles, received ${settings[name]}`,
     );
   }
-  rememberOptions(options);
+  const project = rememberOptions(options);
+  // Projects inherit nothing from the root in jest. An inline one without its own `ottla()` gets the root's options here.
+  const withBroker = (own: string | OwnSettings) =>
+    typeof own === 'string' || PROJECT in Object(own['globals']) ? own : { ...own, ...forFiles(options, project, own) };
+  const projects = settings?.['projects'];
   return {
     ...(settings as S),
-    ...(needsTurns(options) ? { maxWorkers: 1 } : {}),
-    ...(options.restore && {
-      setupFilesAfterEnv: [join(__dirname, 'jest-restore.js'), settings?.['setupFilesAfterEnv'] ?? []].flat(),
-    }),
+    ...(Array.isArray(projects) && { projects: projects.map(withBroker) }),
+    ...forFiles(options, project, settings),
     globalSetup: join(__dirname, 'run-start.js'),
     globalTeardown: join(__dirname, 'run-end.js'),
-    setupFiles: [join(__dirname, 'jest-file.js'), ...(settings?.setupFiles ?? [])],
   };
 }

@@ -15,7 +15,8 @@ import type { Mount } from '../../http/mount.ts';
 import { Router } from '../../http/router.ts';
 import { HttpServer } from '../../http/server.ts';
 import { warnProcess } from '../options.ts';
-import { type Broker, type StartBrokerOptions, startBroker } from '../start-broker.ts';
+import { type Broker, startBroker } from '../start-broker.ts';
+import type { RunOptions } from './suite.ts';
 
 interface BrokerFacts {
   readonly bootstrapServers: string;
@@ -26,6 +27,8 @@ interface BrokerFacts {
   readonly dataDir: string;
   /** The mark of the run in the Kafka of OTTLA_USE. */
   readonly mark: string | undefined;
+  /** The options that the worker reads. */
+  readonly options: RunOptions;
 }
 
 /** The operations that a worker has beside those of every broker. */
@@ -37,7 +40,10 @@ export interface RunOperations extends Pick<Broker, 'clear' | 'remember'> {
   restore(input: Parameters<Broker['restore']>): ReturnType<Broker['restore']>;
 }
 
-function operationsOfRun(broker: Broker, { page, schemaRegistry, containers }: StartBrokerOptions): RunOperations {
+const OPTIONS_OF_WORKER = ['users', 'tls', 'restore', 'restoreTimeoutMs'];
+
+function operationsOfRun(broker: Broker, options: RunOptions): RunOperations {
+  const { page, schemaRegistry, containers } = options;
   const handle: BrokerHandle | undefined = Reflect.get(broker, BROKER_HANDLE);
   const mark: string | undefined = Reflect.get(broker, RUN_MARK);
   return {
@@ -49,6 +55,7 @@ function operationsOfRun(broker: Broker, { page, schemaRegistry, containers }: S
       caFile: broker.clientOptions().caFile,
       dataDir: broker.dataDir,
       mark,
+      options: Object.fromEntries(Object.entries(options).filter(([name]) => OPTIONS_OF_WORKER.includes(name))),
     }),
     findings: async () => (await handle?.findings()) ?? [],
     fail: async (input) => broker.fail(...input),
@@ -59,21 +66,21 @@ function operationsOfRun(broker: Broker, { page, schemaRegistry, containers }: S
 }
 
 export class RunHost {
-  /** The brokers by worker; a shared one has the empty name. */
-  readonly #brokers = new Map<string, Promise<Broker>>();
-  readonly #options: StartBrokerOptions;
-  readonly #isShared: boolean;
+  /** The brokers by their user: a worker, or all files with the same options. */
+  readonly #brokers = new Map<string, { readonly options: RunOptions; readonly broker: Promise<Broker> }>();
+  readonly #projects = new Map<string, RunOptions>();
+  readonly #optionsOf: (project: string) => RunOptions;
 
-  constructor(options: StartBrokerOptions, isShared: boolean) {
-    this.#options = options;
-    this.#isShared = isShared;
+  constructor(optionsOf: (project: string) => RunOptions) {
+    this.#optionsOf = optionsOf;
   }
 
   /** Listens on a free port. Every user of the machine can reach it, so a request needs the key. */
   async listen(key: string): Promise<{ port: number; close(): void }> {
     const route = operationRoute(async (name, request) => {
       if (!hasKey(request, key)) throw new HttpError(403, 'this port serves only the workers of its test run');
-      return operationsOfRun(await this.#brokerFor(name, request), this.#options);
+      const { broker, options } = this.#brokerFor(name, request);
+      return operationsOfRun(await broker, options);
     });
     const mount: Mount = { owns: () => true, access: 'everybody', handler: new Router([route]) };
     const logger = { ...silentLogger, error: (text: string, cause: unknown) => warnProcess(`${text}: ${cause}`) };
@@ -83,20 +90,26 @@ export class RunHost {
     return { port: await listenOn(server, '127.0.0.1', 0), close: () => void server.close() };
   }
 
-  #brokerFor(operation: string, { query }: RouteRequest): Promise<Broker> {
+  #brokerFor(operation: string, { query }: RouteRequest): { options: RunOptions; broker: Promise<Broker> } {
+    const project = query.get('project') ?? '';
+    const options = this.#projects.get(project) ?? this.#optionsOf(project);
+    this.#projects.set(project, options);
+    const isShared = options.per === 'run';
+    const own = isShared ? `project ${project}` : `worker ${query.get('worker')}`;
     // A real Kafka has each topic once, so its files run one after another, and each replaces the run of the last.
-    const worker = this.#isShared || process.env['OTTLA_USE'] ? '' : (query.get('worker') ?? '');
-    const before = this.#brokers.get(worker);
-    const isKept = before !== undefined && (operation !== 'start' || this.#isShared);
-    const broker = isKept ? before : this.#replace(before);
-    this.#brokers.set(worker, broker);
-    return broker;
+    const user = process.env['OTTLA_USE'] ? '' : own;
+    const before = this.#brokers.get(user);
+    if (before !== undefined && (operation !== 'start' || (isShared && before.options === options))) return before;
+    const next = { options, broker: this.#replace(before?.broker, options) };
+    this.#brokers.set(user, next);
+    return next;
   }
 
   // Each file gets a new broker. Earlier files may have left members in groups, and the next files would wait for those.
-  async #replace(before: Promise<Broker> | undefined): Promise<Broker> {
+  async #replace(before: Promise<Broker> | undefined, runOptions: RunOptions): Promise<Broker> {
+    const { per: _, restore: __, restoreTimeoutMs: ___, ...options } = runOptions;
     await (await before?.catch(() => undefined))?.close();
-    return startBroker({ ...this.#options, keepAlive: false }).catch((error: unknown) => {
+    return startBroker({ ...options, keepAlive: false }).catch((error: unknown) => {
       // The server would hide the message of any other error.
       throw error instanceof KafkaError ? error : new KafkaError('UNKNOWN_SERVER_ERROR', messageOf(error));
     });
@@ -104,8 +117,9 @@ export class RunHost {
 
   /** Closes all brokers. The next request starts a new one. */
   async close(): Promise<void> {
-    const brokers = await Promise.allSettled(this.#brokers.values());
+    const starts = Array.from(this.#brokers.values(), ({ broker }) => broker);
     this.#brokers.clear();
+    const brokers = await Promise.allSettled(starts);
     await Promise.all(brokers.map((broker) => (broker.status === 'fulfilled' ? broker.value.close() : undefined)));
   }
 }

@@ -1,4 +1,6 @@
 /** Brokers for all files of a test run. They run in its main process (`run-host.ts`); the worker of each file asks for one. */
+import { isDeepStrictEqual } from 'node:util';
+import { isMainThread } from 'node:worker_threads';
 import { systemClock } from '../../base/clock.ts';
 import { systemRandom } from '../../base/random.ts';
 import type { ContainerAddresses } from '../../cluster/container-addresses.ts';
@@ -15,7 +17,7 @@ import { type FaultOptions, warnProcess } from '../options.ts';
 import type { StartBrokerOptions } from '../start-broker.ts';
 import { type SuiteHelpers, suiteHelpers } from '../suite-helpers.ts';
 import { addReturns, type Runner } from './each-test.ts';
-import type { RunOperations } from './run-host.ts';
+import type { RunHost, RunOperations } from './run-host.ts';
 
 /** The broker options of a test run. */
 export interface RunOptions extends Omit<StartBrokerOptions, 'logger' | 'onFatal' | 'keepAlive'> {
@@ -42,6 +44,8 @@ export interface FileBroker extends SuiteHelpers {
   fail(api: string, errorName: string, options?: FaultOptions): Promise<void>;
 }
 
+/** The number of a project's options. The runner carries it from the project's settings to its test files. */
+export const PROJECT = 'OTTLA_SUITE_PROJECT';
 const OPTIONS = 'OTTLA_SUITE_OPTIONS';
 const PORT = 'OTTLA_SUITE_PORT';
 const KEY = 'OTTLA_SUITE_KEY';
@@ -55,19 +59,54 @@ const URL_VARIABLE = 'SCHEMA_REGISTRY_URL';
 /** The environment variables in which applications look for their brokers. */
 const APPLICATION_VARIABLES = ['KAFKA_BOOTSTRAP_SERVERS', 'KAFKA_BROKERS', 'OTTLA_BOOTSTRAP_SERVERS'];
 
-/** A seed may be larger than a variable, and JSON would change its bytes. */
-let seedOfRun: RunOptions['seed'];
+interface Remembered {
+  readonly all: RunOptions[];
+  last?: RunOptions;
+}
 
-/** Keeps the options until the run starts. Runners load their configuration earlier, in the same process. */
-export function rememberOptions({ seed, ...options }: RunOptions): void {
+/**
+ * The options of all calls of `ottla()` in this process. They are global, because the projects of a run may load ottla from
+ * different folders.
+ */
+function rememberedOptions(): Remembered {
+  const holder = globalThis as { [key: symbol]: Remembered | undefined };
+  const key = Symbol.for('ottla.suite.options');
+  holder[key] ??= { all: [] };
+  return holder[key];
+}
+
+/**
+ * Keeps the options until the run starts, and returns their number. Runners load the settings of all projects earlier, in the
+ * same process. Equal options get the same number, because vitest loads the root's settings again for each project.
+ */
+export function rememberOptions({ seed, ...options }: RunOptions): string {
   const { per = 'file', restore = false, restoreTimeoutMs = 0 } = options;
   if (per !== 'file' && per !== 'run') throw new Error(`per must be "file" or "run", received ${JSON.stringify(per)}`);
   if (typeof restore !== 'boolean')
     throw new Error(`restore must be true or false, received ${JSON.stringify(restore)}`);
   if (!Number.isInteger(restoreTimeoutMs) || restoreTimeoutMs < 0 || restoreTimeoutMs > NO_LIMIT_MS)
     throw new Error(`restoreTimeoutMs must be a whole number of milliseconds, received ${shown(restoreTimeoutMs)}`);
+  // A seed may be larger than a variable, and JSON would change its bytes.
   process.env[OPTIONS] = JSON.stringify(options);
-  seedOfRun = seed;
+  const whole: RunOptions = { ...JSON.parse(process.env[OPTIONS]), ...(seed !== undefined && { seed }) };
+  const remembered = rememberedOptions();
+  remembered.last = whole;
+  const index = remembered.all.findIndex((other) => isDeepStrictEqual(other, whole));
+  return String(index === -1 ? remembered.all.push(whole) - 1 : index);
+}
+
+/** Finds a project's options. Those of the last call serve settings that lost the number, or that another process has loaded. */
+function optionsOf(project: string): RunOptions {
+  const { all, last = optionsInVariable() } = rememberedOptions();
+  if (project !== '') return all[Number(project)] ?? last;
+  if (all.length > 1)
+    warnProcess("a test file gets the options of the last ottla(); in jest, put `globals` into ottla()'s settings");
+  return last;
+}
+
+/** The main process has the options of the last call here. A worker has a part of those of its file. */
+function optionsInVariable(): RunOptions {
+  return JSON.parse(process.env[OPTIONS] ?? '{}');
 }
 
 /** True when files would disturb each other: they share the topics of a real Kafka, or a broker that each test empties. */
@@ -75,33 +114,37 @@ export function needsTurns({ per, restore }: RunOptions): boolean {
   return Boolean(process.env['OTTLA_USE']) || (per === 'run' && restore === true);
 }
 
-let endRun: () => Promise<void> = async () => {};
+let running: { readonly host: RunHost; close(): void } | undefined;
 
 /** The part of vitest's project that tells about new runs in watch mode. */
 interface WatchedProject {
   onTestsRerun?(run: () => Promise<void>): void;
 }
 
-/** Starts the host of a run. Returns the function that ends the run. */
+/** Starts the host of a run, which serves all projects. vitest calls this for each of them. Returns the function that ends the run. */
 export async function startRun(project: WatchedProject = {}): Promise<() => Promise<void>> {
-  const { per, restore: _, restoreTimeoutMs: __, ...options }: RunOptions = JSON.parse(process.env[OPTIONS] ?? '{}');
-  // Only the main process of the run needs the code of a broker.
-  const { RunHost } = await import('./run-host.ts');
-  const host = new RunHost({ ...options, ...(seedOfRun !== undefined && { seed: seedOfRun }) }, per === 'run');
+  if (running === undefined) {
+    // Only the main process of the run needs the code of a broker.
+    const { RunHost } = await import('./run-host.ts');
+    const host = new RunHost(optionsOf);
+    process.env[KEY] = systemRandom.bytes(24).toString('hex');
+    const { port, close } = await host.listen(process.env[KEY]);
+    process.env[PORT] = String(port);
+    running = { host, close };
+  }
+  const { host } = running;
+  // Watch mode may start again with changed settings, without an end of the earlier run.
+  await host.close();
   project.onTestsRerun?.(() => host.close());
-  process.env[KEY] = systemRandom.bytes(24).toString('hex');
-  const server = await host.listen(process.env[KEY]);
-  process.env[PORT] = String(server.port);
-  endRun = async () => {
-    server.close();
-    await host.close();
-  };
   return endRun;
 }
 
-/** Ends the most recently started run. */
-export function endLastRun(): Promise<void> {
-  return endRun();
+/** Ends the run of all projects. */
+export async function endRun(): Promise<void> {
+  const ended = running;
+  running = undefined;
+  ended?.close();
+  await ended?.host.close();
 }
 
 /** The longest delay of a timer. A start or a restore takes the time that it needs, and the runner has its own limits. */
@@ -111,27 +154,43 @@ type Operations = RunOperations & AsyncOperations;
 
 /** Runs an operation in the main process, on the broker of this worker. */
 function atHost<Name extends keyof Operations>(name: Name, ...[input]: Parameters<Operations[Name]>) {
-  const worker = process.env['VITEST_POOL_ID'] ?? process.env['JEST_WORKER_ID'] ?? '1';
+  const id = process.env['VITEST_POOL_ID'] ?? process.env['JEST_WORKER_ID'] ?? '1';
+  // Projects of vitest 3 can use processes and threads at once, and both pools count their workers from 1.
+  const query = `worker=${isMainThread ? 'process' : 'thread'}-${id}&project=${process.env[PROJECT] ?? ''}`;
   const target = { address: { host: '127.0.0.1', port: Number(variableOfRun(PORT)) }, route: {}, clock: systemClock };
   const host = { name: 'the main process of the run', target, key: variableOfRun(KEY), timeoutMs: NO_LIMIT_MS };
-  return sendOperation(host, `${name}?worker=${worker}`, input) as ReturnType<Operations[Name]>;
+  return sendOperation(host, `${name}?${query}`, input) as ReturnType<Operations[Name]>;
+}
+
+/** The variables that were set for the last file. The worker's next file may belong to a project that has no use for them. */
+let changedVariables: { name: string; value: string; before: string | undefined }[] = [];
+
+function replaceVariables(variables: Record<string, string | undefined>): void {
+  for (const { name, value, before } of changedVariables) {
+    if (process.env[name] !== value) continue;
+    if (before === undefined) delete process.env[name];
+    else process.env[name] = before;
+  }
+  changedVariables = Object.entries(variables).flatMap(([name, value]) =>
+    value === undefined ? [] : [{ name, value, before: process.env[name] }],
+  );
+  for (const { name, value } of changedVariables) process.env[name] = value;
 }
 
 /** Requests a broker for the next test file and sets the environment variables for it. */
-export async function prepareFile(): Promise<void> {
-  const { bootstrapServers, url, containers, caFile = '', dataDir, mark } = await atHost('start');
-  for (const name of [SERVERS, ...APPLICATION_VARIABLES]) process.env[name] = bootstrapServers;
+export async function prepareFile(project = process.env[PROJECT] ?? ''): Promise<void> {
+  process.env[PROJECT] = project;
+  const { bootstrapServers, url, containers, caFile = '', dataDir, mark, options } = await atHost('start');
+  process.env[OPTIONS] = JSON.stringify(options);
   process.env[CA_FILE] = caFile;
   process.env[DATA_DIR] = dataDir;
   process.env[CONTAINERS] = containers === undefined ? '' : JSON.stringify(containers);
-  if (mark !== undefined) {
-    process.env[MARK] = mark;
-    return;
-  }
-  for (const [name, value] of Object.entries(clientVariables(accessOfRun(), dataDir))) {
-    if (value !== undefined) process.env[name] = value;
-  }
-  if (url !== undefined) for (const name of [SUITE_URL, URL_VARIABLE, 'OTTLA_URL']) process.env[name] = url;
+  const each = (names: string[], value: string | undefined) => Object.fromEntries(names.map((name) => [name, value]));
+  replaceVariables({
+    ...each([SERVERS, ...APPLICATION_VARIABLES], bootstrapServers),
+    ...(mark === undefined ? clientVariables(accessOfRun(), dataDir) : { [MARK]: mark }),
+    ...each([SUITE_URL, URL_VARIABLE, 'OTTLA_URL'], url),
+  });
 }
 
 function variableOfRun(name: string): string {
@@ -141,7 +200,7 @@ function variableOfRun(name: string): string {
 }
 
 function accessOfRun(): Access {
-  const { users, tls }: RunOptions = JSON.parse(process.env[OPTIONS] ?? '{}');
+  const { users, tls } = optionsInVariable();
   return {
     users: Object.entries(users ?? {}).map(([name, password]) => ({ name, password })),
     tls: tls === true,
@@ -211,8 +270,8 @@ export const broker: FileBroker = {
 // Printing or copying the broker must not throw.
 Object.defineProperty(broker, 'containers', { enumerable: false });
 
-/** Adds the hooks of the option `restore` to the next test file. */
+/** Adds the hooks of the option `restore` to the next test file. A project may inherit this call from a root with other options. */
 export function restoreEachTest(runner: Runner): void {
-  const { restoreTimeoutMs = RESTORE_TIMEOUT_MS }: RunOptions = JSON.parse(process.env[OPTIONS] ?? '{}');
-  addReturns(broker, runner, restoreTimeoutMs);
+  const { restore, restoreTimeoutMs = RESTORE_TIMEOUT_MS } = optionsInVariable();
+  if (restore) addReturns(broker, runner, restoreTimeoutMs);
 }

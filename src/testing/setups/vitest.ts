@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { needsTurns, type RunOptions, rememberOptions } from './suite.ts';
+import { needsTurns, PROJECT, type RunOptions, rememberOptions } from './suite.ts';
 
 export { broker, type FileBroker, type RunOptions } from './suite.ts';
 
@@ -9,24 +9,45 @@ export interface VitestPlugin {
   config(): object;
 }
 
+/** The part of a project's settings that the plugin reads. */
+interface ViteSettings {
+  plugins?: unknown[];
+  readonly test?: { readonly setupFiles?: string | string[]; readonly projects?: (string | ViteSettings)[] };
+}
+
 /**
  * Gives each test file a broker: `plugins: [ottla({ topics: ['orders'] })]` in vitest.config.ts. Test files import the broker
  * from this module as `broker`; applications read KAFKA_BOOTSTRAP_SERVERS.
  */
 export function ottla(options: RunOptions = {}): VitestPlugin {
-  rememberOptions(options);
-  return {
+  const project = rememberOptions(options);
+  const files = ['vitest-file.mjs', ...(options.restore ? ['vitest-restore.mjs'] : [])];
+  const plugin = {
     name: 'ottla',
-    config: () => ({
-      test: {
-        globalSetup: [join(__dirname, 'run-start.js')],
-        setupFiles: ['vitest-file.mjs', ...(options.restore ? ['vitest-restore.mjs'] : [])].map((name) =>
-          join(__dirname, name),
-        ),
-        ...(needsTurns(options) ? { fileParallelism: false } : {}),
-        // An inlined setup file runs for each test file, even when files share a process.
-        server: { deps: { inline: [/vitest-(?:file|restore)\.mjs$/] } },
-      },
-    }),
+    config({ test = {} }: ViteSettings = {}) {
+      // vitest 5 skips this hook for inline projects that share their parent's server. A project with a plugin has its own server.
+      // `sharedViteServer` does the same for projects that a function makes, but counts only in the root.
+      for (const inline of test.projects ?? []) {
+        if (typeof inline === 'object') inline.plugins = [...(inline.plugins ?? []), { name: 'ottla:own-server' }];
+      }
+      // The root's plugin comes before the project's own one, which then replaces the number of the options.
+      const present = [test.setupFiles].flat();
+      return {
+        test: {
+          sharedViteServer: false,
+          env: { [PROJECT]: project },
+          globalSetup: [join(__dirname, 'run-start.js')],
+          setupFiles: files.map((name) => join(__dirname, name)).filter((file) => !present.includes(file)),
+          ...(needsTurns(options) ? { fileParallelism: false } : {}),
+          // An inlined setup file runs for each test file, even when files share a process.
+          server: { deps: { inline: [/vitest-(?:file|restore)\.mjs$/] } },
+        },
+      };
+    },
+    configureVitest({ vitest }: { vitest: { config: { fileParallelism?: boolean } } }) {
+      // vitest 3 reads this setting only in the root.
+      if (needsTurns(options)) vitest.config.fileParallelism = false;
+    },
   };
+  return plugin;
 }

@@ -1,15 +1,19 @@
 /**
  * Goal: the published package works in other projects: with jest (babel and ts-jest), vitest, node:test, and TypeScript
- * in each module setting. A broker that the tests do not close does not keep any runner from ending.
+ * in each module setting. A broker that the tests do not close does not keep any runner from ending. Each project of a runner
+ * gets its own options.
  */
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { forRegistry, removeFolder, run, temporaryFolder } from '../../support/processes.ts';
-import { NPM_OPTIONS, tarball } from './installs.ts';
+import { NPM_OPTIONS, program, tarball } from './installs.ts';
 
 let project: string;
-const write = (name: string, text: string) => writeFileSync(join(project, name), text);
+function write(name: string, text: string): void {
+  mkdirSync(dirname(join(project, name)), { recursive: true });
+  writeFileSync(join(project, name), text);
+}
 const inProject = (command: string, ...args: string[]) => run(command, args, { cwd: project, timeoutMs: 400_000 });
 
 beforeAll(async () => {
@@ -19,6 +23,8 @@ beforeAll(async () => {
   const install = ['install', ...NPM_OPTIONS, await tarball()];
   const installed = await run('npm', install, { cwd: project, env: forRegistry(), timeoutMs: 400_000 });
   expect(installed.code, installed.stderr).toBe(0);
+  // The folder `newest` has the newest vitest, and ottla must find that one.
+  cpSync(join(project, 'node_modules/ottla'), join(project, 'newest/node_modules/ottla'), { recursive: true });
   write(
     'tsconfig.json',
     JSON.stringify({ compilerOptions: { strict: true, esModuleInterop: true, target: 'es2022' } }),
@@ -52,7 +58,6 @@ test('records with a schema are written and read', async () => {
 
 test('jest works with CommonJS, with modules through babel and with TypeScript through ts-jest', async () => {
   const imports = "import { startBroker } from 'ottla';\nimport { broker } from 'ottla/jest';";
-  mkdirSync(join(project, 'jest'));
   write('jest/babel.test.js', suite(imports, 'jest'));
   write('jest/typed.test.ts', suite(imports, 'jest'));
   write(
@@ -77,7 +82,6 @@ test('jest works with CommonJS, with modules through babel and with TypeScript t
 
 test('a suite in vitest can use a broker', async () => {
   const imports = "import { startBroker } from 'ottla';\nimport { broker } from 'ottla/vitest';";
-  mkdirSync(join(project, 'vitest'));
   for (const name of ['a', 'b']) {
     write(`vitest/${name}.test.ts`, suite(`${imports}\nimport { expect, test, vi } from 'vitest';`, 'vi'));
   }
@@ -113,7 +117,6 @@ test.each([1, 2])('test %i starts clean', async (partitions) => {
 
 test('with the option restore, each test and each file of jest and vitest starts clean', async () => {
   const options = `{ ...${SEEDED}, per: 'run', restore: true, restoreTimeoutMs: 20000 }`;
-  mkdirSync(join(project, 'restore'));
   for (const name of ['a', 'b']) {
     const own = CHANGING.replaceAll('of-file', `of-${name}`);
     write(
@@ -139,6 +142,85 @@ test('with the option restore, each test and each file of jest and vitest starts
   const vitest = await inProject('npx', 'vitest', 'run', '--config', 'restore.vitest.mjs');
   expect(vitest.stdout, vitest.stderr).toMatch(/Tests .*4 passed/);
   expect([jest.code, vitest.code]).toEqual([0, 0]);
+});
+
+/** The options of the root and of three projects. */
+const OPTIONS = `
+const root = { topics: ['of-root'], restore: true, schemaRegistry: true };
+const secured = { seed: { topics: [{ name: 'of-secured', records: ['seed'] }] }, users: { shop: 'secret' }, tls: true };
+const turns = { topics: ['of-turns'], per: 'run', restore: true };
+const shared = { topics: ['of-shared'], per: 'run' };`;
+
+/** Writes the test files of the projects, ten tests in all. A file in `turns` fails if another one runs beside it. */
+function writeProjects(folder: string, imports: string): void {
+  const tests = (name: string, isRestored: boolean) => `${imports}
+    test.each([0, 1])('test %i', async (index) => {
+      expect([process.env.KAFKA_BOOTSTRAP_SERVERS, await broker.topics()]).toEqual([broker.bootstrapServers, ['of-${name}']]);
+      expect('SCHEMA_REGISTRY_URL' in process.env).toBe(${name === 'root'});
+      expect(broker.clientOptions().caFile !== undefined).toBe(${name === 'secured'});
+      expect(await broker.records('of-${name}')).toHaveLength(${name === 'secured' ? 1 : 0} + ${isRestored ? 0 : 'index'});
+      await broker.produce('of-${name}', ['written']);
+    });`;
+  const alone = `
+    beforeAll(() => fs.mkdirSync('${join(project, folder, 'busy')}'));
+    afterAll(() => fs.rmdirSync('${join(project, folder, 'busy')}'));`;
+  write(`${folder}/root/a.test.js`, tests('root', true));
+  for (const name of ['secured', 'shared']) write(`${folder}/${name}/a.test.js`, tests(name, false));
+  for (const file of ['a', 'b']) write(`${folder}/turns/${file}.test.js`, tests('turns', true) + alone);
+}
+
+test.each([
+  ['3', '.'],
+  ['5', 'newest'],
+])('each project of vitest %s gets its own options, also in the next run of watch mode', async (version, base) => {
+  const folder = `${base}/projects`;
+  const imports = "import { afterAll, beforeAll, expect, test } from 'vitest';\nimport fs from 'node:fs';";
+  writeProjects(folder, `${imports}\nimport { broker } from 'ottla/vitest';`);
+  const head = `import { ottla } from 'ottla/vitest';${OPTIONS}
+    const of = (name) => ({ name, include: [name + '/*.test.js'], testTimeout: 60000, hookTimeout: 60000 });`;
+  // vitest 5 also has projects inside a project's file.
+  const shared = version === '3' ? "of('shared')" : "{ projects: [{ test: of('shared') }] }";
+  write(`${folder}/vitest.shared.config.mjs`, `${head}\nexport default { plugins: [ottla(shared)], test: ${shared} };`);
+  write(
+    `${folder}/vitest.config.mjs`,
+    `${head}
+    export default { plugins: [ottla(root)], test: { maxWorkers: 2, minWorkers: 1, projects: [
+      { extends: true, test: of('root') },
+      { extends: true, plugins: [ottla(secured)], test: of('secured') },
+      { ${version === '3' ? '' : 'extends: false,'} plugins: [ottla(turns)], test: of('turns') },
+      './vitest.shared.config.mjs',
+    ] } };`,
+  );
+  write(
+    `${folder}/watch.mjs`,
+    `import { startVitest } from 'vitest/node';
+    const vitest = await startVitest('test', [], { watch: true });
+    await vitest.rerunTestSpecifications(await vitest.globTestSpecifications());
+    await vitest.close();`,
+  );
+  const node = version === '3' ? process.execPath : await program('newestNode');
+  const { stdout, stderr, code } = await run(node, ['watch.mjs'], { cwd: join(project, folder), timeoutMs: 400_000 });
+  expect(stdout).toContain(` v${version}.`);
+  expect(stdout.match(/Tests .*10 passed/g), stdout + stderr).toHaveLength(2);
+  expect([code, stderr]).toEqual([0, '']);
+});
+
+test('each project of jest gets its own options, on the newest Node', async () => {
+  writeProjects('jest-projects', "const fs = require('node:fs');\nconst { broker } = require('ottla/jest');");
+  const head = `const { ottla } = require('ottla/jest');${OPTIONS}
+    const of = (name) => ({ displayName: name, testRegex: name + '/.*test.js', transform: {} });`;
+  write('jest-projects/shared.config.js', `${head}\nmodule.exports = ottla(shared, of('shared'));`);
+  write(
+    'jest-projects/jest.config.js',
+    `${head}
+    module.exports = ottla(root, { testTimeout: 60000, maxWorkers: 2,
+      projects: [of('root'), ottla(secured, of('secured')), ottla(turns, of('turns')), '<rootDir>/shared.config.js'] });`,
+  );
+  const options = { cwd: join(project, 'jest-projects'), timeoutMs: 400_000 };
+  const { stderr, code } = await run(await program('newestNode'), ['../node_modules/.bin/jest'], options);
+  expect(stderr).toContain('Tests:       10 passed, 10 total');
+  expect(stderr).not.toMatch(/warning|did not exit/i);
+  expect(code).toBe(0);
 });
 
 test('a suite in node:test can use a broker', async () => {

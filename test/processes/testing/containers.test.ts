@@ -2,7 +2,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { type ContainerAddresses, startBroker, startCluster } from '../../../src/index.ts';
 import { metadataRequest, metadataResponse } from '../../../src/protocol/messages/03-metadata.ts';
-import { broker, endLastRun, prepareFile, rememberOptions, startRun } from '../../../src/testing/setups/suite.ts';
+import { broker, endRun, prepareFile, rememberOptions, startRun } from '../../../src/testing/setups/suite.ts';
 import { connectTo } from '../../support/raw-client.ts';
 
 /** Asks for the brokers as a container of Docker Desktop does, which reaches the same port on the loopback address. */
@@ -34,16 +34,16 @@ test('a cluster has the addresses of all its brokers', async () => {
 });
 
 test('the broker of a test runner has the address', async () => {
-  onTestFinished(() => endLastRun());
-  rememberOptions({ containers: true });
+  onTestFinished(() => endRun());
+  const project = rememberOptions({ containers: true });
   await startRun();
-  await prepareFile();
+  await prepareFile(project);
   expect(broker.containers.bootstrapServers).toBe(await announcedAt(broker.containers));
   expect(broker.containers.registryUrl).toBeUndefined();
-  await endLastRun();
-  rememberOptions({});
+  await endRun();
+  const plain = rememberOptions({});
   await startRun();
-  await prepareFile();
+  await prepareFile(plain);
   expect(() => broker.containers).toThrow('containers needs ottla({ containers: true })');
 });
 

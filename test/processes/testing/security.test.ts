@@ -164,9 +164,13 @@ test.each<[object, string]>([
 });
 
 test('the ready-made broker of a test runner is protected, too', async () => {
-  suite.rememberOptions({ users: { alice: 'a', bob: 'b' }, tls: true, acls: [{ ...BOB, topic: 'orders' }] });
+  const project = suite.rememberOptions({
+    users: { alice: 'a', bob: 'b' },
+    tls: true,
+    acls: [{ ...BOB, topic: 'orders' }],
+  });
   onTestFinished(await suite.startRun());
-  await suite.prepareFile();
+  await suite.prepareFile(project);
   await suite.broker.produce('orders', ['one']);
   const { properties } = suite.broker.clientOptions('bob');
   expect(properties['security.protocol']).toBe('SASL_SSL');
