@@ -1,5 +1,5 @@
-import { chmodSync, cpSync, existsSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { chmodSync, cpSync, existsSync, readFileSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
+import { delimiter, join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
 import { cached } from '../../support/cached.ts';
 import {
@@ -104,6 +104,8 @@ const PROGRAMS = {
   deno: ['runtimes', '@deno/linux-x64-glibc/deno'],
   bun: ['runtimes', '@oven/bun-linux-x64/bin/bun'],
   pnpm: ['package-managers', '@pnpm/exe.linux-x64/pnpm'],
+  npm12: ['package-managers', 'npm/bin/npm-cli.js'],
+  npx12: ['package-managers', 'npm/bin/npx-cli.js'],
   yarn: ['package-managers', '@yarnpkg/cli-dist/bin/yarn.js'],
   publint: ['judges', 'publint/src/cli.js'],
   attw: ['judges', '@arethetypeswrong/cli/dist/index.js'],
@@ -125,6 +127,24 @@ export async function program(name: keyof typeof PROGRAMS): Promise<string> {
   const executable = join(folder, 'node_modules', path);
   chmodSync(executable, 0o755);
   return executable;
+}
+
+/** The variables of a terminal in which `node`, `npm` and `npx` are the newest ones, until the running test ends. */
+export async function withNewestNpm(): Promise<NodeJS.ProcessEnv> {
+  const folder = temporaryFolder();
+  onTestFinished(() => removeFolder(folder));
+  symlinkSync(await program('newestNode'), join(folder, 'node'));
+  symlinkSync(await program('npm12'), join(folder, 'npm'));
+  symlinkSync(await program('npx12'), join(folder, 'npx'));
+  return { PATH: `${folder}${delimiter}${process.env['PATH']}` };
+}
+
+/** Runs a command that has to succeed, and returns its warnings. Those about the machine's own settings of npm are left out. */
+export async function warningsOf(words: readonly string[], options: RunOptions): Promise<string[]> {
+  const { stdout, stderr, code } = await runAsUser(words, options);
+  expect(code, stdout + stderr).toBe(0);
+  const lines = `${stdout}\n${stderr}`.split('\n');
+  return lines.filter((line) => /\bwarn|warning\b|deprecat/i.test(line) && !/Unknown \w+ config/.test(line));
 }
 
 /** Creates an empty project with the script of the main job. The caller removes it. */

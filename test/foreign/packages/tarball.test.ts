@@ -1,4 +1,4 @@
-/** Goal: the tarball installs with every package manager and in every usual way, is small, and runs the main job. */
+/** Goal: the tarball installs with every package manager, in every usual way and without warnings, is small, and runs the main job. */
 import { chmodSync, cpSync, lstatSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { beforeAll, expect, test, vi } from 'vitest';
@@ -12,6 +12,8 @@ import {
   runAsUser,
   succeed,
   tarball,
+  warningsOf,
+  withNewestNpm,
 } from './installs.ts';
 import { registryOfTest } from './release/registry.ts';
 
@@ -71,7 +73,8 @@ test('npm install --omit=optional has no native packages; each start of a broker
 
 test('native packages that are there but cannot be loaded, the one for locks included', async () => {
   const project = projectOfTest();
-  await succeed(['npm', 'install', ...NPM_OPTIONS, packed], { cwd: project });
+  const env = await withNewestNpm();
+  expect(await warningsOf(['npm', 'install', ...NPM_OPTIONS, packed], { cwd: project, env })).toEqual([]);
   for (const path of pathsBelow(join(project, 'node_modules')))
     if (path.endsWith('.node')) writeFileSync(path, 'no library');
   const { broker } = await mainJob(project, { command: commandIn(project) });
@@ -83,7 +86,8 @@ test('native packages that are there but cannot be loaded, the one for locks inc
 test('npm install -g into a read-only folder with an odd name, run by a user without a home', async () => {
   const project = projectOfTest();
   const prefix = join(project, 'größe 日本');
-  await succeed(['npm', 'install', '-g', '--prefix', prefix, ...NPM_OPTIONS, packed], { cwd: project });
+  const install = ['npm', 'install', '-g', '--prefix', prefix, ...NPM_OPTIONS, packed];
+  expect(await warningsOf(install, { cwd: project })).toEqual([]);
   const temporary = join(project, 'tmp');
   mkdirSync(temporary);
   chmodSync(temporary, 0o777);
