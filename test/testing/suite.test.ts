@@ -68,6 +68,19 @@ test('a worker that goes on with another project keeps nothing of the last one',
   expect(await broker.records('orders')).toMatchObject([{ value: 'kept' }]);
 });
 
+test('with restore, two workers never empty the same shared broker', async () => {
+  const project = rememberOptions({ per: 'run', restore: true });
+  await startRun();
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const addresses: string[] = [];
+  for (const worker of ['1', '2', '1']) {
+    vi.stubEnv('VITEST_POOL_ID', worker);
+    await prepareFile(project);
+    addresses.push(broker.bootstrapServers);
+  }
+  expect(addresses.map((address) => addresses.indexOf(address))).toEqual([0, 1, 0]);
+});
+
 test("the run's port serves nobody who lacks its key", async () => {
   const url = `http://127.0.0.1:${process.env['OTTLA_SUITE_PORT']}/_/steer/viewState`;
   expect((await fetch(url, { method: 'POST', body: '{}' })).status).toBe(403);

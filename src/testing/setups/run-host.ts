@@ -95,7 +95,9 @@ export class RunHost {
     const options = this.#projects.get(project) ?? this.#optionsOf(project);
     this.#projects.set(project, options);
     const isShared = options.per === 'run';
-    const own = isShared ? `project ${project}` : `worker ${query.get('worker')}`;
+    const worker = `worker ${query.get('worker')}`;
+    // `restore` empties a shared broker. If a runner ignores the project's wish for one worker, each worker gets its own.
+    const own = isShared ? `project ${project} ${options.restore ? worker : ''}` : worker;
     // A real Kafka has each topic once, so its files run one after another, and each replaces the run of the last.
     const user = process.env['OTTLA_USE'] ? '' : own;
     const before = this.#brokers.get(user);

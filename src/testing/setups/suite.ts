@@ -154,7 +154,8 @@ type Operations = RunOperations & AsyncOperations;
 
 /** Runs an operation in the main process, on the broker of this worker. */
 function atHost<Name extends keyof Operations>(name: Name, ...[input]: Parameters<Operations[Name]>) {
-  const id = process.env['VITEST_POOL_ID'] ?? process.env['JEST_WORKER_ID'] ?? '1';
+  // One runner may have started the other, whose workers then inherit its variable.
+  const id = [process.env['VITEST_POOL_ID'], process.env['JEST_WORKER_ID']].join('-');
   // Projects of vitest 3 can use processes and threads at once, and both pools count their workers from 1.
   const query = `worker=${isMainThread ? 'process' : 'thread'}-${id}&project=${process.env[PROJECT] ?? ''}`;
   const target = { address: { host: '127.0.0.1', port: Number(variableOfRun(PORT)) }, route: {}, clock: systemClock };
