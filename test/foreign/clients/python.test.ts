@@ -229,10 +229,12 @@ describe.skipIf(isMissing(python) || !existsSync(python))('confluent-kafka for P
   });
 
   test('a topic that was missing when a member joined is in the lag of its group, and of no other', async () => {
-    const command = (...words: string[]) => ottla('ottla', [...words, '-b', broker.bootstrap], { input: 'kettle\n' });
+    const own = await serve([]);
+    onTestFinished(() => own.stop().then(() => {}));
+    const command = (...words: string[]) => ottla('ottla', [...words, '-b', own.bootstrap], { input: 'kettle\n' });
     await command('topics', 'create', 'sales');
     const joinGroup = async (group: string, ...topics: string[]) => {
-      const member = new BackgroundProcess(python, ['-c', MEMBER_SCRIPT, broker.bootstrap, group, ...topics]);
+      const member = new BackgroundProcess(python, ['-c', MEMBER_SCRIPT, own.bootstrap, group, ...topics]);
       onTestFinished(() => void member.child.kill('SIGKILL'));
       expect((await command('wait', '--group', group, '--timeout', '50s')).code).toBe(0);
     };

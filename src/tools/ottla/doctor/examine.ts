@@ -28,12 +28,15 @@ import type { DoctorCommandOptions } from './command.ts';
 import { type InsideAnswers, insideFindings } from './inside.ts';
 import { printDiagnosis } from './print.ts';
 
-/** Traffic to a cluster that the user has named may be slow or cost money. */
-const GUEST_LIMITS = { maxBytes: 16_000_000, maxOffsets: 2_000_000 };
 /** A broker answers within milliseconds. */
 const TIMEOUT_MS = 5000;
 const PROBLEMS = 1;
 const UNREACHABLE = 2;
+
+/** Traffic to a cluster that the user has named may be slow or cost money. */
+function counterFor({ isNamed }: { readonly isNamed: boolean }): RecordCounter {
+  return new RecordCounter(isNamed ? { maxBytes: 16_000_000, maxOffsets: 2_000_000 } : undefined);
+}
 
 /** Examines a cluster and prints the findings. Returns the exit code. */
 export async function examine(options: DoctorCommandOptions, io: ToolIo): Promise<number> {
@@ -79,11 +82,7 @@ export async function examine(options: DoctorCommandOptions, io: ToolIo): Promis
     const asked = insideFindings(second, io);
     const doctor = new Doctor(client, {
       terminal,
-      observer: new GroupObserver(
-        accounts,
-        terminal,
-        target.isNamed ? { counter: new RecordCounter(GUEST_LIMITS) } : {},
-      ),
+      observer: new GroupObserver(accounts, terminal, { counter: counterFor(target) }),
       missingAccount: accounts.missing,
       knowsController: async () => (await asked).diagnoses.some((it) => it?.checked.includes(CONTROLLER_LEADS)),
     });
