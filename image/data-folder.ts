@@ -58,6 +58,11 @@ export class Volumes {
   warnings(used: readonly string[]): string[] {
     const folders = used.map((folder) => resolve(folder));
     const isKept = folders.some((folder) => this.#volumeOf(folder) !== undefined);
+    const hidden = this.#mounts.find(({ target }) => IMAGE_VOLUME.startsWith(`${target}/`));
+    if (hidden !== undefined && !isKept && folders.includes(CONFLUENT))
+      return [
+        `the volume at ${hidden.target} is not used, because the image's own volume hides ${IMAGE_VOLUME} in it; mount that folder at ${IMAGE_VOLUME}`,
+      ];
     return this.#keptFolders().flatMap((other) => {
       if (folders.includes(other) || (isKept && !holdsData(other))) return [];
       if (!holdsData(other) && this.#volumeOf(other) === '/tmp') return [];

@@ -249,11 +249,13 @@ describe.skipIf(isSkipped)('volumes', () => {
     });
   });
 
-  test("the image's own volume hides no volume of a user, and yields to one", async () => {
+  test("the image's own volume yields to that of a user, and the log says when it hides one", async () => {
     expect(Object.keys(image.config.Volumes ?? {})).toEqual(['/var/lib/kafka']);
     const anonymous = volume(['data/meta.properties'], 0o777, `${'a'.repeat(64)}/_data`);
     const volumes = { '/var/lib/kafka': anonymous, [APACHE]: volume() };
     expect(await finished({ volumes })).toEqual({ code: 0, stdout: APACHE, stderr: '' });
+    const hidden = await finished({ volumes: { '/var/lib': volume(), '/var/lib/kafka': anonymous } });
+    expect(hidden.stderr).toContain('the volume at /var/lib is not used');
   });
 
   test.each<[() => ContainerOptions, RegExp]>([
