@@ -8,6 +8,7 @@ import { clear } from './clear.ts';
 import { clientOptionsOf } from './client-options.ts';
 import { flag, name, nothing, oneOf, timeoutMs, wholeNumber } from './fields.ts';
 import { findings, refusals } from './findings.ts';
+import { answerOf } from './groups/status.ts';
 import { waitForGroup } from './groups/wait.ts';
 
 const finding = v.object({
@@ -89,8 +90,7 @@ export const STATE_CALLS = {
     }),
     async run(session, { group, members, lag, timeoutMs }) {
       const expected = { ...(members !== undefined && { members }), ...(lag !== undefined && { lag }) };
-      const { skipped, ...status } = await waitForGroup(session, group, expected, timeoutMs);
-      return { ...status, ...(skipped.length > 0 && { skipped }) };
+      return answerOf(await waitForGroup(session, group, expected, timeoutMs));
     },
   }),
 

@@ -56,7 +56,8 @@ export function concluded(
   const isSure =
     unchecked.length === 0 &&
     !findings.some(({ rule }) => DOUBTS.has(rule)) &&
-    verdicts.every(({ kind }) => kind !== 'unknown');
+    // A group that has caught up with a lag has records where nobody reads for it.
+    verdicts.every(({ kind, lag }) => kind !== 'unknown' && (kind !== 'caught-up' || lag === 0));
   const headline = troubleCount(findings) > 0 ? null : isSure ? 'All is well' : 'Nothing is known to be wrong';
   return {
     findings,

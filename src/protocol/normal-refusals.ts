@@ -19,6 +19,8 @@ export type Circumstance =
   | 'survey'
   /** The request asks for the metadata of a topic, and lets the broker create it. */
   | 'auto-creation'
+  /** The producer writes to a partition that its topic does not have. */
+  | 'no-partition'
   /** The producer uses acks=0, so it never hears of the error. */
   | 'unanswered'
   /** The producer is fenced because its transaction was open for too long. */
@@ -84,7 +86,12 @@ export const LOST_SEQUENCES: readonly ErrorName[] = [
 ];
 
 const EXCUSES: ReadonlySet<Circumstance | null> = new Set(['own', 'fault', 'dry-run', 'leftover'] as const);
-const LOSSES: ReadonlySet<Circumstance | null> = new Set(['unanswered', 'timed-out', 'closed'] as const);
+const LOSSES: ReadonlySet<Circumstance | null> = new Set([
+  'no-partition',
+  'unanswered',
+  'timed-out',
+  'closed',
+] as const);
 const QUESTIONS = /^(?:Describe|List(?!Offsets))|Describe$/;
 const CHANGES = /^(?:Create|Delete|Alter|Incremental|Elect|Update|Unregister|Renew|Expire)|RaftVoter$|^OffsetDelete$/;
 /** Kafka Streams gives these ids to its clients (ClientUtils). */

@@ -6,7 +6,7 @@ import { type ClearOptions, checkClear, clear } from '../control/clear.ts';
 import { type ClientOptions, clientOptionsOf } from '../control/client-options.ts';
 import { findings, refusals } from '../control/findings.ts';
 import type { ForceCalls } from '../control/force/types.ts';
-import type { GroupExpectation, GroupWaitResult } from '../control/groups/status.ts';
+import { type GroupExpectation, type GroupWaitResult, resultOf } from '../control/groups/status.ts';
 import { waitForGroup } from '../control/groups/wait.ts';
 import { checkOptions, shown } from '../control/options.ts';
 import { produce } from '../control/records/produce.ts';
@@ -153,7 +153,7 @@ export function suiteHelpers(session: Session): SuiteHelpers {
     },
     async waitForGroup(groupId, expected = {}) {
       checkOptions('waitForGroup', expected, ['members', 'lag', 'timeoutMs']);
-      const result = await waitForGroup(session, groupId, expected, timeoutOf(expected));
+      const result = resultOf(await waitForGroup(session, groupId, expected, timeoutOf(expected)));
       return result.skipped.length === 0 ? undefined : (result as Discardable<GroupWaitResult>);
     },
     async seed(given) {

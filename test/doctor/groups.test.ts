@@ -114,7 +114,7 @@ describe('a committed offset without a record', () => {
     const { client, doctor } = await scene(ORDERS);
     await alterConsumerGroupOffsets(client, 'invoices', [{ topic: 'orders', partition: 0, offset: 90 }]);
     const { sentence } = await findingOf('offset-out-of-range', () => doctor.examineGroup('invoices'));
-    expect(sentence).toMatch(/^Group invoices continues after the end of the topic, which was probably deleted/);
+    expect(sentence).toMatch(/^Group invoices continues after the end of the topic, .* was created again/);
   });
 });
 

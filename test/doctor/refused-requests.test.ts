@@ -6,10 +6,12 @@ import { metadataRequest, metadataResponse } from '../../src/protocol/messages/0
 import { offsetCommitRequest, offsetCommitResponse } from '../../src/protocol/messages/08-offset-commit.ts';
 import { joinGroupRequest, joinGroupResponse } from '../../src/protocol/messages/11-join-group.ts';
 import { createTopicsRequest, createTopicsResponse } from '../../src/protocol/messages/19-create-topics.ts';
+import { runNamed } from '../../src/tools/main.ts';
 import { brokers } from '../broker/harness.ts';
 import { batchOf } from '../support/batches.ts';
 import type { KafkaConnection } from '../support/raw-client.ts';
 import { coordinatorOf, RawProducer } from '../support/raw-transactions.ts';
+import { TestIo } from '../support/tool-io.ts';
 import { until } from '../support/wait.ts';
 import { practice } from './harness.ts';
 
@@ -158,4 +160,20 @@ test('a client that asks quickly while its topic is being created is not warned 
   const ask = () => connection.send(metadataRequest, metadataResponse, 9, { topics: [{ name: 'new' }] });
   await Promise.all(Array.from({ length: 10 }, ask));
   expect([await troubles(broker), warnings.filter((line) => line.includes('does not exist'))]).toEqual([[], []]);
+});
+
+test('one write to a partition that a topic lacks is a finding, until the partition exists', async () => {
+  const { broker, connection } = await withTopic({});
+  const topicData = [{ name: 't', partitionData: [{ index: 2, records: batchOf(['lost'], {}, Date.now()) }] }];
+  await connection.send(produceRequest, produceResponse, 7, { acks: 1, timeoutMs: 1000, topicData });
+  await produce(connection, 'written');
+  const sentence = expect.stringMatching(
+    /refused Produce for topic t with UNKNOWN_TOPIC_OR_PARTITION.*has 1 partition.*not written/,
+  );
+  expect(await troubles(broker)).toMatchObject([
+    { rule: 'client-refused', sentence, evidence: [expect.any(String), 'in t-2'] },
+  ]);
+  const alter = ['topics', 'alter', 't', '-p', '3', '-b', broker.bootstrapServers];
+  expect(await runNamed('ottla', alter, new TestIo())).toBe(0);
+  await expect.poll(() => troubles(broker)).toEqual([]);
 });

@@ -190,8 +190,8 @@ describe('one port for two protocols', () => {
     kafka.close();
   });
 
-  test('a broker without a page closes the connection of an HTTP client', async () => {
-    const plain = await startBroker();
+  test('a broker with page: false closes the connection of an HTTP client', async () => {
+    const plain = await startBroker({ page: false });
     try {
       await expect(fetch(`http://${plain.bootstrapServers}/`)).rejects.toThrow();
       expect(() => plain.url).toThrow('schemaRegistry: true');

@@ -1,9 +1,9 @@
-/** Reads the deliveries of this broker's replicas as plain JSON. `partitions/deliveries.ts` explains the fields. */
+/** Reads the deliveries of this broker's replicas as plain JSON. `partitions/deliveries.ts` explains the fields; all times are wall times. */
 import type { NodeContext } from '../config/node-context.ts';
 import type { Deliveries, Delivery } from '../partitions/deliveries.ts';
 import type { ReplicaManager } from '../partitions/replica-manager.ts';
 
-export interface SeenDelivery extends Omit<Delivery, 'recipient' | 'responseOffset' | 'nextOffset'> {
+export interface SeenDelivery extends Omit<Delivery, 'recipient' | 'nextOffset'> {
   readonly nodeId: number;
   readonly clientId: string;
   /** The deliveries of one connection have the same number. It counts within one replica. */
@@ -20,19 +20,28 @@ export interface SeenDeliveries extends Pick<Deliveries, 'completeSinceMs' | 'fl
 }
 
 export function deliveriesOf(
-  { image, node }: NodeContext,
+  { clock, image, node }: NodeContext,
   replicas: ReplicaManager,
   topics: readonly string[],
 ): SeenDeliveries[] {
   const { nodeId } = node;
+  const toWallMs = clock.nowMs() - clock.monotonicMs();
   return topics.flatMap((topic) =>
     (image.topic(topic)?.partitions ?? []).flatMap((_, partition) => {
       const deliveries = replicas.get(topic, partition)?.deliveries;
       if (deliveries === undefined) return [];
       const recipients = deliveries.all.map(({ recipient }) => recipient);
-      const all = deliveries.all.map(({ recipient, responseOffset: _response, nextOffset: _next, ...delivery }) => {
+      const all = deliveries.all.map(({ recipient, nextOffset: _, sentMs, ...delivery }) => {
         const { clientId, connectedMs, closedMs = null } = recipient;
-        return { ...delivery, nodeId, clientId, connection: recipients.indexOf(recipient), connectedMs, closedMs };
+        return {
+          ...delivery,
+          sentMs: Math.floor(sentMs + toWallMs),
+          nodeId,
+          clientId,
+          connection: recipients.indexOf(recipient),
+          connectedMs,
+          closedMs,
+        };
       });
       const { completeSinceMs, floorOffset, deletions } = deliveries;
       return { topic, partition, nodeId, completeSinceMs, floorOffset, deletions, all };

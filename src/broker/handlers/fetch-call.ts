@@ -411,8 +411,9 @@ export class FetchCall {
       const partition = replicaManager.get(request.topicName ?? '', request.partition);
       if (partition === undefined) continue;
       partition.traffic.bytesOut += recordsSizeBytes;
-      this.#readings?.find(partition.topicId, partition.partition)?.sent(nextOffset, clock.monotonicMs());
-      if (this.#readings) partition.deliveries.sent(this.#readings.recipient, request.fetchOffset, nextOffset);
+      const nowMs = clock.monotonicMs();
+      this.#readings?.find(partition.topicId, partition.partition)?.sent(nextOffset, nowMs);
+      if (this.#readings) partition.deliveries.sent(this.#readings.recipient, request.fetchOffset, nextOffset, nowMs);
       // The reads of ottla's own page and tools are no traffic of an application.
       if (!isOwnClientId(this.#context.clientId))
         partition.consumed(recordCountOf(chunks, request.fetchOffset), recordsSizeBytes);

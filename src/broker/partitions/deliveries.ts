@@ -12,7 +12,7 @@ const MAX_DELETIONS = 8;
 const FULL_MS = 1000;
 const NONE: readonly never[] = [];
 
-/** An offset at a time. All times here are those of the wall clock. */
+/** An offset at a time. Times are those of the wall clock, unless they say otherwise. */
 type Moment = readonly [timeMs: number, offset: number];
 
 export interface DeliveryEnvironment {
@@ -40,6 +40,8 @@ export interface Delivery {
   /** The fetch offset of the last response with records, and the offset after that response. */
   responseOffset: number;
   nextOffset: number;
+  /** The monotonic time of that response. */
+  sentMs: number;
   /** The fetches that went back into the middle of a response. The program may have sought forward within it. */
   rewinds: readonly Moment[];
 }
@@ -84,12 +86,13 @@ export class Deliveries {
   }
 
   /** Notes a response with records. */
-  sent(recipient: Recipient, fetchOffset: number, nextOffset: number): void {
+  sent(recipient: Recipient, fetchOffset: number, nextOffset: number, monotonicMs: number): void {
     const delivery = this.#lastOf(recipient);
     // A fetch that waits for records may outlast its connection.
     if (delivery === undefined || fetchOffset !== delivery.nextOffset || recipient.closedMs !== undefined) return;
     delivery.responseOffset = fetchOffset;
     delivery.nextOffset = nextOffset;
+    delivery.sentMs = monotonicMs;
     if (nextOffset > delivery.endOffset) delivery.endOffset = nextOffset;
   }
 
@@ -137,6 +140,7 @@ export class Deliveries {
       isFromEnd: offset >= highWatermark || offset === this.#toldEndOffset,
       responseOffset: offset,
       nextOffset: offset,
+      sentMs: 0,
       rewinds: NONE,
     };
     this.all = [...kept, delivery];

@@ -114,6 +114,12 @@ export function resultOf({ status: { state, members }, group }: GroupLook): Grou
   return { state, members, skipped };
 }
 
+/** The result as HTTP and the command line give it. */
+export function answerOf(look: GroupLook): Omit<GroupWaitResult, 'skipped'> & Partial<GroupWaitResult> {
+  const { skipped, ...status } = resultOf(look);
+  return { ...status, ...(skipped.length > 0 && { skipped }) };
+}
+
 /** True when only a seed has made the group, and another topic has records. Its application may join yet, and subscribe to that topic. */
 export async function awaitsApplication(client: KafkaClient, { group, seen }: GroupLook): Promise<boolean> {
   const history = seen?.groups[0];

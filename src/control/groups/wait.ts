@@ -14,10 +14,8 @@ import {
   type GroupExpectation,
   type GroupLook,
   type GroupStatus,
-  type GroupWaitResult,
   groupWatch,
   readGroup,
-  resultOf,
 } from './status.ts';
 
 const POLL_MS = 10;
@@ -35,13 +33,13 @@ export function waitForGroup(
   groupId: string,
   expected: GroupExpectation,
   timeoutMs: number,
-): Promise<GroupWaitResult> {
+): Promise<GroupLook> {
   const { clock } = session;
   const startMs = clock.nowMs();
   let found: string | undefined;
   /** The expected state, while only members that have not asked for their position are missing. */
   let reached: { readonly result: GroupLook; readonly sinceMs: number } | undefined;
-  const waiting = session.withClient((client) => {
+  return session.withClient((client) => {
     const source = accountSource(session, client, clock.monotonicMs() + timeoutMs);
     const leftovers = new Leftovers(session, client, timeoutMs);
     const watch = groupWatch(client, groupId, expected, source);
@@ -102,7 +100,6 @@ export function waitForGroup(
       attempt: async () => (await look()) ?? client.sleep(POLL_MS).then(() => undefined),
     });
   });
-  return waiting.then(resultOf);
 }
 
 /** The accounts of the target's brokers. A broker that does not answer must not use up the time of a wait. */

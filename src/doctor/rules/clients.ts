@@ -1,7 +1,6 @@
-import { counted } from '../../base/text/counts.ts';
-import { durationText } from '../../base/text/durations.ts';
 import type { ClientProblemKind, Quota } from '../../broker/broker-view.ts';
 import { offer } from '../../inspect/offer.ts';
+import { agoText, timesText } from '../../inspect/verdict/phrases.ts';
 import { commandLine, type Terminal } from '../../inspect/words.ts';
 import { REMEMBERED_MS } from '../../protocol/normal-refusals.ts';
 import type { Facts } from '../facts.ts';
@@ -58,8 +57,6 @@ function* clientFindings(wanted: ClientProblemKind, { nowMs, terminal, cluster, 
     const remedy = denied && remedyOf(problem, denied, problems, terminal);
     if (denied !== undefined && (remedy === undefined || grants.has(remedy.command ?? ''))) continue;
     if (remedy?.command) grants.add(remedy.command);
-    const last = `${durationText(nowMs - lastMs)} ago`;
-    const times = `${counted(count, 'time')} in ${durationText(lastMs - firstMs)}, the last time ${last}`;
     yield {
       rule: kind,
       severity: subject.isGuess === true ? 'note' : kind === 'throttled' ? 'warning' : 'problem',
@@ -69,7 +66,7 @@ function* clientFindings(wanted: ClientProblemKind, { nowMs, terminal, cluster, 
         ...(clientId === '' ? {} : { client: clientId }),
       },
       sentence: `${sentence.charAt(0).toUpperCase()}${sentence.slice(1)}.${remedy?.explanation ?? ''}${subject.isAddressLocal === true ? CONTAINER_ADVICE : ''}`,
-      evidence: [count === 1 ? last : times],
+      evidence: [timesText({ count, firstMs, lastMs }, nowMs)],
       ...(subject.isAddressLocal === true
         ? offer('To start ottla with an address for containers', containerCommand(terminal, cluster.nodes.size))
         : quota === undefined
@@ -97,7 +94,7 @@ function* kindnessFindings({ nowMs, inside }: Facts): Generator<Finding> {
         ...(clientId === '' ? {} : { client: clientId }),
       },
       sentence: `${sentence.charAt(0).toUpperCase()}${sentence.slice(1)}. ${advice}`,
-      evidence: [`kindness ${kindness}`, `${durationText(nowMs - lastMs)} ago`],
+      evidence: [`kindness ${kindness}`, agoText(nowMs - lastMs)],
       command: null,
     };
   }

@@ -13,6 +13,9 @@ import { type Rule, rule } from '../rule.ts';
 /** A loss of records is a warning for this long. Nobody can mend it, so it then becomes a note. */
 const FRESH_LOSS_MS = 15 * 60_000;
 
+const isLoss = (cause: MissedRecords['cause']): boolean => cause === 'deleted';
+const isSkip = (cause: MissedRecords['cause']): boolean => cause !== 'deleted' && cause !== 'seed';
+
 /** Offsets of a group with members cannot be reset. A reset of a streams group also deletes its internal topics. */
 function resetOffer({ groupId, members, groupType }: GroupFacts, topic: string, terminal: Terminal): Offer {
   if (members.length > 0 || groupType === 'streams') return NO_OFFER;
@@ -46,12 +49,13 @@ export const OFFSET_RULE: Rule = rule({
     for (const [topic, partitions] of byTopic(outOfRange)) {
       const reason = partitions.some(isBeforeStart)
         ? 'continues at records that were deleted, by retention or by hand'
-        : 'continues after the end of the topic, which was probably deleted and created again';
+        : 'continues after the end of the topic, because it has committed too far, or the topic was created again';
+      const losses = missedSentences('It', { ...group, partitions }, isLoss);
       yield {
         rule: 'offset-out-of-range',
         severity: members.length > 0 ? 'problem' : 'warning',
         about: { group: groupId, topic },
-        sentence: `Group ${nameText(groupId)} ${reason}. Its consumers then follow auto.offset.reset: with "earliest" they read all that is left, with "latest" they wait for new records, and with "none" they stop with an error.`,
+        sentence: `Group ${nameText(groupId)} ${[`${reason}.`, ...losses].join(' ')} Its consumers then follow auto.offset.reset: with "earliest" they read all that is left, with "latest" they wait for new records, and with "none" they stop with an error.`,
         evidence: partitions.slice(0, 5).map((entry) => {
           const { committed, log } = entry;
           return `${partitionText(entry)}: committed ${count(committed ?? 0)}, records from ${count(log?.startOffset ?? 0)} to ${count(log?.endOffset ?? 0)}`;
@@ -69,13 +73,13 @@ export const PASSED_RECORD_RULES: readonly Rule[] = [
     needs: ['groups', 'history'],
     isDoubt: true,
     healthy: 'no record was deleted before its group read it',
-    *findInGroup({ groupId, partitions: all }, { nowMs }) {
+    *findInGroup({ groupId, groupType, partitions: all }, { nowMs }) {
       for (const [topic, partitions] of byTopic(all.filter((entry) => !isBeforeStart(entry)))) {
-        const lost = missedIn(partitions).filter(({ cause }) => cause === 'deleted');
+        const lost = missedIn(partitions).filter(({ cause }) => isLoss(cause));
         const isFresh = partitions.some(
           ({ account }) => account?.counts.deleted && nowMs - (account.lossMs ?? nowMs) < FRESH_LOSS_MS,
         );
-        for (const sentence of missedSentences(`Group ${nameText(groupId)}`, lost)) {
+        for (const sentence of missedSentences(`Group ${nameText(groupId)}`, { groupType, partitions }, isLoss)) {
           const about = { group: groupId, topic };
           const severity = isFresh ? 'warning' : 'note';
           yield {
@@ -96,18 +100,17 @@ export const PASSED_RECORD_RULES: readonly Rule[] = [
     needs: ['groups', 'history'],
     isDoubt: true,
     healthy: 'groups skip no records',
-    *findInGroup({ groupId, partitions: all }, { terminal }) {
+    *findInGroup({ groupId, groupType, partitions: all }, { terminal }) {
       for (const [topic, partitions] of byTopic(all)) {
-        const skipped = missedIn(partitions).filter(({ cause }) => cause !== 'deleted' && cause !== 'seed');
+        const skipped = missedIn(partitions).filter(({ cause }) => isSkip(cause));
         const [first] = skipped;
         if (first === undefined) continue;
-        const isEstimate = partitions.some(({ account }) => account?.isSkipEstimate);
         const startOffset = partitions.find(({ partition }) => partition === first.partition)?.log?.startOffset ?? 0;
         yield {
           rule: 'records-skipped',
           severity: 'note',
           about: { group: groupId, topic },
-          sentence: missedSentences(`Group ${nameText(groupId)}`, skipped, isEstimate).join(' '),
+          sentence: missedSentences(`Group ${nameText(groupId)}`, { groupType, partitions }, isSkip).join(' '),
           evidence: [placesText(skipped)],
           ...(first.offset < startOffset ? NO_OFFER : showRecordCommand(terminal, first)),
         };

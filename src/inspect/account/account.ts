@@ -155,12 +155,15 @@ function counted({ entry, log, ledger }: Sorted, counter: RecordCounter): GroupP
   const mayWait = countOf(ledger.mayWait);
   const isKnown = committed !== null || ledger.doubt !== 'no-account' || ledger.waiting.length > 0;
   const hasPlace = isKnown && (ledger.waiting.length > 0 || mayWait === 0);
+  const behind = span(committed ?? log.startOffset, log.startOffset);
+  // A single offset that was sent and never committed is most likely the marker of a transaction.
+  const unclearLoss = sizeOf(common(ledger.unknown, behind));
   const account: PartitionAccount = {
     counts,
     missed,
     mayWait,
     lossMs: ledger.lossMs,
-    pendingLoss: committed === null ? 0 : countOf(without(ledger.deleted, span(0, committed))),
+    pendingLoss: sizeOf(common(ledger.deleted, behind)) + (unclearLoss > 1 ? unclearLoss : 0),
     doubt: counts.unknown === 0 ? null : ledger.doubt,
     next: hasPlace ? (ledger.waiting[0]?.[0] ?? Math.max(committed ?? 0, log.endOffset)) : null,
     ...(!isExact(skipped) && { isSkipEstimate: true }),

@@ -38,7 +38,7 @@ export interface PartitionAccount {
   readonly missed: readonly MissedRecords[];
   /** The time at which the group has last gone past deleted records; null when it has not, or has yet to. */
   readonly lossMs: number | null;
-  /** The part of `counts.deleted` that lies after the commit. */
+  /** The deleted records after the commit that the group has not got, or may not have got. */
   readonly pendingLoss: number;
   /** The part of `counts.unknown` that may still wait, because nothing is committed in the partition. */
   readonly mayWait: number;

@@ -4,7 +4,16 @@ import type { BrokerAccount, CommitSeries, Life, Mark, SeenDelivery } from '../.
 import type { LogOffsets } from '../topics.ts';
 import type { Doubt, SkipCause } from './kinds.ts';
 import { common, type Spans, span, union, without } from './spans.ts';
-import { type Audience, CONNECTING_MS, offsetsIn, type Stay, type Story, storiesOf, unexplained } from './stories.ts';
+import {
+  type Audience,
+  CONNECTING_MS,
+  mayHaveFetched,
+  offsetsIn,
+  type Stay,
+  type Story,
+  storiesOf,
+  unexplained,
+} from './stories.ts';
 
 /** A client commits the offset of a seek a moment before it fetches from there. */
 const SEEK_MS = 2000;
@@ -100,7 +109,14 @@ function sentToOthers({ lives, deliveries }: PartitionHistory, stay: Stay | unde
     closedMs !== null &&
     closedMs <= stay.connectedMs + CONNECTING_MS &&
     closedMs > stay.connectedMs - RECONNECT_MS;
-  return offsetsIn(deliveries.filter((delivery) => isLost(delivery) || others.some((life) => isOf(life, delivery))));
+  const got = deliveries.flatMap((delivery) => {
+    const life = others.findLast((other) => isOf(other, delivery));
+    if (life === undefined) return isLost(delivery) ? delivery : [];
+    // The last fetch of a client may be answered after it has left. A member that was removed may still read.
+    const isLate = life.end?.kind === 'left' && delivery.sentMs > life.end.timeMs;
+    return isLate ? { ...delivery, endOffset: Math.min(delivery.endOffset, delivery.responseOffset) } : delivery;
+  });
+  return offsetsIn(got);
 }
 
 /** The offsets that a client has got, and that its program may have sought past. A rebalance or a replay explains a rewind too. */
@@ -130,7 +146,8 @@ function enterGaps(
       ledger.lossMs = after?.firstMs ?? fallback.timeMs;
     // A client follows auto.offset.reset when it has no commit, or when its offset is deleted.
     const followsReset = (fallback.cause === 'latest' && after === story[0]) || offset < logStartOffset;
-    const cause = after === undefined ? fallback.cause : after.isFromEnd && followsReset ? 'latest' : 'seek';
+    const isFromEnd = after?.isFromEnd === true && followsReset;
+    const cause = story.length === 0 ? fallback.cause : isFromEnd ? 'latest' : 'seek';
     ledger.enter(cause, span(Math.max(offset, logStartOffset), endOffset));
   }
 }
@@ -159,11 +176,10 @@ function enterSeries(
   const passed = span(beforeOffset ?? firstOffsetOf(story, logStartOffset, history, log), highestOffset);
   const sent = stories.map((one) => without(offsetsIn(one), soughtWithin(one, series, history)));
   ledger.enter('read', common(span(0, highestOffset), common(...sent)));
-  const maybe = union(
-    offsetsIn(stories.length > 0 ? stories.flat() : unexplained(series, history)),
-    sentToOthers(history, series),
-  );
-  ledger.question(common(span(0, highestOffset), maybe, union(passed, ...ledger.skipped.values())), 'unclear');
+  const maybeOwn = offsetsIn(stories.length > 0 ? stories.flat() : unexplained(series, history));
+  const maybe = union(maybeOwn, sentToOthers(history, series));
+  const maybeReplayed = common(span(0, highestOffset), maybeOwn, union(...ledger.skipped.values()));
+  ledger.question(union(common(passed, maybe), maybeReplayed), 'unclear');
   const gaps = without(passed, maybe);
   const isComplete =
     series.connectedMs > 0 && history.completeSinceMs <= (beforeOffset === null ? series.connectedMs : earlierMs);
@@ -202,6 +218,13 @@ function enterUncommitted(ledger: Ledger, committed: number | null, history: Par
   ledger.enter('read', common(gone, common(...stories.map(offsetsIn))));
   ledger.question(common(gone, maybe), 'unclear');
   ledger.enter('deleted', without(gone, maybe));
+  const { reader } = history;
+  if (committed === null && reader !== undefined && reader !== stay && mayHaveFetched(reader, history)) {
+    // The reader has begun at one of these offsets, or has yet to begin.
+    const latestOffset = Math.max(...unexplained(reader, history).map(({ firstOffset }) => firstOffset));
+    ledger.mayWait = ledger.question(span(log.startOffset, latestOffset), 'unclear');
+    return;
+  }
   if (stay === undefined) return;
   const passed = stories.map((one) => without(span(from, one.at(-1)?.firstOffset ?? 0), offsetsIn(one)));
   const isComplete = stay.connectedMs > 0 && history.completeSinceMs <= stay.connectedMs;

@@ -55,9 +55,14 @@ export function unexplained(stay: Stay, { deliveries, rivals }: Audience): SeenD
   );
 }
 
+/** True when a member may have fetched, although {@link storiesOf} cannot tell which connection is its own. */
+export function mayHaveFetched(stay: Stay, { groupId, deliveries }: Audience): boolean {
+  return deliveries.some((delivery) => delivery.clientId === stay.clientId && mayBeOwn(stay, groupId, delivery));
+}
+
 function mayBeOwn(stay: Stay, groupId: string, delivery: SeenDelivery): boolean {
   if (!isDuring(stay, delivery)) return false;
-  if (stay.memberId !== '') return delivery.firstMs >= stay.connectedMs - CONNECTING_MS;
+  if (stay.memberId !== '') return delivery.firstMs >= stay.connectedMs;
   const hasJavaName = stay.clientId.startsWith(`consumer-${groupId}-`);
   return hasJavaName || Math.abs(delivery.connectedMs - stay.connectedMs) <= SAME_CLIENT_MS;
 }
@@ -101,7 +106,7 @@ function prefer(stories: readonly Story[], passes: (story: Story) => boolean): r
 export function storiesOf(stay: Stay, { groupId, deliveries, rivals, series }: Audience): readonly Story[] {
   const named = deliveries.filter(({ clientId }) => clientId === stay.clientId).sort((a, b) => a.firstMs - b.firstMs);
   const connections = [...groupBy(named, ({ nodeId, connection }) => `${nodeId} ${connection}`).values()];
-  const candidates = connections.filter((connection) => connection.some((one) => mayBeOwn(stay, groupId, one)));
+  const candidates = connections.filter(([first]) => first !== undefined && mayBeOwn(stay, groupId, first));
   const others = connections.filter((connection) => !candidates.includes(connection));
   const namesakes = rivals.filter(({ clientId }) => clientId === stay.clientId);
   const takenCount = rivalCount(candidates, others, namesakes);
@@ -122,7 +127,9 @@ export function storiesOf(stay: Stay, { groupId, deliveries, rivals, series }: A
   const stories = prefer(fitting, (chain) => !isContinued(chain)).toSorted((a, b) => startOf(a) - startOf(b));
   if (stay.memberId === '') return stories;
   // A member fetches as soon as it has the partition, so a later start belongs to another program.
-  const lastStartMs = Math.max(startOf(stories[0] ?? []), stay.assignedMs) + SAME_START_MS;
+  const first = stories.find((story) => startOf(story) >= stay.assignedMs);
+  if (first === undefined) return stories;
+  const lastStartMs = startOf(first) + SAME_START_MS;
   const earlyCount = rivalCount(
     stories.filter((story) => startOf(story) <= lastStartMs),
     others,

@@ -4,6 +4,7 @@ import { groupBy } from '../../client/admin/by-topic.ts';
 import { partitionName, type TopicPartition } from '../../client/index.ts';
 import { listed } from '../words.ts';
 import type { Doubt, MissedRecords, PartitionAccount } from './kinds.ts';
+import { missedIn } from './totals.ts';
 
 type Entry = TopicPartition & { readonly account?: PartitionAccount | undefined };
 
@@ -11,11 +12,14 @@ const placesText = (places: readonly TopicPartition[]): string =>
   listed(places, ({ topic, partition }) => partitionName(topic, partition));
 
 const SKIPS: Readonly<Record<Exclude<MissedRecords['cause'], 'deleted'>, string>> = {
-  latest: 'because it began at the end, as auto.offset.reset=latest says',
+  latest: 'because it began at the end, by auto.offset.reset=latest or by a seek',
   reset: 'because its offsets were reset',
   seek: 'because its client moved past them with a seek or a commit',
   seed: 'because a seed has set its offsets',
 };
+
+const SHARE_START =
+  'because it began after them, as its config share.auto.offset.reset says, which is latest by default';
 
 const DOUBTS: Readonly<Record<Doubt, string>> = {
   'no-account': 'only a broker of ottla on this machine tells what it has sent',
@@ -27,7 +31,14 @@ const DOUBTS: Readonly<Record<Doubt, string>> = {
  * One sentence for each cause for which a group has missed records.
  * @param subject the group in words, such as `It` or `Group billing`
  */
-export function missedSentences(subject: string, missed: readonly MissedRecords[], isEstimate = false): string[] {
+export function missedSentences(
+  subject: string,
+  { groupType, partitions }: { readonly groupType: string; readonly partitions: readonly Entry[] },
+  isWanted: (cause: MissedRecords['cause']) => boolean = () => true,
+): string[] {
+  const missed = missedIn(partitions).filter(({ cause }) => isWanted(cause));
+  const isEstimate = partitions.some(({ account }) => account?.isSkipEstimate);
+  const skips = groupType === 'share' ? { ...SKIPS, latest: SHARE_START } : SKIPS;
   return Array.from(
     groupBy(missed, ({ cause }) => cause),
     ([cause, entries]) => {
@@ -35,7 +46,7 @@ export function missedSentences(subject: string, missed: readonly MissedRecords[
       const records = `${counted(total, 'record')} of ${placesText(entries)}`;
       if (cause === 'deleted')
         return `${subject} has lost ${records}, which ${plural(total, 'was', 'were')} deleted before it read ${plural(total, 'it', 'them')}.`;
-      return `${subject} has skipped ${isEstimate ? '~' : ''}${records}, ${SKIPS[cause]}.`;
+      return `${subject} has skipped ${isEstimate ? '~' : ''}${records}, ${skips[cause]}.`;
     },
   );
 }
@@ -45,8 +56,19 @@ export function doubtSentence(object: string, partitions: readonly Entry[]): str
   const unclear = partitions.filter(({ account }) => account?.doubt);
   const reasons = new Set(unclear.flatMap(({ account }) => (account?.doubt ? DOUBTS[account.doubt] : [])));
   if (reasons.size === 0) return undefined;
-  const question = unclear.some(({ account }) => account?.mayWait)
-    ? 'has read all'
-    : 'has read or skipped some earlier';
+  const question = unclear.some(({ account }) => account?.mayWait) ? 'has read all' : 'has read or missed some earlier';
   return `I cannot tell whether ${object} ${question} records of ${placesText(unclear)}: ${[...reasons].join(', and ')}.`;
+}
+
+/** The sentences about all records that a group has skipped or lost, or may have. */
+export function leftOutSentences(group: Parameters<typeof missedSentences>[1]): string[] {
+  const doubt = doubtSentence('it', group.partitions);
+  return [...missedSentences('It', group), ...(doubt === undefined ? [] : [doubt])];
+}
+
+/** The label of a state with the numbers of the records that the group has not read, such as `caught up, 3 skipped`. */
+export function withCounts(label: string, counts: Readonly<Record<string, number>>): string {
+  return [label, ...Object.entries(counts).flatMap(([name, count]) => (count === 0 ? [] : `${count} ${name}`))].join(
+    ', ',
+  );
 }

@@ -1,9 +1,8 @@
 /** Puts a refusal into words. Any error gets Kafka's own explanation; {@link ADVICE} only adds to that. */
-import { counted } from '../../base/text/counts.ts';
-import { durationText } from '../../base/text/durations.ts';
 import { safeLine } from '../../base/text/escape.ts';
 import { type ErrorName, errorInfo } from '../../protocol/error-codes.ts';
 import { NO_OFFER, type Offer, offer } from '../offer.ts';
+import { timesText } from '../verdict/phrases.ts';
 import { commandLine, listed, nameText, type Terminal, verbLine } from '../words.ts';
 import type { OpenRefusal } from './balance.ts';
 
@@ -45,6 +44,10 @@ const ADVICE: Partial<Record<ErrorName, Adviser>> = {
     text: 'All members need an assignor in common (partition.assignment.strategy), and another application needs its own group.id.',
     offer: members(refusal, terminal),
   }),
+  INVALID_TOPIC_EXCEPTION: ({ topic }) =>
+    /^[\w.-]+$/.test(topic ?? '')
+      ? undefined
+      : { text: 'A name may have only ASCII letters, digits, dots, underscores and hyphens.' },
   NOT_COORDINATOR: () => ({
     text: 'The coordinator has moved, and the client keeps asking the old one. Create the client again.',
   }),
@@ -107,11 +110,10 @@ export function describeRefusal(refusal: OpenRefusal, nowMs: number, terminal: T
       ? `More clients or topics than a broker can list are refused ${listed(apis)} with ${error}.`
       : asSentence(`${refusedClientText(refusal)} is refused ${listed(apis)}${thingText(refusal)} with ${error}`);
   const cause = reason === null || reason === meaning ? '' : asSentence(reason);
-  const last = `${durationText(Math.max(0, nowMs - lastMs))} ago`;
   return {
     sentence: [opening, isDenial ? '' : meaning, cause, lossText(refusal), advice?.text].filter(Boolean).join(' '),
     evidence: [
-      count === 1 ? last : `${counted(count, 'time')} in ${durationText(lastMs - firstMs)}, the last time ${last}`,
+      timesText({ count, firstMs, lastMs }, nowMs),
       ...(topic === null || partitions.length === 0
         ? []
         : [`in ${listed(partitions, (it) => nameText(`${topic}-${it}`))}`]),

@@ -1,6 +1,7 @@
 /** The verdict on a group in which no trouble was found. It says that a group has read everything only when its account says so. */
 import { counted, plural } from '../../base/text/counts.ts';
 import { totalsOf } from '../account/totals.ts';
+import { withCounts } from '../account/words.ts';
 import { stateWord } from '../state-words.ts';
 import { listed, nameText } from '../words.ts';
 import { isWaiting, lastMoveMs, maxOf, sumOf, type Waiting } from './marks.ts';
@@ -43,9 +44,6 @@ function caughtUp(evidence: GroupEvidence, unowned: readonly string[], lastCommi
   const { partitions } = evidence;
   const group = phrases.groupText(evidence);
   const { waiting, skipped, deleted, unknown } = totalsOf(partitions).records;
-  const counts = Object.entries({ waiting, skipped, deleted }).flatMap(([name, count]) =>
-    count === 0 ? [] : `${count} ${name}`,
-  );
   const scope = unowned.length === 0 ? '' : ' in the partitions that it reads';
   const isComplete = waiting + skipped + deleted + unknown === 0;
   const sentence = isComplete
@@ -55,7 +53,7 @@ function caughtUp(evidence: GroupEvidence, unowned: readonly string[], lastCommi
     kind: 'caught-up',
     severity: 'note',
     rule: 'group-at-the-end',
-    label: ['caught up', ...counts].join(', '),
+    label: withCounts('caught up', { waiting, skipped, deleted }),
     sentence,
   };
 }

@@ -42,6 +42,17 @@ export function agoText(ms: number): string {
   return ms < 1000 ? 'a moment ago' : `${durationText(ms)} ago`;
 }
 
+/** `6 times in 5 seconds, the last time 1 second ago` */
+export function timesText(
+  { count: total, firstMs, lastMs }: { count: number; firstMs: number; lastMs: number },
+  nowMs: number,
+): string {
+  const last = agoText(nowMs - lastMs);
+  if (total === 1) return last;
+  const period = lastMs - firstMs < 1000 ? '' : ` in ${durationText(lastMs - firstMs)}`;
+  return `${counted(total, 'time')}${period}, the last time ${last}`;
+}
+
 export function nextText(waiting: readonly Waiting[]): string {
   return `next: ${listed(waiting.map(placeOf), placeText)}`;
 }

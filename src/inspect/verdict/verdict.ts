@@ -1,7 +1,7 @@
 /** Says what the evidence about a group means. This is the only place that does; docs/reference/doctor.md has the rules in words. */
 import { count } from '../../base/text/counts.ts';
 import { missedIn, totalsOf } from '../account/totals.ts';
-import { doubtSentence, missedSentences } from '../account/words.ts';
+import { leftOutSentences, missedSentences, withCounts } from '../account/words.ts';
 import { listed, type Terminal } from '../words.ts';
 import { cannotTell, healthy, REBALANCING } from './healthy.ts';
 import { heldOffsets, heldRecords, isHeld } from './held.ts';
@@ -65,11 +65,9 @@ export function verdictOf(evidence: GroupEvidence, terminal: Terminal): Verdict 
 }
 
 /** The sentences about the records that a group has not read. A trouble stands alone, because it is more urgent. */
-function leftOutBy({ kind, severity }: Judgement, { partitions }: GroupEvidence): string[] {
+function leftOutBy({ kind, severity }: Judgement, evidence: GroupEvidence): string[] {
   if (kind !== 'caught-up' && kind !== 'stopped' && kind !== 'working') return [];
-  const isEstimate = partitions.some(({ account }) => account?.isSkipEstimate);
-  const doubt = kind === 'working' || severity !== 'note' ? undefined : doubtSentence('it', partitions);
-  return [...missedSentences('It', missedIn(partitions), isEstimate), ...(doubt === undefined ? [] : [doubt])];
+  return kind === 'working' || severity !== 'note' ? missedSentences('It', evidence) : leftOutSentences(evidence);
 }
 
 /** Judges a streams group without tasks. That is normal until the next heartbeat after its first start. Other rules find the cause. */
@@ -208,12 +206,14 @@ function withoutReaders(evidence: GroupEvidence, waiting: readonly Waiting[], te
       ? ''
       : `: its last member ${phrases.clientText(last)} ended ${phrases.agoText(nowMs - sinceMs)}${last.closedMs !== null && last.end?.kind === 'expired' ? ', without leaving the group' : ''}`;
   const [first] = waiting;
+  const { skipped, deleted } = totalsOf(partitions).records;
   if (first === undefined)
     return {
       ...base,
       kind: 'stopped',
       severity: 'note',
       rule: null,
+      label: withCounts(LABELS.stopped, { skipped, deleted }),
       sentence: `${group} is stopped${lastMemberText}. No record is known to wait for it.`,
     };
   const records = phrases.waitingText(waiting, nowMs);

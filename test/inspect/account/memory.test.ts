@@ -17,7 +17,7 @@ describe('deliveries', () => {
     const fetch = (recipient: Recipient, offset: number, count: number): void => {
       clock.advance(1);
       deliveries.asked(recipient, offset);
-      deliveries.sent(recipient, offset, offset + count);
+      deliveries.sent(recipient, offset, offset + count, 0);
     };
     return { clock, log, deliveries, connect, fetch };
   }
@@ -34,7 +34,7 @@ describe('deliveries', () => {
     const reader = connect();
     deliveries.asked(reader, 1);
     reader.closedMs = clock.nowMs();
-    deliveries.sent(reader, 1, 4);
+    deliveries.sent(reader, 1, 4, 0);
     expect(deliveries.all).toMatchObject([{ firstOffset: 1, endOffset: 1 }]);
   });
 

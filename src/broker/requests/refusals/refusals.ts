@@ -4,6 +4,7 @@ import type { KafkaError } from '../../../base/kafka-error.ts';
 import type { Logger } from '../../../base/logger.ts';
 import { isOwnClientId } from '../../../base/own-clients.ts';
 import { similarName } from '../../../base/text/closest.ts';
+import { counted } from '../../../base/text/counts.ts';
 import type { Uuid } from '../../../base/uuid.ts';
 import type { BrokerConfig } from '../../../metadata/configs/broker-config.ts';
 import type { MetadataReader, TopicImage } from '../../../metadata/metadata-image.ts';
@@ -91,8 +92,13 @@ export class Refusals {
 
   /** The refusals of the last minutes. The search for a topic has ended when the topic exists. */
   all(): SeenRefusal[] {
+    // A client may have heard of new partitions before this broker, and has then sent its records again.
+    const hasGrown = (seen: SeenRefusal): boolean =>
+      seen.circumstance === 'no-partition' &&
+      seen.partitions.every((partition) => partition < this.#partitionCountOf(seen));
     return this.account
       .all()
+      .filter((seen) => !hasGrown(seen))
       .map((seen) => (isSearch(seen) && this.#image.topic(seen.topic ?? '') ? { ...seen, hasEnded: true } : seen));
   }
 
@@ -129,11 +135,11 @@ export class Refusals {
         reason: denial ?? message ?? reason ?? null,
         isDenial: denial !== undefined,
       };
-      const counted =
+      const explained =
         refusal.circumstance === 'own' || refusal.circumstance === 'fault'
           ? refusal
-          : this.#withPast(refusal, connection);
-      this.#log(this.account.add(counted, connection, typeof epoch === 'number' ? epoch : undefined), connection);
+          : this.#withPast(this.#withPartitionCount(refusal), connection);
+      this.#log(this.account.add(explained, connection, typeof epoch === 'number' ? epoch : undefined), connection);
     }
   }
 
@@ -151,6 +157,19 @@ export class Refusals {
   #creationOf(error: ErrorName, request: Struct): Circumstance | null {
     const isAsked = error === 'UNKNOWN_TOPIC_OR_PARTITION' && request['allowAutoTopicCreation'] === true;
     return isAsked && this.#config.boolean('auto.create.topics.enable') ? 'auto-creation' : null;
+  }
+
+  /** librdkafka gives up such records after one refusal. Its metadata are from before the topic was created again. */
+  #withPartitionCount(refusal: Refusal): Refusal {
+    const isWrite = refusal.api === 'Produce' && refusal.error === 'UNKNOWN_TOPIC_OR_PARTITION';
+    const count = this.#partitionCountOf(refusal);
+    if (!isWrite || count === 0 || refusal.partitions.every((partition) => partition < count)) return refusal;
+    const reason = `the topic has ${counted(count, 'partition')}, and the client may know an earlier topic of that name`;
+    return { ...refusal, circumstance: 'no-partition', reason };
+  }
+
+  #partitionCountOf({ topic }: Pick<Refusal, 'topic'>): number {
+    return this.#image.topic(topic ?? '')?.partitions.length ?? 0;
   }
 
   /** Adds the circumstances that come from earlier events. */

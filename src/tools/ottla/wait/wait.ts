@@ -1,10 +1,13 @@
 import { counted } from '../../../base/text/counts.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { checkFields } from '../../../control/call.ts';
-import { CALLS, runCall } from '../../../control/calls.ts';
+import { CALLS } from '../../../control/calls.ts';
+import { answerOf } from '../../../control/groups/status.ts';
+import { waitForGroup as waitFor } from '../../../control/groups/wait.ts';
 import { recordListing } from '../../../control/records/json.ts';
 import { recordPieces, waitAndCount } from '../../../control/records/read.ts';
-import { missedSentences } from '../../../inspect/account/words.ts';
+import { timeoutOf } from '../../../control/waiting.ts';
+import { leftOutSentences } from '../../../inspect/account/words.ts';
 import { withLocalSession } from '../../shared/control/local-session.ts';
 import { sendCall } from '../../shared/control/send-call.ts';
 import { printJson, printLongJson } from '../../shared/json-output.ts';
@@ -20,13 +23,13 @@ async function waitForFault(options: WaitCommandOptions, io: ToolIo): Promise<re
 function waitForGroup(options: WaitCommandOptions, io: ToolIo): Promise<readonly [object, string]> {
   const { group, members, lag, timeout: timeoutMs } = options;
   return withLocalSession('ottla wait', options, io, async (session) => {
-    const found = await runCall(session, 'waitForGroup', { group, members, lag, timeoutMs });
+    checkFields('waitForGroup', CALLS.waitForGroup.fields, { group, members, lag, timeoutMs });
+    const expected = { ...(members !== undefined && { members }), ...(lag !== undefined && { lag }) };
+    const look = await waitFor(session, group ?? '', expected, timeoutOf({ timeoutMs }));
     const read = lag === undefined ? '' : lag === 0 ? ', and no record waits for it' : `, and a lag of at most ${lag}`;
-    const sentences = [
-      `the group ${group} has ${counted(found.members, 'member')}${read}`,
-      ...missedSentences('It', found.skipped ?? []),
-    ];
-    return [found, sentences.join('. ')] as const;
+    const state = `the group ${group} has ${counted(look.status.members, 'member')}${read}`;
+    const leftOut = look.group === undefined ? [] : leftOutSentences(look.group);
+    return [answerOf(look), leftOut.length === 0 ? state : `${state}. ${leftOut.join(' ')}`] as const;
   });
 }
 

@@ -59,6 +59,7 @@ describe('groups of several kinds', () => {
     expect((await json(topics, 'jobs'))[0].readBy).toContainEqual({
       group: 'idle',
       lag: 3,
+      records: expect.objectContaining({ waiting: 3 }),
       verdict: expect.objectContaining({ group: 'idle', kind: 'stopped', rule: 'group-without-members', lag: 3 }),
     });
   });

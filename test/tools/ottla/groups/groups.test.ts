@@ -34,9 +34,9 @@ test('the overview has members, lag, topics and the verdict', async () => {
   const { code, stdout, stderr } = await ottla('group');
   expect([code, stdout]).toEqual([
     0,
-    'Group    Type     Members  Lag        Topics          Verdict\n' +
-      'billing  classic        0  5          orders          stopped\n' +
-      'both     classic        0  7 or more  orders, prices  stopped\n',
+    'Group    Type     Members  Lag  Topics          Verdict\n' +
+      'billing  classic        0    5  orders          stopped\n' +
+      'both     classic        0    9  orders, prices  stopped\n',
   ]);
   expect(stderr).toMatch(/^Group billing has no members/);
 });
