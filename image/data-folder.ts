@@ -7,12 +7,6 @@ const CONFLUENT = '/var/lib/kafka/data';
 const BITNAMI = '/bitnami/kafka/data';
 /** Apache's image uses the first with variables, and the second without any. */
 const APACHE = ['/tmp/kafka-logs', '/tmp/kraft-combined-logs'];
-/**
- * The Containerfile's VOLUME. One at the data folder itself would hide the data in a user's volume at this path, and Compose
- * would hand it the data that Confluent's image has left, which may be from ZooKeeper's time.
- */
-const IMAGE_VOLUME = dirname(CONFLUENT);
-const ANONYMOUS_VOLUME = /\/[0-9a-f]{64}(?:\/_data)?$/;
 
 interface Mount {
   /** The path within the mounted file system. */
@@ -39,8 +33,11 @@ export class Volumes {
   /** The data folders of the images. Earlier releases always used the first. */
   readonly #folders: readonly [string, ...string[]];
   readonly #variable: string;
+  readonly #isAlone: boolean;
 
-  constructor(isBitnami: boolean) {
+  /** @param isAlone false for a node of a cluster, which may share a volume at /tmp with the others */
+  constructor(isBitnami: boolean, isAlone: boolean) {
+    this.#isAlone = isAlone;
     this.#variable = isBitnami ? 'KAFKA_CFG_LOG_DIRS' : 'KAFKA_LOG_DIRS';
     const file = '/proc/self/mountinfo';
     this.#mounts = mountsOf(existsSync(file) ? readFileSync(file, 'utf8') : '');
@@ -58,11 +55,6 @@ export class Volumes {
   warnings(used: readonly string[]): string[] {
     const folders = used.map((folder) => resolve(folder));
     const isKept = folders.some((folder) => this.#volumeOf(folder) !== undefined);
-    const hidden = this.#mounts.find(({ target }) => IMAGE_VOLUME.startsWith(`${target}/`));
-    if (hidden !== undefined && !isKept && folders.includes(CONFLUENT))
-      return [
-        `the volume at ${hidden.target} is not used, because the image's own volume hides ${IMAGE_VOLUME} in it; mount that folder at ${IMAGE_VOLUME}`,
-      ];
     return this.#keptFolders().flatMap((other) => {
       if (folders.includes(other) || (isKept && !holdsData(other))) return [];
       if (!holdsData(other) && this.#volumeOf(other) === '/tmp') return [];
@@ -74,7 +66,7 @@ export class Volumes {
   #keptFolders(): string[] {
     return this.#folders.filter((folder) => {
       const volume = this.#volumeOf(folder);
-      return volume === '/tmp' ? isForData(volume, folder) : volume !== undefined;
+      return volume === '/tmp' ? this.#isAlone && isForData(volume, folder) : volume !== undefined;
     });
   }
 
@@ -84,8 +76,7 @@ export class Volumes {
       .filter(({ target }) => `${folder}/`.startsWith(`${target}/`))
       .sort((a, b) => a.target.length - b.target.length)
       .at(-1);
-    if (mount === undefined || (mount.type === 'tmpfs' && mount.root === '/')) return undefined;
-    return mount.target === IMAGE_VOLUME && ANONYMOUS_VOLUME.test(mount.root) ? undefined : mount.target;
+    return mount === undefined || (mount.type === 'tmpfs' && mount.root === '/') ? undefined : mount.target;
   }
 }
 

@@ -48,7 +48,10 @@ export function brokerProperties(container: Container): Properties {
   if (given.get('zookeeper.connect') && !given.get('process.roles')) checkIsOnlyBroker(container, properties);
   byDefault('process.roles', 'broker,controller');
   byDefault('controller.listener.names', 'CONTROLLER');
-  const volumes = new Volumes(container.isBitnami);
+  const isAlone =
+    (properties.get('process.roles') ?? '').includes('controller') &&
+    listOf(given.get('controller.quorum.voters') ?? given.get('controller.quorum.bootstrap.servers')).length <= 1;
+  const volumes = new Volumes(container.isBitnami, isAlone);
   byDefault('log.dirs', given.get('log.dir') || volumes.dataFolder());
   for (const warning of volumes.warnings(listOf(properties.get('log.dirs')))) container.warn(warning);
   byDefault('ssl.truststore.password', passwordOf(container, 'TRUSTSTORE'));

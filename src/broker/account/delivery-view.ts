@@ -12,7 +12,8 @@ export interface SeenDelivery extends Omit<Delivery, 'recipient' | 'nextOffset'>
   readonly closedMs: number | null;
 }
 
-export interface SeenDeliveries extends Pick<Deliveries, 'completeSinceMs' | 'floorOffset' | 'deletions'> {
+export interface SeenDeliveries
+  extends Pick<Deliveries, 'completeSinceMs' | 'completeFromOffset' | 'floorOffset' | 'deletions'> {
   readonly topic: string;
   readonly partition: number;
   readonly nodeId: number;
@@ -43,8 +44,8 @@ export function deliveriesOf(
           closedMs,
         };
       });
-      const { completeSinceMs, floorOffset, deletions } = deliveries;
-      return { topic, partition, nodeId, completeSinceMs, floorOffset, deletions, all };
+      const { completeSinceMs, completeFromOffset, floorOffset, deletions } = deliveries;
+      return { topic, partition, nodeId, completeSinceMs, completeFromOffset, floorOffset, deletions, all };
     }),
   );
 }

@@ -24,6 +24,7 @@ export interface DeliveryEnvironment {
 interface LogBounds {
   readonly logStartOffset: number;
   readonly highWatermark: number;
+  readonly logEndOffset: number;
 }
 
 /** The offsets that one connection has got without a gap. */
@@ -51,6 +52,8 @@ export class Deliveries {
   all: readonly Delivery[] = NONE;
   /** The time from which on no delivery is missing. */
   completeSinceMs: number;
+  /** The offset from which on no delivery is missing, however old. */
+  completeFromOffset: number;
   /** The start of the log at the last `restore` or `clear`. The records before it belong to earlier tests. */
   floorOffset = 0;
   /** The last moves of the log's start, each with the start before it. */
@@ -65,6 +68,8 @@ export class Deliveries {
     this.#log = log;
     this.#logStartOffset = log.logStartOffset;
     this.completeSinceMs = isNew ? 0 : environment.clock.nowMs();
+    // An empty replica of an old partition does not know what the others have sent.
+    this.completeFromOffset = isNew ? 0 : log.logEndOffset || Number.MAX_SAFE_INTEGER;
     this.#environment = environment;
   }
 
@@ -127,6 +132,7 @@ export class Deliveries {
         kept.find((delivery) => delivery.recipient === recipient);
       const forgottenMs = oldest === undefined ? nowMs + FULL_MS : (oldest.recipient.closedMs ?? nowMs);
       this.completeSinceMs = Math.max(this.completeSinceMs, forgottenMs);
+      this.completeFromOffset = Math.max(this.completeFromOffset, oldest?.endOffset ?? Number.MAX_SAFE_INTEGER);
       if (oldest === undefined) return;
       kept = kept.filter((delivery) => delivery !== oldest);
     }

@@ -79,6 +79,7 @@ export class Histories {
           .flatMap((id) => this.#owners.get(id) ?? [])
           .filter((owner) => owner.groupId !== groupId && mayHaveHad(owner, entry)),
         completeSinceMs: Math.max(...sinceMs.map((timeMs) => timeMs ?? Number.POSITIVE_INFINITY)),
+        completeFromOffset: leader.completeFromOffset,
         deletions: leader.deletions,
       };
     };

@@ -29,9 +29,10 @@ export interface MissedRecords<Cause = SkipCause | 'deleted'> {
 
 /**
  * The reason why records are not accounted for. `no-account`: a broker has not told what it has sent. `forgotten`: it has restarted
- * since, or the history has outgrown its limit. `unclear`: the fetches fit more than one story.
+ * since, or the history has outgrown its limit. `reset`: a reset has passed records that a reader may have handled.
+ * `unclear`: the fetches fit more than one story.
  */
-export type Doubt = 'no-account' | 'forgotten' | 'unclear';
+export type Doubt = 'no-account' | 'forgotten' | 'reset' | 'unclear';
 
 export interface PartitionAccount {
   readonly counts: RecordCounts;

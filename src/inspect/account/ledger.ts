@@ -7,6 +7,7 @@ import { common, type Spans, span, union, without } from './spans.ts';
 import {
   type Audience,
   CONNECTING_MS,
+  isOpenedWith,
   mayHaveFetched,
   offsetsIn,
   type Stay,
@@ -31,6 +32,7 @@ export interface PartitionHistory extends Audience {
   /** The client that reads the partition for the group now. */
   readonly reader: Stay | undefined;
   readonly completeSinceMs: number;
+  readonly completeFromOffset: number;
   readonly deletions: readonly Mark[];
 }
 
@@ -86,22 +88,40 @@ function logStartAt(timeMs: number, { deletions }: PartitionHistory, log: LogOff
   return deletions.find(([movedMs]) => movedMs > timeMs)?.[1] ?? log.startOffset;
 }
 
-/** The start of the log when a group without a commit began. Earlier members may have come and gone before the present story. */
-function firstOffsetOf(story: Story, fallbackOffset: number, history: PartitionHistory, log: LogOffsets): number {
+/** The start of the log when a group without a commit began. Earlier members may have come and gone before the present stories. */
+function firstOffsetOf(
+  stories: readonly Story[],
+  fallbackOffset: number,
+  history: PartitionHistory,
+  log: LogOffsets,
+): number {
   const { beganMs } = history;
-  // An older delivery belongs to another program with the same client id.
-  const offset = story.find(({ firstMs }) => firstMs >= (beganMs ?? 0))?.logStartOffset ?? fallbackOffset;
+  // An older delivery may belong to another program with the same client id.
+  const starts = stories.flatMap(
+    (story) => story.find(({ firstMs }) => firstMs >= (beganMs ?? 0))?.logStartOffset ?? [],
+  );
+  const offset = starts.length === 0 ? fallbackOffset : Math.max(...starts);
   return beganMs === undefined ? offset : Math.min(offset, logStartAt(beganMs, history, log));
 }
 
-/** The offsets that other members, or the lost connections of a client outside the group, have got. They may be handled without a commit. */
-function sentToOthers({ lives, deliveries }: PartitionHistory, stay: Stay | undefined): Spans {
+/** The time until which a member has fetched. One that has expired ended when its connection closed. */
+function endMsOf({ end, closedMs }: Life): number {
+  return (end?.kind === 'left' ? end.timeMs : (closedMs ?? end?.timeMs)) ?? Number.POSITIVE_INFINITY;
+}
+
+/** The offsets that the group's other readers, or the lost connections of this one, have got. They may be handled without a commit. */
+function sentToOthers({ lives, deliveries, series }: PartitionHistory, stay: Stay | undefined): Spans {
+  const untilMs = stay?.lastMs ?? Number.POSITIVE_INFINITY;
   const others = lives.filter((life) => life.memberId !== stay?.memberId || life.connectedMs !== stay.connectedMs);
   const isOf = (life: Life, { clientId, firstMs }: SeenDelivery): boolean =>
     clientId === life.clientId &&
     firstMs >= life.connectedMs - CONNECTING_MS &&
-    firstMs <=
-      Math.min(life.closedMs ?? life.end?.timeMs ?? Number.POSITIVE_INFINITY, stay?.lastMs ?? Number.POSITIVE_INFINITY);
+    firstMs <= Math.min(endMsOf(life), untilMs);
+  const outsiders = series.filter(
+    ({ memberId, clientId, firstMs }) => memberId === '' && clientId !== stay?.clientId && firstMs <= untilMs,
+  );
+  const isOfOutsider = (delivery: SeenDelivery): boolean =>
+    delivery.firstMs <= untilMs && outsiders.some((outsider) => isOpenedWith(outsider, delivery));
   const isLost = ({ clientId, closedMs }: SeenDelivery): boolean =>
     stay?.memberId === '' &&
     clientId === stay.clientId &&
@@ -111,7 +131,7 @@ function sentToOthers({ lives, deliveries }: PartitionHistory, stay: Stay | unde
     closedMs > stay.connectedMs - RECONNECT_MS;
   const got = deliveries.flatMap((delivery) => {
     const life = others.findLast((other) => isOf(other, delivery));
-    if (life === undefined) return isLost(delivery) ? delivery : [];
+    if (life === undefined) return isLost(delivery) || isOfOutsider(delivery) ? delivery : [];
     // The last fetch of a client may be answered after it has left. A member that was removed may still read.
     const isLate = life.end?.kind === 'left' && delivery.sentMs > life.end.timeMs;
     return isLate ? { ...delivery, endOffset: Math.min(delivery.endOffset, delivery.responseOffset) } : delivery;
@@ -165,15 +185,17 @@ function enterSeries(
   if (memberId === '' && isOffsetTool(clientId)) {
     const passed = span(beforeOffset ?? firstOffsetOf([], logStartOffset, history, log), highestOffset);
     const cause = clientId === CONTROL_CLIENT_ID ? 'seed' : 'reset';
-    // The marker of a transaction is never committed, so an offset that was sent and deleted may have been no record.
-    const doubtful = common(passed, span(0, logStartOffset), sentToOthers(history, series));
+    const doubtful = common(
+      passed,
+      union(sentToOthers(history, series), span(0, beforeOffset === null ? 0 : history.completeFromOffset)),
+    );
     enterGaps(ledger, without(passed, doubtful), [], { cause, logStartOffset, timeMs: firstMs });
-    ledger.question(doubtful, 'unclear');
+    ledger.question(doubtful, 'reset');
     return;
   }
   const stories = storiesOf(series, history);
   const [story = []] = stories;
-  const passed = span(beforeOffset ?? firstOffsetOf(story, logStartOffset, history, log), highestOffset);
+  const passed = span(beforeOffset ?? firstOffsetOf(stories, logStartOffset, history, log), highestOffset);
   const sent = stories.map((one) => without(offsetsIn(one), soughtWithin(one, series, history)));
   ledger.enter('read', common(span(0, highestOffset), common(...sent)));
   const maybeOwn = offsetsIn(stories.length > 0 ? stories.flat() : unexplained(series, history));
@@ -198,7 +220,7 @@ function lastReader(
   committed: number | null,
 ): { stay: Stay; stories: readonly Story[] } | undefined {
   const ended = (committed === null ? history.lives : []).flatMap((life) =>
-    life.end === null ? [] : { ...life, lastMs: life.closedMs ?? life.end.timeMs },
+    life.end === null ? [] : { ...life, lastMs: endMsOf(life) },
   );
   for (const stay of [...ended, ...(history.reader === undefined ? [] : [history.reader])].reverse()) {
     const stories = storiesOf(stay, history).filter((story) => stay.memberId !== '' || story.at(-1)?.closedMs === null);
@@ -211,7 +233,8 @@ function lastReader(
 function enterUncommitted(ledger: Ledger, committed: number | null, history: PartitionHistory, log: LogOffsets): void {
   const { stay, stories = [] } = lastReader(history, committed) ?? {};
   const [story = []] = stories;
-  const from = committed ?? firstOffsetOf(story, log.startOffset, history, log);
+  const connectedOffset = stay?.memberId === '' ? logStartAt(stay.connectedMs, history, log) : 0;
+  const from = committed ?? Math.max(connectedOffset, firstOffsetOf(stories, log.startOffset, history, log));
   const gone = span(from, log.startOffset);
   const maybe = union(offsetsIn(stories.flat()), sentToOthers(history, stay));
   ledger.enter('waiting', span(Math.max(from, log.startOffset), log.endOffset));
@@ -219,7 +242,13 @@ function enterUncommitted(ledger: Ledger, committed: number | null, history: Par
   ledger.question(common(gone, maybe), 'unclear');
   ledger.enter('deleted', without(gone, maybe));
   const { reader } = history;
-  if (committed === null && reader !== undefined && reader !== stay && mayHaveFetched(reader, history)) {
+  const isUntold = committed === null && reader !== undefined && reader !== stay;
+  if (isUntold && reader.connectedMs === 0) {
+    // The member has joined before this coordinator began, and may have begun anywhere.
+    ledger.mayWait = ledger.question(ledger.waiting, 'forgotten');
+    return;
+  }
+  if (isUntold && mayHaveFetched(reader, history)) {
     // The reader has begun at one of these offsets, or has yet to begin.
     const latestOffset = Math.max(...unexplained(reader, history).map(({ firstOffset }) => firstOffset));
     ledger.mayWait = ledger.question(span(log.startOffset, latestOffset), 'unclear');

@@ -60,11 +60,16 @@ export function mayHaveFetched(stay: Stay, { groupId, deliveries }: Audience): b
   return deliveries.some((delivery) => delivery.clientId === stay.clientId && mayBeOwn(stay, groupId, delivery));
 }
 
+/** True when a client outside the group may have opened the connection of a delivery. */
+export function isOpenedWith({ clientId, connectedMs }: Stay, delivery: SeenDelivery): boolean {
+  return clientId === delivery.clientId && Math.abs(delivery.connectedMs - connectedMs) <= SAME_CLIENT_MS;
+}
+
 function mayBeOwn(stay: Stay, groupId: string, delivery: SeenDelivery): boolean {
   if (!isDuring(stay, delivery)) return false;
   if (stay.memberId !== '') return delivery.firstMs >= stay.connectedMs;
   const hasJavaName = stay.clientId.startsWith(`consumer-${groupId}-`);
-  return hasJavaName || Math.abs(delivery.connectedMs - stay.connectedMs) <= SAME_CLIENT_MS;
+  return hasJavaName || isOpenedWith(stay, delivery);
 }
 
 /** The number of members of other groups that have opened one of the candidates. */

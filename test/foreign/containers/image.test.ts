@@ -233,6 +233,8 @@ describe.skipIf(isSkipped)('volumes', () => {
     [{ '/tmp': [] }, {}, APACHE],
     [{ '/tmp': ['kraft-combined-logs/meta.properties'] }, {}, COMBINED],
     [{ '/tmp': ['script.sh'] }, {}, OWN],
+    [{ '/tmp': [] }, { KAFKA_CONTROLLER_QUORUM_VOTERS: '1@localhost:9093,2@localhost:9094' }, OWN],
+    [{ '/var/lib': ['kafka/data/meta.properties'] }, {}, OWN],
     [{ '/bitnami': [] }, {}, '/bitnami/kafka/data'],
     [{ '/tmp': [], [COMBINED]: [] }, {}, COMBINED],
     [{ [OWN]: [], [APACHE]: [] }, {}, OWN],
@@ -247,15 +249,6 @@ describe.skipIf(isSkipped)('volumes', () => {
       stdout: expected,
       stderr: expect.stringMatching(warning),
     });
-  });
-
-  test("the image's own volume yields to that of a user, and the log says when it hides one", async () => {
-    expect(Object.keys(image.config.Volumes ?? {})).toEqual(['/var/lib/kafka']);
-    const anonymous = volume(['data/meta.properties'], 0o777, `${'a'.repeat(64)}/_data`);
-    const volumes = { '/var/lib/kafka': anonymous, [APACHE]: volume() };
-    expect(await finished({ volumes })).toEqual({ code: 0, stdout: APACHE, stderr: '' });
-    const hidden = await finished({ volumes: { '/var/lib': volume(), '/var/lib/kafka': anonymous } });
-    expect(hidden.stderr).toContain('the volume at /var/lib is not used');
   });
 
   test.each<[() => ContainerOptions, RegExp]>([

@@ -67,6 +67,7 @@ function historyOf(members: ReturnType<typeof member>[], ...resets: CommitSeries
       rebalancesMs: [],
       deletions: [],
       completeSinceMs: 0,
+      completeFromOffset: 0,
       beganMs: 1000,
       reader: undefined,
     },
@@ -76,11 +77,11 @@ function historyOf(members: ReturnType<typeof member>[], ...resets: CommitSeries
   };
 }
 
-test('a reset past records that were only fetched stays a reset when the group reads on', () => {
+test('a reset skips the records that no member has fetched, and leaves the others in doubt', () => {
   const reset = commit({ memberId: '', clientId: 'adminclient-1', connectedMs: 10_000, assignedMs: 0 }, 10_000, 4, 10);
-  const history = historyOf([member(1000, 0, 10, null, 4), member(20_000, 10, 12, 10, 12)], reset);
+  const history = historyOf([member(1000, 0, 6, null, 4), member(20_000, 10, 12, 10, 12)], reset);
   const ledger = ledgerOf(12, { startOffset: 0, endOffset: 12 }, 0, history);
-  expect([ledger.skipped.get('reset'), ledger.unknown]).toEqual([[[4, 10]], []]);
+  expect([ledger.skipped.get('reset'), ledger.unknown, ledger.doubt]).toEqual([[[6, 10]], [[4, 6]], 'reset']);
 });
 
 test('a first commit beyond the fetched records is no start at the end', () => {

@@ -135,7 +135,10 @@ async function checkOtherViews(
 
 async function checkHealth(history: History, { verdict }: ShownGroup): Promise<void> {
   expect(verdict?.sentence).toContain('has read everything');
-  const findings = (await history.stage.kafka.doctor()).filter(({ severity }) => severity !== 'note');
+  const hasIdleMembers = history.readers.length > history.ledgers.length;
+  const findings = (await history.stage.kafka.doctor()).filter(
+    ({ severity, rule }) => severity !== 'note' && !(hasIdleMembers && rule === 'more-members-than-partitions'),
+  );
   // The histories of a cluster share it.
   const own = findings.filter(({ about }) => !history.stage.isCluster || about.group === history.groupId);
   expect(own.map(({ sentence }) => sentence)).toEqual([]);

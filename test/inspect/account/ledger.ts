@@ -73,7 +73,9 @@ export class PartitionLedger {
       if (this.beganAt === undefined) return { classes: ['deleted'], isOptional: true };
       if (offset < this.beganAt) return { classes: this.isLate ? ['deleted'] : [], isOptional: true };
       const isCommitted = offset < (this.committed ?? 0);
-      if (this.processed.has(offset) && isCommitted) return { classes: ['read'], isOptional: true };
+      // After a restart, a broker does not know that a group has read records before it was reset back to them.
+      const read: RecordClass[] = this.doubts.has('a new coordinator') ? ['read', 'deleted'] : ['read'];
+      if (this.processed.has(offset) && isCommitted) return { classes: read, isOptional: true };
       if (this.fetched.has(offset) || isUnseen) return { classes: ['deleted', ...past], isOptional: true };
       return { classes: this.passed.has(offset) ? ['deleted', 'skipped'] : ['deleted'] };
     }

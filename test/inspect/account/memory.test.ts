@@ -11,7 +11,7 @@ const range = (count: number): number[] => Array.from({ length: count }, (_, i) 
 describe('deliveries', () => {
   function replica(replicaCount = 1) {
     const clock = new ManualClock();
-    const log = { logStartOffset: 0, highWatermark: 1_000_000 };
+    const log = { logStartOffset: 0, highWatermark: 1_000_000, logEndOffset: 1_000_000 };
     const deliveries = new Deliveries({ clock, replicaCount: () => replicaCount }, log, true);
     const connect = (): Recipient => ({ clientId: 'app', connectedMs: clock.nowMs(), closedMs: undefined });
     const fetch = (recipient: Recipient, offset: number, count: number): void => {

@@ -73,6 +73,8 @@ const addPartition: Step = async (it) => {
 async function takeUp(it: History, ledger: PartitionLedger): Promise<void> {
   ledger.isLate = it.ledgers.some(({ topic, beganAt }) => topic === ledger.topic && beganAt !== undefined);
   if (!it.ledgers.includes(ledger)) it.ledgers.push(ledger);
+  // A member from before the new coordinator may get the partition.
+  if (it.ledgers.some(({ doubts }) => doubts.has('a new coordinator'))) it.doubt('a new coordinator', [ledger]);
   if (it.random.int(2) === 0) await it.produce(ledger, 2);
   await it.unsettled?.();
   await it.rebalance(isCareful(it));
@@ -138,7 +140,7 @@ function stranger(isTwin: boolean): Step {
 const seek = ofReader(async (it, reader, ledger) => {
   const offset = offsetIn(it, ledger);
   it.note(`seek to ${ledger.name}@${offset}`);
-  it.doubtUncommitted([ledger], () => (offset < (reader.places.get(ledger)?.next ?? 0) ? offset : 0));
+  it.doubtUncommitted([ledger], () => offset);
   reader.seek(ledger, offset);
   await reader.fetch(ledger, 1);
 });
