@@ -60,7 +60,10 @@ test('a TLS client on a plain port', async () => {
   const socket = connectTls({ host: '127.0.0.1', port: broker.port, rejectUnauthorized: false });
   await new Promise((resolve) => socket.on('error', resolve));
   const [finding] = await problemsOf(broker);
-  expect(finding).toMatchObject({ rule: 'tls-client', evidence: [expect.stringMatching(/^(?:a moment|\d+ seconds?) ago$/)] });
+  expect(finding).toMatchObject({
+    rule: 'tls-client',
+    evidence: [expect.stringMatching(/^(?:a moment|\d+ seconds?) ago$/)],
+  });
   const sentence =
     'A client at 127.0.0.1 speaks TLS, and this listener is PLAINTEXT; set security.protocol=PLAINTEXT (ssl: false) in the client.';
   expect(finding?.sentence).toBe(sentence);

@@ -139,8 +139,10 @@ export class YieldingMembers {
     if (!(classicClient === undefined ? yielding.includes(memberId) : this.#expelledClients.has(classicClient))) {
       this.#probes.forget(groupId);
       // They go before the join is decided, because it may be refused for their protocols.
-      for (const other of present.filter((id) => yielding.includes(id)))
-        this.#expireMember({ groupId, choice: { memberId: other } }).catch(() => {});
+      const displaced = present.filter((id) => yielding.includes(id));
+      const doubted = displaced.filter((id) => !noted.trustedIds.includes(id) && !noted.startingIds.includes(id));
+      noted.expelledIds = [...noted.expelledIds, ...doubted].slice(-MAX_NOTED_MEMBERS);
+      for (const other of displaced) this.#expireMember({ groupId, choice: { memberId: other } }).catch(() => {});
       return;
     }
     // An expired client has come back: one of the newer protocols does that even when nobody polls it. It waits while others do its work.

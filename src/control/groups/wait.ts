@@ -37,6 +37,7 @@ export function waitForGroup(
   const { clock } = session;
   const startMs = clock.nowMs();
   let found: string | undefined;
+  let lastLag = 0;
   /** The expected state, while only members that have not asked for their position are missing. */
   let reached: { readonly result: GroupLook; readonly sinceMs: number } | undefined;
   return session.withClient((client) => {
@@ -46,6 +47,7 @@ export function waitForGroup(
     const look = async (): Promise<GroupLook | undefined> => {
       const result = await watch();
       const { group, status } = result;
+      lastLag = status.lag ?? lastLag;
       if (!isExpected(status, expected)) {
         reached = undefined;
         const isUnread = expected.lag !== undefined && group?.partitions.some(({ log }) => log === undefined);
@@ -96,7 +98,7 @@ export function waitForGroup(
       missing: () =>
         `${found ?? `no broker answered about the group ${groupId}`} after ${waitText(timeoutMs)}${leftovers.remark}`,
       atTheLimit: () => reached?.result,
-      verdict: () => session.withClient((other) => verdictSentence(session, other, groupId)),
+      verdict: () => session.withClient((other) => verdictSentence(session, other, groupId, lastLag)),
       attempt: async () => (await look()) ?? client.sleep(POLL_MS).then(() => undefined),
     });
   });
@@ -110,7 +112,12 @@ function accountSource(session: Session, client: KafkaClient, deadlineMs = Numbe
   return async (question) => (await within(session.clock, patienceMs(), source(question)).catch(() => undefined)) ?? [];
 }
 
-async function verdictSentence(session: Session, client: KafkaClient, groupId: string): Promise<string | undefined> {
+async function verdictSentence(
+  session: Session,
+  client: KafkaClient,
+  groupId: string,
+  lastLag: number,
+): Promise<string | undefined> {
   const [{ GroupObserver }, group] = await Promise.all([
     import('../../inspect/verdict/observer.ts'),
     readGroup(client, groupId),
@@ -120,7 +127,11 @@ async function verdictSentence(session: Session, client: KafkaClient, groupId: s
   const verdict = (
     await new GroupObserver(accountSource(session, client), terminal).observe(client, [group])
   ).verdicts.get(groupId);
-  return verdict && [verdict.sentence, ...offerLines(verdict)].join('\n  ');
+  if (verdict === undefined) return undefined;
+  const isJustLate =
+    lastLag > 0 && verdict.kind === 'caught-up' && verdict.records.waiting + verdict.records.unknown === 0;
+  const remark = isJustLate ? ' It has caught up just after the time limit, so give the wait a longer timeout.' : '';
+  return [verdict.sentence + remark, ...offerLines(verdict)].join('\n  ');
 }
 
 /** True when a group is in the expected state. */

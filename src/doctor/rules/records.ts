@@ -23,6 +23,14 @@ function resetOffer({ groupId, members, groupType }: GroupFacts, topic: string, 
   return offer('To let the group read all records that are left', command);
 }
 
+function rereadOffer(groupId: string, topic: string, terminal: Terminal): Offer {
+  const command = verbLine(terminal, 'group', 'reset', groupId, '--topic', topic, '--to', 'start');
+  return offer(
+    'To let the group read from the start, stop its consumers and run this (a new group needs the reset policy earliest)',
+    command,
+  );
+}
+
 function placesText(missed: readonly MissedRecords[]): string {
   return listed(
     missed,
@@ -112,7 +120,11 @@ export const PASSED_RECORD_RULES: readonly Rule[] = [
           about: { group: groupId, topic },
           sentence: missedSentences(`Group ${nameText(groupId)}`, { groupType, partitions }, isSkip).join(' '),
           evidence: [placesText(skipped)],
-          ...(first.offset < startOffset ? NO_OFFER : showRecordCommand(terminal, first)),
+          ...(first.offset < startOffset
+            ? NO_OFFER
+            : first.cause === 'latest' && groupType !== 'streams'
+              ? rereadOffer(groupId, topic, terminal)
+              : showRecordCommand(terminal, first)),
         };
       }
     },

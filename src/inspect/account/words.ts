@@ -23,7 +23,7 @@ const SHARE_START =
 
 const DOUBTS: Readonly<Record<Doubt, string>> = {
   'no-account': 'only a broker of ottla on this machine tells what it has sent',
-  forgotten: 'the broker does not remember who has fetched them',
+  forgotten: 'the broker does not remember who has fetched them, as after a restart',
   reset: 'a reset has skipped them, but its client may have fetched and handled them before',
   unclear: 'the fetches that the broker has seen do not show it',
 };

@@ -168,21 +168,25 @@ test.each([true, false])(
   },
 );
 
-test('an expired consumer that is still polled takes no partition from the consumer of the next test', async () => {
-  const broker = await brokerWith({ topics: ['orders'] });
-  const state = await broker.remember();
-  await consumerOf(kafkaOf(broker, 'forgotten'), 'billing', 'orders');
-  await broker.restore(state);
-  await broker.waitForGroup('billing', PATIENT);
-  await consumerOf(kafkaOf(broker, 'next'), 'billing', 'orders');
-  const joins = await broker.fault({ api: 'JoinGroup', clientId: 'forgotten' });
-  // kafkajs learns of its expiry at the latest when it commits.
-  await until('it tries to come back', () =>
-    broker.produce('orders', ['tea']).then(async () => (await joins.hits()) > 1),
-  );
-  await broker.waitForGroup('billing', { lag: 0, ...PATIENT });
-  expect(await memberIds(broker, 'billing')).toEqual([expect.stringMatching(/^next-/)]);
-});
+test.each([false, true])(
+  'with keepMembers %s, a forgotten consumer that is still polled takes no partition from the next one',
+  async (keepMembers) => {
+    const broker = await brokerWith({ topics: ['orders'] });
+    const state = await broker.remember();
+    await consumerOf(kafkaOf(broker, 'forgotten'), 'billing', 'orders');
+    await broker.restore(state, { keepMembers });
+    // A member that a wait has accepted counts as an application.
+    if (!keepMembers) await broker.waitForGroup('billing', PATIENT);
+    await consumerOf(kafkaOf(broker, 'next'), 'billing', 'orders');
+    const joins = await broker.fault({ api: 'JoinGroup', clientId: 'forgotten' });
+    // kafkajs learns of its expiry at the latest when it commits.
+    await until('it tries to come back', () =>
+      broker.produce('orders', ['tea']).then(async () => (await joins.hits()) > 1),
+    );
+    await broker.waitForGroup('billing', { lag: 0, ...PATIENT });
+    expect(await memberIds(broker, 'billing')).toEqual([expect.stringMatching(/^next-/)]);
+  },
+);
 
 test('a new topic stays while a remaining member needs it', async () => {
   const broker = await brokerWith();

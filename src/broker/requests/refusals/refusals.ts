@@ -5,6 +5,7 @@ import type { Logger } from '../../../base/logger.ts';
 import { isOwnClientId } from '../../../base/own-clients.ts';
 import { similarName } from '../../../base/text/closest.ts';
 import { counted } from '../../../base/text/counts.ts';
+import { safeLine } from '../../../base/text/escape.ts';
 import type { Uuid } from '../../../base/uuid.ts';
 import type { BrokerConfig } from '../../../metadata/configs/broker-config.ts';
 import type { MetadataReader, TopicImage } from '../../../metadata/metadata-image.ts';
@@ -195,13 +196,19 @@ export class Refusals {
     return LOST_STATES.has(refusal.error) && !this.account.hasEnded(refusal, connection);
   }
 
-  /** Warns of two mistakes that clients keep quiet about. */
+  /** Warns of the mistakes that clients keep quiet about. */
   #log(seen: Omit<SeenRefusal, 'isConnected'>, connection: ConnectionInfo): void {
     const { clientId, topic, group, instanceId, error, count } = seen;
     if (count === 1 && instanceId !== null && (error === 'FENCED_INSTANCE_ID' || error === 'UNRELEASED_INSTANCE_ID')) {
       const cause = `because another process has the same group.instance.id, ${nameText(instanceId)}`;
       if (allowanceOf(seen) === null)
         this.#logger.warn(`${clientText(connection, clientId)} is refused by group ${nameText(group ?? '')}, ${cause}`);
+    }
+    if (count === 1 && seen.circumstance === 'unanswered') {
+      const cause = `${error}${seen.reason === null ? '' : `: ${safeLine(seen.reason)}`}`;
+      this.#logger.warn(
+        `${clientText(connection, clientId)} loses records for topic ${nameText(topic ?? '')}, and with acks=0 does not hear of it; ${cause}`,
+      );
     }
     const allowance = count <= 3 && isSearch(seen) ? allowanceOf(seen) : null;
     if (topic === null || allowance?.forMs !== 0 || count !== allowance.times + 1) return;
