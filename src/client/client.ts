@@ -99,8 +99,11 @@ export class KafkaClient {
     this.environment = environment;
     this.network = new Network(config, environment);
     // A dead broker stays in the metadata, and another cluster may get its port. A port that the user has named is taken as it is.
+    // The connection to a group's coordinator has an id that no broker has.
     this.network.clusterOf = (node) =>
-      bootstrap.some(({ port }) => port === node.port) ? undefined : (this.metadata.clusterId ?? undefined);
+      bootstrap.some(({ port }) => port === node.port) || !this.metadata.brokers.has(node.id)
+        ? undefined
+        : (this.metadata.clusterId ?? undefined);
     const { answered } = environment.logger;
     if (answered !== undefined) {
       this.network.onResponse = (apiName, request, response) => answered({ client: this, apiName, request, response });

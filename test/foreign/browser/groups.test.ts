@@ -109,7 +109,7 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
       await confirm('Rebalance', 'Start the rebalance');
       await see(page, /^Rebalancing, 1 member/);
       await confirm('Expire a member', 'End its session');
-      await see(page, /^No members/);
+      await see(page, /^Stopped/);
       await page.goto(`${broker.url}/topics/table`);
       await confirm('Compact', 'Compact now');
       expect(await broker.records('table')).toMatchObject([{ value: 'new' }]);

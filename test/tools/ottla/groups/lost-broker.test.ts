@@ -56,3 +56,20 @@ test.each([
   expect(topics.stderr).toContain(remark);
   expect(groups.stdout).toMatch(/^billing +classic +0 +2 or more +orders /m);
 });
+
+test('a member reaches a coordinator whose port the user has not named', async () => {
+  const nodes = await startAll([
+    { id: 1, roles: 'broker,controller' },
+    { id: 2, roles: 'broker' },
+  ]);
+  const ottla = async (line: string, input = '') => {
+    const io = new TestIo(input);
+    await runNamed('ottla', [...line.split(' '), '-b', nodes.get(1)?.bootstrapServers ?? ''], io);
+    return io.stdout.text;
+  };
+  await ottla('topics --create --topic __consumer_offsets --replica-assignment 2');
+  await ottla('topics create orders');
+  await settle(nodes.values());
+  await ottla('produce orders', 'tea\n');
+  expect(await ottla('consume orders -g billing -n 1')).toBe('tea\n');
+});
