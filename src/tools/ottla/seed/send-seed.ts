@@ -21,12 +21,21 @@ const COMMAND = 'ottla seed';
 /** The limit of a request's body. */
 const MAX_BYTES = 16 * 1024 * 1024;
 const PIECE_BYTES = 1024 * 1024;
+const MEASURED_CHARACTERS = 65_536;
 const PIECE_TIMEOUT_MS = 60_000;
 /** The broker gets this much more time for each piece. Records with a schema are the slowest. */
 const WORK_MS_A_PIECE = 10_000;
 
-function checkSize({ recordFiles: _, ...source }: SeedSource): void {
-  if (Buffer.byteLength(JSON.stringify({ source })) <= MAX_BYTES) return;
+/** The bytes that a text takes in JSON, without its quotes. It is measured in pieces, because a copy may not fit into the heap. */
+function jsonBytesOf(text: string): number {
+  let bytes = 0;
+  for (let at = 0; at < text.length; at += MEASURED_CHARACTERS)
+    bytes += Buffer.byteLength(JSON.stringify(text.slice(at, at + MEASURED_CHARACTERS))) - 2;
+  return bytes;
+}
+
+function checkSize({ recordFiles: _, text, ...source }: SeedSource): void {
+  if (Buffer.byteLength(JSON.stringify({ source: { ...source, text: '' } })) + jsonBytesOf(text) <= MAX_BYTES) return;
   const problem = `${source.name} with its schemas and pipes is larger than the 16 MiB of a call`;
   throw refusal(COMMAND, `${problem}; ${TO_A_FILE}`);
 }
