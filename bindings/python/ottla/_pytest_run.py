@@ -225,7 +225,8 @@ def _note_lines(notes: list[Finding]) -> list[str]:
     of_groups = [note for note in notes if note.rule.startswith("group-")]
     of_groups.sort(key=lambda note: note.rule == "group-at-the-end")
     shown = [note for note in notes if note not in of_groups] + of_groups[:SHOWN_GROUP_NOTES]
-    more = [f"doctor() has the notes on {len(of_groups) - SHOWN_GROUP_NOTES} more of the groups."] * (len(of_groups) > SHOWN_GROUP_NOTES)
+    left_out = len(of_groups) - SHOWN_GROUP_NOTES
+    more = [f"doctor() has the notes on {left_out} more of the groups."] if left_out > 0 else []
     return [f"note: {sentence}" for sentence in [note.sentence for note in shown] + more]
 
 
