@@ -19,6 +19,7 @@ export interface SeenRequest {
 
 /** A broker whose responses come from scripts. It advertises only requests that have a script. */
 export class FakeBroker {
+  readonly port: number;
   readonly seen: SeenRequest[] = [];
   readonly sockets = new Set<Socket>();
   /** The highest supported version by API key; without an entry all versions are supported. */
@@ -31,6 +32,9 @@ export class FakeBroker {
   readonly #server: Server;
 
   private constructor(server: Server) {
+    const address = server.address();
+    if (address === null || typeof address === 'string') throw new Error('the fake broker does not listen');
+    this.port = address.port;
     this.#server = server;
     server.on('connection', (socket) => this.#serve(socket));
     this.script(ApiKey.ApiVersions, () => ({ apiKeys: this.#apiKeys() }));
@@ -40,12 +44,6 @@ export class FakeBroker {
     const server = createServer();
     await new Promise<void>((resolve) => server.listen(port, '127.0.0.1', resolve));
     return new FakeBroker(server);
-  }
-
-  get port(): number {
-    const address = this.#server.address();
-    if (address === null || typeof address === 'string') throw new Error('the fake broker does not listen');
-    return address.port;
   }
 
   get address(): string {
