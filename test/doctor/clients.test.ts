@@ -142,6 +142,35 @@ test('a client that looks for another broker at this address', async () => {
   expect(log.join('\n')).toContain('looks for node 7 at this address');
 });
 
+test.each([
+  ['is too large', Buffer.from([0, 1, 0, 1]), 'larger than socket.request.max.bytes (65536)'],
+  ['has an unknown key', Buffer.from([0, 0, 0, 10, 3, 231, 0, 0, 0, 0, 0, 1, 0, 0]), 'serves no request with key 999'],
+])('a client whose request %s, but not a stranger with the same bytes', async (_, bytes, cause) => {
+  const { broker } = await startWithLog({ config: { 'socket.request.max.bytes': 65536 } });
+  const [stranger, client] = [await connect(broker), await connect(broker)];
+  stranger.socket.write(bytes);
+  await stranger.closed;
+  expect(await broker.doctor()).toEqual([]);
+  await client.send(apiVersionsRequest, apiVersionsResponse, 0, {});
+  client.socket.write(bytes);
+  await client.closed;
+  expect(await broker.doctor()).toMatchObject([
+    { rule: 'connection-closed', sentence: expect.stringContaining(cause) },
+  ]);
+});
+
+test('a client with more connections than max.connections.per.ip allows', async () => {
+  const { broker } = await startWithLog({ config: { 'max.connections.per.ip': 8 } });
+  const connections = [];
+  for (let count = 0; count < 9; count++) connections.push(await connect(broker));
+  await Promise.race(connections.map(({ closed }) => closed));
+  for (const connection of connections) connection.close();
+  const findings = await until('the doctor gets a connection', () => problemsOf(broker).catch(() => undefined));
+  expect(findings).toContainEqual(
+    expect.objectContaining({ rule: 'connection-closed', sentence: expect.stringContaining('max.connections.per.ip') }),
+  );
+});
+
 test('two processes with one group.instance.id', async () => {
   const { broker } = await startWithLog();
   const connection = await connect(broker);

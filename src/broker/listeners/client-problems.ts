@@ -16,6 +16,7 @@ export type ClientProblemKind =
   | 'wrong-password'
   | 'not-allowed'
   | 'other-broker-expected'
+  | 'connection-closed'
   | 'throttled'
   | 'starved'
   | 'relies-on-kindness'

@@ -204,13 +204,23 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
       const httpAcceptor = error instanceof HttpClientError ? this.#options.httpAcceptor() : undefined;
       if (error instanceof HttpClientError && httpAcceptor !== undefined) this.#serveHttp(httpAcceptor, error.received);
       else if (error instanceof TlsClientError) this.close(this.#noteTlsClient());
-      else this.close(messageOf(error));
+      else this.#refuseBytes(messageOf(error));
       return;
     }
     this.#chargePartial();
     if (this.#partialBytes > 0 && this.#options.memory.isCrowded) this.#restAfter(count);
     this.#next();
     if (this.#frames.length > 0) this.#copyWaitingFrames();
+  }
+
+  // Bytes before the first request may come from a program that knows nothing of Kafka.
+  #refuseBytes(reason: string): void {
+    const { problems, maxRequestBytes } = this.#options;
+    const describe = () =>
+      `loses its connection, because it sends a request that is damaged, or larger than socket.request.max.bytes (${maxRequestBytes})`;
+    if (this.info.requestCount > 0 && this.#reader.maxFrameBytes === maxRequestBytes)
+      problems.note('connection-closed', this.info, this.info.clientId, describe, { refusal: 'size' });
+    this.close(reason);
   }
 
   #noteTlsClient(): string {

@@ -256,7 +256,7 @@ export class Listener {
   }
 
   #accept(socket: AcceptedStream): void {
-    const { quotas, turns, logger, isForBrokersAlone } = this.#options;
+    const { quotas, turns, isForBrokersAlone } = this.#options;
     turns.newcomer();
     if (quotas.isFull && !isForBrokersAlone && !this.#isClosed) {
       this.#waitForRoom(socket);
@@ -265,7 +265,7 @@ export class Listener {
     const address = plainAddress(socket.remoteAddress);
     const refusal = this.#isClosed ? 'the broker is stopping' : quotas.admit(address);
     if (refusal !== undefined) {
-      if (!this.#isClosed) logger.warn(`refusing a connection from ${address}: ${refusal}`);
+      if (!this.#isClosed) this.#noteRefusal(address, refusal);
       socket.on('error', () => {});
       socket.destroy();
       return;
@@ -275,6 +275,13 @@ export class Listener {
     const afterHandshake = (secure?: AcceptedStream) => (secure ? this.#serve(secure, info) : quotas.leave(address));
     if (tlsAcceptor === undefined) this.#serve(socket, info);
     else tlsAcceptor.shakeHands(socket, info, problems, afterHandshake);
+  }
+
+  #noteRefusal(remoteAddress: string, refusal: string): void {
+    const { problems, logger } = this.#options;
+    const client = { remoteAddress, clientSoftwareName: 'unknown', clientSoftwareVersion: 'unknown' };
+    const describe = () => `is refused a connection: ${refusal}`;
+    problems.log(logger, problems.note('connection-closed', client, '', describe, { refusal }));
   }
 
   #serve(socket: AcceptedStream, info: ConnectionInfo): void {

@@ -92,8 +92,13 @@ export class Dispatcher {
     const { refusals } = this.#services.monitoring;
     const handler = this.#table.lookup(header.apiKey, connection.listener.type);
     if (handler === undefined) {
-      const listener = connection.listener.name;
-      throw new KafkaError('INVALID_REQUEST', `the ${listener} listener serves no request with key ${header.apiKey}`);
+      const refusal = `the ${connection.listener.name} listener serves no request with key ${header.apiKey}`;
+      const describe = () => `loses its connection, because ${refusal}`;
+      if (connection.requestCount > 0)
+        this.#services.listeners.problems.note('connection-closed', connection, header.clientId ?? '', describe, {
+          refusal,
+        });
+      throw new KafkaError('INVALID_REQUEST', refusal);
     }
     if (!includesVersion(handler.versions, header.apiVersion)) {
       const { problems } = this.#services.listeners;

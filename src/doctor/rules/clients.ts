@@ -32,6 +32,7 @@ export const CLIENT_RULES: readonly Rule[] = [
   clientRule('wrong-password', 'no client has a wrong password'),
   clientRule('not-allowed', 'no client is refused for a missing permission'),
   clientRule('other-broker-expected', 'each address leads to the broker that clients expect'),
+  clientRule('connection-closed', 'no client loses its connection to a limit of the broker'),
   clientRule('throttled', 'no quota slows a client down'),
   clientRule('starved', 'no batch is too large for the quota of a consumer'),
   {
