@@ -1,6 +1,7 @@
 /**
  * Measures what the accounts of refusals and of records cost a broker. They cannot be switched off, so today's build runs beside the last
- * release without them. The two take turns in short blocks, so that the load of the machine hits both alike.
+ * release without them. The two take turns in short blocks, so that the load of the machine hits both alike. Two processes of one
+ * build differ by several per cent, so each run starts a new pair, and the result is the mean of the runs with its standard error.
  */
 import { produceRequest, produceResponse } from '../../src/protocol/messages/00-produce.ts';
 import { fetchRequest, fetchResponse } from '../../src/protocol/messages/01-fetch.ts';
@@ -15,8 +16,8 @@ import { cpuSecondsDuring, IDLE_MS, idleCost, untilQuiet } from '../idle/idle-cp
 import { median, type Row, startBroker } from '../support.ts';
 
 const RELEASE = '0.4.0';
-const WARM_UP_BLOCKS = 10;
-const BLOCKS = 20;
+const WARM_UP_BLOCKS = 8;
+const BLOCKS = 8;
 const BLOCK_REQUESTS = 3000;
 const IN_FLIGHT = 100;
 const TOPIC = 'accounts';
@@ -81,8 +82,9 @@ async function costOfBlock(
 }
 
 /** The figures of today's build and of the release, by the name of the case. */
-async function measure(release: string): Promise<Map<string, number[]>> {
-  const sides = [await open(undefined), await open(release)];
+async function measure(release: string, run: number): Promise<Map<string, number[]>> {
+  const early = run % 2 === 0 ? undefined : await open(release);
+  const sides = [await open(undefined), early ?? (await open(release))];
   const figures = new Map<string, number[]>();
   for (const [name, send] of Object.entries(CASES)) {
     const costs = new Map(sides.map((side) => [side, [] as number[]]));
@@ -94,12 +96,14 @@ async function measure(release: string): Promise<Map<string, number[]>> {
       Array.from(costs.values(), (all) => median(all.slice(WARM_UP_BLOCKS))),
     );
   }
-  await untilQuiet(sides.map(({ broker }) => broker.pid));
-  const idle = await Promise.all(sides.map(({ broker }) => idleCost([broker.pid])));
-  figures.set(
-    'idle',
-    idle.map(({ cpuSeconds }) => (cpuSeconds * 1e9) / IDLE_MS),
-  );
+  if (run === 0) {
+    await untilQuiet(sides.map(({ broker }) => broker.pid));
+    const idle = await Promise.all(sides.map(({ broker }) => idleCost([broker.pid])));
+    figures.set(
+      'idle',
+      idle.map(({ cpuSeconds }) => (cpuSeconds * 1e9) / IDLE_MS),
+    );
+  }
   for (const { broker, connection } of sides) {
     connection.close();
     await broker.stop();
@@ -110,16 +114,17 @@ async function measure(release: string): Promise<Map<string, number[]>> {
 export async function costOfAccounts(runs: number): Promise<Row[]> {
   const { root } = await buildRelease(RELEASE, { hasTypes: false });
   const all: Map<string, number[]>[] = [];
-  for (let run = 0; run < runs; run++) all.push(await measure(root));
+  for (let run = 0; run < runs; run++) all.push(await measure(root, run));
   return [...Object.keys(CASES), 'idle'].map((name) => {
-    const pairs = all.map((figures) => figures.get(name) ?? []);
+    const pairs = all.map((figures) => figures.get(name)).filter((pair) => pair !== undefined);
     const [today = 0, before = 0] = [0, 1].map((side) => median(pairs.map((pair) => pair[side] ?? 0)));
     const without = `${before.toFixed(2)} without them (${RELEASE})`;
     if (name === 'idle')
       return { name: 'CPU of an idle broker with the accounts', unit: 'µs/s', ottla: today, note: without };
     const added = pairs.map(([own = 0, other = 0]) => (own / other - 1) * 100);
-    const range = `${Math.min(...added).toFixed(1)} to ${Math.max(...added).toFixed(1)}`;
-    const note = `${without}; they add ${median(added).toFixed(1)} % (${range})`;
+    const mean = added.reduce((sum, it) => sum + it) / runs;
+    const error = Math.sqrt(added.reduce((sum, it) => sum + (it - mean) ** 2, 0) / runs / (runs - 1));
+    const note = `${without}; they add ${mean.toFixed(1)} %${runs > 1 ? ` ± ${error.toFixed(1)}` : ''}`;
     return { name: `CPU of a small request with the accounts: ${name}`, unit: 'µs', ottla: today, note };
   });
 }
