@@ -161,3 +161,11 @@ test('problems of clients that find no room are counted', () => {
   for (let n = 0; n < 250; n++) problems.note('old-client', first, `client-${n}`, () => 'is old');
   expect(problems.all().reduce((sum, { count }) => sum + count, 0)).toBe(250);
 });
+
+test.each([2, 3, 4, 8, 10, 16])('a late success is seen when a client takes %i topics in turns', (topicCount) => {
+  const { account, refuse } = ledger();
+  refuse('Produce', 'NOT_ENOUGH_REPLICAS');
+  const searched = Array.from({ length: 2000 }, (_, i) => i).filter(() => account.awaitsSuccess('Produce', 'billing'));
+  expect(new Set(searched.filter((i) => i >= 100).map((i) => i % topicCount)).size).toBe(topicCount);
+  expect(searched.length).toBeLessThan(100);
+});

@@ -68,8 +68,10 @@ const MAX_NAME_LENGTH = 255;
 const MAX_REASON_LENGTH = 400;
 /** Old entries are looked for at most this often. */
 const SWEEP_MS = 1000;
-/** After this many responses without errors, only each such number of them is searched for a success. */
+/** This many responses without errors after a refusal are all searched for a success. */
 const CLOSE_LOOKS = 32;
+/** Later, only one of this many is searched. It is a prime, so that a client which takes its topics in turns is seen with each. */
+const LOOK_INTERVAL = 61;
 
 /** Counts every refusal of a broker in a fixed amount of memory. It has no timer. */
 export class RefusalAccount {
@@ -119,7 +121,7 @@ export class RefusalAccount {
   /** True when a response without errors may end a refusal. This is all that such a response costs. */
   awaitsSuccess(api: string, clientId: string): boolean {
     const watch = this.#watches.get(api)?.get(cut(clientId));
-    return watch !== undefined && (++watch.cleanCount <= CLOSE_LOOKS || watch.cleanCount % CLOSE_LOOKS === 0);
+    return watch !== undefined && (++watch.cleanCount <= CLOSE_LOOKS || watch.cleanCount % LOOK_INTERVAL === 0);
   }
 
   /** Ends the refusals that a success makes a thing of the past. */
