@@ -16,8 +16,9 @@ import { cpuSecondsDuring, IDLE_MS, idleCost, untilQuiet } from '../idle/idle-cp
 import { median, type Row, startBroker } from '../support.ts';
 
 const RELEASE = '0.4.0';
-const WARM_UP_BLOCKS = 8;
-const BLOCKS = 8;
+const WARM_UP_BLOCKS = 10;
+const BLOCKS = 20;
+const IDLE_WINDOWS = 3;
 const BLOCK_REQUESTS = 3000;
 const IN_FLIGHT = 100;
 const TOPIC = 'accounts';
@@ -63,12 +64,10 @@ async function open(clone: string | undefined) {
   return { broker, connection };
 }
 
+type Side = Awaited<ReturnType<typeof open>>;
+
 /** The processor time for one request of a block, in microseconds. */
-async function costOfBlock(
-  { broker, connection }: Awaited<ReturnType<typeof open>>,
-  send: Send,
-  block: number,
-): Promise<number> {
+async function costOfBlock({ broker, connection }: Side, send: Send, block: number): Promise<number> {
   const seconds = await cpuSecondsDuring(broker.pid, async () => {
     for (let n = block * BLOCK_REQUESTS; n < (block + 1) * BLOCK_REQUESTS; n += IN_FLIGHT) {
       connection.socket.cork();
@@ -81,50 +80,70 @@ async function costOfBlock(
   return (seconds * 1e6) / BLOCK_REQUESTS;
 }
 
-/** The figures of today's build and of the release, by the name of the case. */
-async function measure(release: string, run: number): Promise<Map<string, number[]>> {
-  const early = run % 2 === 0 ? undefined : await open(release);
-  const sides = [await open(undefined), early ?? (await open(release))];
-  const figures = new Map<string, number[]>();
-  for (const [name, send] of Object.entries(CASES)) {
-    const costs = new Map(sides.map((side) => [side, [] as number[]]));
-    for (let block = 0; block < WARM_UP_BLOCKS + BLOCKS; block++)
-      for (const side of block % 2 === 0 ? sides : sides.toReversed())
-        costs.get(side)?.push(await costOfBlock(side, send, block));
-    figures.set(
-      name,
-      Array.from(costs.values(), (all) => median(all.slice(WARM_UP_BLOCKS))),
-    );
+interface Figures {
+  readonly today: number;
+  readonly before: number;
+  /** Today's cost divided by that of the release. */
+  readonly ratio: number;
+}
+
+/** The machine changes its speed within seconds, so each block is compared only with its neighbour. */
+async function compare(today: Side, before: Side, send: Send): Promise<Figures> {
+  const pairs: { today: number; before: number }[] = [];
+  for (let block = 0; block < WARM_UP_BLOCKS + BLOCKS; block++) {
+    const early = block % 2 === 0 ? undefined : await costOfBlock(before, send, block);
+    const pair = {
+      today: await costOfBlock(today, send, block),
+      before: early ?? (await costOfBlock(before, send, block)),
+    };
+    if (block >= WARM_UP_BLOCKS) pairs.push(pair);
   }
-  if (run === 0) {
-    await untilQuiet(sides.map(({ broker }) => broker.pid));
-    const idle = await Promise.all(sides.map(({ broker }) => idleCost([broker.pid])));
-    figures.set(
-      'idle',
-      idle.map(({ cpuSeconds }) => (cpuSeconds * 1e9) / IDLE_MS),
-    );
+  return {
+    today: median(pairs.map((pair) => pair.today)),
+    before: median(pairs.map((pair) => pair.before)),
+    ratio: median(pairs.map((pair) => pair.today / pair.before)),
+  };
+}
+
+async function idleRow(sides: readonly Side[]): Promise<Row> {
+  await untilQuiet(sides.map(({ broker }) => broker.pid));
+  const windows: number[][] = [];
+  for (let count = 0; count < IDLE_WINDOWS; count++) {
+    const costs = await Promise.all(sides.map(({ broker }) => idleCost([broker.pid])));
+    windows.push(costs.map(({ cpuSeconds }) => (cpuSeconds * 1e9) / IDLE_MS));
   }
-  for (const { broker, connection } of sides) {
-    connection.close();
-    await broker.stop();
-  }
-  return figures;
+  const [today = 0, before = 0] = sides.map((_, side) => median(windows.map((costs) => costs[side] ?? 0)));
+  return { name: 'CPU of an idle broker with the accounts', unit: 'µs/s', ottla: today, note: withoutText(before) };
+}
+
+const withoutText = (before: number): string => `${before.toFixed(2)} without them (${RELEASE})`;
+
+function requestRow(name: string, runs: readonly Figures[]): Row {
+  const added = runs.map(({ ratio }) => (ratio - 1) * 100);
+  const mean = added.reduce((sum, it) => sum + it) / added.length;
+  const error = Math.sqrt(added.reduce((sum, it) => sum + (it - mean) ** 2, 0) / added.length / (added.length - 1));
+  const share = `${mean.toFixed(1)} %${added.length > 1 ? ` ± ${error.toFixed(1)}` : ''}`;
+  return {
+    name: `CPU of a small request with the accounts: ${name}`,
+    unit: 'µs',
+    ottla: median(runs.map(({ today }) => today)),
+    note: `${withoutText(median(runs.map(({ before }) => before)))}; they add ${share}`,
+  };
 }
 
 export async function costOfAccounts(runs: number): Promise<Row[]> {
   const { root } = await buildRelease(RELEASE, { hasTypes: false });
-  const all: Map<string, number[]>[] = [];
-  for (let run = 0; run < runs; run++) all.push(await measure(root, run));
-  return [...Object.keys(CASES), 'idle'].map((name) => {
-    const pairs = all.map((figures) => figures.get(name)).filter((pair) => pair !== undefined);
-    const [today = 0, before = 0] = [0, 1].map((side) => median(pairs.map((pair) => pair[side] ?? 0)));
-    const without = `${before.toFixed(2)} without them (${RELEASE})`;
-    if (name === 'idle')
-      return { name: 'CPU of an idle broker with the accounts', unit: 'µs/s', ottla: today, note: without };
-    const added = pairs.map(([own = 0, other = 0]) => (own / other - 1) * 100);
-    const mean = added.reduce((sum, it) => sum + it) / runs;
-    const error = Math.sqrt(added.reduce((sum, it) => sum + (it - mean) ** 2, 0) / runs / (runs - 1));
-    const note = `${without}; they add ${mean.toFixed(1)} %${runs > 1 ? ` ± ${error.toFixed(1)}` : ''}`;
-    return { name: `CPU of a small request with the accounts: ${name}`, unit: 'µs', ottla: today, note };
-  });
+  const cases = Object.entries(CASES).map(([name, send]) => ({ name, send, figures: [] as Figures[] }));
+  const idle: Row[] = [];
+  for (let run = 0; run < runs; run++) {
+    const early = run % 2 === 0 ? undefined : await open(root);
+    const [today, before] = [await open(undefined), early ?? (await open(root))];
+    for (const { send, figures } of cases) figures.push(await compare(today, before, send));
+    if (run === 0) idle.push(await idleRow([today, before]));
+    for (const { broker, connection } of [today, before]) {
+      connection.close();
+      await broker.stop();
+    }
+  }
+  return [...cases.map(({ name, figures }) => requestRow(name, figures)), ...idle];
 }
