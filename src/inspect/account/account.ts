@@ -167,6 +167,7 @@ function counted({ entry, log, ledger }: Sorted, counter: RecordCounter): GroupP
     doubt: counts.unknown === 0 ? null : ledger.doubt,
     next: hasPlace ? (ledger.waiting[0]?.[0] ?? Math.max(committed ?? 0, log.endOffset)) : null,
     ...(!isExact(skipped) && { isSkipEstimate: true }),
+    ...(ledger.hasForgottenPast && { hasForgottenPast: true }),
   };
   const isLagEstimate = unfinishedCount === undefined && !isExact(ledger.waiting);
   return { ...bare, log, account, lag: hasPlace ? waiting : undefined, ...(isLagEstimate && { isLagEstimate }) };

@@ -1,12 +1,19 @@
 /** Sorts the accounts of all brokers by group and partition. */
 import { isOffsetTool } from '../../base/own-clients.ts';
-import type { BrokerAccount, CoordinatedGroup, Life, Owner, SeenDeliveries } from '../../broker/operations.ts';
+import type {
+  BrokerAccount,
+  CoordinatedGroup,
+  Life,
+  Owner,
+  SeenDeliveries,
+  SeenDelivery,
+} from '../../broker/operations.ts';
 import { groupBy } from '../../client/admin/by-topic.ts';
 import { partitionName, type TopicPartition } from '../../client/index.ts';
 import type { GroupFacts, GroupPartitionFacts } from '../groups.ts';
 import type { TopicFacts } from '../topics.ts';
 import type { PartitionHistory } from './ledger.ts';
-import type { Stay } from './stories.ts';
+import { hasTwin, type Stay } from './stories.ts';
 
 /** A coordinator cuts the list of a member's partitions at these numbers. */
 const LISTED = { topics: 20, partitions: 50 };
@@ -21,22 +28,31 @@ export function mayHaveHad({ partitions }: Pick<Life, 'partitions'>, { topic, pa
 }
 
 /** The client that has last committed for a group without members, unless it is a tool. */
-function outsiderOf({ commits }: CoordinatedGroup): Stay | undefined {
+function outsiderOf(
+  { commits }: CoordinatedGroup,
+  byClient: ReadonlyMap<string, readonly SeenDelivery[]>,
+): Stay | undefined {
   const [last] = commits.flatMap(({ series }) => series?.at(-1) ?? []).sort((a, b) => b.lastMs - a.lastMs);
   if (last === undefined || last.memberId !== '' || isOffsetTool(last.clientId)) return undefined;
   const { memberId, clientId, connectedMs, assignedMs } = last;
-  return { memberId, clientId, connectedMs, assignedMs, lastMs: Number.POSITIVE_INFINITY };
+  const ownUntilMs = hasTwin(last, byClient.get(clientId) ?? []) ? 0 : last.lastMs;
+  return { memberId, clientId, connectedMs, assignedMs, ownUntilMs, lastMs: Number.POSITIVE_INFINITY };
 }
 
 export class Histories {
   readonly #coordinated: ReadonlyMap<string, CoordinatedGroup>;
   readonly #replicas: ReadonlyMap<string, readonly SeenDeliveries[]>;
+  readonly #deliveriesByClient: ReadonlyMap<string, readonly SeenDelivery[]>;
   readonly #owners: ReadonlyMap<string, readonly Owner[]>;
   readonly #topics: ReadonlyMap<string, TopicFacts>;
 
   constructor(seen: BrokerAccount, topics: ReadonlyMap<string, TopicFacts>) {
     this.#coordinated = new Map(seen.groups.map((group) => [group.groupId, group]));
     this.#replicas = groupBy(seen.deliveries, nameOf);
+    this.#deliveriesByClient = groupBy(
+      seen.deliveries.flatMap(({ all }) => all),
+      ({ clientId }) => clientId,
+    );
     this.#owners = groupBy(seen.owners, ({ clientId }) => clientId);
     this.#topics = topics;
   }
@@ -51,7 +67,7 @@ export class Histories {
     if (group === undefined) return () => undefined;
     const commits = new Map(group.commits.map((commit) => [nameOf(commit), commit]));
     const present = new Map(group.lives.map((life) => [life.memberId, life]));
-    const outsider = members.length === 0 ? outsiderOf(group) : undefined;
+    const outsider = members.length === 0 ? outsiderOf(group, this.#deliveriesByClient) : undefined;
     return (entry) => {
       const replicas = this.#replicas.get(nameOf(entry)) ?? [];
       const placed = this.#topics.get(entry.topic)?.partitions[entry.partition];

@@ -49,4 +49,6 @@ export interface PartitionAccount {
   readonly next: number | null;
   /** Set when the number of skipped records includes offsets that may have no record. */
   readonly isSkipEstimate?: true;
+  /** Set when the group has passed records that are deleted by now, and no broker remembers whether it got them. */
+  readonly hasForgottenPast?: true;
 }

@@ -45,6 +45,8 @@ export class Ledger {
   readonly skipped = new Map<SkipCause, Spans>();
   lossMs: number | null = null;
   doubt: Doubt = 'forgotten';
+  /** True when the group has passed records that are deleted by now, and no broker remembers whether it got them. */
+  hasForgottenPast = false;
   /** All offsets that concern the group. */
   #all: Spans;
   readonly #floor: Spans;
@@ -238,7 +240,8 @@ function enterUncommitted(ledger: Ledger, committed: number | null, history: Par
   const gone = span(from, log.startOffset);
   const maybe = union(offsetsIn(stories.flat()), sentToOthers(history, stay));
   ledger.enter('waiting', span(Math.max(from, log.startOffset), log.endOffset));
-  ledger.enter('read', common(gone, common(...stories.map(offsetsIn))));
+  const isOwn = stories.every(([first]) => (first?.connectedMs ?? 0) <= (stay?.ownUntilMs ?? Number.POSITIVE_INFINITY));
+  if (isOwn) ledger.enter('read', common(gone, common(...stories.map(offsetsIn))));
   ledger.question(common(gone, maybe), 'unclear');
   ledger.enter('deleted', without(gone, maybe));
   const { reader } = history;
@@ -258,7 +261,7 @@ function enterUncommitted(ledger: Ledger, committed: number | null, history: Par
   const passed = stories.map((one) => without(span(from, one.at(-1)?.firstOffset ?? 0), offsetsIn(one)));
   const isComplete = stay.connectedMs > 0 && history.completeSinceMs <= stay.connectedMs;
   // A new member that has not fetched yet may begin elsewhere than the last one.
-  const isSettled = isComplete && (history.reader === undefined || history.reader === stay);
+  const isSettled = isOwn && isComplete && (history.reader === undefined || history.reader === stay);
   const gaps = isSettled ? without(common(...passed), committed === null ? maybe : []) : [];
   const cause = committed === null ? 'latest' : 'seek';
   enterGaps(ledger, without(gaps, maybe), story, { cause, logStartOffset: log.startOffset, timeMs: stay.lastMs });
@@ -276,6 +279,9 @@ export function ledgerOf(
   history: PartitionHistory | undefined,
 ): Ledger {
   const ledger = new Ledger(log, floorOffset);
+  const [oldest] = history?.series ?? [];
+  const rememberedOffset = (oldest === undefined ? committed : oldest.beforeOffset) ?? 0;
+  ledger.hasForgottenPast = Math.min(rememberedOffset, log.startOffset) > floorOffset;
   if (history === undefined) {
     ledger.doubt = 'no-account';
     if (committed === null) ledger.mayWait = ledger.unknown;
@@ -306,6 +312,7 @@ export function shareLedgerOf(
   ledger.enter('unknown', ledger.deleted);
   if (hasAccount) ledger.doubt = 'forgotten';
   if (run === undefined || place === null) return ledger;
+  ledger.hasForgottenPast &&= !run.isChosen;
   if (run.isChosen) ledger.enter('latest', span(run.logStartOffset, Math.min(run.offset, place)));
   ledger.enter('unknown', span(run.offset, run.logStartOffset));
   ledger.enter('read', span(Math.max(run.offset, log.startOffset), Math.min(place, run.endOffset ?? place)));

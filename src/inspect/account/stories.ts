@@ -21,7 +21,10 @@ export type Story = readonly SeenDelivery[];
 /** A member, or a client outside the group, during the time in which it has read a partition. */
 export interface Stay
   extends Pick<CommitSeries, 'memberId' | 'clientId' | 'connectedMs' | 'assignedMs' | 'lastMs'>,
-    Partial<Pick<CommitSeries, 'firstOffset' | 'firstMs' | 'highestOffset'>> {}
+    Partial<Pick<CommitSeries, 'firstOffset' | 'firstMs' | 'highestOffset'>> {
+  /** For a client outside the group: a connection that was opened after this time may belong to another program. */
+  readonly ownUntilMs?: number;
+}
 
 /** The readers of one partition. */
 export interface Audience {
@@ -65,6 +68,17 @@ export function isOpenedWith({ clientId, connectedMs }: Stay, delivery: SeenDeli
   return clientId === delivery.clientId && Math.abs(delivery.connectedMs - connectedMs) <= SAME_CLIENT_MS;
 }
 
+/** True when two connections to one broker were open at once, and each may be that of a client outside the group. */
+export function hasTwin(stay: Stay, deliveries: readonly SeenDelivery[]): boolean {
+  const opened = deliveries.filter((one) => isOpenedWith(stay, one)).sort((a, b) => a.connectedMs - b.connectedMs);
+  return [...groupBy(opened, ({ nodeId }) => nodeId).values()].some((ofNode) =>
+    ofNode.some(({ connectedMs, closedMs }, at) => {
+      const nextMs = ofNode[at + 1]?.connectedMs ?? connectedMs;
+      return nextMs > connectedMs && nextMs < (closedMs ?? Number.POSITIVE_INFINITY);
+    }),
+  );
+}
+
 function mayBeOwn(stay: Stay, groupId: string, delivery: SeenDelivery): boolean {
   if (!isDuring(stay, delivery)) return false;
   if (stay.memberId !== '') return delivery.firstMs >= stay.connectedMs;
@@ -87,9 +101,11 @@ function withEarlier(connection: Story, candidates: readonly Story[]): Story {
   const before = candidates.findLast((other) => {
     const last = other.at(-1);
     if (first === undefined || last === undefined || startOf(other) >= first.firstMs) return false;
+    // A connection that has begun a delivery beside the other one belongs to another program.
+    if (last.nodeId === first.nodeId && last.firstMs > first.firstMs) return false;
     const hasEnded =
       last.nodeId !== first.nodeId || (last.closedMs ?? Number.POSITIVE_INFINITY) <= first.firstMs + SAME_START_MS;
-    return hasEnded && reaches(other, first.firstOffset);
+    return hasEnded && (reaches(other, first.firstOffset) || last.endOffset < first.logStartOffset);
   });
   return before === undefined ? connection : [...withEarlier(before, candidates), ...connection];
 }

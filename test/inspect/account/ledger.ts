@@ -26,6 +26,8 @@ export class PartitionLedger {
   /** The offsets that a library of the group has fetched, and those that it has handed to the application. */
   readonly fetched = new Set<number>();
   readonly processed = new Set<number>();
+  /** A broker cannot tell these from records once they are deleted. */
+  readonly fetchedFillers = new Set<number>();
   /** The offsets that a reader or a commit had gone past while they still existed. */
   readonly passed = new Set<number>();
   /** The causes from the manual for which records may be `unknown`. */
@@ -128,7 +130,8 @@ export class PartitionLedger {
     );
     if (sum < needed.length || sum > truths.length) objections.push(`the sum is ${needed.length} to ${truths.length}`);
     const hasPlace = this.committed !== undefined || this.reader !== undefined;
-    if (counts.unknown > 0 && this.doubts.size === 0 && hasPlace) objections.push('nothing is unknown');
+    const fillerCount = [...this.fetchedFillers].filter((offset) => offset < this.logStart).length;
+    if (counts.unknown > fillerCount && this.doubts.size === 0 && hasPlace) objections.push('nothing is unknown');
     return objections.map((text) => `${this.name} has ${JSON.stringify(counts)}, but ${text}`);
   }
 }

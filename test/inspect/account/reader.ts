@@ -234,9 +234,13 @@ export class Reader {
     const offsets = committedValues(records, fetched.abortedTransactions ?? []).map(Number);
     const wanted = offsets.filter((offset) => offset >= place.next);
     place.buffer.push(...wanted);
-    if (this.settings.isJudged) for (const offset of wanted) ledger.fetched.add(offset);
+    const from = place.next;
     for (let at = 0; at < records.length; at += batch.batchSizeBytes(records, at))
       place.next = batch.lastOffset(records, at) + 1;
+    if (!this.settings.isJudged) return;
+    for (const offset of wanted) ledger.fetched.add(offset);
+    for (let offset = from; offset < place.next; offset++)
+      if (ledger.slots[offset] === 'filler') ledger.fetchedFillers.add(offset);
   }
 
   /** Hands up to `count` fetched records to the application. */
