@@ -33,6 +33,8 @@ export interface Life {
   assignedMs: number;
   /** The last partitions that it had. A long list is cut. */
   partitions: readonly AssignedPartitions[];
+  /** Those of its last earlier assignments, newest first. */
+  formerPartitions: readonly AssignedPartitions[];
   /** The time at which its connection closed; null while it is open. */
   closedMs: number | null;
   end: LifeEnd | null;
@@ -90,7 +92,9 @@ class Account {
 
   begin(memberId: string, clientId: string, joinedMs: number | null, nowMs: number): Present {
     const times = { joinedMs, connectedMs: joinedMs ?? 0, heardMs: nowMs, rejoinedMs: 0, assignedMs: nowMs };
-    const member = { life: { memberId, clientId, ...times, partitions: [], closedMs: null, end: null } };
+    const member = {
+      life: { memberId, clientId, ...times, partitions: [], formerPartitions: [], closedMs: null, end: null },
+    };
     if (this.present.size < MAX_MEMBERS) this.present.set(memberId, member);
     return member;
   }
@@ -140,7 +144,10 @@ export class GroupAccounts {
     } else if (kind === 'assigned') {
       const { life } = account.present.get(memberId) ?? account.begin(memberId, event.clientId ?? '', null, timeMs);
       life.assignedMs = timeMs;
-      if (partitions.length > 0) life.partitions = event.partitions;
+      if (partitions.length > 0) {
+        life.formerPartitions = [...life.partitions, ...life.formerPartitions].slice(0, MAX_PAST);
+        life.partitions = event.partitions;
+      }
       for (const { topic } of partitions)
         if (account.topics.size < MAX_TOPICS && !account.topics.has(topic)) account.topics.set(topic, timeMs);
     }

@@ -19,6 +19,10 @@ export type Circumstance =
   | 'survey'
   /** The request asks for the metadata of a topic, and lets the broker create it. */
   | 'auto-creation'
+  /** The heartbeat is the first one of a member. */
+  | 'join'
+  /** The batch has several records, and its producer is one that splits a batch which is too large. */
+  | 'divisible'
   /** The producer writes to a partition that its topic does not have. */
   | 'no-partition'
   /** The producer uses acks=0, so it never hears of the error. */
@@ -56,7 +60,7 @@ export const RUN_GAP_MS = 60_000;
 export const REMEMBERED_MS = 300_000;
 
 export const ALWAYS: Allowance = { times: Number.POSITIVE_INFINITY, forMs: Number.POSITIVE_INFINITY };
-/** The allowance of a person's command. It does not hold for a program that stays connected after the refusal. */
+/** The allowance of a person's command. It does not hold for a program, which stays connected or has its library's client id. */
 export const ONE_COMMAND: Allowance = { times: 4, forMs: 0 };
 const seconds = (count: number): Allowance => ({ times: 2, forMs: count * 1000 });
 
@@ -187,11 +191,14 @@ const TABLE: readonly Row[] = [
 
   // A rebalance may wait for max.poll.interval.ms, which is five minutes by default.
   { errors: ['MEMBER_ID_REQUIRED', 'REBALANCE_IN_PROGRESS'], allowance: seconds(330) },
-  // A member joins again.
+  // A member joins again, unless the group is of another type.
+  { errors: ['GROUP_ID_NOT_FOUND'], when: ({ circumstance }) => circumstance === 'join', allowance: null },
   { errors: LOST_MEMBERSHIPS, when: ({ api }) => !CHANGES.test(api), allowance: seconds(10) },
 
   // A producer sends its batches again after one of them has failed, or aborts its transaction.
   { errors: [...LOST_SEQUENCES, 'CONCURRENT_TRANSACTIONS', 'TRANSACTION_ABORTABLE'], allowance: seconds(30) },
+  // Java's producer sends the records again in smaller batches.
+  { errors: ['MESSAGE_TOO_LARGE'], when: ({ circumstance }) => circumstance === 'divisible', allowance: seconds(10) },
   // A restarted producer fences its old process. A second fencing of the same id is not normal.
   { errors: FENCINGS, allowance: seconds(10) },
   // A transaction may stay open for a minute by default, and a quota makes a client wait.

@@ -5,7 +5,12 @@ import { produceRequest, produceResponse } from '../../src/protocol/messages/00-
 import { metadataRequest, metadataResponse } from '../../src/protocol/messages/03-metadata.ts';
 import { offsetCommitRequest, offsetCommitResponse } from '../../src/protocol/messages/08-offset-commit.ts';
 import { joinGroupRequest, joinGroupResponse } from '../../src/protocol/messages/11-join-group.ts';
+import { apiVersionsRequest, apiVersionsResponse } from '../../src/protocol/messages/18-api-versions.ts';
 import { createTopicsRequest, createTopicsResponse } from '../../src/protocol/messages/19-create-topics.ts';
+import {
+  shareGroupHeartbeatRequest,
+  shareGroupHeartbeatResponse,
+} from '../../src/protocol/messages/76-share-group-heartbeat.ts';
 import { runNamed } from '../../src/tools/main.ts';
 import { brokers } from '../broker/harness.ts';
 import { batchOf } from '../support/batches.ts';
@@ -21,8 +26,8 @@ const { consume } = practice();
 const troubles = async (broker: Broker) =>
   (await broker.doctor()).filter(({ severity, rule }) => severity !== 'note' && rule !== 'fault');
 
-function produce(connection: KafkaConnection, value: string, acks = 1) {
-  const topicData = [{ name: 't', partitionData: [{ index: 0, records: batchOf([value], {}, Date.now()) }] }];
+function produce(connection: KafkaConnection, value: string | string[], acks = 1) {
+  const topicData = [{ name: 't', partitionData: [{ index: 0, records: batchOf([value].flat(), {}, Date.now()) }] }];
   return connection.send(produceRequest, produceResponse, 7, { acks, timeoutMs: 1000, topicData });
 }
 
@@ -50,6 +55,34 @@ test.each([1, 0])(
     expect(await troubles(broker)).toEqual([]);
   },
 );
+
+test.each([
+  ['apache-kafka-java', 2, []],
+  ['apache-kafka-java', 1, ['client-refused']],
+  ['librdkafka', 2, ['client-refused']],
+])(
+  '%s with a batch of %i records that is too large gives %j, because only Java splits it',
+  async (name, count, rules) => {
+    const { broker, connection } = await withTopic({ config: { 'message.max.bytes': 1000 } });
+    await connection.send(apiVersionsRequest, apiVersionsResponse, 3, {
+      clientSoftwareName: name,
+      clientSoftwareVersion: '1',
+    });
+    await produce(
+      connection,
+      Array.from({ length: count }, () => 'x'.repeat(1200 / count)),
+    );
+    expect((await troubles(broker)).map(({ rule }) => rule)).toEqual(rules);
+  },
+);
+
+test('a member that cannot join a group of another type is a finding after one refusal', async () => {
+  const { broker, connection } = await withTopic();
+  await consume(broker, 'g', 't');
+  const join = { groupId: 'g', memberId: 'm', memberEpoch: 0, subscribedTopicNames: ['t'] };
+  await connection.send(shareGroupHeartbeatRequest, shareGroupHeartbeatResponse, 1, join);
+  expect(await troubles(broker)).toMatchObject([{ sentence: expect.stringContaining('Group g is not a share group') }]);
+});
 
 test('the error of a fault is no finding, and a real one behind a fault is', async () => {
   const { broker, connection } = await withTopic({ config: { 'message.max.bytes': 1000 } });

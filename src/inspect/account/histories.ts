@@ -27,6 +27,10 @@ export function mayHaveHad({ partitions }: Pick<Life, 'partitions'>, { topic, pa
   return own.length >= LISTED.partitions || own.includes(partition);
 }
 
+function hasGivenUp({ formerPartitions }: Life, place: TopicPartition): boolean {
+  return formerPartitions.some((assigned) => mayHaveHad({ partitions: [assigned] }, place));
+}
+
 /** The client that has last committed for a group without members, unless it is a tool. */
 function outsiderOf(
   { commits }: CoordinatedGroup,
@@ -87,6 +91,7 @@ export class Histories {
         rebalancesMs: group.rebalancesMs,
         beganMs: group.topicsSinceMs[group.topics.indexOf(entry.topic)],
         lives: group.lives.filter((life) => mayHaveHad(life, entry)),
+        formerLives: group.lives.filter((life) => !mayHaveHad(life, entry) && hasGivenUp(life, entry)),
         reader:
           memberId === undefined
             ? outsider

@@ -29,6 +29,8 @@ export interface PartitionHistory extends Audience {
   readonly beganMs: number | undefined;
   /** The members that have had the partition, oldest first. */
   readonly lives: readonly Life[];
+  /** The members that have given the partition up, and gone on with others. */
+  readonly formerLives: readonly Life[];
   /** The client that reads the partition for the group now. */
   readonly reader: Stay | undefined;
   readonly completeSinceMs: number;
@@ -112,9 +114,11 @@ function endMsOf({ end, closedMs }: Life): number {
 }
 
 /** The offsets that the group's other readers, or the lost connections of this one, have got. They may be handled without a commit. */
-function sentToOthers({ lives, deliveries, series }: PartitionHistory, stay: Stay | undefined): Spans {
+function sentToOthers({ lives, formerLives, deliveries, series }: PartitionHistory, stay: Stay | undefined): Spans {
   const untilMs = stay?.lastMs ?? Number.POSITIVE_INFINITY;
-  const others = lives.filter((life) => life.memberId !== stay?.memberId || life.connectedMs !== stay.connectedMs);
+  const others = [...formerLives, ...lives].filter(
+    (life) => life.memberId !== stay?.memberId || life.connectedMs !== stay.connectedMs,
+  );
   const isOf = (life: Life, { clientId, firstMs }: SeenDelivery): boolean =>
     clientId === life.clientId &&
     firstMs >= life.connectedMs - CONNECTING_MS &&
@@ -158,11 +162,13 @@ function soughtWithin(story: Story, series: CommitSeries, { moves, rebalancesMs 
 function enterGaps(
   ledger: Ledger,
   gaps: Spans,
-  story: Story,
+  stories: readonly Story[],
   fallback: { cause: SkipCause; logStartOffset: number; timeMs: number },
 ): void {
+  const [story = []] = stories;
   for (const [offset, endOffset] of gaps) {
-    const after = story.find(({ firstOffset }) => firstOffset >= endOffset);
+    const afters = stories.map((one) => one.find(({ firstOffset }) => firstOffset >= endOffset));
+    const [after] = afters;
     const { logStartOffset } = after ?? fallback;
     if (ledger.enter('deleted', span(offset, Math.min(endOffset, logStartOffset))).length > 0)
       ledger.lossMs = after?.firstMs ?? fallback.timeMs;
@@ -171,6 +177,9 @@ function enterGaps(
     const isFromEnd = after?.isFromEnd === true && followsReset;
     const cause = story.length === 0 ? fallback.cause : isFromEnd ? 'latest' : 'seek';
     ledger.enter(cause, span(Math.max(offset, logStartOffset), endOffset));
+    // The stories may differ in whether the records were still there.
+    const starts = [logStartOffset, ...afters.flatMap((delivery) => delivery?.logStartOffset ?? [])];
+    ledger.question(common(span(offset, endOffset), span(Math.min(...starts), Math.max(...starts))), 'unclear');
   }
 }
 
@@ -196,7 +205,6 @@ function enterSeries(
     return;
   }
   const stories = storiesOf(series, history);
-  const [story = []] = stories;
   const passed = span(beforeOffset ?? firstOffsetOf(stories, logStartOffset, history, log), highestOffset);
   const sent = stories.map((one) => without(offsetsIn(one), soughtWithin(one, series, history)));
   ledger.enter('read', common(span(0, highestOffset), common(...sent)));
@@ -212,7 +220,7 @@ function enterSeries(
   const cause = memberId === '' ? 'reset' : beforeOffset === null ? 'latest' : 'seek';
   const isFirst = beforeOffset === null && stories.length > 0;
   if (isComplete || isNewMember)
-    enterGaps(ledger, gaps, story, { cause: isFirst ? 'latest' : cause, logStartOffset, timeMs: firstMs });
+    enterGaps(ledger, gaps, stories, { cause: isFirst ? 'latest' : cause, logStartOffset, timeMs: firstMs });
   else ledger.question(gaps, 'forgotten');
 }
 
@@ -234,15 +242,16 @@ function lastReader(
 /** Enters the offsets after the commit. The reader may have gone past some of them, and has not committed that yet. */
 function enterUncommitted(ledger: Ledger, committed: number | null, history: PartitionHistory, log: LogOffsets): void {
   const { stay, stories = [] } = lastReader(history, committed) ?? {};
-  const [story = []] = stories;
   const connectedOffset = stay?.memberId === '' ? logStartAt(stay.connectedMs, history, log) : 0;
   const from = committed ?? Math.max(connectedOffset, firstOffsetOf(stories, log.startOffset, history, log));
   const gone = span(from, log.startOffset);
   const maybe = union(offsetsIn(stories.flat()), sentToOthers(history, stay));
   ledger.enter('waiting', span(Math.max(from, log.startOffset), log.endOffset));
   const isOwn = stories.every(([first]) => (first?.connectedMs ?? 0) <= (stay?.ownUntilMs ?? Number.POSITIVE_INFINITY));
-  if (isOwn) ledger.enter('read', common(gone, common(...stories.map(offsetsIn))));
-  ledger.question(common(gone, maybe), 'unclear');
+  // A reader that goes back behind the commit may get records that the group has skipped.
+  const missed = union(gone, common(span(0, committed ?? 0), union(...ledger.skipped.values())));
+  if (isOwn && stay?.connectedMs !== 0) ledger.enter('read', common(missed, common(...stories.map(offsetsIn))));
+  ledger.question(common(missed, maybe), 'unclear');
   ledger.enter('deleted', without(gone, maybe));
   const { reader } = history;
   const isUntold = committed === null && reader !== undefined && reader !== stay;
@@ -264,7 +273,7 @@ function enterUncommitted(ledger: Ledger, committed: number | null, history: Par
   const isSettled = isOwn && isComplete && (history.reader === undefined || history.reader === stay);
   const gaps = isSettled ? without(common(...passed), committed === null ? maybe : []) : [];
   const cause = committed === null ? 'latest' : 'seek';
-  enterGaps(ledger, without(gaps, maybe), story, { cause, logStartOffset: log.startOffset, timeMs: stay.lastMs });
+  enterGaps(ledger, without(gaps, maybe), stories, { cause, logStartOffset: log.startOffset, timeMs: stay.lastMs });
   ledger.question(common(gaps, maybe), 'unclear');
   if (committed !== null) return;
   const open = ledger.question(without(union(...passed), gaps), isComplete ? 'unclear' : 'forgotten');

@@ -101,10 +101,8 @@ function withEarlier(connection: Story, candidates: readonly Story[]): Story {
   const before = candidates.findLast((other) => {
     const last = other.at(-1);
     if (first === undefined || last === undefined || startOf(other) >= first.firstMs) return false;
-    // A connection that has begun a delivery beside the other one belongs to another program.
-    if (last.nodeId === first.nodeId && last.firstMs > first.firstMs) return false;
     const hasEnded =
-      last.nodeId !== first.nodeId || (last.closedMs ?? Number.POSITIVE_INFINITY) <= first.firstMs + SAME_START_MS;
+      last.nodeId !== first.nodeId || (last.closedMs ?? Number.POSITIVE_INFINITY) <= first.firstMs + CONNECTING_MS;
     return hasEnded && (reaches(other, first.firstOffset) || last.endOffset < first.logStartOffset);
   });
   return before === undefined ? connection : [...withEarlier(before, candidates), ...connection];
@@ -140,7 +138,9 @@ export function storiesOf(stay: Stay, { groupId, deliveries, rivals, series }: A
   const isContinued = (chain: Story): boolean =>
     chains.some((other) => other.length > chain.length && other[chain.length - 1] === chain.at(-1));
   const { firstOffset, firstMs = Number.POSITIVE_INFINITY, highestOffset } = stay;
-  const ending = prefer(chains, (chain) => highestOffset === undefined || reaches(chain, highestOffset));
+  // A successor begins at the last commit, and the reader itself may never have got there.
+  const opened = prefer(chains, ([first]) => (first?.connectedMs ?? 0) <= stay.lastMs);
+  const ending = prefer(opened, (chain) => highestOffset === undefined || reaches(chain, highestOffset));
   const fitting = prefer(
     ending,
     (chain) => firstOffset === undefined || (startOf(chain) <= firstMs && reaches(chain, firstOffset)),

@@ -17,6 +17,8 @@ export interface OpenRefusal extends SeenRefusal {
 const MIN_QUIET_MS = 10_000;
 /** A person's command ends within this time after its error. */
 const COMMAND_MS = 5000;
+/** The client ids of Kafka's tools, of ottla and of other command lines. */
+const COMMAND_CLIENT_ID = /^(?:adminclient-\d+$|ottla|rpk|kaf$|kafkactl|kcl$)/;
 /** A success does not mend these, because it belongs to the other process. */
 const RIVALRIES: readonly ErrorName[] = ['FENCED_INSTANCE_ID'];
 
@@ -61,8 +63,10 @@ function groundOf(seen: SeenRefusal, nowMs: number): OpenRefusal['ground'] | und
   if (hasEnded || quietMs > RUN_GAP_MS) return undefined;
   const lastedMs = lastMs - runSinceMs;
   const hasLasted = runCount > allowance.times && lastedMs >= allowance.forMs;
-  if (allowance === ONE_COMMAND)
-    return hasLasted || (seen.isConnected && nowMs - runSinceMs >= COMMAND_MS) ? 'failed-change' : undefined;
+  if (allowance === ONE_COMMAND) {
+    const isProgram = seen.isConnected || !COMMAND_CLIENT_ID.test(seen.clientId);
+    return hasLasted || (isProgram && nowMs - runSinceMs >= COMMAND_MS) ? 'failed-change' : undefined;
+  }
   // A success on another broker is not seen here, so a refusal must still be going on.
   const goesOn = allowance.forMs === 0 || quietMs <= Math.max(MIN_QUIET_MS, (3 * lastedMs) / runCount);
   return hasLasted && goesOn ? 'lasts' : undefined;

@@ -45,8 +45,11 @@ function caughtUp(evidence: GroupEvidence, unowned: readonly string[], lastCommi
   const group = phrases.groupText(evidence);
   const { waiting, skipped, deleted, unknown } = totalsOf(partitions).records;
   const scope = unowned.length === 0 ? '' : ' in the partitions that it reads';
-  const isComplete =
-    waiting + skipped + deleted + unknown === 0 && !partitions.some(({ account }) => account?.hasForgottenPast);
+  const isOpen = partitions.some(
+    ({ account, committed, log }) =>
+      account?.hasForgottenPast || (committed ?? 0) > (log?.endOffset ?? Number.POSITIVE_INFINITY),
+  );
+  const isComplete = waiting + skipped + deleted + unknown === 0 && !isOpen;
   const sentence = isComplete
     ? `${group} has read everything.${lastCommit}`
     : [`${group} has no new record to read${scope}.`, ...unowned].join(' ');

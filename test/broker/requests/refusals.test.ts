@@ -122,15 +122,18 @@ test('a refusal ends with the success of its client or of a successor, and a los
   expect(open().map(({ api }) => api)).toEqual(['Produce']);
 });
 
-test("a person's wrong command is normal, and that of a program that stays is not", () => {
+test("a person's wrong command is normal, and that of a program is not", () => {
   const { clock, connect, refuse, open } = ledger();
   const command = connect();
-  refuse('CreateTopics', 'INVALID_REPLICATION_FACTOR', { clientId: 'person' }, command);
+  refuse('CreateTopics', 'INVALID_REPLICATION_FACTOR', { clientId: 'adminclient-1' }, command);
+  refuse('CreateTopics', 'INVALID_REPLICATION_FACTOR', { clientId: 'dead-admin' }, command);
   command.closedMs = clock.nowMs();
-  refuse('CreateTopics', 'INVALID_REPLICATION_FACTOR');
+  refuse('CreateTopics', 'INVALID_REPLICATION_FACTOR', { clientId: 'adminclient-2' });
   refuse('CreateTopics', 'INVALID_CONFIG', { circumstance: 'dry-run' });
   clock.advance(6000);
-  expect(open()).toMatchObject([{ clientId: 'billing', ground: 'failed-change' }]);
+  expect(open()).toMatchObject(
+    ['dead-admin', 'adminclient-2'].map((clientId) => ({ clientId, ground: 'failed-change' })),
+  );
 });
 
 test('one fenced producer is a restart on any number of brokers, and a second one is a finding', () => {

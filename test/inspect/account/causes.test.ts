@@ -15,7 +15,7 @@ function member(
   const own = { memberId: `m${startMs}`, clientId: 'app', connectedMs: startMs, assignedMs: startMs + 10 };
   const life: Life = {
     ...own,
-    ...{ joinedMs: startMs, heardMs: startMs, rejoinedMs: 0, partitions: [], closedMs: null },
+    ...{ joinedMs: startMs, heardMs: startMs, rejoinedMs: 0, partitions: [], formerPartitions: [], closedMs: null },
     end: { timeMs: startMs + 5000, kind: 'left', text: 'leaves' },
   };
   const [responseOffset, sentMs] = last ?? [first, startMs + 30];
@@ -63,6 +63,7 @@ function historyOf(members: ReturnType<typeof member>[], ...resets: CommitSeries
     ...{
       groupId: 'g',
       rivals: [],
+      formerLives: [],
       moves: [],
       rebalancesMs: [],
       deletions: [],
@@ -87,6 +88,18 @@ test('a reset skips the records that no member has fetched, and leaves the other
 test('a first commit beyond the fetched records is no start at the end', () => {
   const ledger = ledgerOf(10, { startOffset: 0, endOffset: 12 }, 0, historyOf([member(1000, 0, 3, null, 10)]));
   expect([...ledger.skipped]).toEqual([['seek', [[3, 10]]]]);
+});
+
+test('a commit beyond the end skips only the records that come later, although the next member starts there at once', () => {
+  const history = historyOf([member(1000, 0, 20, null, 21), member(3500, 21, 23, 21, 23)]);
+  const { read, skipped } = ledgerOf(23, { startOffset: 0, endOffset: 23 }, 0, history);
+  expect([read, ...skipped]).toEqual([
+    [
+      [0, 20],
+      [21, 23],
+    ],
+    ['seek', [[20, 21]]],
+  ]);
 });
 
 test.each([

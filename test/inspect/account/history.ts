@@ -128,6 +128,9 @@ export class History {
     }
     const [source, place] = [...(reader?.places ?? [])].find(([{ partition }]) => partition === 0) ?? [];
     if (reader !== undefined && source !== undefined && place !== undefined) {
+      // Only a member's id ties the commit of a producer to a reader.
+      if (this.protocol === 'assign' && this.temper === 'healthy') await reader.commit();
+      else if (this.protocol === 'assign') this.doubt('a commit for the reading of another client', [source]);
       this.note(`  with offset ${place.position} of ${source.name}`);
       const member = {
         memberId: reader.memberId,
@@ -138,7 +141,7 @@ export class History {
         const response = await producer.commitOffset(this.groupId, source.topic, place.position, 5, member);
         return JSON.stringify(response).includes('"errorCode":0');
       });
-      if (isCommitted) source.commit(place.position);
+      if (isCommitted) source.commit(place.position, true);
     }
     await producer.end(isCommitted);
     ledger.slots.push('filler');
@@ -164,6 +167,8 @@ export class History {
   async rebalance(isCareful: boolean): Promise<void> {
     const { readers, ledgers } = this;
     this.rebalanceCount++;
+    const hasNamesakes = this.protocol === 'assign' && (readers.length > 1 || ledgers.some((it) => it.hasNamesakes));
+    for (const ledger of ledgers) ledger.hasNamesakes = hasNamesakes;
     if (isCareful) for (const reader of readers) await reader.commit();
     const isOutOfRange = ({ committed = -1, logStart }: PartitionLedger) => committed < logStart;
     this.doubtUncommitted(ledgers, (it) => (this.reset === 'latest' && isOutOfRange(it) ? it.end : 0));

@@ -77,7 +77,7 @@ async function checkWait(
   const mustWait = ledgers.some((it) => it.atLeast('waiting') > 0);
   const mustPass =
     !history.isUnsettled &&
-    ledgers.every((it) => it.atMost('waiting') === 0 && (it.doubts.size === 0 || it.committed !== undefined));
+    ledgers.every((it) => it.atMost('waiting') === 0 && (!it.isInDoubt || it.committed !== undefined));
   const members = history.protocol === 'assign' ? 0 : history.readers.length;
   const ask = (lag: number, timeoutMs: number) =>
     fetch(

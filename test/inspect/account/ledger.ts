@@ -37,6 +37,10 @@ export class PartitionLedger {
   hasHadMember = false;
   /** True when the group has begun in the topic before it got to this partition. */
   isLate = false;
+  /** True when several clients with `assign()` and one client id have run at once. Only a commit tells their fetches from a twin's. */
+  hasNamesakes = false;
+  /** True when the last commit came from a producer. */
+  isCommittedInTransaction = false;
   #firstCommitLogStart: number | undefined;
 
   constructor(topic: string, partition: number) {
@@ -58,10 +62,22 @@ export class PartitionLedger {
     for (let each = this.logStart; each < offset; each++) this.passed.add(each);
   }
 
-  commit(offset: number): void {
+  commit(offset: number, isInTransaction = false): void {
+    this.isCommittedInTransaction = isInTransaction;
     this.reach(offset);
     this.#firstCommitLogStart ??= this.logStart;
     this.committed = offset;
+  }
+
+  /** True when the manual names a cause for which records may be `unknown`. */
+  get isInDoubt(): boolean {
+    return this.doubts.size > 0 || (this.hasNamesakes && (this.committed ?? -1) < this.logStart);
+  }
+
+  hasSkippedFrom(from: number): boolean {
+    return this.slots.some(
+      (slot, at) => slot === 'record' && at >= from && at < (this.committed ?? 0) && !this.fetched.has(at),
+    );
   }
 
   #truthOf(offset: number): Truth {
@@ -84,7 +100,7 @@ export class PartitionLedger {
     if (offset < (this.committed ?? 0)) return { classes: past };
     const mayBeSkipped = !this.processed.has(offset) && this.passed.has(offset);
     if (this.committed === undefined && this.reader !== undefined && offset < this.reader.start)
-      return { classes: past };
+      return { classes: this.fetched.has(offset) ? [...past, 'waiting'] : past };
     // A reader that has jumped without a commit may still fall back to the commit.
     const hasJumped = this.reader === undefined ? this.committed === undefined : offset < this.reader.position;
     return { classes: mayBeSkipped && hasJumped ? ['waiting', 'skipped'] : ['waiting'] };
@@ -120,7 +136,7 @@ export class PartitionLedger {
     const truths = this.#truths();
     for (const name of CLASSES.filter((each) => each !== 'unknown')) {
       if (counts[name] > this.atMost(name)) objections.push(`at most ${this.atMost(name)} are ${name}`);
-      if (counts[name] + counts.unknown < this.atLeast(name) && (name !== 'deleted' || this.doubts.size === 0))
+      if (counts[name] + counts.unknown < this.atLeast(name) && (name !== 'deleted' || !this.isInDoubt))
         objections.push(`at least ${this.atLeast(name)} are ${name}`);
     }
     const sum = CLASSES.reduce((total, name) => total + counts[name], 0);
@@ -131,7 +147,7 @@ export class PartitionLedger {
     if (sum < needed.length || sum > truths.length) objections.push(`the sum is ${needed.length} to ${truths.length}`);
     const hasPlace = this.committed !== undefined || this.reader !== undefined;
     const fillerCount = [...this.fetchedFillers].filter((offset) => offset < this.logStart).length;
-    if (counts.unknown > fillerCount && this.doubts.size === 0 && hasPlace) objections.push('nothing is unknown');
+    if (counts.unknown > fillerCount && !this.isInDoubt && hasPlace) objections.push('nothing is unknown');
     return objections.map((text) => `${this.name} has ${JSON.stringify(counts)}, but ${text}`);
   }
 }

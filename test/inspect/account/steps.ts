@@ -102,10 +102,11 @@ const reconnect = ofReader(async (it, reader) => {
   it.note('lose the connections');
   // Only a commit ties the connections of a client outside the group to that group.
   const unknown = [...reader.places.keys()].filter(
-    ({ committed }) => it.protocol === 'assign' && committed === undefined,
+    ({ committed, isCommittedInTransaction }) =>
+      it.protocol === 'assign' && (committed === undefined || isCommittedInTransaction),
   );
   if (unknown.length > 0 && it.temper === 'healthy') await reader.commit();
-  else it.doubt('lost connections before the first commit', unknown);
+  else it.doubt('lost connections without an own commit', unknown);
   reader.disconnect();
   for (const ledger of [...reader.places.keys()]) await reader.fetch(ledger, 1);
   await reader.commit();
@@ -141,6 +142,7 @@ const seek = ofReader(async (it, reader, ledger) => {
   const offset = offsetIn(it, ledger);
   it.note(`seek to ${ledger.name}@${offset}`);
   it.doubtUncommitted([ledger], () => offset);
+  if (ledger.hasSkippedFrom(offset)) it.doubt('a replay that may end without a commit', [ledger]);
   reader.seek(ledger, offset);
   await reader.fetch(ledger, 1);
 });

@@ -10,6 +10,7 @@ import type { Uuid } from '../../../base/uuid.ts';
 import type { BrokerConfig } from '../../../metadata/configs/broker-config.ts';
 import type { MetadataReader, TopicImage } from '../../../metadata/metadata-image.ts';
 import { type ErrorName, errorCodeOf, errorNameOf } from '../../../protocol/error-codes.ts';
+import type { ProduceRequest } from '../../../protocol/messages/00-produce.ts';
 import {
   allowanceOf,
   type Circumstance,
@@ -22,6 +23,7 @@ import {
 import { type Subject, visitOutcomes } from '../../../protocol/outcomes.ts';
 import { isFromNode } from '../../../protocol/request-parts.ts';
 import type { MessageSchema } from '../../../protocol/schema.ts';
+import { BATCH_HEADER_SIZE, recordCount } from '../../../records/record-batch.ts';
 import { THIS_NODE } from '../../../security/principal.ts';
 import type { FromNode } from '../../config/node-context.ts';
 import { clientText, quoted } from '../../listeners/client-problems.ts';
@@ -131,7 +133,10 @@ export class Refusals {
       const denial = error.endsWith('_AUTHORIZATION_FAILED') ? denialOf(context, subject) : undefined;
       const refusal: Refusal = {
         ...{ api, error, clientId, topic, partitions, group, transactionalId },
-        circumstance: circumstanceOf(api, code, context, request) ?? this.#creationOf(error, request),
+        circumstance:
+          circumstanceOf(api, code, context, request) ??
+          this.#creationOf(error, request) ??
+          this.#divisionOf(error, topic, partitions, context),
         instanceId: typeof instance === 'string' ? instance : null,
         reason: denial ?? message ?? reason ?? null,
         isDenial: denial !== undefined,
@@ -158,6 +163,23 @@ export class Refusals {
   #creationOf(error: ErrorName, request: Struct): Circumstance | null {
     const isAsked = error === 'UNKNOWN_TOPIC_OR_PARTITION' && request['allowAutoTopicCreation'] === true;
     return isAsked && this.#config.boolean('auto.create.topics.enable') ? 'auto-creation' : null;
+  }
+
+  #divisionOf(
+    error: ErrorName,
+    topic: string | null,
+    partitions: readonly number[],
+    { connection, body }: RequestContext,
+  ): Circumstance | null {
+    if (error !== 'MESSAGE_TOO_LARGE' || connection.clientSoftwareName !== 'apache-kafka-java') return null;
+    const { topicData = [] } = (body ?? {}) as Partial<ProduceRequest>;
+    const own = topicData.find(({ name, topicId }) => (this.#image.topicById(topicId)?.name ?? name) === topic);
+    const isDivisible = own?.partitionData.every(
+      ({ index, records }) =>
+        !partitions.includes(index) ||
+        (records !== null && records.length >= BATCH_HEADER_SIZE && recordCount(records, 0) > 1),
+    );
+    return isDivisible ? 'divisible' : null;
   }
 
   /** librdkafka gives up such records after one refusal. Its metadata are from before the topic was created again. */
@@ -248,6 +270,7 @@ function circumstanceOf(api: string, code: number, context: RequestContext, requ
   if (isOwn(context.clientId, context.connection) || isFromNode(api, context.apiVersion, request)) return 'own';
   if (request['validateOnly'] === true) return 'dry-run';
   if (request['acks'] === 0) return 'unanswered';
+  if (request['memberEpoch'] === 0) return 'join';
   const { topics } = request;
   return api === 'Metadata' && Array.isArray(topics) && topics.length > MAX_TOPICS_OF_A_CLIENT ? 'survey' : null;
 }
