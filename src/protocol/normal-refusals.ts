@@ -197,7 +197,7 @@ const TABLE: readonly Row[] = [
 
   // A producer sends its batches again after one of them has failed, or aborts its transaction.
   { errors: [...LOST_SEQUENCES, 'CONCURRENT_TRANSACTIONS', 'TRANSACTION_ABORTABLE'], allowance: seconds(30) },
-  // Java's producer sends the records again in smaller batches.
+  // Such a producer sends the records again in smaller batches.
   { errors: ['MESSAGE_TOO_LARGE'], when: ({ circumstance }) => circumstance === 'divisible', allowance: seconds(10) },
   // A restarted producer fences its old process. A second fencing of the same id is not normal.
   { errors: FENCINGS, allowance: seconds(10) },

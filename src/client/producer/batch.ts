@@ -1,5 +1,5 @@
 import { BatchBuilder } from '../../records/batch-builder.ts';
-import { setProducer, writeCrc } from '../../records/record-batch.ts';
+import { incrementSequence, setProducer, writeCrc } from '../../records/record-batch.ts';
 import { RecordCursor } from '../../records/record-cursor.ts';
 import { Wait } from '../waits.ts';
 import type { ProducerConfig } from './config.ts';
@@ -38,8 +38,9 @@ export class ProducerBatch {
   readonly queue: PartitionQueue;
   readonly createdAtMs: number;
   readonly builder: BatchBuilder;
-  /** Position among the batches of its partition. */
+  /** Position among the batches of its partition. The halves of a batch lie between its position and the next one. */
   readonly order: number;
+  readonly #orderSpan: number;
   recordCount = 0;
   /** Bytes of keys and values. */
   payloadBytes = 0;
@@ -57,28 +58,27 @@ export class ProducerBatch {
   identity: ProducerIdentity | undefined;
   #bytes: Buffer | undefined;
 
-  constructor(queue: PartitionQueue, builder: BatchBuilder, createdAtMs: number) {
+  constructor(
+    queue: PartitionQueue,
+    builder: BatchBuilder,
+    createdAtMs: number,
+    order = queue.takeOrder(),
+    orderSpan = 1,
+  ) {
     this.queue = queue;
     this.builder = builder;
     this.createdAtMs = createdAtMs;
-    this.order = queue.takeOrder();
+    this.order = order;
+    this.#orderSpan = orderSpan;
   }
 
   /** The encoded batch. It is encoded when it is first sent, so that sequence numbers follow the order of sending. */
   bytesFor(config: ProducerConfig, identity: ProducerIdentity | undefined): Buffer {
     if (this.#bytes === undefined) {
-      this.identity = identity;
-      this.recordCount = this.builder.recordCount;
-      if (identity !== undefined) this.baseSequence = this.queue.takeSequence(this.recordCount);
-      this.#bytes = this.builder.finish({
-        codec: config.codec,
-        level: config.compressionLevel,
-        isTransactional: config.transactionalId !== undefined,
-        ...(identity === undefined
-          ? {}
-          : { producerId: identity.producerId, producerEpoch: identity.epoch, baseSequence: this.baseSequence }),
-      });
-    } else if (identity !== undefined && identity !== this.identity) {
+      const baseSequence = identity === undefined ? -1 : this.queue.takeSequence(this.builder.recordCount);
+      return this.#encode(config, identity, baseSequence);
+    }
+    if (identity !== undefined && identity !== this.identity) {
       // The epoch changed after a failure, so the sequence numbers start again.
       this.identity = identity;
       this.baseSequence = this.queue.takeSequence(this.recordCount);
@@ -86,6 +86,36 @@ export class ProducerBatch {
       writeCrc(this.#bytes, 0);
     }
     return this.#bytes;
+  }
+
+  #encode(config: ProducerConfig, identity: ProducerIdentity | undefined, baseSequence: number): Buffer {
+    this.identity = identity;
+    this.recordCount = this.builder.recordCount;
+    this.baseSequence = baseSequence;
+    this.#bytes = this.builder.finish({
+      codec: config.codec,
+      level: config.compressionLevel,
+      isTransactional: config.transactionalId !== undefined,
+      ...(identity && { producerId: identity.producerId, producerEpoch: identity.epoch, baseSequence }),
+    });
+    return this.#bytes;
+  }
+
+  /** Divides a batch that was sent into two, which keep its sequence numbers. */
+  halves(config: ProducerConfig): ProducerBatch[] {
+    const span = this.#orderSpan / 2;
+    const half = (order: number) => new ProducerBatch(this.queue, new BatchBuilder(), this.createdAtMs, order, span);
+    const [first, second] = [half(this.order), half(this.order + span)];
+    const firstCount = this.recordCount >> 1;
+    this.forEachRecord((cursor) => {
+      const part = cursor.offsetDelta < firstCount ? first : second;
+      part.builder.appendRecord(cursor);
+      part.payloadBytes += Math.max(cursor.keyLength, 0) + Math.max(cursor.valueLength, 0);
+    });
+    first.#encode(config, this.identity, this.baseSequence);
+    second.#encode(config, this.identity, incrementSequence(this.baseSequence, firstCount));
+    second.reservedBytes = this.reservedBytes;
+    return [first, second].map((part) => Object.assign(part, { attempts: 1 }));
   }
 
   /** Calls `visit` for all records in order, with the same cursor. Decompresses the batch if necessary. */
@@ -144,12 +174,13 @@ export class PartitionQueue {
 
   /**
    * True when the first closed batch may be sent. With idempotence a retried batch is sent alone, so that later batches
-   * do not arrive out of sequence.
+   * do not arrive out of sequence. So is the very first one, because a broker takes any sequence number from a new producer.
    */
   mayDrain(nowMs: number, isIdempotent: boolean): boolean {
     const head = this.closed[0];
     if (head === undefined || head.retryAtMs > nowMs) return false;
     if (!isIdempotent || this.inFlight.length === 0) return true;
+    if (this.deliveredAtMs === 0) return false;
     return this.identity !== undefined && head.attempts === 0 && this.inFlight.every((batch) => batch.attempts === 1);
   }
 

@@ -39,6 +39,8 @@ export interface BatchResult {
 }
 
 export interface ProducerOptions {
+  /** Lets a batch that is too large fail. Otherwise its records are sent again in smaller batches, as by Kafka's producer. */
+  readonly keepsBatches?: boolean;
   /** Called once for every batch, in the order of the responses. */
   readonly onBatch?: ((result: BatchResult) => void) | undefined;
   readonly environment?: Partial<ClientEnvironment>;
@@ -132,7 +134,11 @@ export class Producer {
     return new Producer(client, producerConfig(client.config.values), options);
   }
 
-  constructor(client: KafkaClient, config: ProducerConfig, { onBatch = () => {}, topicIds }: ProducerOptions) {
+  constructor(
+    client: KafkaClient,
+    config: ProducerConfig,
+    { onBatch = () => {}, topicIds, keepsBatches }: ProducerOptions,
+  ) {
     this.client = client;
     this.config = config;
     this.fullAtBytes = config.bufferMemory;
@@ -142,7 +148,11 @@ export class Producer {
       const batches = { flush: () => this.flush(), pump: () => this.#sender.pump() };
       this.transactions = new ProducerTransactions(client, config, config.transactionalId, batches);
     }
-    this.#sender = new ProducerSender(client, config, this.transactions, this.#delivered.bind(this), topicIds);
+    const owner = {
+      delivered: this.#delivered.bind(this),
+      divided: keepsBatches ? undefined : () => void this.#unfinishedBatches++,
+    };
+    this.#sender = new ProducerSender(client, config, this.transactions, owner, topicIds);
     client.waits.add(() => longestOf(this.#allQueues().map((queue) => queue.wait)));
   }
 

@@ -22,6 +22,13 @@ export interface Delivery {
   readonly logAppendTimeMs: number;
 }
 
+/** The producer's part in the life of a batch. */
+export interface BatchOwner {
+  delivered(batch: ProducerBatch, delivery: Delivery): void;
+  /** Hears that one batch has become two. Without it, a batch that is too large fails as a whole. */
+  readonly divided: (() => void) | undefined;
+}
+
 const LAST_VERSION_WITH_NAMES = 12;
 const MAX_EPOCH = 32767;
 
@@ -30,7 +37,7 @@ export class ProducerSender {
   readonly #client: KafkaClient;
   readonly #config: ProducerConfig;
   readonly #transactions: ProducerTransactions | undefined;
-  readonly #onDelivered: (batch: ProducerBatch, delivery: Delivery) => void;
+  readonly #owner: BatchOwner;
   /** Queues that may have batches to send. */
   readonly #active = new Set<PartitionQueue>();
   /** Topics whose metadata is kept up to date. */
@@ -49,14 +56,14 @@ export class ProducerSender {
     client: KafkaClient,
     config: ProducerConfig,
     transactions: ProducerTransactions | undefined,
-    onDelivered: (batch: ProducerBatch, delivery: Delivery) => void,
+    owner: BatchOwner,
     topicIds?: ReadonlyMap<string, string>,
   ) {
     this.#topicIds = topicIds;
     this.#client = client;
     this.#config = config;
     this.#transactions = transactions;
-    this.#onDelivered = onDelivered;
+    this.#owner = owner;
   }
 
   #nowMs(): number {
@@ -249,6 +256,13 @@ export class ProducerSender {
     const { queue } = batch;
     removeFrom(queue.inFlight, batch);
     batch.isInDoubt ||= MAY_BE_STORED.has(error.errorName);
+    const isDivisible = batch.recordCount > 1 && !batch.isInDoubt;
+    if (error.errorName === 'MESSAGE_TOO_LARGE' && isDivisible && this.#owner.divided !== undefined) {
+      for (const half of batch.halves(this.#config)) queue.putBack(half);
+      this.#owner.divided();
+      this.#active.add(queue);
+      return;
+    }
     // Later batches are only out of sequence because of the first one.
     if (!SEQUENCE_ERRORS.has(error.errorName) || queue.isFirst(batch)) queue.setbacks = queue.waitOf(batch).note(error);
     if (isStaleMetadata(error) || error.errorName === 'NETWORK_EXCEPTION') this.#refreshMetadata();
@@ -278,7 +292,7 @@ export class ProducerSender {
 
   #giveUp(batch: ProducerBatch, error: KafkaError): void {
     if (this.#config.isIdempotent) this.#bumpEpoch(batch);
-    this.#onDelivered(batch, { error, baseOffset: -1, logAppendTimeMs: -1 });
+    this.#owner.delivered(batch, { error, baseOffset: -1, logAppendTimeMs: -1 });
   }
 
   // A gap in the sequence numbers requires a new epoch (KIP-360). With transactions only the coordinator gives one.
@@ -292,7 +306,7 @@ export class ProducerSender {
     removeFrom(batch.queue.inFlight, batch);
     batch.queue.setbacks = undefined;
     batch.queue.deliveredAtMs = this.#nowMs();
-    this.#onDelivered(batch, { error: undefined, baseOffset, logAppendTimeMs });
+    this.#owner.delivered(batch, { error: undefined, baseOffset, logAppendTimeMs });
   }
 
   /** Fails the batches that are older than delivery.timeout.ms and not in flight. */
@@ -308,7 +322,7 @@ export class ProducerSender {
         const text = `Expiring ${count} record(s) for ${queue.topic}-${queue.partition}:${ageMs} ms has passed since batch creation`;
         const error = this.#client.waits.timeout(queue.waitOf(head), text);
         if (head.attempts > 0) this.#giveUp(head, error);
-        else this.#onDelivered(head, { error, baseOffset: -1, logAppendTimeMs: -1 });
+        else this.#owner.delivered(head, { error, baseOffset: -1, logAppendTimeMs: -1 });
       }
     }
   }
@@ -323,7 +337,7 @@ export class ProducerSender {
     for (const queue of this.#active) {
       queue.close();
       for (const batch of queue.closed.splice(0))
-        this.#onDelivered(batch, { error, baseOffset: -1, logAppendTimeMs: -1 });
+        this.#owner.delivered(batch, { error, baseOffset: -1, logAppendTimeMs: -1 });
     }
     this.#active.clear();
   }

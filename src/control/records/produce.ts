@@ -99,6 +99,11 @@ export async function withProducer(
   if (target.kind === 'broker') properties.set('request.timeout.ms', properties.get('delivery.timeout.ms') ?? '');
   if (triesOnce) properties.set('retries', '0');
   const topicIds = target.use && (await session.withClient((client) => checkOwnTopics(client, target, topics)));
-  const producer = await Producer.create(properties, { topicIds, environment: session.clientEnvironment, onBatch });
+  const producer = await Producer.create(properties, {
+    topicIds,
+    keepsBatches: true,
+    environment: session.clientEnvironment,
+    onBatch,
+  });
   await session.using({ close: () => void producer.close(0) }, () => work(producer)).finally(() => producer.close());
 }

@@ -35,6 +35,8 @@ type Struct = Record<string, unknown>;
 
 /** A request for the metadata of more topics comes from a tool or a page, and not from a client that reads or writes them. */
 export const MAX_TOPICS_OF_A_CLIENT = 10;
+/** These libraries send the records of a batch that is too large again in smaller ones. */
+const DIVIDING_PRODUCERS = ['apache-kafka-java', 'ottla'];
 const MAX_PARTITIONS = 5;
 const MAX_NAMES = 2000;
 /** `restore` and `clear` cause these when they expire members, abort transactions and remove records. */
@@ -171,7 +173,7 @@ export class Refusals {
     partitions: readonly number[],
     { connection, body }: RequestContext,
   ): Circumstance | null {
-    if (error !== 'MESSAGE_TOO_LARGE' || connection.clientSoftwareName !== 'apache-kafka-java') return null;
+    if (error !== 'MESSAGE_TOO_LARGE' || !DIVIDING_PRODUCERS.includes(connection.clientSoftwareName)) return null;
     const { topicData = [] } = (body ?? {}) as Partial<ProduceRequest>;
     const own = topicData.find(({ name, topicId }) => (this.#image.topicById(topicId)?.name ?? name) === topic);
     const isDivisible = own?.partitionData.every(
