@@ -80,6 +80,7 @@ export function brokerOperations(
       for (const rule of rules) faults.book.write(rule);
       faults.hindered.clear();
       parts.groups.coordinator.events.accounts.forgetPast();
+      parts.shareDelivery.ifBuilt?.runs.forgetDrops();
       listeners.closedReaders.all = [];
       parts.kindnessNotes.decideAll();
       listeners.problems.forget();

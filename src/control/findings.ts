@@ -41,9 +41,9 @@ export async function findings(session: Session, patienceMs = PATIENCE_MS): Prom
   return [...new Map(found.flat().map((finding) => [keyOf(finding), finding])).values()];
 }
 
-/** True for a finding about records that a group never gets. A failed test may have waited for their results. */
+/** True for a finding about records that a group never gets or has given up. A failed test may have waited for their results. */
 export function isAboutMissedRecords({ rule }: Finding): boolean {
-  return rule === 'records-skipped' || rule === 'records-deleted-unread';
+  return rule === 'records-skipped' || rule === 'records-deleted-unread' || rule === 'records-dropped';
 }
 
 export function isVerdict({ rule, about }: Finding): boolean {

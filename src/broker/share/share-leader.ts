@@ -7,7 +7,7 @@ import { type AcquiredRecords, type Demand, lastNeededOffset } from '../../share
 import { LogBatches } from '../../share/partition/log-batches.ts';
 import type { DeliverySettings } from '../../share/partition/settings.ts';
 import { SharePartition, type SharePartitionHost } from '../../share/partition/share-partition.ts';
-import { sizeOf, Window } from '../../share/partition/window.ts';
+import { type OffsetRange, sizeOf, Window } from '../../share/partition/window.ts';
 import type { Persister, SharePartitionKey, StoredShareState } from '../../share/persister.ts';
 import type { BufferPool } from '../listeners/buffer-pool.ts';
 import type { Partition } from '../partitions/partition.ts';
@@ -112,6 +112,7 @@ export class ShareLeader {
       settings: () => this.#group.settings,
       write: (state, done) => this.#write(state, done),
       sendDeadLetters: (records, done) => this.deadLetters.send(records, done),
+      dropped: (records) => this.#noteDrop(records),
       changed: () => this.#changed(),
     };
     try {
@@ -136,6 +137,18 @@ export class ShareLeader {
     const window = this.#share?.window;
     if (window !== undefined) this.#options.recent.shareMoved(this.#progress, window.startOffset + window.doneCount);
     this.#group.changed(this);
+  }
+
+  #noteDrop(records: OffsetRange): void {
+    // A lock can outlast the test whose record it holds.
+    if (this.#run === undefined || records.lastOffset < this.partition.deliveries.floorOffset) return;
+    const { offset = records.firstOffset, count = 0 } = this.#run.drops ?? {};
+    this.#run.drops = {
+      offset: Math.min(offset, records.firstOffset),
+      count: count + sizeOf(records),
+      deliveryLimit: this.#group.settings.deliveryCountLimit,
+      timeMs: this.#options.clock.nowMs(),
+    };
   }
 
   #chooseStart(): number {

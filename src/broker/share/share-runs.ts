@@ -3,6 +3,16 @@ import type { SharePartitionKey } from '../../share/persister.ts';
 
 const MAX_RUNS = 10_000;
 
+/** The records that a group has dropped at its delivery limit. */
+interface ShareDrops {
+  /** The lowest of their offsets. */
+  readonly offset: number;
+  readonly count: number;
+  /** The limit at the last drop, and the time of that drop. */
+  readonly deliveryLimit: number;
+  readonly timeMs: number;
+}
+
 /** The offsets of a partition that a share group has gone through without a reset. */
 export interface ShareRun extends SharePartitionKey {
   /** A reset raises it. */
@@ -14,6 +24,8 @@ export interface ShareRun extends SharePartitionKey {
   readonly isChosen: boolean;
   /** The group's start offset when its last session ended; null while it has one. */
   endOffset: number | null;
+  /** The drops since the last reset, also those of earlier runs. A broker of an earlier release tells none. */
+  drops?: ShareDrops | undefined;
 }
 
 export class ShareRuns {
@@ -24,16 +36,17 @@ export class ShareRuns {
   begin(loaded: Omit<ShareRun, 'endOffset'>): ShareRun {
     const key = `${loaded.topicId} ${loaded.partition} ${loaded.groupId}`;
     const earlier = this.#runs.get(key);
-    const goesOn =
-      earlier?.stateEpoch === loaded.stateEpoch &&
-      !loaded.isChosen &&
-      loaded.logStartOffset <= loaded.offset &&
-      loaded.offset <= (earlier.endOffset ?? -1);
-    const run = { ...(goesOn ? earlier : loaded), endOffset: null };
+    const isSameState = earlier?.stateEpoch === loaded.stateEpoch && !loaded.isChosen;
+    const goesOn = isSameState && loaded.logStartOffset <= loaded.offset && loaded.offset <= (earlier.endOffset ?? -1);
+    const run = { ...(goesOn ? earlier : loaded), endOffset: null, drops: isSameState ? earlier.drops : undefined };
     this.#runs.delete(key);
     this.#runs.set(key, run);
     if (this.#runs.size > MAX_RUNS) this.#runs.delete(this.#runs.keys().next().value ?? '');
     return run;
+  }
+
+  forgetDrops(): void {
+    for (const run of this.#runs.values()) run.drops = undefined;
   }
 
   of(groupIds: ReadonlySet<string>): ShareRun[] {

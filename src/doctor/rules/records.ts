@@ -1,5 +1,5 @@
 /** The findings that come from the account of a group's records. */
-import { count } from '../../base/text/counts.ts';
+import { count, counted, plural } from '../../base/text/counts.ts';
 import { byTopic } from '../../client/admin/by-topic.ts';
 import type { MissedRecords } from '../../inspect/account/kinds.ts';
 import { missedIn } from '../../inspect/account/totals.ts';
@@ -99,6 +99,29 @@ export const PASSED_RECORD_RULES: readonly Rule[] = [
             command: null,
           };
         }
+      }
+    },
+  }),
+  // Records that a share group has given up, although no member has accepted or rejected them.
+  rule({
+    names: ['records-dropped'],
+    needs: ['groups', 'history'],
+    isDoubt: true,
+    healthy: 'share groups drop no records at their delivery limit',
+    *findInGroup({ groupId, partitions }, { nowMs, terminal }) {
+      for (const { topic, partition, log, account } of partitions) {
+        if (account?.dropped === undefined) continue;
+        const { offset, count: total, deliveryLimit, timeMs } = account.dropped;
+        const records = `${counted(total, 'record')} of ${partitionText({ topic, partition })}`;
+        const them = plural(total, 'it', 'them');
+        yield {
+          rule: 'records-dropped',
+          severity: nowMs - timeMs < FRESH_LOSS_MS ? 'warning' : 'note',
+          about: { group: groupId, topic, partition },
+          sentence: `Share group ${nameText(groupId)} has dropped ${records}, ${plural(total, 'at', 'the first at')} offset ${count(offset)}, after its limit of ${deliveryLimit} deliveries. No member has accepted or rejected ${them}: members released ${them}, crashed, or worked for longer than share.record.lock.duration.ms. The group had no dead-letter topic, so no copy is kept.`,
+          evidence: [],
+          ...(offset < (log?.startOffset ?? 0) ? NO_OFFER : showRecordCommand(terminal, { topic, partition, offset })),
+        };
       }
     },
   }),

@@ -4,6 +4,7 @@
  */
 import { within } from '../../base/waiting/deadline.ts';
 import type { BrokerAccount } from '../../broker/operations.ts';
+import { groupBy } from '../../client/admin/by-topic.ts';
 import { topicsReadBy } from '../../client/admin/groups/streams-groups.ts';
 import { comparePartitions, type KafkaClient } from '../../client/index.ts';
 import { ifAnswered, succeeded } from '../../client/results.ts';
@@ -13,9 +14,10 @@ import type { CountedLog, RecordCounter } from '../record-counter.ts';
 import { type LogOffsets, type Logs, readLogOffsets, readTopics, type TopicFacts } from '../topics.ts';
 import { furtherTopics } from './further-topics.ts';
 import { Histories, nameOf } from './histories.ts';
-import type { MissedRecords, PartitionAccount } from './kinds.ts';
+import type { DroppedRecords, MissedRecords, PartitionAccount } from './kinds.ts';
 import { type Ledger, ledgerOf, shareLedgerOf } from './ledger.ts';
 import { common, type Spans, sizeOf, span, union, without } from './spans.ts';
+import { droppedIn } from './totals.ts';
 
 type Topics = ReadonlyMap<string, TopicFacts>;
 
@@ -93,6 +95,7 @@ interface Sorted {
   readonly entry: GroupPartitionFacts;
   readonly log: LogOffsets | undefined;
   readonly ledger: Ledger | undefined;
+  readonly dropped?: DroppedRecords | undefined;
 }
 
 const openSpans = ({ waiting, mayWait, skipped }: Ledger): Spans => union(waiting, mayWait, ...skipped.values());
@@ -125,7 +128,7 @@ function logsToCount(
   return [...logs.values()];
 }
 
-function counted({ entry, log, ledger }: Sorted, counter: RecordCounter): GroupPartitionFacts {
+function counted({ entry, log, ledger, dropped }: Sorted, counter: RecordCounter): GroupPartitionFacts {
   const { topic, partition, committed, member, unfinishedCount } = entry;
   const bare = { topic, partition, committed, unfinishedCount, ...(member && { member }) };
   if (log === undefined || ledger === undefined) return bare;
@@ -168,6 +171,7 @@ function counted({ entry, log, ledger }: Sorted, counter: RecordCounter): GroupP
     next: hasPlace ? (ledger.waiting[0]?.[0] ?? Math.max(committed ?? 0, log.endOffset)) : null,
     ...(!isExact(skipped) && { isSkipEstimate: true }),
     ...(ledger.hasForgottenPast && { hasForgottenPast: true }),
+    ...(dropped && { dropped }),
   };
   const isLagEstimate = unfinishedCount === undefined && !isExact(ledger.waiting);
   return { ...bare, log, account, lag: hasPlace ? waiting : undefined, ...(isLagEstimate && { isLagEstimate }) };
@@ -206,7 +210,7 @@ export async function accountFor<G extends GroupFacts>(
   const histories = new Histories(seen, topics);
   // After a move of the leader, several brokers have a run. The one that has got furthest comes last, and counts.
   const runs = seen.shareRuns.toSorted((a, b) => a.stateEpoch - b.stateEpoch || a.offset - b.offset);
-  const shares = new Map(runs.map((share) => [`${nameOf(share)} ${share.groupId}`, share]));
+  const shares = groupBy(runs, (share) => `${nameOf(share)} ${share.groupId}`);
   const partitions = partitionsOf();
   const sorted = groups.map((group, at) => {
     const historyOf = histories.of(group);
@@ -216,8 +220,9 @@ export async function accountFor<G extends GroupFacts>(
       const [floorOffset, history] = [histories.floorOffsetOf(entry), historyOf(entry)];
       if (group.groupType !== 'share')
         return { entry, log, ledger: ledgerOf(entry.committed, log, floorOffset, history) };
-      const share = shares.get(`${nameOf(entry)} ${group.groupId}`);
-      return { entry, log, ledger: shareLedgerOf(entry.committed, log, floorOffset, share, history !== undefined) };
+      const share = shares.get(`${nameOf(entry)} ${group.groupId}`) ?? [];
+      const ledger = shareLedgerOf(entry.committed, log, floorOffset, share.at(-1), history !== undefined);
+      return { entry, log, ledger, dropped: droppedIn(share) };
     });
   });
   const count = (spansOf: typeof openSpans) =>

@@ -27,12 +27,22 @@ export interface MissedRecords<Cause = SkipCause | 'deleted'> {
   readonly cause: Cause;
 }
 
+/** The records of one partition that a share group has given up at its delivery limit. They count as read. */
+export interface DroppedRecords {
+  /** The lowest of their offsets. */
+  readonly offset: number;
+  readonly count: number;
+  /** The limit at the last drop, and the time of that drop. */
+  readonly deliveryLimit: number;
+  readonly timeMs: number;
+}
+
 /**
  * The reason why records are not accounted for. `no-account`: a broker has not told what it has sent. `forgotten`: it has restarted
  * since, or the history has outgrown its limit. `reset`: a reset has passed records that a reader may have handled.
- * `unclear`: the fetches fit more than one story.
+ * `unclear`: the fetches fit more than one story. `deleted`: a share group may have finished records before they were deleted.
  */
-export type Doubt = 'no-account' | 'forgotten' | 'reset' | 'unclear';
+export type Doubt = 'no-account' | 'forgotten' | 'reset' | 'unclear' | 'deleted';
 
 export interface PartitionAccount {
   readonly counts: RecordCounts;
@@ -51,4 +61,5 @@ export interface PartitionAccount {
   readonly isSkipEstimate?: true;
   /** Set when the group has passed records that are deleted by now, and no broker remembers whether it got them. */
   readonly hasForgottenPast?: true;
+  readonly dropped?: DroppedRecords;
 }

@@ -325,5 +325,6 @@ export function shareLedgerOf(
   if (run.isChosen) ledger.enter('latest', span(run.logStartOffset, Math.min(run.offset, place)));
   ledger.enter('unknown', span(run.offset, run.logStartOffset));
   ledger.enter('read', span(Math.max(run.offset, log.startOffset), Math.min(place, run.endOffset ?? place)));
+  if (without(ledger.unknown, span(0, log.startOffset)).length === 0) ledger.doubt = 'deleted';
   return ledger;
 }

@@ -1,5 +1,5 @@
 /** Adds up the accounts of partitions, for a whole group or for one of its topics. */
-import type { MissedRecords, PartitionAccount, RecordCounts } from './kinds.ts';
+import type { DroppedRecords, MissedRecords, PartitionAccount, RecordCounts } from './kinds.ts';
 
 interface Entry {
   readonly committed: number | null;
@@ -38,6 +38,23 @@ export function totalsOf(partitions: readonly Entry[]): Totals {
   };
 }
 
+/** The number of records that a share group has dropped at its delivery limit. */
+export function droppedCountOf(partitions: readonly Pick<Entry, 'account'>[]): number {
+  return partitions.reduce((sum, { account }) => sum + (account?.dropped?.count ?? 0), 0);
+}
+
 export function missedIn(partitions: readonly Pick<Entry, 'account'>[]): MissedRecords[] {
   return partitions.flatMap(({ account }) => account?.missed ?? []);
+}
+
+/** Joins the drops that several leaders have seen of one group in one partition. Those before the group's last reset do not count. */
+export function droppedIn(
+  runs: readonly { readonly stateEpoch: number; readonly drops?: DroppedRecords | undefined }[],
+): DroppedRecords | undefined {
+  const lastEpoch = Math.max(...runs.map(({ stateEpoch }) => stateEpoch));
+  const all = runs.flatMap(({ stateEpoch, drops }) => (stateEpoch === lastEpoch && drops) || []);
+  const last = all.toSorted((a, b) => a.timeMs - b.timeMs).at(-1);
+  if (last === undefined) return undefined;
+  const offset = Math.min(...all.map((drops) => drops.offset));
+  return { ...last, offset, count: all.reduce((sum, { count }) => sum + count, 0) };
 }

@@ -4,7 +4,7 @@ import { groupBy } from '../../client/admin/by-topic.ts';
 import { partitionName, type TopicPartition } from '../../client/index.ts';
 import { listed } from '../words.ts';
 import type { Doubt, MissedRecords, PartitionAccount } from './kinds.ts';
-import { missedIn } from './totals.ts';
+import { droppedCountOf, missedIn } from './totals.ts';
 
 type Entry = TopicPartition & { readonly account?: PartitionAccount | undefined };
 
@@ -26,6 +26,7 @@ const DOUBTS: Readonly<Record<Doubt, string>> = {
   forgotten: 'the broker does not remember who has fetched them, as after a restart',
   reset: 'a reset has skipped them, but its client may have fetched and handled them before',
   unclear: 'the fetches that the broker has seen do not show it',
+  deleted: 'they are deleted, and the broker does not keep which deleted records a share group has finished',
 };
 
 /**
@@ -52,6 +53,15 @@ export function missedSentences(
   );
 }
 
+/** The sentence about the records that a share group has dropped; empty when there are none. */
+export function droppedSentences(partitions: readonly Entry[]): string[] {
+  const places = partitions.filter(({ account }) => account?.dropped);
+  if (places.length === 0) return [];
+  return [
+    `It has dropped ${counted(droppedCountOf(places), 'record')} of ${placesText(places)} at its delivery limit.`,
+  ];
+}
+
 /** Says which records are not accounted for; undefined when all are. */
 export function doubtSentence(object: string, partitions: readonly Entry[]): string | undefined {
   const unclear = partitions.filter(({ account }) => account?.doubt);
@@ -61,10 +71,14 @@ export function doubtSentence(object: string, partitions: readonly Entry[]): str
   return `I cannot tell whether ${object} ${question} records of ${placesText(unclear)}: ${[...reasons].join(', and ')}.`;
 }
 
-/** The sentences about all records that a group has skipped or lost, or may have. */
+/** The sentences about all records that a group has skipped, lost or dropped, or may have. */
 export function leftOutSentences(group: Parameters<typeof missedSentences>[1]): string[] {
   const doubt = doubtSentence('it', group.partitions);
-  return [...missedSentences('It', group), ...(doubt === undefined ? [] : [doubt])];
+  return [
+    ...missedSentences('It', group),
+    ...droppedSentences(group.partitions),
+    ...(doubt === undefined ? [] : [doubt]),
+  ];
 }
 
 /** The label of a state with the numbers of the records that the group has not read, such as `caught up, 3 skipped`. */

@@ -1,6 +1,6 @@
 /** The verdict on a group in which no trouble was found. It says that a group has read everything only when its account says so. */
 import { counted, plural } from '../../base/text/counts.ts';
-import { totalsOf } from '../account/totals.ts';
+import { droppedCountOf, totalsOf } from '../account/totals.ts';
 import { withCounts } from '../account/words.ts';
 import { stateWord } from '../state-words.ts';
 import { listed, nameText } from '../words.ts';
@@ -44,12 +44,13 @@ function caughtUp(evidence: GroupEvidence, unowned: readonly string[], lastCommi
   const { partitions } = evidence;
   const group = phrases.groupText(evidence);
   const { waiting, skipped, deleted, unknown } = totalsOf(partitions).records;
+  const dropped = droppedCountOf(partitions);
   const scope = unowned.length === 0 ? '' : ' in the partitions that it reads';
   const isOpen = partitions.some(
     ({ account, committed, log }) =>
       account?.hasForgottenPast || (committed ?? 0) > (log?.endOffset ?? Number.POSITIVE_INFINITY),
   );
-  const isComplete = waiting + skipped + deleted + unknown === 0 && !isOpen;
+  const isComplete = waiting + skipped + deleted + dropped + unknown === 0 && !isOpen;
   const sentence = isComplete
     ? `${group} has read everything.${lastCommit}`
     : [`${group} has no new record to read${scope}.`, ...unowned].join(' ');
@@ -57,7 +58,7 @@ function caughtUp(evidence: GroupEvidence, unowned: readonly string[], lastCommi
     kind: 'caught-up',
     severity: 'note',
     rule: 'group-at-the-end',
-    label: withCounts('caught up', { waiting, skipped, deleted }),
+    label: withCounts('caught up', { waiting, skipped, deleted, dropped }),
     sentence,
   };
 }

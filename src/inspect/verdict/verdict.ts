@@ -1,7 +1,7 @@
 /** Says what the evidence about a group means. This is the only place that does; docs/reference/doctor.md has the rules in words. */
 import { count } from '../../base/text/counts.ts';
-import { missedIn, totalsOf } from '../account/totals.ts';
-import { leftOutSentences, missedSentences, withCounts } from '../account/words.ts';
+import { droppedCountOf, missedIn, totalsOf } from '../account/totals.ts';
+import { droppedSentences, leftOutSentences, missedSentences, withCounts } from '../account/words.ts';
 import { listed, type Terminal } from '../words.ts';
 import { cannotTell, healthy, REBALANCING } from './healthy.ts';
 import { heldOffsets, heldRecords, isHeld } from './held.ts';
@@ -67,7 +67,8 @@ export function verdictOf(evidence: GroupEvidence, terminal: Terminal): Verdict 
 /** The sentences about the records that a group has not read. A trouble stands alone, because it is more urgent. */
 function leftOutBy({ kind, severity }: Judgement, evidence: GroupEvidence): string[] {
   if (kind !== 'caught-up' && kind !== 'stopped' && kind !== 'working') return [];
-  return kind === 'working' || severity !== 'note' ? missedSentences('It', evidence) : leftOutSentences(evidence);
+  if (kind !== 'working' && severity === 'note') return leftOutSentences(evidence);
+  return [...missedSentences('It', evidence), ...droppedSentences(evidence.partitions)];
 }
 
 /** Judges a streams group without tasks. That is normal until the next heartbeat after its first start. Other rules find the cause. */
@@ -213,7 +214,7 @@ function withoutReaders(evidence: GroupEvidence, waiting: readonly Waiting[], te
       kind: 'stopped',
       severity: 'note',
       rule: null,
-      label: withCounts(LABELS.stopped, { skipped, deleted }),
+      label: withCounts(LABELS.stopped, { skipped, deleted, dropped: droppedCountOf(partitions) }),
       sentence: `${group} is stopped${lastMemberText}. No record is known to wait for it.`,
     };
   const records = phrases.waitingText(waiting, nowMs);

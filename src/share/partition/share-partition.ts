@@ -24,6 +24,8 @@ export interface SharePartitionHost {
   write(state: Omit<ShareStateWrite, 'stateEpoch' | 'leaderEpoch'>, done: Callback<undefined>): void;
   /** Writes dead letters. Calls `done` also when that is impossible. */
   sendDeadLetters(records: readonly DeadRecords[], done: () => void): void;
+  /** Called for records that have used up their deliveries, and of which no dead letter is kept. */
+  dropped(records: OffsetRange): void;
   /** Called after each write: records may be available again, or the window may have room. */
   changed(): void;
 }
@@ -32,6 +34,7 @@ interface Transition {
   readonly range: RecordRange;
   readonly state: RecordState;
   readonly isRejected: boolean;
+  readonly isDropped?: true;
 }
 
 const MAX_INT32 = 0x7fffffff;
@@ -158,7 +161,8 @@ export class SharePartition {
     if (type === AcknowledgeType.accept) return { range, state: 'acknowledged', isRejected };
     if (type === AcknowledgeType.gap) return { range, state: 'archived', isRejected };
     if (!isRejected && range.deliveryCount < deliveryCountLimit) return { range, state: 'available', isRejected };
-    return { range, state: deadLetterTopic === undefined ? 'archived' : 'archiving', isRejected };
+    if (deadLetterTopic !== undefined) return { range, state: 'archiving', isRejected };
+    return { range, state: 'archived', isRejected, ...(!isRejected && { isDropped: true }) };
   }
 
   /** Writes transitions and then applies them. Without `done` nobody could try again, so they apply even after an error. */
@@ -182,7 +186,10 @@ export class SharePartition {
   }
 
   #apply(transitions: readonly Transition[]): void {
-    for (const { range, state } of transitions) range.state = state;
+    for (const { range, state, isDropped } of transitions) {
+      range.state = state;
+      if (isDropped) this.#host.dropped(range);
+    }
     this.window.dropDone();
     this.#sendDeadLetters(transitions);
   }

@@ -5,6 +5,7 @@ import { groupWatch } from '../../../src/control/groups/status.ts';
 import { accountsOf, BROKER_HANDLE } from '../../../src/control/remote.ts';
 import { startBroker } from '../../../src/index.ts';
 import { totalsOf } from '../../../src/inspect/account/totals.ts';
+import { leftOutSentences } from '../../../src/inspect/account/words.ts';
 import { AcknowledgeType } from '../../../src/share/partition/acknowledgement.ts';
 import { ShareQueue } from '../../support/share-queue.ts';
 import { answer, untilAnswered } from '../../support/side-by-side.ts';
@@ -37,7 +38,8 @@ async function queueWithWorker() {
     await until('the partition is unloaded', async () => (await look()).seen?.shares.length === 0);
   };
   const records = async () => totalsOf((await look()).group?.partitions ?? []).records;
-  return { bootstrapServers, queue, work, records };
+  const doubts = async () => leftOutSentences((await look()).group ?? { groupType: 'share', partitions: [] }).join(' ');
+  return { bootstrapServers, queue, work, records, doubts };
 }
 
 test('records stay read while members come and go, and a reset makes none read', async () => {
@@ -57,13 +59,15 @@ test('records stay read while members come and go, and a reset makes none read',
 });
 
 test('records that are deleted while the group is stopped stay in its account', async () => {
-  const { bootstrapServers, queue, work, records } = await queueWithWorker();
+  const { bootstrapServers, queue, work, records, doubts } = await queueWithWorker();
   await queue.produce([3]);
   await work('a', 0, 2);
   await queue.produce([4, 1]);
   const topics = [{ name: 'jobs', partitions: [{ partitionIndex: 0, offset: 7 }] }];
   await untilAnswered(bootstrapServers, [21, 2, { topics, timeoutMs: 60_000 }]);
+  expect(await doubts()).toMatch(/: they are deleted, and/);
   await work('b', 7, 7);
+  expect(await doubts()).toMatch(/: they are deleted, and/);
   const { read, unknown } = await records();
   expect([read, unknown >= 4]).toEqual([1, true]);
 });

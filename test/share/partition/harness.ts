@@ -53,6 +53,7 @@ export class ShareBench {
       settings: () => this.settings,
       write: (...write) => this.writes.push(write),
       sendDeadLetters: (records, done) => this.letters.push({ records, done }),
+      dropped: () => {},
       changed: () => {},
     };
     return new SharePartition(host, new Window(startOffset, stored));
