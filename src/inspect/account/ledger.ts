@@ -20,6 +20,8 @@ import {
 const SEEK_MS = 2000;
 /** A client that has lost its connections is back within this time. */
 const RECONNECT_MS = 5 * 60_000;
+/** A client that waits for a broker finds it within this time after its start. */
+const RETURN_MS = 30_000;
 
 /** The facts that the coordinator and all replicas of a partition have told. */
 export interface PartitionHistory extends Audience {
@@ -106,6 +108,11 @@ function firstOffsetOf(
   );
   const offset = starts.length === 0 ? fallbackOffset : Math.max(...starts);
   return beganMs === undefined ? offset : Math.min(offset, logStartAt(beganMs, history, log));
+}
+
+/** A client outside the group may have read long before it connected, if a restart of the broker has cut it off a moment ago. */
+function earliestStartMs({ memberId, connectedMs }: Stay): number {
+  return memberId === '' ? connectedMs - RETURN_MS : connectedMs;
 }
 
 /** The time until which a member has fetched. One that has expired ended when its connection closed. */
@@ -206,7 +213,8 @@ function enterSeries(
   }
   const stories = storiesOf(series, history);
   const passed = span(beforeOffset ?? firstOffsetOf(stories, logStartOffset, history, log), highestOffset);
-  const sent = stories.map((one) => without(offsetsIn(one), soughtWithin(one, series, history)));
+  const beforeCommit = (story: Story): Story => story.filter((delivery) => delivery.firstMs <= series.lastMs);
+  const sent = stories.map((one) => without(offsetsIn(beforeCommit(one)), soughtWithin(one, series, history)));
   ledger.enter('read', common(span(0, highestOffset), common(...sent)));
   const maybeOwn = offsetsIn(stories.length > 0 ? stories.flat() : unexplained(series, history));
   const maybe = union(maybeOwn, sentToOthers(history, series));
@@ -214,7 +222,7 @@ function enterSeries(
   ledger.question(union(common(passed, maybe), maybeReplayed), 'unclear');
   const gaps = without(passed, maybe);
   const isComplete =
-    series.connectedMs > 0 && history.completeSinceMs <= (beforeOffset === null ? series.connectedMs : earlierMs);
+    series.connectedMs > 0 && history.completeSinceMs <= (beforeOffset === null ? earliestStartMs(series) : earlierMs);
   // A member that joins after a restart of the broker begins at the commit, unless that is deleted.
   const isNewMember = memberId !== '' && stories.length > 0 && history.completeSinceMs < series.connectedMs;
   const cause = memberId === '' ? 'reset' : beforeOffset === null ? 'latest' : 'seek';
@@ -268,7 +276,7 @@ function enterUncommitted(ledger: Ledger, committed: number | null, history: Par
   }
   if (stay === undefined) return;
   const passed = stories.map((one) => without(span(from, one.at(-1)?.firstOffset ?? 0), offsetsIn(one)));
-  const isComplete = stay.connectedMs > 0 && history.completeSinceMs <= stay.connectedMs;
+  const isComplete = stay.connectedMs > 0 && history.completeSinceMs <= earliestStartMs(stay);
   // A new member that has not fetched yet may begin elsewhere than the last one.
   const isSettled = isOwn && isComplete && (history.reader === undefined || history.reader === stay);
   const gaps = isSettled ? without(common(...passed), committed === null ? maybe : []) : [];

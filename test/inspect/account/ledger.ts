@@ -99,8 +99,10 @@ export class PartitionLedger {
     }
     if (offset < (this.committed ?? 0)) return { classes: past };
     const mayBeSkipped = !this.processed.has(offset) && this.passed.has(offset);
+    // A new coordinator knows a client with assign() only from its next commit on.
+    const isUnmet = !this.hasHadMember && this.doubts.has('a new coordinator');
     if (this.committed === undefined && this.reader !== undefined && offset < this.reader.start)
-      return { classes: this.fetched.has(offset) ? [...past, 'waiting'] : past };
+      return { classes: this.fetched.has(offset) || isUnmet ? [...past, 'waiting'] : past };
     // A reader that has jumped without a commit may still fall back to the commit.
     const hasJumped = this.reader === undefined ? this.committed === undefined : offset < this.reader.position;
     return { classes: mayBeSkipped && hasJumped ? ['waiting', 'skipped'] : ['waiting'] };
