@@ -1,6 +1,6 @@
 /** Returns the groups without members to a state: which ones exist, and their offsets. */
 
-import { OFFSETS_TOPIC } from '../../base/internal-topics.ts';
+import { INTERNAL_TOPICS, OFFSETS_TOPIC } from '../../base/internal-topics.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { safeLine } from '../../base/text/escape.ts';
 import type { GroupOffset, GroupView } from '../../broker/operations.ts';
@@ -8,12 +8,13 @@ import { deleteConsumerGroupOffsets } from '../../client/admin/groups/group-offs
 import { deleteShareGroupOffsets, listShareGroupOffsets } from '../../client/admin/groups/share-groups.ts';
 import type { KafkaClient } from '../../client/index.ts';
 import { allSucceeded } from '../../client/results.ts';
+import { partitionName, type TopicPartition } from '../../client/types.ts';
 import { throwUnlessDone } from '../../operations/outcome.ts';
 import { setOffsets } from '../../operations/reset-group.ts';
 import { deleteEmptyGroups } from '../changes.ts';
 import { answerOf } from '../force/brokers.ts';
 import { changes, keyed, type RememberedGroup, type State } from './state.ts';
-import type { Visit } from './visit.ts';
+import type { ClusterView, Visit } from './visit.ts';
 
 export async function offsetsOf(visit: Visit, { groupId, type, offsets }: GroupView): Promise<readonly GroupOffset[]> {
   if (type !== 'share') return offsets;
@@ -22,11 +23,31 @@ export async function offsetsOf(visit: Visit, { groupId, type, offsets }: GroupV
   );
 }
 
+/** Gives the log of a partition; undefined when it has no leader that answers. */
+export function logsIn({
+  topics,
+  logs,
+  activeIds,
+}: ClusterView): (place: TopicPartition) => { start: number; end: number } | undefined {
+  const layouts = new Map(topics.map(({ name, partitions }) => [name, partitions]));
+  const ranges = new Map(logs.map((log) => [partitionName(log.topic, log.partition), log]));
+  return ({ topic, partition }) =>
+    activeIds.includes(layouts.get(topic)?.[partition]?.leader ?? -1) && !INTERNAL_TOPICS.has(topic)
+      ? (ranges.get(partitionName(topic, partition)) ?? { start: 0, end: 0 })
+      : undefined;
+}
+
 /**
  * A group that has members, or had some in the state, keeps its offsets: they are those of its application.
  * @param skipped the groups that are as the seeds have left them
+ * @param isEmptied tells the topics that have lost their records since the last look
  */
-export async function restoreGroups(visit: Visit, state: State, skipped: ReadonlySet<string>): Promise<void> {
+export async function restoreGroups(
+  visit: Visit,
+  state: State,
+  skipped: ReadonlySet<string>,
+  isEmptied: (topic: string) => boolean,
+): Promise<void> {
   const present = new Map(visit.view.groups.map((group) => [group.groupId, group]));
   // A group that had only forgotten members belongs to the test that has left them.
   const remembered = new Map(
@@ -40,11 +61,19 @@ export async function restoreGroups(visit: Visit, state: State, skipped: Readonl
   );
   await deleteAtCoordinators(visit, deleted);
   const counts = new Map(visit.view.topics.map(({ name, partitions }) => [name, partitions.length]));
+  const logOf = logsIn(visit.view);
+  // A topic that was created again may be shorter than the old offset, and the group would miss its next records.
+  const withinLog = (then: GroupOffset): GroupOffset => {
+    const log = logOf(then);
+    if (log === undefined || then.offset <= log.end) return then;
+    return { ...then, offset: isEmptied(then.topic) ? log.end : log.start, leaderEpoch: -1 };
+  };
   const restoreOne = async ([groupId, then]: [string, RememberedGroup]): Promise<void> => {
     const group = deleted.includes(groupId) ? undefined : present.get(groupId);
     const byPartition = (offsets: readonly GroupOffset[]) =>
       keyed(offsets, ({ topic, partition }) => [topic, partition]);
-    const wanted = then.offsets.filter(({ topic, partition }) => partition < (counts.get(topic) ?? 0));
+    const existing = then.offsets.filter(({ topic, partition }) => partition < (counts.get(topic) ?? 0));
+    const wanted = then.isAfterEnd ? existing : existing.map(withinLog);
     const { set, removed } = changes(byPartition(group ? await offsetsOf(visit, group) : []), byPartition(wanted));
     if (group !== undefined && set.size + removed.size === 0) return;
     const client = await visit.client();

@@ -1,7 +1,7 @@
 /** Reads the present state of a broker or cluster. */
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Session } from '../session.ts';
-import { offsetsOf } from './groups.ts';
+import { logsIn, offsetsOf } from './groups.ts';
 import { ownShapes } from './guest.ts';
 import { noteStartingClients } from './members.ts';
 import { nodesOf } from './nodes.ts';
@@ -35,10 +35,13 @@ async function readPresent(session: Session): Promise<State> {
 async function readCluster(visit: Visit): Promise<Partial<State>> {
   const view = await visit.look();
   noteStartingClients(visit);
+  const logOf = logsIn(view);
   const groups = view.groups.map(async (group) => {
     const { groupId, type, members } = group;
     // The offsets of a group with members belong to these.
-    return [groupId, { type, members, offsets: members.length > 0 ? [] : await offsetsOf(visit, group) }] as const;
+    const offsets = members.length > 0 ? [] : await offsetsOf(visit, group);
+    const isAfterEnd = offsets.some((place) => place.offset > (logOf(place)?.end ?? place.offset));
+    return [groupId, { type, members, offsets, ...(isAfterEnd && { isAfterEnd }) }] as const;
   });
   const faults = view.brokers.flatMap(({ view: { nodeId, faults, sharesFaults } }) =>
     faults.map((rule) => ({ brokerId: sharesFaults ? null : nodeId, rule })),

@@ -176,9 +176,10 @@ async function restoreContent(visit: Visit, state: State, only?: readonly string
   // A connected consumer gets the seeds again in each test, whatever the last test has done.
   const hasReaders = visit.view.brokers.some(({ view }) => view.hasReaders);
   if (seeds.length > 0 && only === undefined && !hasReaders && readMemo(target, 'seeded', traceOf(visit.view)) === true)
-    return restoreGroups(visit, state, seededIds);
-  await empty(visit, (topic) => only?.includes(topic) !== false);
-  await restoreGroups(visit, state, only === undefined ? new Set() : seededIds);
+    return restoreGroups(visit, state, seededIds, () => false);
+  const isChosen = (topic: string): boolean => only?.includes(topic) !== false;
+  await empty(visit, isChosen);
+  await restoreGroups(visit, state, only === undefined ? new Set() : seededIds, isChosen);
   if (seeds.length === 0) return;
   const liveIds = visit.view.groups.flatMap(({ groupId, members }) => (members.length > 0 ? groupId : []));
   const written = await writeSeeds(visit, state, liveIds, only);

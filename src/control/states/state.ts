@@ -21,7 +21,10 @@ export interface Placement {
   readonly leader: number;
 }
 
-export type RememberedGroup = Pick<GroupView, 'type' | 'members' | 'offsets'>;
+export interface RememberedGroup extends Pick<GroupView, 'type' | 'members' | 'offsets'> {
+  /** Set when the group has committed after the end of a partition. A test may want that back. */
+  readonly isAfterEnd?: true;
+}
 
 export interface RememberedFault {
   /** Null when all brokers share the rule. */

@@ -15,7 +15,7 @@ const SKIPS: Readonly<Record<Exclude<MissedRecords['cause'], 'deleted'>, string>
   latest: 'because it began at the end, by auto.offset.reset=latest or by a seek',
   reset: 'because its offsets were reset',
   seek: 'because its client moved past them with a seek or a commit',
-  seed: 'because a seed has set its offsets',
+  seed: 'because a seed or a restore has set its offsets',
 };
 
 const SHARE_START =
