@@ -26,7 +26,7 @@ function piped(tool: Tool, line: string) {
 
 describe('a removed option', () => {
   test.each([
-    ['whitelist', 'Use --include.'],
+    ['bootstrap-servers', 'Use --bootstrap-server.'],
     ['new-consumer', 'Leave it out.'],
   ])("--%s is refused with today's form", async (name, advice) => {
     const stderr = `kafka-console-consumer: Kafka has removed --${name}. ${advice}\n`;
@@ -36,17 +36,6 @@ describe('a removed option', () => {
 
   test('is only an unknown one in a tool that lacks its successor', async () => {
     expect((await atTerminal(topics, '--whitelist orders')).stderr).toContain('there is no option --whitelist');
-  });
-
-  test('--broker-list says where it works, and is refused there before a pipe', async () => {
-    const argv = ['--broker-list', bench.broker.bootstrapServers, '--list'];
-    const works = await runCaptured(topics, argv, { terminal: true });
-    expect([works.code, works.stderr]).toEqual([0, expect.stringMatching(/--bootstrap-server. ottla still takes it/)]);
-    const io = Object.assign(new TestIo(), { terminal: { stdin: true, stdout: false, stderr: true } });
-    expect(await runTool(topics, argv, io)).toMatchObject({
-      code: 1,
-      stderr: 'kafka-test: Kafka has removed --broker-list. Use --bootstrap-server.\n',
-    });
   });
 });
 

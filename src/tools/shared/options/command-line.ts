@@ -57,11 +57,6 @@ const OUR_OPTIONS = {
   },
 } satisfies OptionDeclarations;
 
-/** The old name of `--bootstrap-server`. It is only accepted at a terminal; scripts get Kafka's error. */
-const OLD_BOOTSTRAP = {
-  'broker-list': { takes: 'argument', description: 'The old name of --bootstrap-server.', hidden: true },
-} satisfies OptionDeclarations;
-
 /** The name of an option in Kafka's messages. */
 function shown(name: string): string {
   return `[${name}]`;
@@ -177,22 +172,10 @@ function parserFailure({ parserErrors, options }: CommandLineSpec<OptionDeclarat
   return new ToolExit(1, { stderr, reason: error.reason });
 }
 
-/** The options of a tool together with those that ottla adds. */
-function acceptedOptions(own: OptionDeclarations, io: ToolIo): OptionDeclarations {
-  const hasOldName = 'bootstrap-server' in own && io.terminal.stdout;
-  return { ...OUR_OPTIONS, ...(hasOldName ? OLD_BOOTSTRAP : {}), ...own };
-}
-
 const ZOOKEEPER_WARNING = 'WARNING: --zookeeper is not an option any more: Kafka runs without ZooKeeper since 4.0; ';
 const ADDRESS_ADVICE = 'Give the address of a broker with --bootstrap-server.\n';
 
-const BROKER_LIST_NOTE =
-  'Kafka has replaced --broker-list by --bootstrap-server. ottla still takes it at\na terminal, but not in a script or before a pipe.\n';
-
-/**
- * Replaces the addresses of old command lines. `--broker-list` becomes `--bootstrap-server`. `--zookeeper` is ignored with a
- * warning if there is also a `--bootstrap-server`; alone it throws {@link OldAddress}.
- */
+/** Ignores `--zookeeper` with a warning if there is also a `--bootstrap-server`; alone it throws {@link OldAddress}. */
 function replaceOldAddress(
   argv: readonly string[],
   spec: CommandLineSpec<OptionDeclarations>,
@@ -210,10 +193,6 @@ function replaceOldAddress(
     }
     io.stderr.write(`${ZOOKEEPER_WARNING}it is ignored. ${ADDRESS_ADVICE}`);
     return rest;
-  }
-  if (io.terminal.stdout && !('broker-list' in options) && given('broker-list') && !given('bootstrap-server')) {
-    if (io.terminal.stderr) io.stderr.write(BROKER_LIST_NOTE);
-    return argv.map((word) => word.replace(/^--broker-list(?==|$)/, '--bootstrap-server'));
   }
   return argv;
 }
@@ -242,7 +221,7 @@ export function parseCommandLine<D extends OptionDeclarations>(
 ): CommandLine<D> {
   let parsed: ParsedOptions<OptionDeclarations>;
   try {
-    parsed = parseOptions(acceptedOptions(spec.options, io), replaceOldAddress(argv, spec, io));
+    parsed = parseOptions({ ...OUR_OPTIONS, ...spec.options }, replaceOldAddress(argv, spec, io));
   } catch (error) {
     if (error instanceof JoptError) throw parserFailure(spec, error);
     throw error;

@@ -4,6 +4,7 @@ import { addressIn } from '../../../security/client-settings/addresses.ts';
 import { ioWith } from '../io-with.ts';
 import { LOCAL_BROKER } from '../local-nodes/local-broker.ts';
 import { commandConfigPath, fileLayer, warnOfFile } from '../options/command-config.ts';
+import { withCurrentNames } from '../options/removed-options.ts';
 import { pastedWordIn, refusalFor, strayWordIn } from '../options/stray-words.ts';
 import type { ClientUse } from '../settings/remarks.ts';
 import { printLine, type Tool, ToolExit, type ToolIo } from '../tool.ts';
@@ -145,8 +146,9 @@ export async function withTarget(
   try {
     const connects = !SERVER_SCRIPT.test(tool.name) && !WITHOUT_BROKER.test(tool.name);
     if (!connects && io.targetOptions !== undefined) throw new TargetError(NEEDS_NO_TARGET);
+    const current = withCurrentNames(tool, argv, (message) => warnOfFile(io, message));
     const { options: added, rest } = connects
-      ? takeAddedOptions(argv, tool.options, (flag) => isOwnOption(tool, flag), io.targetOptions)
+      ? takeAddedOptions(current, tool.options, (flag) => isOwnOption(tool, flag), io.targetOptions)
       : { options: undefined, rest: argv };
     const asksForAll = tool.asksForAll?.(io) === true;
     // A tool without arguments prints its help.

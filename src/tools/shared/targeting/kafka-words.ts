@@ -8,7 +8,7 @@ import type { Tool } from '../tool.ts';
 import type { TargetOptions } from './words.ts';
 
 /** The options that ottla adds to those of a tool, or replaces. */
-const MORE_OPTIONS = { output: text('', ''), zookeeper: text('', ''), 'broker-list': text('', '') };
+const MORE_OPTIONS = { output: text('', ''), zookeeper: text('', '') };
 const ADDRESS_OPTIONS = ['bootstrap-server', 'bootstrap-controller', 'command-config', 'profile'];
 
 /** A command line as its tool will read it. The names of the options have no dashes. */

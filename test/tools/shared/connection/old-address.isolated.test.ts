@@ -67,9 +67,3 @@ describe('--zookeeper', () => {
     expect(stderr).toContain("Kafka has removed --zookeeper. Use --bootstrap-server with a broker's address.");
   });
 });
-
-test('--broker-list is --bootstrap-server at a terminal, and refused in a script', async () => {
-  const argv = ['--broker-list', bench.broker.bootstrapServers, '--list'];
-  expect((await runCaptured(topics, argv, { terminal: true })).stdout).toContain('orders');
-  expect((await runCaptured(topics, argv)).stderr).toMatch(/^broker-list is not a recognized option\n/);
-});
