@@ -1,4 +1,4 @@
-/** A guest looks at a cluster that its user has named, where traffic may be slow or cost money. It counts by offsets, and reads no records. */
+/** A guest looks at a remote cluster, where traffic may be slow or cost money. It counts by offsets, and reads no records. */
 import { listOffsetsAt } from '../client/admin/topics/offsets.ts';
 import { type KafkaClient, partitionName, type TopicPartition } from '../client/index.ts';
 import type { Allowed } from '../client/refusals/allowed.ts';

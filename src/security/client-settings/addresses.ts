@@ -1,14 +1,9 @@
 /** The settings that name a cluster, or look as if they did. Every command that connects loads this file, so it has no tables. */
 import { plainName, similarName } from '../../base/text/closest.ts';
 
+const USUAL_NAMES = ['bootstrap.servers', 'metadata.broker.list', 'brokers'];
 /** The names of Kafka, librdkafka and rpk. The first one that is set counts. */
-export const ADDRESS_NAMES: readonly string[] = [
-  'bootstrap.servers',
-  'metadata.broker.list',
-  'brokers',
-  'kafka_api.brokers',
-  'rpk.kafka_api.brokers',
-];
+export const ADDRESS_NAMES: readonly string[] = [...USUAL_NAMES, 'kafka_api.brokers', 'rpk.kafka_api.brokers'];
 
 const DEFAULT_PORT = 9092;
 
@@ -75,4 +70,12 @@ function isDoubtful(name: string, value: string): boolean {
 /** The name of a setting that has no effect and may be meant as the address of the brokers. */
 export function doubtfulAddressIn(properties: ReadonlyMap<string, string>): string | undefined {
   return [...properties].find(([name, value]) => !ADDRESS_NAMES.includes(name) && isDoubtful(name, value))?.[0];
+}
+
+/** The name of a setting that is a misspelling of one of {@link ADDRESS_NAMES}, and so no application's own key. */
+export function misspelledAddressIn(properties: ReadonlyMap<string, string>): string | undefined {
+  return [...properties.keys()].find(
+    (name) =>
+      !ADDRESS_NAMES.includes(name) && !OTHER_SUBJECT.test(name) && similarName(name, USUAL_NAMES) !== undefined,
+  );
 }

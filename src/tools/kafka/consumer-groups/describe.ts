@@ -170,7 +170,9 @@ async function explain({ client, io }: GroupsContext, groupId: string): Promise<
     import('../../shared/local-nodes/local-accounts.ts'),
   ]);
   const target = notedTarget(io);
-  if (target?.isNamed === true) (await import('../../../inspect/guest.ts')).makeGuest(client);
+  const { isRemote } = await import('../../shared/local-nodes/local-pages.ts');
+  if (target !== undefined && (await isRemote(target, client, io)))
+    (await import('../../../inspect/guest.ts')).makeGuest(client);
   const options = target === undefined ? [] : loginOptionsOf(target);
   const terminal = { command: 'ottla', bootstrapServers: client.config.bootstrapServers.join(','), options };
   const observer = new GroupObserver(localAccounts(client, io), terminal);

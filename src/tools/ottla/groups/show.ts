@@ -20,6 +20,7 @@ import {
   verdictsNote,
 } from '../../shared/daily/verdicts.ts';
 import { printJson } from '../../shared/json-output.ts';
+import { isRemote } from '../../shared/local-nodes/local-pages.ts';
 import { mayMissTopics } from '../../shared/refusals/hidden-topics.ts';
 import { type Cell, draw, terminalTable } from '../../shared/terminal/terminal.ts';
 import type { ToolIo } from '../../shared/tool.ts';
@@ -50,11 +51,11 @@ const MEMBER_COLUMNS = [
 
 const widthOf = (io: ToolIo): number | undefined => (io.terminal.stdout ? io.columns : undefined);
 
-function read(
+async function read(
   { admin, io, look, options, target }: GroupsRun,
   listings: readonly GroupListing[],
 ): Promise<GroupOverview[]> {
-  if (target.isNamed && options.exact !== true) makeGuest(admin);
+  if (options.exact !== true && (await isRemote(target, admin, io))) makeGuest(admin);
   return groupOverviews(admin, listings, look, nextLook(admin, target, io));
 }
 

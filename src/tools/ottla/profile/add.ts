@@ -15,6 +15,7 @@ import type { SettingsLayer } from '../../../security/client-settings/layers.ts'
 import { printJson } from '../../shared/json-output.ts';
 import { localInstances } from '../../shared/local-nodes/instances.ts';
 import { fileLayer, warnOfFile } from '../../shared/options/command-config.ts';
+import { splitRegistryUrls } from '../../shared/schemas/registry-access.ts';
 import { remarksOn } from '../../shared/settings/remarks.ts';
 import { checkOwnSettings, PROFILE_NAME, profilePath, REGISTRY_SETTING } from '../../shared/targeting/profile-file.ts';
 import { profileFolder } from '../../shared/targeting/profile-folder.ts';
@@ -120,8 +121,10 @@ export function addProfile(name: string, options: AddOptions, io: ToolIo): void 
   const settings = [...flattened(layers, io.cwd)].filter((entry) => addressIn(new Map([entry])) === undefined);
   const properties = new Map([['bootstrap.servers', address], ...settings]);
   if (schemaRegistry !== undefined) {
-    if (!/^https?:\/\//.test(schemaRegistry) || !URL.canParse(schemaRegistry))
-      throw new TargetError('the address of a schema registry begins with http:// or https://');
+    if (!/^https?:\/\//.test(schemaRegistry) || !splitRegistryUrls(schemaRegistry).every((url) => URL.canParse(url)))
+      throw new TargetError(
+        '--schema-registry takes URLs with commas between them, and each begins with http:// or https://',
+      );
     properties.set(REGISTRY_SETTING, schemaRegistry);
   }
   const path = profilePath(makeProfileFolder(io.env), name);

@@ -5,14 +5,15 @@ import { listed } from '../../../inspect/words.ts';
 import { verbSuggestion } from '../../shared/daily/verbs.ts';
 import { estimatesNote, nextLook, paragraph, printNotes, verdictsNote } from '../../shared/daily/verdicts.ts';
 import { printJson } from '../../shared/json-output.ts';
+import { isRemote } from '../../shared/local-nodes/local-pages.ts';
 import { noTopicsSentence } from '../../shared/refusals/hidden-topics.ts';
 import { draw } from '../../shared/terminal/terminal.ts';
 import { requireTopics, withMatches } from './names.ts';
 import { overviewTable, transactionsNote } from './print.ts';
 import { COMMAND, type TopicsRun } from './run.ts';
 
-export function readOverviews({ admin, io, look, names, options, target }: TopicsRun): Promise<TopicOverview[]> {
-  if (target.isNamed && options.exact !== true) makeGuest(admin);
+export async function readOverviews({ admin, io, look, names, options, target }: TopicsRun): Promise<TopicOverview[]> {
+  if (options.exact !== true && (await isRemote(target, admin, io))) makeGuest(admin);
   return topicOverviews(admin, names, options.internal === true, nextLook(admin, target, io), look);
 }
 

@@ -7,6 +7,7 @@ import { isLoopback, schemeOf } from '../../../http/addresses.ts';
 import type { RegistryAccess } from '../../../registry/sources/http-client.ts';
 import { refusal } from '../../shared/connection/failure.ts';
 import { withOttlaAdmin } from '../../shared/connection/ottla-session.ts';
+import { isRemote } from '../../shared/local-nodes/local-pages.ts';
 import { runningNodes } from '../../shared/local-nodes/running-nodes.ts';
 import { principalOf } from '../../shared/refusals/missing-permissions.ts';
 import { reachWithSchemas, usableRegistry } from '../../shared/schemas/choice.ts';
@@ -37,8 +38,9 @@ export async function serveUi(options: UiOptions, io: ToolIo): Promise<number> {
   checkHost(options.host, lent);
   const bootstrapServer = target.bootstrapServers;
   // A wrong password or missing settings end the command here.
-  const { isLimited, principal } = await withOttlaAdmin(COMMAND, open, io, async (admin) => ({
+  const { isLimited, isGuest, principal } = await withOttlaAdmin(COMMAND, open, io, async (admin) => ({
     isLimited: (await allowedTo(admin)).isLimited,
+    isGuest: options.exact !== true && (await isRemote(target, admin, io)),
     principal: principalOf(admin),
   }));
   const { HttpService } = await import('../../../node/http/service.ts');
@@ -55,7 +57,7 @@ export async function serveUi(options: UiOptions, io: ToolIo): Promise<number> {
     },
     clientProperties: properties,
     schemaRegistry: registry,
-    isGuest: target.isNamed && options.exact !== true,
+    isGuest,
     terminal: { command: 'ottla', bootstrapServers: bootstrapServer, options: fileOptions, principal },
     allowedHosts: options.allowedHost,
   });

@@ -5,7 +5,7 @@ import { ConfigResourceType, describeConfigs } from '../../../client/admin/confi
 import { parseHostPort } from '../../../client/connections/bootstrap.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { allowedTo } from '../../../client/refusals/allowed.ts';
-import { resultOf } from '../../../client/results.ts';
+import { ifAnswered, resultOf } from '../../../client/results.ts';
 import { isLoopback } from '../../../http/addresses.ts';
 import { type HttpTarget, routeOf } from '../../../http/client.ts';
 import type { ToolIo } from '../tool.ts';
@@ -24,12 +24,13 @@ async function servesHttp(client: KafkaClient): Promise<boolean> {
   return answer?.entries.some(({ name }) => name === HTTP_SIGN) ?? false;
 }
 
-/**
- * The pages of the cluster's brokers that ottla runs on this machine, with the TLS and the login of the client.
- * @param isOttla true when the caller knows that all brokers are ottla's
- */
-export async function localBrokers(client: KafkaClient, io: ToolIo, isOttla = false): Promise<HttpTarget[]> {
-  const { clusterId, nodes } = await describeCluster(client);
+interface Members {
+  readonly clusterId: string | null | undefined;
+  readonly nodes: readonly { readonly id: number; readonly host: string; readonly port: number }[];
+}
+
+/** The brokers of a cluster that ottla runs on this machine. */
+async function runningHere({ clusterId, nodes }: Members, client: KafkaClient, io: ToolIo, isOttla = false) {
   const url = io.env['OTTLA_URL'];
   const isOfUrl = nodes.some(({ host, port }) => url?.replace(/\/$/, '').endsWith(`//${host}:${port}`));
   // The nodes of `ottla exec` and of the library leave no notes, so that the tools of other terminals do not take them.
@@ -39,9 +40,32 @@ export async function localBrokers(client: KafkaClient, io: ToolIo, isOttla = fa
     : runningNodes(io.env).filter((node) => node.clusterId === clusterId && node.roles.includes('broker'));
   const takesAll =
     isKnown || (noted.length === 0 && nodes.every(({ host }) => isLoopback(host)) && (await servesHttp(client)));
-  const running = takesAll
-    ? nodes.map(({ id, host, port }) => ({ nodeId: id, bootstrapServers: `${host}:${port}` }))
-    : noted;
+  return takesAll ? nodes.map(({ id, host, port }) => ({ nodeId: id, bootstrapServers: `${host}:${port}` })) : noted;
+}
+
+/**
+ * True for a cluster where downloads may be slow or cost money: the user has named it, and ottla does not run it on this machine.
+ * A loopback address alone proves nothing, because it may be a tunnel.
+ */
+export async function isRemote(
+  { isNamed }: { readonly isNamed: boolean },
+  client: KafkaClient,
+  io: ToolIo,
+): Promise<boolean> {
+  if (!isNamed) return false;
+  // The cached metadata saves a round trip, which could also go to a broker that does not answer.
+  const { clusterId, brokers } = client.metadata;
+  const members = clusterId ? { clusterId, nodes: [...brokers.values()] } : await ifAnswered(describeCluster(client));
+  return members === undefined || !(await ifAnswered(runningHere(members, client, io)))?.length;
+}
+
+/**
+ * The pages of the cluster's brokers that ottla runs on this machine, with the TLS and the login of the client.
+ * @param isOttla true when the caller knows that all brokers are ottla's
+ */
+export async function localBrokers(client: KafkaClient, io: ToolIo, isOttla = false): Promise<HttpTarget[]> {
+  const { clusterId, nodes } = await describeCluster(client);
+  const running = await runningHere({ clusterId, nodes }, client, io, isOttla);
   if (running.length === 0) return [];
   const route = await routeOf(client);
   return running.flatMap(({ nodeId, bootstrapServers }) => {

@@ -41,12 +41,17 @@ function loginIn(pair: string, decode: (text: string) => string = String): Login
   return { user: decode(user), password: decode(rest.join(':')) };
 }
 
+/** A password may contain a comma, so only a comma before a scheme separates URLs. */
+export function splitRegistryUrls(text: string): string[] {
+  return text.split(/,(?=\s*https?:\/\/)/i);
+}
+
 /**
  * Reads one URL, or several with commas between them. Throws TargetError.
  * @param origin the option or setting, for errors
  */
 export function parseRegistryUrls(text: string, origin: string): RegistryUrl[] {
-  return text.split(/,(?=\s*https?:\/\/)/i).map((part) => {
+  return splitRegistryUrls(text).map((part) => {
     const [, scheme, pair, rest = ''] = /^(https?:\/\/)(?:(.*)@)?(.*?),?$/is.exec(part.trim()) ?? [];
     if (scheme === undefined) throw new TargetError(`${origin} must begin with http:// or https://`);
     if (/[/?#\\]/.test(pair ?? ''))

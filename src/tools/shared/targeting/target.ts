@@ -2,7 +2,7 @@
 import { quotedAddress } from '../../../base/text/secret-names.ts';
 import { READ_ONLY_SETTING } from '../../../client/read-only.ts';
 import type { Properties } from '../../../configs/properties.ts';
-import { addressIn, doubtfulAddressIn } from '../../../security/client-settings/addresses.ts';
+import { addressIn, doubtfulAddressIn, misspelledAddressIn } from '../../../security/client-settings/addresses.ts';
 import { kafkaSettings } from '../../../security/client-settings/kafka-settings.ts';
 import type { SettingsLayer } from '../../../security/client-settings/layers.ts';
 import { LOCAL_BROKER } from '../local-nodes/local-broker.ts';
@@ -87,11 +87,16 @@ function localAddress(env: Place['env']): Address {
 }
 
 /** The address in a layer of settings. Throws TargetError when a setting of a layer without one may be meant as an address. */
-function addressOfLayer(layer: SettingsLayer | undefined, origin: Origin, isNamed: boolean): Address | undefined {
+function addressOfLayer(
+  layer: SettingsLayer | undefined,
+  origin: Origin,
+  isNamed: boolean,
+  suspectIn = doubtfulAddressIn,
+): Address | undefined {
   if (layer === undefined) return undefined;
   const bootstrapServers = addressIn(layer.properties);
   if (bootstrapServers) return { bootstrapServers, origin, source: `from ${layer.origin}` };
-  const name = doubtfulAddressIn(layer.properties);
+  const name = suspectIn(layer.properties);
   if (isNamed || (name === undefined && bootstrapServers === undefined)) return undefined;
   const wrong =
     name === undefined
@@ -131,10 +136,15 @@ async function chooseAddress(question: TargetQuestion, { given, file }: Layers, 
   if (typed !== undefined) return typed;
   if (takesUrl === true && commandConfig === undefined && env['OTTLA_URL']) return urlAddress(env['OTTLA_URL']);
   const servers = env['OTTLA_BOOTSTRAP_SERVERS'];
+  // An application's file has keys such as `server.port`. They are suspect only when ottla would have to guess the broker.
+  const suspectIn = (properties: SettingsLayer['properties']) =>
+    servers || env['OTTLA_PROFILE'] || rememberedProfile(env)
+      ? misspelledAddressIn(properties)
+      : doubtfulAddressIn(properties);
   const inFile =
     commandConfig === undefined
-      ? addressOfLayer(file, 'OTTLA_COMMAND_CONFIG', Boolean(servers || env['OTTLA_PROFILE']))
-      : addressOfLayer(file, '--command-config', false);
+      ? addressOfLayer(file, 'OTTLA_COMMAND_CONFIG', Boolean(servers || env['OTTLA_PROFILE']), suspectIn)
+      : addressOfLayer(file, '--command-config', false, suspectIn);
   if (inFile !== undefined) return inFile;
   // Test brokers and `ottla exec` set this variable, so it comes before the profiles.
   if (servers)

@@ -1,8 +1,8 @@
-/** Goal: on a cluster that the user has named, lists download no records and mark their estimates; and lists take patterns. */
+/** Goal: on a cluster that is not a local ottla, lists download no records and mark their estimates; and lists take patterns. */
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { alterConsumerGroupOffsets } from '../../../../src/client/admin/groups/group-offsets.ts';
 import { KafkaClient } from '../../../../src/client/index.ts';
 import { type Broker, startBroker } from '../../../../src/index.ts';
@@ -23,7 +23,8 @@ let client: KafkaClient;
 beforeAll(async () => {
   const compacted = { name: 'billing.prices', configs: { 'cleanup.policy': 'compact' } };
   const old = { name: 'old', configs: { 'retention.ms': '-1' } };
-  broker = await startBroker({ topics: [compacted, 'billing.paid', 'plain', old] });
+  // Without HTTP, the tools cannot tell this broker from another Kafka behind a tunnel.
+  broker = await startBroker({ topics: [compacted, 'billing.paid', 'plain', old], page: false });
   client = await KafkaClient.create('admin', new Map([['bootstrap.servers', broker.bootstrapServers]]));
   await broker.produce('billing.prices', [{ key: 'k', value: 'v' }]);
   await broker.produce('plain', ['a', 'b']);
@@ -50,10 +51,10 @@ afterAll(async () => {
 });
 
 /** Faults count no requests of ottla's own client ids. */
-async function ottla(line: string, io = new TestIo()): Promise<ToolResult> {
+async function ottla(line: string, io = new TestIo(), address = broker.bootstrapServers): Promise<ToolResult> {
   const code = await runNamed(
     'ottla',
-    [...line.split(' '), '-X', 'client.id=guest', '--bootstrap-server', broker.bootstrapServers],
+    [...line.split(' '), '-X', 'client.id=guest', '--bootstrap-server', address],
     io,
   );
   return { code, stdout: io.stdout.text, stderr: io.stderr.text };
@@ -95,7 +96,7 @@ describe('a guest', () => {
     // Its first records are older than the broker's memory of producers.
     expect(stdout).toMatch(/^old +1 +~500 /m);
     expect(stdout).toMatch(/^plain +1 +2 /m);
-    expect(stderr).toBe('');
+    expect(stderr).toMatch(/^The history of the groups was not seen.*\n$/);
     expect((await ottla('topics', new TypingIo())).stdout).toContain('--exact');
     expect(await json('topics billing.paid')).toMatchObject([{ records: 3, isEstimate: true }]);
     expect(await json('groups done')).toMatchObject([{ lag: 0, isLagEstimate: true }]);
@@ -128,6 +129,22 @@ describe('a guest', () => {
     expect((await ottla('topics list --exact')).stdout).not.toContain('~');
     expect(await json('topics describe billing.paid --exact')).toMatchObject([{ records: 1 }]);
     expect(await json('groups late --exact')).toMatchObject([{ lag: 102 }]);
+  });
+});
+
+describe('a local broker has exact counts', () => {
+  test('inside ottla exec', async () => {
+    const inExec = () => Object.assign(new TestIo(), { env: { OTTLA_EXEC_CLUSTER_ID: client.metadata.clusterId } });
+    expect((await ottla('topics', inExec())).stdout).toMatch(/^billing.paid +1 +1 /m);
+    expect(JSON.parse((await ottla('groups late --output json', inExec())).stdout)).toMatchObject([{ lag: 102 }]);
+  });
+
+  test('when an option gives its address', async () => {
+    const local = await startBroker({ topics: [{ name: 'prices', configs: { 'cleanup.policy': 'compact' } }] });
+    onTestFinished(() => local.close());
+    await local.produce('prices', [{ key: 'k', value: 'v' }]);
+    const address = local.bootstrapServers.replace('localhost', '127.0.0.1');
+    expect((await ottla('topics', new TestIo(), address)).stdout).toMatch(/^prices +1 +1 /m);
   });
 });
 

@@ -106,6 +106,8 @@ describe('a setting that may be meant as an address', () => {
           ['-X', text],
           ['--command-config', file(text)],
         ]) {
+          const mayBeOfApplication = more[0] === '--command-config' && /^(?:where|export)=/.test(setting);
+          if (mayBeOfApplication && env === envs[1]) continue;
           const outcome = await run([...words(line), ...more], { env });
           expect(outcome, line).toMatchObject({
             code: 1,
@@ -113,6 +115,26 @@ describe('a setting that may be meant as an address', () => {
             stderr: expect.stringContaining('Nothing was done'),
           });
         }
+  });
+
+  test("is accepted in an application's file when the address is given elsewhere", async () => {
+    const text = `server.port=8080\napplication.server=${addressOf('right')}\nspring.kafka.bootstrap-servers=${addressOf('right')}\n`;
+    const [withProfile, chosen] = [machine(), machine()];
+    for (const env of [withProfile, chosen]) await run(words('profile add dev -b LEFT'), { env });
+    await run(words('profile use dev'), { env: chosen });
+    const ways = [
+      { env: { ...machine(), OTTLA_BOOTSTRAP_SERVERS: addressOf('left') } },
+      { env: { ...withProfile, OTTLA_PROFILE: 'dev' } },
+      { env: chosen },
+      { env: withProfile, option: ' --profile dev' },
+      { option: ' -b LEFT' },
+      { inFile: `bootstrap.servers=${addressOf('left')}` },
+    ];
+    for (const { env = machine(), option = '', inFile = '' } of ways)
+      for (const line of ['topics', 'topics --list']) {
+        const outcome = await run([...words(line + option), '--command-config', file(text + inFile)], { env });
+        expect(outcome).toMatchObject({ code: 0, reached: ['left'] });
+      }
   });
 
   test('gets only a remark beside an address', async () => {
@@ -318,4 +340,66 @@ test('no command but the target reads the variables that name a Kafka', () => {
     'shared/targeting/kafka-line.ts',
     'shared/targeting/target.ts',
   ]);
+});
+
+test('a profile takes several URLs of a schema registry', async () => {
+  const line = 'profile add dev -b LEFT --schema-registry http://LEFT,';
+  expect((await run(words(`${line}http://RIGHT`))).code).toBe(0);
+  expect(await run(words(`${line}RIGHT`))).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('--schema-registry'),
+  });
+});
+
+describe('an option that Kafka 4 has replaced', () => {
+  const script = (line: string, env = machine('left')) => {
+    const [program = '', ...argv] = words(line);
+    return run(argv, { program, env, stdin: 'a\n', mayBeEndless: /verifiable-consumer/.test(program) });
+  };
+
+  test.each([
+    'kafka-console-producer --broker-list RIGHT --topic right',
+    'kafka-console-producer --broker-list LEFT --bootstrap-server RIGHT --topic right',
+    'kafka-get-offsets --broker-list=RIGHT --topic right',
+    'kafka-get-offsets -broker-list RIGHT --topic right',
+    'kafka-consumer-perf-test --broker-list RIGHT --topic right --messages 1',
+    'kafka-verifiable-producer --broker-list=RIGHT --topic right --max-messages 1',
+    'kafka-verifiable-consumer --broker-list RIGHT --topic right --group-id old',
+    'kafka-streams-application-reset --bootstrap-servers RIGHT --application-id app --dry-run',
+    'kafka-replica-verification --broker-list RIGHT --topic-white-list none',
+    'ottla topics --list --broker-list RIGHT',
+  ])('works in a script, with one warning: %s', async (line) => {
+    const { reached, stdout, stderr } = await script(line);
+    expect(reached).toEqual(['right']);
+    expect(stderr.match(/^WARNING: Kafka 4 has removed --/gm)).toHaveLength(1);
+    expect(stdout).not.toContain('has removed');
+  });
+
+  test.each(['--whitelist le.t', '--whitelist=le.t', '--whitelist none --include le.t'])(
+    '%s selects topics',
+    async (option) => {
+      await script('ottla produce left');
+      const outcome = await script(
+        `kafka-console-consumer --bootstrap-server LEFT ${option} --from-beginning --max-messages 1`,
+      );
+      expect(outcome).toMatchObject({ code: 0, stdout: 'a\n', stderr: expect.stringContaining('removed --whitelist') });
+    },
+  );
+
+  test.each([
+    'kafka-log-dirs --bootstrap-server LEFT --describe --broker-list 1',
+    'kafka-topics --bootstrap-server LEFT --list --topic --broker-list',
+  ])('is not seen in %s', async (line) => {
+    expect(await script(line)).toMatchObject({ code: 0, stderr: '' });
+  });
+
+  test('does not get past a read-only profile', async () => {
+    const env = machine();
+    await script('ottla profile add prod -b RIGHT --read-only', env);
+    const outcome = await script('kafka-console-producer --broker-list=RIGHT --topic right', {
+      ...env,
+      OTTLA_PROFILE: 'prod',
+    });
+    expect(outcome).toMatchObject({ code: 1, stderr: expect.stringContaining('read-only') });
+  });
 });
