@@ -4,7 +4,13 @@ import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { FileInUseError } from '../../src/base/system/files/file-lock.ts';
 import { nodeFileSystem } from '../../src/base/system/files/file-system.ts';
-import { DATA_DIR_FILES, leftAlone, removeDataDir, removeOwnFiles } from '../../src/base/system/files/safe-removal.ts';
+import {
+  DATA_DIR_FILES,
+  isPartitionFolder,
+  leftAlone,
+  removeDataDir,
+  removeOwnFiles,
+} from '../../src/base/system/files/safe-removal.ts';
 import { removeFolder, temporaryFolder } from '../support/processes.ts';
 import { withSlashes } from '../support/system.ts';
 
@@ -114,3 +120,33 @@ describe('a data dir', () => {
     expect(removed.slice(identity).some((path) => path.startsWith('__cluster_metadata-0/'))).toBe(false);
   });
 });
+
+describe.each(['.DS_Store', '._.DS_Store', 'Thumbs.db', 'desktop.ini', 'Desktop.ini', '.directory'])(
+  "a file manager's %s",
+  (name) => {
+    test.each([
+      ['with the lock', () => removeDataDir(nodeFileSystem, folder)],
+      ['without the lock', () => removeOwnFiles(nodeFileSystem, folder, DATA_DIR_FILES)],
+    ])('does not keep a directory that is removed %s', (_, remove) => {
+      write(...OWN, name, `a-topic-0/${name}`);
+      expect(remove()).toEqual([]);
+      expect(existsSync(folder)).toBe(false);
+    });
+
+    test("stays beside the user's files, and is not reported", () => {
+      write(...OWN, name, 'notes.txt');
+      expect(removeDataDir(nodeFileSystem, folder)).toEqual(['notes.txt']);
+      expect(readdirSync(folder).sort()).toEqual([name, 'notes.txt'].sort());
+    });
+
+    test('is not confused with a directory of that name', () => {
+      write(...OWN, `${name}/notes.txt`);
+      expect(removeDataDir(nodeFileSystem, folder)).toEqual([name]);
+    });
+
+    test('does not hide an empty partition', () => {
+      write(`a-topic-0/${name}`);
+      expect(isPartitionFolder(nodeFileSystem, join(folder, 'a-topic-0'))).toBe(true);
+    });
+  },
+);

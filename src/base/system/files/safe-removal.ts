@@ -62,11 +62,18 @@ const FILES_BESIDE_LOCK: OwnFiles = [
 
 export const DATA_DIR_FILES: OwnFiles = [...FILES_BESIDE_LOCK, [/^\.lock$/]];
 
+/** Finder, Explorer and Dolphin leave view settings and thumbnails in a directory that somebody has looked at. */
+const FILE_MANAGER_FILE = /^(?:(?:\._)?\.DS_Store|(?:eh)?Thumbs\.db|desktop\.ini|\.directory)$/i;
+
+function isFileManagerFile(fileSystem: FileSystem, directory: string, name: string): boolean {
+  return FILE_MANAGER_FILE.test(name) && !fileSystem.isDirectory(join(directory, name));
+}
+
 /** True when a folder with a partition's name is a partition: it has a partition's file, or is still empty. */
 export function isPartitionFolder(fileSystem: FileSystem, folder: string): boolean {
   if (fileSystem.exists(join(folder, 'partition.metadata'))) return true;
   if (!fileSystem.isDirectory(folder)) return false;
-  const names = fileSystem.list(folder);
+  const names = fileSystem.list(folder).filter((name) => !isFileManagerFile(fileSystem, folder, name));
   return names.length === 0 || names.some((name) => PARTITION_FILES.some(([pattern]) => pattern.test(name)));
 }
 
@@ -82,8 +89,10 @@ export function removeOwnFiles(fileSystem: FileSystem, folder: string, own: OwnF
   return kept;
 }
 
-function removeOwnFilesIn(fileSystem: FileSystem, folder: string, own: OwnFiles): string[] {
-  const others = new Set(fileSystem.list(folder));
+function removeOwnFilesIn(fileSystem: FileSystem, folder: string, own: OwnFiles, heldLock?: string): string[] {
+  const names = fileSystem.list(folder).filter((name) => name !== heldLock);
+  const others = new Set(names.filter((name) => !isFileManagerFile(fileSystem, folder, name)));
+  const ofFileManagers = names.filter((name) => !others.has(name));
   const kept: string[] = [];
   for (const [pattern, inside] of own) {
     for (const name of [...others].filter((entry) => pattern.test(entry))) {
@@ -97,6 +106,8 @@ function removeOwnFilesIn(fileSystem: FileSystem, folder: string, own: OwnFiles)
     }
   }
   kept.push(...others);
+  // A directory that stays keeps its view settings.
+  if (kept.length === 0) for (const name of ofFileManagers) fileSystem.remove(join(folder, name));
   return kept.sort();
 }
 
@@ -107,7 +118,7 @@ export function removeDataDir(fileSystem: FileSystem, directory: string): string
   const lock = fileSystem.lock(join(directory, '.lock'));
   let kept: string[];
   try {
-    kept = removeOwnFilesIn(fileSystem, directory, FILES_BESIDE_LOCK).filter((name) => name !== '.lock');
+    kept = removeOwnFilesIn(fileSystem, directory, FILES_BESIDE_LOCK, '.lock');
   } finally {
     lock.release();
   }
