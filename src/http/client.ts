@@ -3,9 +3,11 @@ import type { Clock } from '../base/clock.ts';
 import type { NodeAddress } from '../client/environment.ts';
 import type { KafkaClient } from '../client/index.ts';
 import { readOnlyError, readOnlyProfile } from '../client/read-only.ts';
+import { connectError } from '../network/addresses.ts';
 import { tcpConnector } from '../network/connector.ts';
 import type { NodeRoute } from '../network/node-network.ts';
 import type { Settings } from '../network/settings.ts';
+import { tlsWhenConnected } from '../network/tls/pending-stream.ts';
 import { REFUSAL_HEADER, type RefusalKind } from './answer.ts';
 
 const MAX_BYTES = 32 * 1024 * 1024;
@@ -46,7 +48,7 @@ export interface HttpResponse {
 export class HttpTimeout extends Error {}
 
 /** The TLS, the login and the read-only profile of a client. */
-export async function routeOf({ config }: KafkaClient): Promise<HttpRoute> {
+export async function routeOf({ config }: Pick<KafkaClient, 'config'>): Promise<HttpRoute> {
   const { securityProtocol, values } = config;
   const profile = readOnlyProfile(config);
   const plain = {
@@ -57,7 +59,11 @@ export async function routeOf({ config }: KafkaClient): Promise<HttpRoute> {
   const { connectOver, tlsOptions } = await import('../network/tls/handshake.ts');
   return {
     ...plain,
-    withTls: (connector) => (host, port) => connectOver(connector(host, port), host, tlsOptions(values)),
+    withTls: (connector) => (host, port) => {
+      const options = tlsOptions(values);
+      const socket = connector(host, port);
+      return tlsWhenConnected(socket, () => connectOver(socket, host, options));
+    },
   };
 }
 
@@ -93,6 +99,8 @@ export async function sendRequest(target: HttpTarget, call: HttpCall): Promise<H
       if (sizeBytes > MAX_BYTES) throw new Error(`the answer has more than ${MAX_BYTES} bytes`);
     }
     return responseIn(Buffer.concat(chunks));
+  } catch (error) {
+    throw connectError(error);
   } finally {
     timer.cancel();
     socket.destroy();

@@ -5,6 +5,7 @@ import type { Logger } from '../base/logger.ts';
 import { decodeWhole, encodeRequest, readResponseHeader } from '../protocol/header.ts';
 import { Reader } from '../protocol/reader.ts';
 import type { DecodedFields, Fields, InputFields, MessageSchema } from '../protocol/schema.ts';
+import { connectError } from './addresses.ts';
 import { disconnectError, type FailureReason, finalError, PeerError } from './errors.ts';
 import { FrameSplitter } from './frame-splitter.ts';
 import { NodeVersions, type VersionBounds } from './node-versions.ts';
@@ -110,7 +111,7 @@ export class Connection {
     this.#environment = environment;
     this.#splitter = new FrameSplitter(maxResponseBytes, (frame) => this.#receive(frame), allocate, options.copiesAll);
     this.#stream = open((chunk) => this.#push(chunk));
-    this.#stream.on('error', (error) => this.close(this.#disconnectError(error)));
+    this.#stream.on('error', (error) => this.close(this.#disconnectError(connectError(error))));
     this.#stream.on('close', () => this.close(this.#disconnectError(undefined)));
   }
 

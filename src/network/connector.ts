@@ -1,5 +1,6 @@
 import { connect, type OnReadOpts } from 'node:net';
 import type { Duplex } from 'node:stream';
+import { TRY_ALL_ADDRESSES } from './addresses.ts';
 
 /**
  * Opens a stream to a node. Writing is allowed at once, also before the connection is established. Errors are events of
@@ -21,4 +22,4 @@ export function readingInto(receive: (chunk: Buffer) => void): { onread: OnReadO
 
 /** Plain TCP. */
 export const tcpConnector: Connector = (host, port, receive) =>
-  connect({ host, port, noDelay: true, keepAlive: true, ...(receive && readingInto(receive)) });
+  connect({ host, port, ...TRY_ALL_ADDRESSES, noDelay: true, keepAlive: true, ...(receive && readingInto(receive)) });

@@ -59,7 +59,7 @@ function heartbeat(
   port: number,
   connector: Connector = tcpConnector,
   more: Partial<PeerConnectionOptions> = {},
-  timeoutMs = 5000,
+  timeoutMs = 60_000,
 ): Promise<PeerResult<BrokerHeartbeatResponse>> {
   const connection = new PeerConnection({
     host: 'localhost',

@@ -15,12 +15,11 @@ export function parseHostPort(url: string): { host: string; port: number } | und
   return { host, port: Number(match?.[2]) };
 }
 
-/** The addresses of a host that Java's clients try (KIP-302): the IPv4 addresses, or the IPv6 addresses if there are none. */
+/** The addresses of a host (KIP-302). IPv4 comes first, as in Java. */
 export async function resolveHost(host: string): Promise<string[]> {
   if (isIP(host) !== 0) return [host];
   const found = await lookup(host, { all: true, verbatim: true });
-  const sorted = found.toSorted((a, b) => a.family - b.family);
-  return sorted.filter((address) => address.family === sorted[0]?.family).map((address) => address.address);
+  return found.toSorted((a, b) => a.family - b.family).map(({ address }) => address);
 }
 
 /** An address as Java prints it: `localhost/127.0.0.1:9092`. The name is missing when the host was given as a number. */

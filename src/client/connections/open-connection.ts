@@ -1,4 +1,4 @@
-import { connect as connectTcp, type OnReadOpts, type Socket } from 'node:net';
+import { connect as connectTcp, isIP, type OnReadOpts, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { Connection, type Node } from '../../network/connection.ts';
@@ -20,6 +20,9 @@ const AUTHENTICATION_FAILURES = new Set([
   'UNSUPPORTED_SASL_MECHANISM',
   'ILLEGAL_SASL_STATE',
 ]);
+
+/** Many networks drop IPv6 packets silently. That must not hold up the next attempt at a broker that is restarting. */
+const FALLBACK_TIMEOUT_MS = 1000;
 
 /** One attempt to connect to a node. */
 export interface Attempt {
@@ -128,11 +131,16 @@ async function connectToAny(
   const withTls = environment.host?.route.withTls;
   const isPlain = withTls === undefined && !config.securityProtocol.endsWith('SSL');
   const reading = isPlain && (environment.reusesMemory || environment.pool) ? readingInto(receive) : {};
+  const unreachable: string[] = [];
   for (const host of addresses) {
+    // Java's clients try only one address family. The other one is a fallback here, and is not reported when it is unreachable.
+    const isFallback = isIP(host) !== isIP(addresses[0] ?? host);
+    if (isFallback && unreachable.length === 0) break;
+    const timeoutMs = isFallback ? Math.min(setupTimeoutMs, FALLBACK_TIMEOUT_MS) : setupTimeoutMs;
     const address = addressText(name, host, port);
     let socket: Socket | undefined;
     try {
-      socket = await connectTo({ host, port, signal, ...reading }, config, environment, setupTimeoutMs);
+      socket = await connectTo({ host, port, signal, ...reading }, config, environment, timeoutMs);
       const connected = socket;
       if (withTls !== undefined) return { socket: withTls(() => connected)(node.host, port), address };
       if (isPlain) return { socket, address };
@@ -144,15 +152,17 @@ async function connectToAny(
       if (signal.aborted) throw closedError();
       if (isAuthenticationFailure(error)) logFailedAuthentication(node, address, error, config, environment);
       if (!(error instanceof KafkaError) || !isRetriable(error)) throw error;
+      if (isFallback && socket === undefined) continue;
       last = error;
       if (socket !== undefined) warnOfTermination(node, address, config, environment);
-      else {
-        environment.logger.warn(
-          `${config.logPrefix}Connection to node ${node.id} (${address}) could not be established. Node may not be available.`,
-          'connection-failed',
-        );
-      }
+      else unreachable.push(address);
     }
+  }
+  for (const address of unreachable) {
+    environment.logger.warn(
+      `${config.logPrefix}Connection to node ${node.id} (${address}) could not be established. Node may not be available.`,
+      'connection-failed',
+    );
   }
   throw last;
 }

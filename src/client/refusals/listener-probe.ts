@@ -5,6 +5,7 @@
 import { connect as connectTcp, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type { Clock } from '../../base/clock.ts';
+import { TRY_ALL_ADDRESSES } from '../../network/addresses.ts';
 import { Connection, type Node, wrongProtocol } from '../../network/connection.ts';
 import { PeerError } from '../../network/errors.ts';
 import { negotiateVersions } from '../../network/negotiation.ts';
@@ -43,7 +44,12 @@ export function answersTls(
   signal?: AbortSignal,
 ): Promise<boolean> {
   // Any certificate is accepted: it proves that the port uses TLS, and no data is sent.
-  const socket = connectTls({ host: address.host, port: address.port, rejectUnauthorized: false });
+  const socket = connectTls({
+    host: address.host,
+    port: address.port,
+    ...TRY_ALL_ADDRESSES,
+    rejectUnauthorized: false,
+  });
   signal?.addEventListener('abort', () => socket.destroy(), { once: true });
   return probeSocket(socket, clock, timeoutMs, (found) => {
     socket.once('secureConnect', () => found(true));
@@ -64,7 +70,7 @@ export async function tlsMismatch(
     const isTls = await answersTls({ host, port }, environment.clock, PATIENCE_MS, signal);
     return isTls ? wrongProtocol(node, 'speaks-tls') : undefined;
   }
-  const socket = connectTcp({ host, port, signal });
+  const socket = connectTcp({ host, port, signal, ...TRY_ALL_ADDRESSES });
   const open = (receive: (chunk: Buffer) => void) => socket.on('data', receive);
   const connection = new Connection({ node, clientId: config.clientId, environment, open });
   const error = await new Promise((resolve) => negotiateVersions(connection, PATIENCE_MS, resolve));

@@ -3,8 +3,10 @@
 import type { IncomingMessage } from 'node:http';
 import { fileURLToPath } from 'node:url';
 import type { Clock } from '../../base/clock.ts';
+import { messageOf } from '../../base/errors.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { readTextFile } from '../../base/text/decode.ts';
+import { connectError, TRY_ALL_ADDRESSES } from '../addresses.ts';
 
 const MAX_ANSWER_BYTES = 1024 * 1024;
 
@@ -40,8 +42,7 @@ export async function askProvider(request: ProviderRequest): Promise<string> {
     } catch (error) {
       pausedMs += pauseMs;
       if (error instanceof RefusedError || signal.aborted || pausedMs > maxBackoffMs) {
-        const why = error instanceof Error ? error.message || ('code' in error && error.code) : error;
-        throw new Error(`${url.origin}${url.pathname}: ${why}`);
+        throw new Error(`${url.origin}${url.pathname}: ${messageOf(connectError(error))}`);
       }
     }
     await pause(pauseMs, clock, signal);
@@ -66,6 +67,7 @@ async function askOnce({ url, post, timeoutMs, clock, signal }: ProviderRequest)
   const sent = request(url, {
     method: post === undefined ? 'GET' : 'POST',
     headers: { accept: 'application/json', ...headers },
+    ...TRY_ALL_ADDRESSES,
     agent: false,
     signal,
   });

@@ -2,10 +2,10 @@ import type { ConnectionOptions, TLSSocket } from 'node:tls';
 import type { Connector } from '../connector.ts';
 import { tlsReason } from './context.ts';
 import { connectOver, UNTRUSTED } from './handshake.ts';
+import { tlsWhenConnected } from './pending-stream.ts';
 
 /** A node that stops also closes connections without a word. One that does it this often in a row has another reason. */
 const SUSPICIOUS_COUNT = 3;
-const NEVER_CONNECTED = new Set(['connect', 'getaddrinfo']);
 
 interface Failure {
   readonly why: string;
@@ -31,8 +31,12 @@ export class TlsConnector {
   readonly over =
     (connector: Connector): Connector =>
     (host, port) => {
-      const secure = connectOver(connector(host, port), host, this.#options());
-      return secure.once('data', this.#watch(secure, `${host}:${port}`));
+      const options = this.#options();
+      const socket = connector(host, port);
+      return tlsWhenConnected(socket, () => {
+        const secure = connectOver(socket, host, options);
+        return secure.once('data', this.#watch(secure, `${host}:${port}`));
+      });
     };
 
   /** Notes a failure before the first answer. Returns the function to call when bytes arrive. */
@@ -59,8 +63,7 @@ export class TlsConnector {
     secure.once('end', closed);
     secure.on('error', (error: NodeJS.ErrnoException) => {
       if (error.code === 'ECONNRESET' || error.code === 'EPIPE') closed();
-      else if (error.code !== undefined && !NEVER_CONNECTED.has(error.syscall ?? '') && !('errors' in error))
-        fail(explain(error), 1);
+      else if (error.code !== undefined) fail(explain(error), 1);
     });
     return () => {
       if (!isSettled) this.#failures.delete(address);

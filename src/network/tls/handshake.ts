@@ -123,7 +123,7 @@ export function clientOptions(secureContext: SecureContext, settings: Settings):
   };
 }
 
-/** Starts TLS on a stream to `host`. Data that is written during the handshake is sent after it. */
+/** Starts TLS on a stream that is already connected to `host`. Data that is written during the handshake is sent after it. */
 export function connectOver(socket: Duplex, host: string, options: ConnectionOptions): TLSSocket {
   return connect({ ...options, socket, host, ...(isIP(host) === 0 ? { servername: host } : {}) });
 }

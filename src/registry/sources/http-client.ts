@@ -6,6 +6,7 @@ import { type Clock, sleep } from '../../base/clock.ts';
 import { messageOf } from '../../base/errors.ts';
 import { parseObject } from '../../base/json-object.ts';
 import { safeLine } from '../../base/text/escape.ts';
+import { connectError, TRY_ALL_ADDRESSES } from '../../network/addresses.ts';
 import { SourceFailure } from './source.ts';
 
 /** One address of a registry, with the login that belongs to it. */
@@ -123,7 +124,13 @@ export class RegistryClient {
     const { request } = url.protocol === 'https:' ? await import('node:https') : await import('node:http');
     const authorization = login && { authorization: `Basic ${basicToken(login)}` };
     const { signal } = this.#closing;
-    const sent = request(url, { ...tls, headers: { accept: ACCEPT, ...authorization }, agent: false, signal });
+    const sent = request(url, {
+      ...tls,
+      ...TRY_ALL_ADDRESSES,
+      headers: { accept: ACCEPT, ...authorization },
+      agent: false,
+      signal,
+    });
     let isLate = false;
     const timer = this.#clock.schedule(TIMEOUT_MS, () => {
       isLate = true;
@@ -143,7 +150,7 @@ export class RegistryClient {
       const body = Buffer.concat(chunks).toString();
       return { status: response.statusCode ?? 0, body, location: response.headers.location };
     } catch (error) {
-      throw isLate ? new Refusal(`does not answer within ${TIMEOUT_MS / 1000} s`) : error;
+      throw isLate ? new Refusal(`does not answer within ${TIMEOUT_MS / 1000} s`) : connectError(error);
     } finally {
       timer.cancel();
       sent.destroy();
@@ -202,5 +209,5 @@ async function networkRefusal(error: unknown): Promise<Refusal> {
       `fails in the TLS handshake (${tlsReason(error as Error)}); if it does not speak TLS, use http://`,
     );
   }
-  return new Refusal(`cannot be reached: ${message || code}`);
+  return new Refusal(`cannot be reached: ${message}`);
 }

@@ -1,6 +1,7 @@
 import { connect as connectTcp } from 'node:net';
 import type { Clock } from '../../../base/clock.ts';
 import { answersTls, probeSocket } from '../../../client/refusals/listener-probe.ts';
+import { TRY_ALL_ADDRESSES } from '../../../network/addresses.ts';
 import { LOCAL_HOST } from '../local-nodes/local-broker.ts';
 import { nodeOnPort } from '../local-nodes/running-nodes.ts';
 import type { ToolIo } from '../tool.ts';
@@ -24,7 +25,7 @@ export async function protocolAt(
 }
 
 function answersHttp(host: string, port: number, clock: Clock): Promise<boolean> {
-  const socket = connectTcp({ host, port });
+  const socket = connectTcp({ host, port, ...TRY_ALL_ADDRESSES });
   return probeSocket(socket, clock, PATIENCE_MS, (found) => {
     socket.once('connect', () => socket.write('HEAD / HTTP/1.0\r\n\r\n'));
     socket.once('data', (answer) => found(answer.toString('latin1', 0, 5) === 'HTTP/'));

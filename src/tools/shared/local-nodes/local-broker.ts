@@ -1,3 +1,6 @@
+import { systemClock } from '../../../base/clock.ts';
+import { TRY_ALL_ADDRESSES } from '../../../network/addresses.ts';
+
 const HOST = 'localhost';
 const PORT = 9092;
 const PATIENCE_MS = 1000;
@@ -12,13 +15,19 @@ export async function isListening(host: string, port: number): Promise<boolean> 
   // Imported here because every tool loads this file but few tools call this function.
   const { connect } = await import('node:net');
   return new Promise((resolve) => {
-    const socket = connect({ host, port, timeout: PATIENCE_MS });
+    const socket = connect({ host, port, ...TRY_ALL_ADDRESSES });
+    const startTimer = () => systemClock.schedule(PATIENCE_MS, () => end(false));
+    let timer = startTimer();
     const end = (isListening: boolean) => {
+      timer.cancel();
       socket.destroy();
       resolve(isListening);
     };
     socket.once('connect', () => end(true));
-    socket.once('timeout', () => end(false));
+    socket.once('lookup', () => {
+      timer.cancel();
+      if (!socket.destroyed) timer = startTimer();
+    });
     socket.once('error', () => end(false));
   });
 }
