@@ -42,6 +42,7 @@ export default defineConfig(() => {
             ...OF_FILES,
             name: 'foreign',
             include: ['test/foreign/**/*.test.ts'],
+            // This leaves XDG_CACHE_HOME as it is, because Go and pip have their caches there.
             env: { QUICK_KAFKA: '1' },
             // Many of these files need more than one core, so they run one after another.
             poolOptions: { forks: { isolate: true, singleFork: true } },

@@ -19,10 +19,16 @@ class LongestFirst extends BaseSequencer {
 }
 
 /** The settings that vitest takes only for a whole run. */
-export const OF_RUN = { root: ROOT, globalSetup: ['test/runner/refresh.ts'], sequence: { sequencer: LongestFirst } };
+export const OF_RUN = {
+  root: ROOT,
+  globalSetup: ['test/runner/sandbox.ts', 'test/runner/crashes.ts', 'test/runner/refresh.ts'],
+  sequence: { sequencer: LongestFirst },
+};
 
 export const OF_FILES = {
   setupFiles: ['test/runner/setup.ts'],
+  // All runs share one code cache, which is not the developer's own.
+  env: { XDG_CACHE_HOME: `${ROOT}/node_modules/.cache` },
   restoreMocks: true,
   unstubEnvs: true,
   testTimeout: 180_000,

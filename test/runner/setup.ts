@@ -1,17 +1,23 @@
 /** Runs before each test file. */
 import { rmSync } from 'node:fs';
+import { setDefaultAutoSelectFamilyAttemptTimeout } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers';
 import { threadId } from 'node:worker_threads';
-import { afterAll, afterEach } from 'vitest';
+import { afterAll, afterEach, expect } from 'vitest';
 import { systemClock } from '../../src/base/clock.ts';
 import { ownTimeClock } from '../support/own-time.ts';
+import { recordTestFile } from './crashes.ts';
+import { useHome } from './sandbox.ts';
 
 // All timers of the product come from this clock. It outlasts a test file, and is changed only once. Its times stay the machine's,
 // because a broker converts between the monotonic time and the time of day when it compares events.
 if (!('hasOwnTimers' in systemClock))
   Object.assign(systemClock, { schedule: ownTimeClock({ ...systemClock }).schedule, hasOwnTimers: true });
+
+// When its event loop stalls for 250 ms, Node gives up an address of localhost even though it has accepted the connection.
+setDefaultAutoSelectFamilyAttemptTimeout(60_000);
 
 // vitest keeps 100 frames of each error, and some tests cause errors by the ten thousand.
 Error.stackTraceLimit = 20;
@@ -23,15 +29,12 @@ if (process.env['NODE_EXTRA_CA_CERTS'] !== undefined) {
   delete process.env['NODE_EXTRA_CA_CERTS'];
 }
 
-// A command without an address must not reach a cluster that the developer has chosen for daily work.
-for (const name of ['OTTLA_PROFILE', 'OTTLA_BOOTSTRAP_SERVERS', 'OTTLA_COMMAND_CONFIG', 'OTTLA_URL'])
-  delete process.env[name];
-process.env['XDG_CONFIG_HOME'] = join(tmpdir(), 'ottla-tests-without-profiles');
+const { testPath = '' } = expect.getState();
+recordTestFile(testPath);
 
-// A broker leaves a record and a log in the user's data folder. Those of tests must not get into the developer's `ottla ps`.
-const dataHome = join(tmpdir(), `ottla-tests-data-${process.pid}-${threadId}`);
-process.env['XDG_DATA_HOME'] = dataHome;
-afterAll(() => rmSync(dataHome, { recursive: true, force: true, maxRetries: 5 }));
+const home = join(tmpdir(), `home-${process.pid}-${threadId}`);
+useHome(home);
+afterAll(() => rmSync(home, { recursive: true, force: true, maxRetries: 5 }));
 
 // The next file runs in the same process, and must not inherit variables.
 const variables = { ...process.env };
