@@ -96,10 +96,10 @@ test('a wait does not create a deleted topic again', async () => {
   await createWithTwoRecords('deleted');
   const looks = vi.spyOn(RecordCounter.prototype, 'waitForMore');
   const waiting = broker.waitForRecords('deleted', 3, PATIENT);
-  await vi.waitUntil(() => looks.mock.calls.length > 0, 60_000);
+  await expect.poll(() => looks.mock.calls.length).toBeGreaterThan(0);
   await broker.deleteTopic('deleted');
   looks.mockClear();
-  await vi.waitUntil(() => looks.mock.calls.length > 3, 60_000);
+  await expect.poll(() => looks.mock.calls.length).toBeGreaterThan(3);
   expect(await broker.topics()).not.toContain('deleted');
   await broker.createTopic({ name: 'deleted', records: ['x', 'y', 'z'] });
   expect(valuesOf(await waiting)).toBe('x y z');

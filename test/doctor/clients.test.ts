@@ -21,6 +21,7 @@ import {
   consumerGroupHeartbeatResponse,
 } from '../../src/protocol/messages/68-consumer-group-heartbeat.ts';
 import { brokers } from '../broker/harness.ts';
+import { PATIENT_CONNECT } from '../support/kafkajs.ts';
 import { freePort, removeFolder, temporaryFolder } from '../support/processes.ts';
 import { connectTo } from '../support/raw-client.ts';
 import { until } from '../support/wait.ts';
@@ -112,7 +113,13 @@ test('a client that asks for a topic with a misspelled name again and again', as
 test('a Streams application that asks for its internal topics before it creates them has no problem', async () => {
   const { broker, log } = await startWithLog({ config: { 'auto.create.topics.enable': false } });
   const ask = async (clientId: string, name: string) => {
-    const options = { clientId, brokers: [broker.bootstrapServers], logLevel: logLevel.NOTHING, retry: { retries: 0 } };
+    const options = {
+      ...PATIENT_CONNECT,
+      clientId,
+      brokers: [broker.bootstrapServers],
+      logLevel: logLevel.NOTHING,
+      retry: { retries: 0 },
+    };
     const admin = new Kafka(options).admin();
     await admin.connect();
     for (let i = 0; i < 3; i++) await admin.fetchTopicMetadata({ topics: [name] }).catch(() => {});
@@ -245,7 +252,14 @@ test('clients with a wrong login, without one, and with one that is not needed',
   const { broker } = await startWithLog({ config });
   const logIn = async (clientId: string, server: string): Promise<void> => {
     const sasl = { mechanism: 'plain', username: 'alice', password: 'wrong' } as const;
-    const options = { clientId, brokers: [server], sasl, logLevel: logLevel.NOTHING, retry: { retries: 0 } };
+    const options = {
+      ...PATIENT_CONNECT,
+      clientId,
+      brokers: [server],
+      sasl,
+      logLevel: logLevel.NOTHING,
+      retry: { retries: 0 },
+    };
     await expect(new Kafka(options).producer().connect()).rejects.toThrow();
   };
   await logIn('needless', broker.bootstrapServers);

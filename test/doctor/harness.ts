@@ -9,6 +9,7 @@ import { RULES } from '../../src/doctor/rules/index.ts';
 import type { Finding } from '../../src/doctor/types.ts';
 import type { Broker } from '../../src/index.ts';
 import { GroupObserver } from '../../src/inspect/verdict/observer.ts';
+import { OVER_IPV4 } from '../support/kafkajs.ts';
 import { until } from '../support/wait.ts';
 
 /** Starts consumers and doctors that end after each test. */
@@ -27,7 +28,12 @@ export function practice() {
     topic: string | RegExp,
     eachMessage: EachMessageHandler = async () => {},
   ): Promise<Consumer> => {
-    const kafka = new Kafka({ clientId: 'billing', brokers: [bootstrapServers], logLevel: logLevel.NOTHING });
+    const kafka = new Kafka({
+      ...OVER_IPV4,
+      clientId: 'billing',
+      brokers: [bootstrapServers],
+      logLevel: logLevel.NOTHING,
+    });
     const consumer = kafka.consumer({ groupId, maxWaitTimeInMs: 100, heartbeatInterval: 100, rebalanceTimeout: 2000 });
     consumers.push(consumer);
     const joined = new Promise((resolve) => consumer.on('consumer.group_join', resolve));

@@ -189,9 +189,13 @@ describe('a doctor that is not let in', () => {
     ['client-certificate', 'mutual', SSL],
   ];
 
-  // Some of them end only with the doctor's time limit, so they wait together.
+  const patient = { 'request.timeout.ms': '60000', 'default.api.timeout.ms': '60000' };
   test.concurrent.for(cases)('%s on the listener %s', async ([rule, name, settings], { expect }) => {
-    const { code, stdout } = await run(settings, ['--output', 'json'], name === 'clients' ? broker.port : ports[name]);
+    const { code, stdout } = await run(
+      { ...patient, ...settings },
+      ['--output', 'json'],
+      name === 'clients' ? broker.port : ports[name],
+    );
     expect({ code, ...JSON.parse(stdout) }).toMatchObject({ code: 2, findings: [{ rule }], checked: [] });
     expect(stdout).not.toMatch(/swordfish|-secret/);
   });

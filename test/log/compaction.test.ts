@@ -2,7 +2,7 @@
 
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { silentLogger } from '../../src/base/logger.ts';
 import { seededRandom } from '../../src/base/random.ts';
 import { type FileSystem, nodeFileSystem } from '../../src/base/system/files/file-system.ts';
@@ -277,10 +277,12 @@ describe('the cleaner', () => {
     for (let i = 0; i < 5; i++) add(log, rows(['a', `${i}`])());
     clock.advance(15_000);
     // The compacted segment replaces the old ones after it was synced.
-    await vi.waitFor(() => {
-      clock.advance(10);
-      expect(recordsOf(log)).toEqual(['4 a=4']);
-    });
+    await expect
+      .poll(() => {
+        clock.advance(10);
+        return recordsOf(log);
+      })
+      .toEqual(['4 a=4']);
     expect(readFileSync(join(folder, 'cleaner-offset-checkpoint'), 'utf8')).toBe('0\n1\nt 0 5\n');
     manager.close(1);
     const next = LogManager.open({ directories: [folder], configOf, environment });
@@ -444,10 +446,12 @@ describe('the cleaner', () => {
     const log = manager.getOrCreate('t', 0, '_EkOrYngTSyEGigPJ1IRkg');
     for (let i = 0; i < 5; i++) add(log, rows(['a', `${i}`])());
     clock.advance(15_000);
-    await vi.waitFor(() => {
-      clock.advance(10);
-      expect(readdirSync(log.directory)).toContain('00000000000000000000.log.cleaned');
-    });
+    await expect
+      .poll(() => {
+        clock.advance(10);
+        return readdirSync(log.directory);
+      })
+      .toContain('00000000000000000000.log.cleaned');
     manager.close(1);
     await untilNamesAreFree(environment);
     expect(readdirSync(log.directory).filter((name) => name.includes('.cleaned'))).toEqual([]);
@@ -471,10 +475,12 @@ describe('the cleaner', () => {
     for (let i = 0; i < 5; i++) for (const log of [gone, stays]) add(log, rows(['a', `${i}`])());
     clock.advance(15_000);
     manager.delete('gone', 0);
-    await vi.waitFor(() => {
-      clock.advance(10);
-      expect(recordsOf(stays)).toEqual(['4 a=4']);
-    });
+    await expect
+      .poll(() => {
+        clock.advance(10);
+        return recordsOf(stays);
+      })
+      .toEqual(['4 a=4']);
     expect(loggedLines).toEqual([]);
     manager.close(1);
   });

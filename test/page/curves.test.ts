@@ -23,7 +23,7 @@ const clock: Clock = {
     (delayMs === STEP_MS && isBackground ? looks : systemClock).schedule(delayMs, run, isBackground),
 };
 const servePage = pageServers(clock);
-const PATIENCE = { timeout: 30_000, interval: 250 };
+const PATIENCE = { interval: 250 };
 
 test('a topic and a group that nobody watched', async () => {
   const { url } = await start({ page: true });

@@ -8,6 +8,7 @@ import type { GroupDetail, GroupsEvent, OffsetChange, TimelineEvent } from '../.
 import { joinGroupRequest, joinGroupResponse } from '../../src/protocol/messages/11-join-group.ts';
 import { syncGroupRequest, syncGroupResponse } from '../../src/protocol/messages/14-sync-group.ts';
 import { brokers } from '../broker/harness.ts';
+import { OVER_IPV4 } from '../support/kafkajs.ts';
 import { produceBatch } from '../support/raw-client.ts';
 import { EventReader } from './event-reader.ts';
 
@@ -34,7 +35,12 @@ async function eventWith<T>(stream: EventReader, name: string, fits: (event: T) 
 }
 
 async function consume(broker: Broker, groupId: string, topic: string): Promise<Consumer> {
-  const kafka = new Kafka({ clientId: 'billing', brokers: [broker.bootstrapServers], logLevel: logLevel.NOTHING });
+  const kafka = new Kafka({
+    ...OVER_IPV4,
+    clientId: 'billing',
+    brokers: [broker.bootstrapServers],
+    logLevel: logLevel.NOTHING,
+  });
   const consumer = kafka.consumer({ groupId, maxWaitTimeInMs: 100 });
   consumers.push(consumer);
   await consumer.connect();

@@ -23,7 +23,7 @@ const observerWith = (counter: RecordCounter) =>
   new GroupObserver(NO_ACCOUNTS, { command: 'ottla', bootstrapServers: '' }, { counter });
 
 const servePage = pageServers();
-const PATIENCE = { timeout: 30_000, interval: 100 };
+const PATIENCE = { interval: 100 };
 let broker: Broker;
 let client: KafkaClient;
 let producer: RawProducer;

@@ -67,7 +67,8 @@ export class KafkaConnection {
 
 export async function connectTo(bootstrap: string): Promise<KafkaConnection> {
   const at = bootstrap.lastIndexOf(':');
-  const socket = connect(Number(bootstrap.slice(at + 1)), bootstrap.slice(0, at));
+  // With IPv4, the broker sees the same client address on every machine.
+  const socket = connect({ host: bootstrap.slice(0, at), port: Number(bootstrap.slice(at + 1)), family: 4 });
   socket.setNoDelay(true);
   await new Promise((resolve, reject) => {
     socket.once('connect', resolve);

@@ -6,6 +6,7 @@ import { type Broker, type StartBrokerOptions, startBroker } from '../../src/ind
 import { optionsTakenBy } from '../../src/node/options/table.ts';
 import { fetchRequest, fetchResponse } from '../../src/protocol/messages/01-fetch.ts';
 import { readOptions } from '../../src/testing/options.ts';
+import { PATIENT_CONNECT } from '../support/kafkajs.ts';
 import { removeFolder, temporaryFolder } from '../support/processes.ts';
 import { connectTo } from '../support/raw-client.ts';
 import { NEVER_MS, PATIENT } from '../support/wait.ts';
@@ -21,7 +22,8 @@ afterEach(async () => {
   for (const broker of started.splice(0)) await broker.close();
 });
 
-const kafkaOf = (broker: Broker) => new Kafka({ brokers: [broker.bootstrapServers], logLevel: logLevel.NOTHING });
+const kafkaOf = (broker: Broker) =>
+  new Kafka({ ...PATIENT_CONNECT, brokers: [broker.bootstrapServers], logLevel: logLevel.NOTHING });
 
 /** Starts a kafkajs consumer and collects the values that it reads. */
 async function consume(broker: Broker, topic: string, groupId = 'readers') {
@@ -142,9 +144,9 @@ describe('records', () => {
     expect(valuesOf(await waiting)).toEqual(['a', 'b']);
     // On a busy machine the broker may not answer within 50 ms, and the error then says only that.
     const failsWith = (topic: string, count: number, message: string) =>
-      vi.waitFor(() => expect(broker.waitForRecords(topic, count, { timeoutMs: 50 })).rejects.toThrow(message), {
-        timeout: PATIENT.timeoutMs,
-      });
+      expect
+        .poll(() => broker.waitForRecords(topic, count, { timeoutMs: 50 }).then(() => 'no error', String))
+        .toContain(message);
     await failsWith('later', 3, 'later has 2 records, the last ones "a", "b", after 50 ms, expected 3');
     await broker.produce('single', ['a']);
     await failsWith('single', 2, 'single has 1 record, the last one "a", after 50 ms, expected 2');

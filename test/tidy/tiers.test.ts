@@ -20,3 +20,7 @@ test('only the third tier runs Apache Kafka or a browser', () => {
   expect(foreign.length).toBeGreaterThan(0);
   expect(foreign.filter((path) => !/^test\/foreign\/\w+\//.test(path))).toEqual([]);
 });
+
+test("no test uses vitest's waits that give up after a second; `until` and `expect.poll` wait for a minute", () => {
+  expect(having(/\bvi\.wait(?:For|Until)\(/)).toEqual([]);
+});

@@ -8,6 +8,7 @@ import type { Broker } from '../../../src/index.ts';
 import type { FlowEvent } from '../../../src/page/flow/api.ts';
 import { brokers } from '../../broker/harness.ts';
 import { EventReader } from '../../page/event-reader.ts';
+import { PATIENT_CONNECT } from '../../support/kafkajs.ts';
 import { ottla } from '../../support/processes.ts';
 import { answer } from '../../support/side-by-side.ts';
 import { until } from '../../support/wait.ts';
@@ -18,7 +19,7 @@ const SHORT = { timeoutMs: 300 };
 
 /** Starts a consumer that begins at the end, unless `poison` is given: then it reads from the start and ends at that value. */
 async function consume({ bootstrapServers }: Broker, groupId: string, poison?: string): Promise<string[]> {
-  const kafka = new Kafka({ brokers: [bootstrapServers], logLevel: logLevel.NOTHING });
+  const kafka = new Kafka({ ...PATIENT_CONNECT, brokers: [bootstrapServers], logLevel: logLevel.NOTHING });
   const retry = { retries: 0, restartOnFailure: async () => false };
   const consumer = kafka.consumer({ groupId, maxWaitTimeInMs: 50, retry });
   onTestFinished(() => consumer.disconnect());

@@ -7,6 +7,7 @@ import { alterUserScramCredentials } from '../../../src/client/admin/security/sc
 import { readPropertiesFile } from '../../../src/configs/properties.ts';
 import { produceRequest, produceResponse } from '../../../src/protocol/messages/00-produce.ts';
 import { batchOf } from '../../support/batches.ts';
+import { PATIENT_CONNECT } from '../../support/kafkajs.ts';
 import { login, mechanismsOf, topicsSeen, withClient } from '../../support/logins.ts';
 import { BackgroundProcess, ottla, removeFolder, repository, serve, temporaryFolder } from '../../support/processes.ts';
 import { until } from '../../support/wait.ts';
@@ -170,6 +171,7 @@ test('each refusal is logged once without --verbose, and made-up names do not fl
   const broker = await served([...USERS, '--acls']);
   const sasl = { mechanism: 'plain', username: 'billing', password: 'old' } as const;
   const admin = new Kafka({
+    ...PATIENT_CONNECT,
     brokers: [broker.bootstrap],
     sasl,
     logLevel: logLevel.NOTHING,
