@@ -12,7 +12,7 @@ import { disconnectError, errorOf } from './errors.ts';
 import { NodeVersions } from './node-versions.ts';
 
 /** The software name and version that every connection sends (KIP-511). */
-export const SOFTWARE = { clientSoftwareName: 'ottla', clientSoftwareVersion: '0.5.0' };
+export const SOFTWARE = { clientSoftwareName: 'ottla', clientSoftwareVersion: '0.6.0' };
 
 /**
  * Requests the API versions of a node and stores them in the connection. It starts with the newest ApiVersions version

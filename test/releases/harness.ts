@@ -30,6 +30,7 @@ export class Machine {
   /** The JSON fields and routes that were seen so far. */
   readonly seen = new Surface();
   readonly #background: BackgroundProcess[] = [];
+  #hasDetachedBroker = false;
 
   constructor(build: Build) {
     this.build = build;
@@ -74,6 +75,7 @@ export class Machine {
 
   /** Runs a command line of the installed build, whatever its exit code is. */
   attempt(line: string, input = ''): Promise<Finished> {
+    this.#hasDetachedBroker ||= /^ottla serve .*--detach/.test(line);
     return run(process.execPath, this.#argumentsOf(line), { cwd: this.cwd, env: this.env, input });
   }
 
@@ -105,7 +107,7 @@ export class Machine {
 
   /** Starts a broker on a free port and makes it `$BROKER`. Its data folder becomes `$DATA`. */
   async serve(options = ''): Promise<BackgroundProcess> {
-    const line = `ottla serve --output json ${options.includes('listeners=') ? '' : '--port 0'} ${options}`;
+    const line = `ottla serve --output json ${/listeners=|--port /.test(options) ? '' : '--port 0'} ${options}`;
     const broker = this.start(line);
     const ready = JSON.parse((await broker.untilPrinted(/^\{.*\}$/m))[0]);
     this.seen.add('json ottla serve --output json', fieldsOf(ready));
@@ -137,6 +139,11 @@ export class Machine {
   /** Ends all brokers and clusters, and removes the machine's files. */
   async close(): Promise<void> {
     await Promise.all(this.#background.map((started) => started.stop('SIGKILL')));
+    if (this.#hasDetachedBroker) {
+      const instances: { name: string; kind: string }[] = JSON.parse(await this.run('ottla ps --output json'));
+      const names = instances.filter(({ kind }) => kind === 'broker').map(({ name }) => name);
+      if (names.length > 0) await this.run(`ottla stop ${names.join(' ')}`);
+    }
     const paths = readdirSync(this.folder, { recursive: true, encoding: 'utf8' });
     for (const path of paths.filter((candidate) => candidate.endsWith('cluster.json')))
       await this.attempt(`ottla cluster purge --yes --data-dir '${join(this.folder, dirname(path))}'`);

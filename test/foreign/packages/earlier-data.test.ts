@@ -1,5 +1,5 @@
 /** Goal: today's package finds the data of every release in its default place, whole, and can write on. */
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { copyFileSync, existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Kafka, logLevel } from 'kafkajs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -202,6 +202,71 @@ describe.each(RELEASES)('data of %s', (version) => {
       expect(await read(machine, 'orders', 1)).toMatchObject([{ offset: 0, value: 'kept' }]);
       await expectLikeKafka(machine);
     });
+  }
+
+  if (releasesUpTo({ name: version }).includes('0.5.0')) {
+    upgrade('profiles with credentials and TLS files, of which a read-only one is selected', async (machine) => {
+      const options = `--port ${await freePort()} --user admin:secret --user shop:a=b\\c --tls`;
+      const broker = await machine.serve(`${options} --topic orders`);
+      copyFileSync(machine.expand('$DATA/ottla-ca.pem'), join(machine.cwd, 'ca.pem'));
+      const sasl = '-X security.protocol=SASL_SSL -X ssl.ca.location=ca.pem -X sasl.mechanism=SCRAM-SHA-512';
+      const shop = `-b $BROKER ${sasl} -X sasl.username=shop -X sasl.password=`;
+      machine.env['SHOP_PASSWORD'] = 'a=b\\c';
+      await machine.run('ottla profile add java -b $BROKER --command-config $DATA/client.properties');
+      await machine.run(`ottla profile add variable ${shop}\${env:SHOP_PASSWORD} --schema-registry https://$BROKER`);
+      await machine.run(`ottla profile add guarded ${shop}a=b\\c --read-only`);
+      await machine.run('ottla profile use guarded');
+      const profiles = await machine.json<object>('ottla profile list --output json');
+      await broker.stop();
+
+      machine.build = today;
+      await machine.serve(options);
+      expect(await machine.json('ottla profile list --output json')).toMatchObject(profiles);
+      for (const name of ['java', 'variable'])
+        await machine.run(`ottla produce orders --profile ${name}`, { input: name });
+      await machine.run('ottla topics delete orders --yes', { code: 1 });
+      expect(await machine.run('ottla consume orders --exit')).toBe('java\nvariable\n');
+      machine.env['SHOP_PASSWORD'] = 'wrong';
+      await machine.run('ottla topics --profile variable', { code: 1 });
+    });
+
+    for (const [state, directory] of [
+      ['stopped', ''],
+      ['stopped', '--data-dir own'],
+      ['running', ''],
+    ]) {
+      upgrade(`a selected, named broker that is ${state} ${directory}`.trim(), async (machine) => {
+        type Ready = { clusterId: string; bootstrapServers: string; dataDir: string; pid: number };
+        const start = 'ottla serve --name shop --detach --output json';
+        const { clusterId, bootstrapServers, dataDir, pid } = await machine.json<Ready>(
+          `${start} ${directory} --port ${await freePort()} --user admin:secret --override num.partitions=5 --topic orders:1`,
+        );
+        const identity = { clusterId, bootstrapServers, dataDir };
+        await machine.run('ottla profile use shop');
+        await machine.run('ottla produce orders', { input: 'old' });
+        if (state === 'stopped') await machine.run('ottla stop shop');
+
+        machine.build = today;
+        const instances = () => machine.json('ottla ps --output json');
+        expect(await instances()).toMatchObject([{ name: 'shop', kind: 'broker', state, dataDir }]);
+        expect(await machine.run('ottla logs shop')).toContain(bootstrapServers);
+        if (state === 'running') {
+          expect(await machine.json(start)).toMatchObject({ ...identity, pid, wasRunning: true });
+          expect(await machine.run('ottla consume orders --exit')).toBe('old\n');
+          expect(await machine.json('ottla stop shop --output json')).toMatchObject({ wasRunning: true });
+        }
+        expect(await machine.json(start)).toMatchObject(identity);
+        await machine.run('ottla produce orders', { input: 'new' });
+        expect(await machine.run('ottla consume orders --exit')).toBe('old\nnew\n');
+        expect(await machine.run('kafka-configs --describe --broker 1 --all --profile shop')).toContain(
+          ' num.partitions=5 ',
+        );
+        expect((await fetch(`http://${bootstrapServers}/subjects`)).status).toBe(401);
+        await machine.run('ottla purge shop --yes');
+        expect(await instances()).toEqual([]);
+        expect(existsSync(join(dataDir, 'orders-0'))).toBe(false);
+      });
+    }
   }
 
   upgrade('a secured broker', async (machine) => {
