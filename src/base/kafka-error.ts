@@ -1,3 +1,5 @@
+import { aboutSettings } from './setting-origins.ts';
+
 /** The options of an Error. TypeScript has a type for them only with ES2022, and our users may compile for less. */
 export interface ErrorCause {
   readonly cause?: unknown;
@@ -54,6 +56,7 @@ export function invalidRequest(message: string): KafkaError {
   return new KafkaError('INVALID_REQUEST', message);
 }
 
-export function configError(message: string): KafkaError {
-  return new KafkaError('INVALID_CONFIG', message);
+/** @param settings the names of the settings that are wrong, so that the user can be told where they come from */
+export function configError(message: string, ...settings: readonly string[]): KafkaError {
+  return aboutSettings(new KafkaError('INVALID_CONFIG', message), ...settings);
 }

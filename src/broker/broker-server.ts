@@ -108,9 +108,9 @@ export class BrokerServer {
       const changes = server === undefined ? undefined : server.#userChanges;
       return changes === undefined ? loader.image.security : withoutChanging(loader.image.security, changes);
     };
-    const { clock, random, logger, listen } = environment;
+    const { clock, random, logger, listen, origins } = environment;
     const { javaOptions } = options;
-    const security = await openSecurity({ node, config, clock, random, logger, loggers, javaOptions, users });
+    const security = await openSecurity({ node, config, clock, random, logger, loggers, javaOptions, users, origins });
     const listeners = new Listeners({
       listeners: node.listeners,
       interBrokerListenerName: node.interBrokerListenerName,

@@ -137,10 +137,13 @@ function defaultClientId(kind: ClientKind, groupId: string | undefined): string 
 
 function checkAddresses(servers: readonly string[], controllers: readonly string[]): void {
   if (servers.length > 0 && controllers.length > 0) {
-    throw configError('You cannot set both bootstrap.servers and bootstrap.controllers');
+    throw configError('You cannot set both bootstrap.servers and bootstrap.controllers', [
+      'bootstrap.servers',
+      'bootstrap.controllers',
+    ]);
   }
   if (servers.length === 0 && controllers.length === 0) {
-    throw configError('You must set either bootstrap.servers or bootstrap.controllers');
+    throw configError('You must set either bootstrap.servers or bootstrap.controllers', []);
   }
 }
 
@@ -152,6 +155,7 @@ function apiTimeoutMs(values: ConfigValues): number {
   if (values.isSet('default.api.timeout.ms')) {
     throw configError(
       `The specified value of default.api.timeout.ms must be no smaller than the value of request.timeout.ms.`,
+      ['default.api.timeout.ms', 'request.timeout.ms'],
     );
   }
   return requestMs;

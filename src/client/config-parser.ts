@@ -103,5 +103,5 @@ function checkString(name: string, text: string, definition: ConfigDefinition): 
 
 /** The error for an invalid value, with Kafka's text. */
 export function invalid(name: string, value: string, why: string) {
-  return configError(`Invalid value ${value} for configuration ${name}: ${why}`);
+  return configError(`Invalid value ${value} for configuration ${name}: ${why}`, [name]);
 }

@@ -63,6 +63,6 @@ export function withOwnDefaults(defaults: Entries, settings: Entries): Map<strin
     if (own.has('session.timeout.ms'))
       raise('session.timeout.ms', msOf('heartbeat.interval.ms') * HEARTBEATS_A_SESSION);
   } else if (own.has('heartbeat.interval.ms'))
-    lower('heartbeat.interval.ms', msOf('session.timeout.ms') / HEARTBEATS_A_SESSION);
+    lower('heartbeat.interval.ms', Math.max(1, msOf('session.timeout.ms') / HEARTBEATS_A_SESSION));
   return merged;
 }

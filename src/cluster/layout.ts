@@ -103,6 +103,10 @@ export interface ClusterSpec {
   readonly replicationFactor: number;
   /** The user's properties for every node. */
   readonly overrides: Readonly<Record<string, string>>;
+  /** The origin of these properties in messages, when it is not `--override`. */
+  readonly configOrigin?: string | undefined;
+  /** The variable, file or option of a compose file that sets each property, by node id. */
+  readonly nodeOrigins?: Readonly<Record<number, Readonly<Record<string, string>>>> | undefined;
   /** False when the brokers serve no page; default true. */
   readonly hasPage?: boolean;
   /** The user's options that each node gets. */

@@ -3,11 +3,11 @@
 const LEAD = 'the property ';
 export const UNKNOWN_PROPERTY_ENDING = ' is not known to Kafka 4.4 and has no effect';
 
-export function unknownPropertyWarning(name: string): string {
-  return LEAD + name + UNKNOWN_PROPERTY_ENDING;
+export function unknownPropertyWarning(name: string, origin: string | undefined): string {
+  return LEAD + name + UNKNOWN_PROPERTY_ENDING + (origin === undefined ? '' : ` (from ${origin})`);
 }
 
-/** The name in a text of {@link unknownPropertyWarning}. */
+/** The name and its origin in a text of {@link unknownPropertyWarning}. */
 export function unknownPropertyIn(warning: string): string {
-  return warning.slice(LEAD.length, -UNKNOWN_PROPERTY_ENDING.length);
+  return warning.slice(LEAD.length).replace(UNKNOWN_PROPERTY_ENDING, '');
 }

@@ -63,8 +63,25 @@ export function withReason(error: KafkaError, reason: FailureReason): ClientErro
 
 const ERRORS_PACKAGE = 'org.apache.kafka.common.errors.';
 
-/** The error for a missing or wrong setting; `message` is Kafka's text. */
-export function configError(message: string, reason?: FailureReason): ClientError {
+type SettingsListener = (names: readonly string[]) => void;
+const settingsListeners = new Set<SettingsListener>();
+
+/**
+ * Calls `listener` with the names of the settings that a client finds wrong; returns a function that removes it. Kafka's tools catch
+ * and print such errors in many ways, so the error itself does not reach the code that knows where the settings come from.
+ */
+export function onWrongSettings(listener: SettingsListener): () => void {
+  settingsListeners.add(listener);
+  return () => settingsListeners.delete(listener);
+}
+
+export function reportWrongSettings(names: readonly string[]): void {
+  for (const listener of settingsListeners) listener(names);
+}
+
+/** The error for missing or wrong settings, which it also reports; `message` is Kafka's text. */
+export function configError(message: string, settings: readonly string[], reason?: FailureReason): ClientError {
+  reportWrongSettings(settings);
   return new ClientError('org.apache.kafka.common.config.ConfigException', 'INVALID_CONFIG', message, false, {
     reason,
   });

@@ -1,6 +1,7 @@
 /** The one place that assembles a node: its folder, its protection, the broker and its HTTP side. */
 
 import { type Clock, systemClock } from '../base/clock.ts';
+import { settingsIn, withOrigins } from '../base/setting-origins.ts';
 import { ephemeralFileSystem, nodeFileSystem } from '../base/system/files/file-system.ts';
 import { makeBrokerFolder } from '../base/system/files/temporary-folder.ts';
 import type { BrokerView } from '../broker/broker-view.ts';
@@ -133,6 +134,8 @@ export async function startNode(options: NodeOptions): Promise<StartedNode> {
     return node;
   } catch (error) {
     await close();
+    if (error instanceof Error && environment.origins !== undefined)
+      error.message = withOrigins(error.message, settingsIn(error), environment.origins);
     throw error;
   }
 }

@@ -87,10 +87,11 @@ const lastStarts = new Map<string, Promise<unknown>>();
 
 /** Runs the starts in one folder one after another, so that the second start finds the cluster of the first. */
 function launchAlone(options: StartOptions): ReturnType<typeof launchCluster> {
-  if (options.dataDir === undefined) return launchCluster(planOf(options), options);
+  const plan = { ...planOf(options), configOrigin: 'the option config' };
+  if (options.dataDir === undefined) return launchCluster(plan, options);
   const folder = resolve(options.dataDir);
   const before = lastStarts.get(folder) ?? Promise.resolve();
-  const start = before.catch(() => {}).then(() => launchCluster(planOf(options), options));
+  const start = before.catch(() => {}).then(() => launchCluster(plan, options));
   lastStarts.set(folder, start);
   return start;
 }

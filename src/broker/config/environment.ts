@@ -2,6 +2,7 @@ import { statfsSync } from 'node:fs';
 import { type Clock, systemClock } from '../../base/clock.ts';
 import { type Logger, silentLogger } from '../../base/logger.ts';
 import { type Random, systemRandom } from '../../base/random.ts';
+import type { SettingOrigins } from '../../base/setting-origins.ts';
 import { type FileSystem, nodeFileSystem } from '../../base/system/files/file-system.ts';
 import { type Kindnesses, kindnessesOf } from '../../configs/kindnesses.ts';
 import { type Connector, tcpConnector } from '../../network/connector.ts';
@@ -15,6 +16,8 @@ export interface BrokerEnvironment {
   readonly logger: Logger;
   /** The first level of the root logger. Default: DEBUG when `logger` has that function, else INFO. */
   readonly logLevel?: string;
+  /** Where the properties come from, for errors and warnings. */
+  readonly origins?: SettingOrigins | undefined;
   readonly connector: Connector;
   readonly listen: ListenFunction;
   /** The longest time that a consumer's fetch waits for records. Ordinary brokers have no limit; test suites set one. */

@@ -1,4 +1,4 @@
-import { KafkaError } from '../../base/kafka-error.ts';
+import { configError } from '../../base/kafka-error.ts';
 import { listOf } from '../../configs/properties.ts';
 import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
 import { checkBrokerConstraints } from '../../metadata/configs/broker-constraints.ts';
@@ -50,7 +50,7 @@ export function nodeConfig(properties: ReadonlyMap<string, string>, config: Brok
   const roles = rolesOf(properties.get('process.roles') ?? 'broker,controller');
   const dirs = properties.get('log.dirs') ?? properties.get('log.dir') ?? '/tmp/kafka-logs';
   const logDirs = listOf(dirs);
-  if (logDirs.length === 0) throw new KafkaError('INVALID_CONFIG', `log.dirs must name a folder, received "${dirs}"`);
+  if (logDirs.length === 0) throw configError(`log.dirs must name a folder, received "${dirs}"`, 'log.dirs', 'log.dir');
   const controllerListenerNames = listOf(properties.get('controller.listener.names'));
   const listeners = parseListeners({
     roles,
@@ -65,7 +65,7 @@ export function nodeConfig(properties: ReadonlyMap<string, string>, config: Brok
   const quorumVoters = listOf(properties.get('controller.quorum.voters')).map(voter);
   if (!roles.has('controller') && quorumBootstrapServers.length === 0 && quorumVoters.length === 0) {
     const needed = 'controller.quorum.bootstrap.servers (or controller.quorum.voters) must name the controllers';
-    throw new KafkaError('INVALID_CONFIG', `${needed} when process.roles is only broker`);
+    throw configError(`${needed} when process.roles is only broker`, 'process.roles');
   }
   const controllerListenerName = controllerListenerNames[0]?.toUpperCase() ?? DEFAULT_CONTROLLER_LISTENER;
   return {
@@ -95,14 +95,14 @@ function authorizerConfig(config: BrokerConfig): AuthorizerConfig | undefined {
   if (className === '') return undefined;
   if (className !== STANDARD_AUTHORIZER) {
     const why = `must be ${STANDARD_AUTHORIZER} or empty, because Java classes cannot be loaded`;
-    throw new KafkaError('INVALID_CONFIG', `authorizer.class.name ${why}; received "${className}"`);
+    throw configError(`authorizer.class.name ${why}; received "${className}"`, 'authorizer.class.name');
   }
   const properties = config.staticProperties;
   const listed = (properties.get('super.users') ?? '').split(';').map((user) => user.trim());
   const superUsers = listed.filter((user) => user !== '');
   const wrong = superUsers.find((user) => !user.includes(':'));
   if (wrong !== undefined) {
-    throw new KafkaError('INVALID_CONFIG', `super.users must look like User:alice;User:bob, received "${wrong}"`);
+    throw configError(`super.users must look like User:alice;User:bob, received "${wrong}"`, 'super.users');
   }
   const allowsWithoutAcl = properties.get('allow.everyone.if.no.acl.found')?.trim().toLowerCase() === 'true';
   return { superUsers: new Set(superUsers), allowsWithoutAcl };
@@ -112,14 +112,15 @@ function nodeIdOf(properties: ReadonlyMap<string, string>): number {
   const brokerId = properties.get('broker.id');
   const configured = properties.get('node.id') ?? brokerId;
   if (brokerId !== undefined && configured !== brokerId) {
-    throw new KafkaError(
-      'INVALID_CONFIG',
+    throw configError(
       '`node.id` and `broker.id` must be set to the same value. `broker.id` is deprecated, please use `node.id` instead.',
+      'node.id',
+      'broker.id',
     );
   }
   const nodeId = configured === undefined ? DEFAULT_NODE_ID : Number(configured);
   if (!Number.isInteger(nodeId) || nodeId < 0) {
-    throw new KafkaError('INVALID_CONFIG', `node.id must be a whole number from 0, received "${configured}"`);
+    throw configError(`node.id must be a whole number from 0, received "${configured}"`, 'node.id', 'broker.id');
   }
   return nodeId;
 }
@@ -128,9 +129,9 @@ function rolesOf(text: string): Set<NodeRole> {
   const roles = new Set<NodeRole>();
   for (const role of listOf(text)) {
     if (role === 'broker' || role === 'controller') roles.add(role);
-    else throw new KafkaError('INVALID_CONFIG', `process.roles can be broker and controller, received "${text}"`);
+    else throw configError(`process.roles can be broker and controller, received "${text}"`, 'process.roles');
   }
-  if (roles.size === 0) throw new KafkaError('INVALID_CONFIG', `process.roles must name a role, received "${text}"`);
+  if (roles.size === 0) throw configError(`process.roles must name a role, received "${text}"`, 'process.roles');
   return roles;
 }
 
@@ -143,9 +144,10 @@ function interBrokerListener(listeners: readonly ListenerConfig[], config: Broke
   const namedListener = brokerListeners.find(({ name }) => name === listenerName.toUpperCase());
   const listener = namedListener ?? (configured === null ? brokerListeners[0] : undefined);
   if (listener !== undefined) return listener.name;
-  throw new KafkaError(
-    'INVALID_CONFIG',
+  throw configError(
     `inter.broker.listener.name must be one of the broker's listeners, received "${configured}"`,
+    'inter.broker.listener.name',
+    'listeners',
   );
 }
 
@@ -154,7 +156,7 @@ function hostAndPort(option: string, text: string): HostAndPort {
   const match = /^(?:\[([^\]]+)\]|([^[\]:@]+)):(\d+)$/.exec(text);
   const port = Number(match?.[3] ?? 0);
   if (match === null || port < 1 || port > 65_535) {
-    throw new KafkaError('INVALID_CONFIG', `${option} must consist of host:port, received "${text}"`);
+    throw configError(`${option} must consist of host:port, received "${text}"`, option);
   }
   return { host: match[1] ?? match[2] ?? '', port };
 }
@@ -162,7 +164,10 @@ function hostAndPort(option: string, text: string): HostAndPort {
 function voter(text: string): HostAndPort & { id: number } {
   const match = /^(\d+)@(.+)$/.exec(text);
   if (match === null) {
-    throw new KafkaError('INVALID_CONFIG', `controller.quorum.voters must consist of id@host:port, received "${text}"`);
+    throw configError(
+      `controller.quorum.voters must consist of id@host:port, received "${text}"`,
+      'controller.quorum.voters',
+    );
   }
   return { id: Number(match[1]), ...hostAndPort('controller.quorum.voters', match[2] ?? '') };
 }

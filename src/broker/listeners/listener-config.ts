@@ -1,4 +1,4 @@
-import { KafkaError } from '../../base/kafka-error.ts';
+import { configError, type KafkaError } from '../../base/kafka-error.ts';
 import type { ListenerInfo, ListenerType } from './connection-info.ts';
 
 /** One entry of `listeners`. */
@@ -29,8 +29,8 @@ export function securityProtocolId(protocol: ListenerInfo['securityProtocol']): 
   return SECURITY_PROTOCOLS.indexOf(protocol);
 }
 
-function invalid(option: string, value: string, why: string): KafkaError {
-  return new KafkaError('INVALID_CONFIG', `Invalid value ${value} for configuration ${option}: ${why}`);
+function invalid(option: string, value: string, why: string, ...related: readonly string[]): KafkaError {
+  return configError(`Invalid value ${value} for configuration ${option}: ${why}`, option, ...related);
 }
 
 function parseEndpoints(option: string, text: string): ParsedListener[] {
@@ -52,7 +52,11 @@ function protocolOf(name: string, map: ReadonlyMap<string, string>): ListenerInf
   const protocolName = map.get(name) ?? name;
   const protocol = SECURITY_PROTOCOLS.find((known) => known === protocolName);
   if (protocol === undefined) {
-    throw new KafkaError('INVALID_CONFIG', `no security protocol is defined for listener ${name}`);
+    throw configError(
+      `no security protocol is defined for listener ${name}`,
+      'listeners',
+      'listener.security.protocol.map',
+    );
   }
   return protocol;
 }
@@ -115,13 +119,18 @@ export function parseListeners(texts: ListenerOptionTexts): ListenerConfig[] {
   });
   for (const name of advertised.keys()) {
     if (!seen.has(name)) {
-      throw invalid('advertised.listeners', texts.advertisedListeners ?? '', `listeners has no listener ${name}`);
+      throw invalid(
+        'advertised.listeners',
+        texts.advertisedListeners ?? '',
+        `listeners has no listener ${name}`,
+        'listeners',
+      );
     }
   }
   if ([...advertised.values()].some(({ host }) => host === '0.0.0.0')) {
-    throw new KafkaError(
-      'INVALID_CONFIG',
+    throw configError(
       'requirement failed: advertised.listeners cannot use the nonroutable meta-address 0.0.0.0. Use a routable IP address.',
+      'advertised.listeners',
     );
   }
   checkRoles(texts, listeners);
@@ -135,17 +144,23 @@ function checkRoles({ roles, listeners: text }: ListenerOptionTexts, listeners: 
     const why = hasBroker
       ? 'a node whose process.roles is controller can only have the listeners in controller.listener.names'
       : 'at least one listener must not be a controller listener';
-    throw invalid('listeners', text, why);
+    throw invalid('listeners', text, why, 'process.roles', 'controller.listener.names');
   }
   if (!roles.has('controller') && hasController) {
-    throw invalid('listeners', text, 'a node whose process.roles is broker cannot have a controller listener');
+    throw invalid(
+      'listeners',
+      text,
+      'a node whose process.roles is broker cannot have a controller listener',
+      'process.roles',
+      'controller.listener.names',
+    );
   }
 }
 
 /** The first broker listener, or the first listener if there is none. Throws INVALID_CONFIG when there are no listeners. */
 export function firstListener(listeners: readonly ListenerConfig[]): ListenerConfig {
   const listener = listeners.find(({ type }) => type === 'broker') ?? listeners[0];
-  if (listener === undefined) throw new KafkaError('INVALID_CONFIG', 'there is no listener');
+  if (listener === undefined) throw configError('there is no listener', 'listeners');
   return listener;
 }
 

@@ -1,6 +1,7 @@
 import type { Clock, Timer } from '../../base/clock.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Logger } from '../../base/logger.ts';
+import { aboutSettings } from '../../base/setting-origins.ts';
 import { whyPortIsTaken } from '../../base/system/listen.ts';
 import { counted } from '../../base/text/counts.ts';
 import { ANONYMOUS } from '../../security/principal.ts';
@@ -229,7 +230,8 @@ export class Listener {
           : error.code === 'ENOTFOUND' || error.code === 'EADDRNOTAVAIL'
             ? 'the host is not an address of this machine'
             : error.message;
-    return new KafkaError('NETWORK_EXCEPTION', `cannot listen on ${where}: ${why}`, { cause: error });
+    const failure = new KafkaError('NETWORK_EXCEPTION', `cannot listen on ${where}: ${why}`, { cause: error });
+    return aboutSettings(failure, 'listeners');
   }
 
   #hold(socket: AcceptedStream): void {

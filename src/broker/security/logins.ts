@@ -1,6 +1,7 @@
 /** Reads the SASL configs of a node: the logins that its listeners accept, and its own logins at other nodes. */
 
 import { configError } from '../../base/kafka-error.ts';
+import { readingSettings, withOrigins } from '../../base/setting-origins.ts';
 import { readConfig } from '../../configs/config-definition.ts';
 import { BROKER_TABLE } from '../../configs/config-tables.ts';
 import { readJaasFile } from '../../network/login/jaas-file.ts';
@@ -25,7 +26,7 @@ import { listenerSettings } from '../config/listener-settings.ts';
 import type { FromNode } from '../config/node-context.ts';
 import type { ListenerLogins } from '../listeners/listener-logins.ts';
 
-export interface LoginContext extends FromNode<'node' | 'config' | 'clock' | 'random' | 'logger'> {
+export interface LoginContext extends FromNode<'origins' | 'node' | 'config' | 'clock' | 'random' | 'logger'> {
   readonly javaOptions: string | undefined;
   readonly users: () => ScramUsers;
 }
@@ -77,6 +78,8 @@ export async function openLogins(context: LoginContext): Promise<NodeLogins> {
     if (ofListeners.get(listenerName)?.mechanisms.has(mechanism) === false) {
       throw configError(
         `${option} must be included in sasl.enabled.mechanisms of listener ${listenerName}, received ${mechanism}`,
+        option,
+        'sasl.enabled.mechanisms',
       );
     }
     return loginSettings(context, listenerName, mechanism);
@@ -109,6 +112,7 @@ function mechanismIn(text: string, option: string, listenerName: string): Mechan
   const what = text === 'GSSAPI' ? "GSSAPI (Kerberos), which is Kafka's default" : `"${text}"`;
   throw configError(
     `${option} for listener ${listenerName} names ${what}; ottla does not support it. Choose from ${MECHANISMS.join(', ')}`,
+    option,
   );
 }
 
@@ -116,7 +120,7 @@ async function listenerLogins(context: LoginContext, listenerName: string): Prom
   const settings = listenerSettings(context.config, listenerName);
   const option = 'sasl.enabled.mechanisms';
   const names = settings.list(option).map((text) => mechanismIn(text, option, listenerName));
-  if (names.length === 0) throw configError(`${option} must name a mechanism for listener ${listenerName}`);
+  if (names.length === 0) throw configError(`${option} must name a mechanism for listener ${listenerName}`, option);
   const stop = new AbortController();
   const mechanisms = new Map<string, EnabledMechanism>();
   for (const name of names.sort((one, other) => BUCKETS[one] - BUCKETS[other])) {
@@ -149,14 +153,19 @@ async function openMechanism(
     return oauthBearerMechanism(await openSignedTokens(configs, context, signal));
   }
   const { options } = modules.find(({ className }) => className === OAUTH_BEARER_MODULE) ?? {};
-  if (options === undefined) throw configError(`${prefix}sasl.jaas.config must name ${OAUTH_BEARER_MODULE}`);
+  if (options === undefined)
+    throw configError(`${prefix}sasl.jaas.config must name ${OAUTH_BEARER_MODULE}`, `${prefix}sasl.jaas.config`);
   // Kafka, too, ignores these settings, and lets everybody in without a word.
   if (
     configs.string('sasl.oauthbearer.jwks.endpoint.url') !== '' ||
     configs.string(SERVER_HANDLER) === SIGNED_TOKEN_HANDLER
   ) {
     context.logger.warn(
-      `OAUTHBEARER accepts tokens without a signature, which anybody can make, until ${prefix}${SERVER_HANDLER} is ${SIGNED_TOKEN_HANDLER}`,
+      withOrigins(
+        `OAUTHBEARER accepts tokens without a signature, which anybody can make, until ${prefix}${SERVER_HANDLER} is ${SIGNED_TOKEN_HANDLER}`,
+        ['sasl.oauthbearer.jwks.endpoint.url', SERVER_HANDLER],
+        context.origins,
+      ),
     );
   }
   // Kafka makes the node's own token at the start when the module has any option, and does not start if that fails.
@@ -196,6 +205,7 @@ class MechanismConfigs implements Settings {
       if (className === '' || (className.startsWith(SECURITY) && known.test(className))) continue;
       throw configError(
         `${name} for listener ${listenerName} names the Java class ${className}, and ottla cannot load Java classes`,
+        name,
       );
     }
   }
@@ -215,7 +225,9 @@ class MechanismConfigs implements Settings {
     const text = this.own(name);
     if (definition === undefined) return text ?? this.#properties.get(name) ?? '';
     if (text === undefined) return this.#ofListener.string(name);
-    return definition.type === 'CLASS' ? text : String(readConfig(definition, text) ?? '');
+    return definition.type === 'CLASS'
+      ? text
+      : String(readingSettings([this.prefix + name], () => readConfig(definition, text)) ?? '');
   }
 
   list(name: string): readonly string[] {
@@ -225,12 +237,16 @@ class MechanismConfigs implements Settings {
   #readModules(listenerName: string, javaOptions: string | undefined): readonly LoginModule[] {
     const name = 'sasl.jaas.config';
     const text = this.own(name);
-    if (text !== undefined) return [parseJaasConfig(text, this.prefix + name)];
+    if (text !== undefined)
+      return [readingSettings([this.prefix + name], () => parseJaasConfig(text, this.prefix + name))];
     const file = readJaasFile(javaOptions);
     const ownSection = `${listenerName}.${SERVER_SECTION}`;
     const modules = file?.sections.get(ownSection) ?? file?.sections.get(SERVER_SECTION);
     if (modules !== undefined) return modules;
-    throw configError(`${missingSectionText([SERVER_SECTION, ownSection], file)}. Set ${this.prefix}${name}`);
+    throw configError(
+      `${missingSectionText([SERVER_SECTION, ownSection], file)}. Set ${this.prefix}${name}`,
+      'sasl.enabled.mechanisms',
+    );
   }
 }
 
@@ -241,5 +257,5 @@ function checkModule(className: string, listenerName: string): void {
   const why = className.endsWith('.Krb5LoginModule')
     ? 'ottla does not support GSSAPI (Kerberos)'
     : `ottla has ${PLAIN_MODULE}, ${SCRAM_MODULE} and ${OAUTH_BEARER_MODULE}`;
-  throw configError(`the JAAS configuration of listener ${listenerName} names ${named}; ${why}`);
+  throw configError(`the JAAS configuration of listener ${listenerName} names ${named}; ${why}`, 'sasl.jaas.config');
 }

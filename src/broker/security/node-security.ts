@@ -1,3 +1,4 @@
+import { withOrigins } from '../../base/setting-origins.ts';
 import type { NodeRoutes } from '../../network/node-network.ts';
 import type { NodeConfig } from '../config/node-config.ts';
 import type { FromNode } from '../config/node-context.ts';
@@ -17,13 +18,13 @@ export interface NodeSecurity {
 
 /** Reads the key stores and the SASL configs. Rejects with KafkaError INVALID_CONFIG. */
 export async function openSecurity(options: LoginContext & FromNode<'loggers'>): Promise<NodeSecurity> {
-  const { node, config, clock, logger, loggers } = options;
+  const { node, config, clock, logger, loggers, origins } = options;
   const names = tlsListenersOf(node);
-  const tlsOptions = { node, config, clock, logger: loggers.of('listeners') };
+  const tlsOptions = { node, config, clock, origins, logger: loggers.of('listeners') };
   const tls = names.size === 0 ? undefined : new (await import('./tls.ts')).NodeTls(names, tlsOptions);
   const { ofListeners, atBrokers, atControllers } = await openLogins(options);
   const warning = node.authorizer && powerlessNodeWarning(node.authorizer, node.controllerProtocol, atControllers);
-  if (warning !== undefined) logger.warn(warning);
+  if (warning !== undefined) logger.warn(withOrigins(warning, ['super.users'], origins));
   const routes = {
     broker: { ...tls?.routeTo(node.interBrokerListenerName), login: atBrokers },
     controller: { ...tls?.routeTo(node.controllerListenerName), login: atControllers },

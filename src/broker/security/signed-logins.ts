@@ -1,5 +1,5 @@
 import type { Clock } from '../../base/clock.ts';
-import { KafkaError } from '../../base/kafka-error.ts';
+import { configError } from '../../base/kafka-error.ts';
 import type { Logger } from '../../base/logger.ts';
 import { askProvider, providerUrl } from '../../network/login/identity-provider.ts';
 import type { Settings } from '../../network/settings.ts';
@@ -25,7 +25,7 @@ export async function openSignedTokens(
     const value = settings.string(name);
     if (value !== '' || (exemption !== undefined && settings.string(exemption) === 'true')) return value;
     const orElse = exemption === undefined ? '' : `; set it, or set ${exemption} to true`;
-    throw new KafkaError('INVALID_CONFIG', `signed bearer tokens need ${name} to check their ${purpose}${orElse}`);
+    throw configError(`signed bearer tokens need ${name} to check their ${purpose}${orElse}`, name);
   };
   const url = providerUrl(JWKS_URL, required(JWKS_URL, 'signature'));
   required(AUDIENCE, 'audience', 'sasl.oauthbearer.allow.unverified.audience');
@@ -48,7 +48,7 @@ export async function openSignedTokens(
     clock,
     logger,
   }).catch((error: Error) => {
-    throw new KafkaError('INVALID_CONFIG', `${JWKS_URL} cannot be read: ${error.message}`);
+    throw configError(`${JWKS_URL} cannot be read: ${error.message}`, JWKS_URL);
   });
   // Only the start waits for a provider that is not up yet. Later, a login would wait with it.
   maxBackoffMs = 0;

@@ -1,6 +1,7 @@
 import type { SecureContext } from 'node:tls';
 import { messageOf } from '../../base/errors.ts';
 import { configError, KafkaError } from '../../base/kafka-error.ts';
+import { settingsIn, withOrigins } from '../../base/setting-origins.ts';
 import { KEY_STORE_CONFIGS } from '../../configs/config-tables.ts';
 import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
 import type { NodeRoute } from '../../network/node-network.ts';
@@ -16,7 +17,7 @@ import { listenerSettings } from '../config/listener-settings.ts';
 import type { FromNode } from '../config/node-context.ts';
 import { TlsAcceptor } from '../listeners/tls-acceptor.ts';
 
-type NodeTlsOptions = FromNode<'node' | 'config' | 'clock' | 'logger'>;
+type NodeTlsOptions = FromNode<'origins' | 'node' | 'config' | 'clock' | 'logger'>;
 
 /** The TLS of a node: the stores of each listener, for the connections that it accepts and those that it opens. */
 export class NodeTls {
@@ -36,7 +37,7 @@ export class NodeTls {
         this.#listeners.set(name, listener);
         if (listener.isServed) this.acceptors.set(name, listener.makeAcceptor());
       } catch (error) {
-        throw new KafkaError('INVALID_CONFIG', `listener ${name}: ${messageOf(error)}`);
+        throw configError(`listener ${name}: ${messageOf(error)}`, ...settingsIn(error));
       }
     }
   }
@@ -117,7 +118,11 @@ class ListenerTls {
     const isIgnored = protocol === 'SASL_SSL' && !config.staticProperties.has(prefixed);
     if (isIgnored && clientAuth !== 'none') {
       logger.warn(
-        `listener ${name} asks for no certificates: ssl.client.auth is for SSL listeners, and SASL_SSL needs ${prefixed}`,
+        withOrigins(
+          `listener ${name} asks for no certificates: ssl.client.auth is for SSL listeners, and SASL_SSL needs ${prefixed}`,
+          ['ssl.client.auth'],
+          options.origins,
+        ),
       );
     }
     this.#clientAuth = isIgnored ? 'none' : clientAuth;
@@ -214,6 +219,10 @@ class ListenerTls {
     if (why === undefined) return;
     const remedy =
       "Kafka checks this for a single broker, too. The trust store must also accept the broker's own certificate; or name another listener in inter.broker.listener.name";
-    throw configError(`brokers use this listener and could not connect to each other: ${why}. ${remedy}`);
+    throw configError(
+      `brokers use this listener and could not connect to each other: ${why}. ${remedy}`,
+      'ssl.keystore.location',
+      'ssl.truststore.location',
+    );
   }
 }

@@ -1,7 +1,8 @@
 import { join } from 'node:path';
-import { KafkaError } from '../../base/kafka-error.ts';
+import { configError, KafkaError } from '../../base/kafka-error.ts';
 import type { Logger } from '../../base/logger.ts';
 import { randomUuid } from '../../base/random.ts';
+import { aboutSettings, withOrigins } from '../../base/setting-origins.ts';
 import type { FileSystem } from '../../base/system/files/file-system.ts';
 import { storageError } from '../../base/system/files/storage-error.ts';
 import { TextError } from '../../base/text/decode.ts';
@@ -11,6 +12,7 @@ import { decodeProperties, type Properties } from '../../configs/properties.ts';
 import { encodeMetadataRecord, metadataRecord } from '../../metadata/metadata-record.ts';
 import type { RaftEndpoint } from '../../raft/raft-types.ts';
 import { type BootstrapVoter, writeBootstrapCheckpoint } from '../../raft/storage/bootstrap-checkpoint.ts';
+import type { BrokerEnvironment } from '../config/environment.ts';
 import type { FromNode } from '../config/node-context.ts';
 
 export const METADATA_DIRECTORY = '__cluster_metadata-0';
@@ -154,7 +156,7 @@ export function openDataDirs(options: OpenDataDirsOptions): DataDirs {
   for (const [directory, properties] of found) {
     if (properties.clusterId !== clusterId) {
       const other = `${directory} belongs to cluster ${properties.clusterId}`;
-      throw new KafkaError('INVALID_CONFIG', `${other}, but another folder of log.dirs to ${clusterId}`);
+      throw configError(`${other}, but another folder of log.dirs to ${clusterId}`, 'log.dirs');
     }
   }
   let metadataDirectoryId = found.get(first ?? '')?.directoryId ?? '';
@@ -171,7 +173,7 @@ export function openDataDirs(options: OpenDataDirsOptions): DataDirs {
  * 0.1.0 wrote it there, whatever `metadata.log.dir` said.
  */
 export function findMetadataLogDir(
-  { fileSystem, logger }: Pick<OpenDataDirsOptions, 'fileSystem' | 'logger'>,
+  { fileSystem, logger, origins }: Pick<BrokerEnvironment, 'fileSystem' | 'logger' | 'origins'>,
   metadataLogDir: string,
   [first = metadataLogDir]: readonly string[],
 ): string {
@@ -181,7 +183,13 @@ export function findMetadataLogDir(
   const folder = join(first, METADATA_DIRECTORY);
   const files = fileSystem.list(folder).filter((name) => /\.(?:log|checkpoint)$/.test(name));
   if (files.every((name) => fileSystem.fileSizeBytes(join(folder, name)) === 0)) return metadataLogDir;
-  logger.warn(`metadata.log.dir=${metadataLogDir} has no effect, because the metadata log is in ${first} already`);
+  logger.warn(
+    withOrigins(
+      `metadata.log.dir=${metadataLogDir} has no effect, because the metadata log is in ${first} already`,
+      ['metadata.log.dir'],
+      origins,
+    ),
+  );
   return first;
 }
 
@@ -196,7 +204,7 @@ function checkMetadataPlace(fileSystem: FileSystem, directories: readonly string
   const holder = directories.find((directory) => fileSystem.exists(join(directory, METADATA_DIRECTORY)));
   if (holder === undefined || holder === directories[0]) return;
   const problem = `the metadata log is in ${holder}, not in ${directories[0]}`;
-  throw new KafkaError('INVALID_CONFIG', `${problem}. Set metadata.log.dir=${holder}`);
+  throw configError(`${problem}. Set metadata.log.dir=${holder}`, 'metadata.log.dir', 'log.dirs');
 }
 
 /**
@@ -216,7 +224,7 @@ function makeDirectory(fileSystem: FileSystem, directory: string): void {
     fileSystem.makeDirectory(directory);
     if (!fileSystem.isDirectory(directory)) throw new KafkaError('KAFKA_STORAGE_ERROR', `${directory} is not a folder`);
   } catch (error) {
-    throw storageError(directory, error);
+    throw aboutSettings(storageError(directory, error), 'metadata.log.dir', 'log.dirs', 'log.dir');
   }
 }
 
@@ -233,7 +241,7 @@ function checkIdentity(
   }
   if (properties.nodeId !== options.nodeId) {
     const theirs = `${directory} belongs to node ${properties.nodeId}`;
-    throw new KafkaError('INVALID_CONFIG', `${theirs}, but node.id is ${options.nodeId}`);
+    throw configError(`${theirs}, but node.id is ${options.nodeId}`, 'node.id', 'broker.id');
   }
   if (options.clusterId !== undefined && properties.clusterId !== options.clusterId) {
     const theirs = `${directory} belongs to cluster ${properties.clusterId}`;
@@ -276,7 +284,7 @@ function ownDirectoryId({ nodeId, directoryId, newQuorum }: OpenDataDirsOptions)
   const own = newQuorum.voters.find(({ id }) => id === nodeId);
   if (own === undefined) {
     const ids = newQuorum.voters.map(({ id }) => id).join(', ');
-    throw new KafkaError('INVALID_CONFIG', `the initial controllers are ${ids}, but this node is ${nodeId}`);
+    throw configError(`the initial controllers are ${ids}, but this node is ${nodeId}`, 'node.id', 'broker.id');
   }
   if (directoryId !== undefined && own.directoryId !== directoryId) {
     const given = `the directory id given is ${directoryId}`;

@@ -33,9 +33,11 @@ export function addressText(host: string, address: string, port: number): string
  */
 export async function bootstrapNodes(urls: readonly string[], setting: string, logger: ClientLogger): Promise<Node[]> {
   if (urls.length === 0) {
-    throw configError(`Configuration '${setting}' must not be empty. Valid values include: any non-empty value`);
+    throw configError(`Configuration '${setting}' must not be empty. Valid values include: any non-empty value`, [
+      setting,
+    ]);
   }
-  if (urls.includes('')) throw configError(`Configuration '${setting}' values must not be empty.`);
+  if (urls.includes('')) throw configError(`Configuration '${setting}' values must not be empty.`, [setting]);
   const addresses = urls.map((url) => ({ url, ...validated(url, setting) }));
   const resolvable = await Promise.all(
     addresses.map(async ({ url, host, port }) => {
@@ -55,14 +57,14 @@ export async function bootstrapNodes(urls: readonly string[], setting: string, l
     .filter((address) => address !== undefined)
     .map(({ host, port }, i) => ({ id: -1 - i, host, port, rack: null }));
   if (nodes.length === 0)
-    throw configError('No resolvable bootstrap urls given in bootstrap.servers', 'found-by-constructor');
+    throw configError('No resolvable bootstrap urls given in bootstrap.servers', [setting], 'found-by-constructor');
   return nodes;
 }
 
 function validated(url: string, setting: string): { host: string; port: number } {
   const address = parseHostPort(url);
   if (address === undefined)
-    throw configError(`Invalid url in ${setting}: ${maskSecrets(url, '[hidden]')}`, 'found-by-constructor');
-  if (address.port > 65535) throw configError(`Invalid port in ${setting}: ${url}`, 'found-by-constructor');
+    throw configError(`Invalid url in ${setting}: ${maskSecrets(url, '[hidden]')}`, [setting], 'found-by-constructor');
+  if (address.port > 65535) throw configError(`Invalid port in ${setting}: ${url}`, [setting], 'found-by-constructor');
   return address;
 }

@@ -85,7 +85,12 @@ export function producerConfig(values: ConfigValues): ProducerConfig {
   };
   if (config.transactionalId === '') throw invalid('transactional.id', '', 'String must be non-empty');
   if (config.transactionalId !== undefined && !config.isIdempotent) {
-    throw configError('Cannot set a transactional.id without also enabling idempotence.');
+    throw configError('Cannot set a transactional.id without also enabling idempotence.', [
+      'transactional.id',
+      'enable.idempotence',
+      'acks',
+      'retries',
+    ]);
   }
   return config;
 }
@@ -108,13 +113,18 @@ function isIdempotent(values: ConfigValues, acks: number, retries: number, maxIn
   if (!values.boolean('enable.idempotence')) return false;
   const isExplicit = values.isSet('enable.idempotence');
   if (retries === 0) {
-    if (isExplicit) throw configError('Must set retries to non-zero when using the idempotent producer.');
+    if (isExplicit)
+      throw configError('Must set retries to non-zero when using the idempotent producer.', [
+        'retries',
+        'enable.idempotence',
+      ]);
     return false;
   }
   if (acks !== -1) {
     if (isExplicit) {
       throw configError(
         'Must set acks to all in order to use the idempotent producer. Otherwise we cannot guarantee idempotence.',
+        ['acks', 'enable.idempotence'],
       );
     }
     return false;
@@ -122,6 +132,7 @@ function isIdempotent(values: ConfigValues, acks: number, retries: number, maxIn
   if (maxInFlight > MAX_IN_FLIGHT_WITH_IDEMPOTENCE) {
     throw configError(
       `To use the idempotent producer, max.in.flight.requests.per.connection must be set to at most 5. Current value is ${maxInFlight}.`,
+      ['max.in.flight.requests.per.connection', 'enable.idempotence'],
     );
   }
   return true;
@@ -134,6 +145,7 @@ function deliveryTimeoutMs(values: ConfigValues): number {
   if (values.isSet('delivery.timeout.ms')) {
     throw configError(
       'delivery.timeout.ms should be equal to or larger than linger.ms + request.timeout.ms',
+      ['delivery.timeout.ms', 'linger.ms', 'request.timeout.ms'],
       'found-by-constructor',
     );
   }

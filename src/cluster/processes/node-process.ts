@@ -245,13 +245,13 @@ export class NodeProcess {
       : lines.slice(-LAST_LINES).join('\n');
   }
 
-  /** The warnings with this ending that the node printed between its last start and its ready event. */
+  /** The warnings with this ending, before any origin, that the node printed between its last start and its ready event. */
   startWarnings(ending = UNKNOWN_PROPERTY_ENDING): string[] {
     const lines = this.#linesSinceStart();
     const ready = lines.findIndex((line) => line.startsWith(READY_EVENT));
     return lines
       .slice(0, Math.max(0, ready))
-      .filter((line) => line.endsWith(ending))
+      .filter((line) => line.includes(ending))
       .map((line) => line.replace(TIME, ''));
   }
 

@@ -18,6 +18,8 @@ export interface ClusterPlan extends ContainerPlan {
   readonly replicationFactor?: number | undefined;
   /** The properties of every node. */
   readonly config?: Readonly<Record<string, string>>;
+  /** The origin of these properties in messages, when it is not `--override`. */
+  readonly configOrigin?: string | undefined;
   /** False when the brokers serve no page; default true. */
   readonly page?: boolean;
   /** The options for each node. The value false takes one away. */
@@ -87,6 +89,7 @@ export async function planCluster(plan: ClusterPlan, random: Random): Promise<Cl
     nodes: await withContainerPorts(nodes, plan, plan.port),
     replicationFactor,
     overrides,
+    configOrigin: plan.configOrigin,
     hasPage,
     security,
     nodeFlags: withFlags({}, plan.nodeFlags),

@@ -1,4 +1,5 @@
-import { KafkaError } from '../../base/kafka-error.ts';
+import { configError, KafkaError } from '../../base/kafka-error.ts';
+import { readingSettings } from '../../base/setting-origins.ts';
 import { type ConfigDefinition, type ConfigValue, readConfig } from '../../configs/config-definition.ts';
 import { BROKER_TABLE, brokerConfigNames, inTopicUnits, LOCAL_BROKER_PROPERTIES } from '../../configs/config-tables.ts';
 import { INTERNAL_REPLICATION, internalMinIsr, internalReplicationFactor } from '../../configs/internal-replication.ts';
@@ -56,7 +57,8 @@ export class BrokerConfig {
     refusePlaceholders(all);
     for (const [name, value] of all) {
       const definition = BROKER_TABLE.get(name);
-      if (definition !== undefined) readConfig(definition, value);
+      const names = name === 'node.id' ? [name, 'broker.id'] : [name];
+      if (definition !== undefined) readingSettings(names, () => readConfig(definition, value));
     }
   }
 
@@ -118,7 +120,7 @@ export class BrokerConfig {
   value(name: string): ConfigValue | null {
     const known = this.#values.get(name);
     if (known !== undefined) return known;
-    const value = readConfig(definitionOf(name), this.#text(name));
+    const value = readingSettings([name], () => readConfig(definitionOf(name), this.#text(name)));
     this.#values.set(name, value);
     return value;
   }
@@ -224,9 +226,9 @@ function refusePlaceholders(properties: Properties): void {
     const provider = providers.find((known) => known !== '' && value.includes(`\${${known}:`));
     if (provider === undefined) continue;
     const remedy = 'write the value into the file, or pass it in a KAFKA_ variable';
-    throw new KafkaError(
-      'INVALID_CONFIG',
+    throw configError(
       `${name} needs the config provider ${provider}, and ottla has no config providers; ${remedy}`,
+      name,
     );
   }
 }

@@ -1,6 +1,7 @@
 /** Constraints between the configs of a node, with the texts of Kafka's KafkaConfig and GroupCoordinatorConfig. */
 
 import { configError } from '../../base/kafka-error.ts';
+import { brokerConfigNames } from '../../configs/config-tables.ts';
 import type { BrokerConfig } from './broker-config.ts';
 
 const MIN_DEDUPE_BYTES_PER_CLEANER = 1024 * 1024;
@@ -19,8 +20,8 @@ export function checkBrokerConstraints(config: BrokerConfig): void {
   checkNetworkConstraints(config);
 }
 
-function refuseUnless(isMet: boolean, message: string): void {
-  if (!isMet) throw configError(`requirement failed: ${message}`);
+function refuseUnless(isMet: boolean, message: string, ...names: readonly string[]): void {
+  if (!isMet) throw configError(`requirement failed: ${message}`, ...names.flatMap(brokerConfigNames));
 }
 
 function checkGroupConstraints(config: BrokerConfig): void {
@@ -34,7 +35,8 @@ function checkGroupConstraints(config: BrokerConfig): void {
   }
   checkOrder(config, 'group.share.max.share.sessions', '>=', 'group.share.max.size');
   const codec = config.number('offsets.topic.compression.codec');
-  if (codec < 0 || codec > MAX_COMPRESSION_ID) throw configError(`Unknown compression type id: ${codec}`);
+  if (codec < 0 || codec > MAX_COMPRESSION_ID)
+    throw configError(`Unknown compression type id: ${codec}`, 'offsets.topic.compression.codec');
 }
 
 function checkGroupTimes(config: BrokerConfig, group: string): void {
@@ -58,21 +60,29 @@ const ORDERS = {
 
 function checkOrder(config: BrokerConfig, left: string, order: keyof typeof ORDERS, right: string): void {
   const { isMet, text } = ORDERS[order];
-  if (!isMet(config.number(left), config.number(right))) throw configError(`${left} must be ${text} ${right}`);
+  if (!isMet(config.number(left), config.number(right)))
+    throw configError(`${left} must be ${text} ${right}`, left, right);
 }
 
 function checkLogConstraints(config: BrokerConfig): void {
-  refuseUnless(config.number('log.roll.ms') >= 1, 'log.roll.ms must be greater than or equal to 1');
-  refuseUnless(config.number('log.roll.jitter.ms') >= 0, 'log.roll.jitter.ms must be greater than or equal to 0');
+  refuseUnless(config.number('log.roll.ms') >= 1, 'log.roll.ms must be greater than or equal to 1', 'log.roll.ms');
+  refuseUnless(
+    config.number('log.roll.jitter.ms') >= 0,
+    'log.roll.jitter.ms must be greater than or equal to 0',
+    'log.roll.jitter.ms',
+  );
   // Any negative value means unlimited.
   refuseUnless(
     config.number('log.retention.ms') !== 0,
     'log.retention.ms must be unlimited (-1) or, greater than or equal to 1',
+    'log.retention.ms',
   );
   refuseUnless(
     config.number('log.cleaner.dedupe.buffer.size') / config.number('log.cleaner.threads') >
       MIN_DEDUPE_BYTES_PER_CLEANER,
     'log.cleaner.dedupe.buffer.size must be at least 1MB per cleaner thread.',
+    'log.cleaner.dedupe.buffer.size',
+    'log.cleaner.threads',
   );
   checkCordonedLogDirs(config);
 }
@@ -80,7 +90,11 @@ function checkLogConstraints(config: BrokerConfig): void {
 function checkCordonedLogDirs(config: BrokerConfig): void {
   const cordoned = config.list('cordoned.log.dirs');
   if (cordoned.includes('*')) {
-    refuseUnless(cordoned.length === 1, 'When cordoned.log.dirs is set to *, it must not contain other values');
+    refuseUnless(
+      cordoned.length === 1,
+      'When cordoned.log.dirs is set to *, it must not contain other values',
+      'cordoned.log.dirs',
+    );
     return;
   }
   const logDirs = config.list(config.value('log.dirs') === null ? 'log.dir' : 'log.dirs');
@@ -88,6 +102,9 @@ function checkCordonedLogDirs(config: BrokerConfig): void {
   refuseUnless(
     unknown.length === 0,
     `All entries in cordoned.log.dirs must be present in log.dirs or log.dir. Missing entries : ${unknown.join(', ')}`,
+    'cordoned.log.dirs',
+    'log.dirs',
+    'log.dir',
   );
 }
 
@@ -96,11 +113,15 @@ function checkReplicationConstraints(config: BrokerConfig): void {
   refuseUnless(
     fetchWaitMaxMs <= config.number('replica.socket.timeout.ms'),
     'replica.socket.timeout.ms should always be at least replica.fetch.wait.max.ms to prevent unnecessary socket timeouts',
+    'replica.socket.timeout.ms',
+    'replica.fetch.wait.max.ms',
   );
   refuseUnless(
     fetchWaitMaxMs <= config.number('replica.lag.time.max.ms'),
     'replica.fetch.wait.max.ms should always be less than or equal to replica.lag.time.max.ms to prevent frequent ' +
       'changes in ISR',
+    'replica.fetch.wait.max.ms',
+    'replica.lag.time.max.ms',
   );
 }
 
@@ -109,6 +130,8 @@ function checkNetworkConstraints(config: BrokerConfig): void {
   refuseUnless(
     queuedMaxBytes <= 0 || queuedMaxBytes >= config.number('socket.request.max.bytes'),
     'queued.max.request.bytes must be larger or equal to socket.request.max.bytes',
+    'queued.max.request.bytes',
+    'socket.request.max.bytes',
   );
   checkConnectionsPerIp(config);
   const delayMs = config.number('connection.failed.authentication.delay.ms');
@@ -117,6 +140,8 @@ function checkNetworkConstraints(config: BrokerConfig): void {
     maxIdleMs < 0 || delayMs < maxIdleMs,
     `connection.failed.authentication.delay.ms=${delayMs} should always be less than ` +
       `connections.max.idle.ms=${maxIdleMs} to prevent failed authentication responses from timing out`,
+    'connection.failed.authentication.delay.ms',
+    'connections.max.idle.ms',
   );
 }
 
@@ -132,16 +157,18 @@ function checkConnectionsPerIp(config: BrokerConfig): void {
     const colon = override.lastIndexOf(':');
     if (colon < 0) {
       const problem = `Range [0, -1) out of bounds for length ${override.length}`;
-      throw configError(`Error parsing configuration property '${name}': ${problem}`);
+      throw configError(`Error parsing configuration property '${name}': ${problem}`, name);
     }
     const count = override.slice(colon + 1).trim();
-    if (!/^[+-]?\d+$/.test(count)) throw configError(`For input string: "${count}"`);
+    if (!/^[+-]?\d+$/.test(count)) throw configError(`For input string: "${count}"`, name);
     return override.slice(0, colon).trim();
   });
   refuseUnless(
     config.number('max.connections.per.ip') !== 0 || addresses.length > 0,
     `max.connections.per.ip can be set to zero only if ${name} property is set.`,
+    'max.connections.per.ip',
+    name,
   );
   const wrong = addresses.filter((address) => !VALID_HOST.test(address));
-  if (wrong.length > 0) throw configError(`${name} contains invalid addresses : ${wrong.join(',')}`);
+  if (wrong.length > 0) throw configError(`${name} contains invalid addresses : ${wrong.join(',')}`, name);
 }

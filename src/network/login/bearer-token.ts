@@ -30,7 +30,9 @@ export async function bearerMessage(
     .map(([key, value]) => {
       const name = key.slice(prefix.length);
       if (name !== 'auth' && /^[A-Za-z]+$/.test(name) && /^[!-~ \t\r\n]+$/.test(value)) return `${name}=${value}\x01`;
-      throw configError(`Extension ${name} is invalid: its name must be letters and not auth, and its value ASCII`);
+      throw configError(`Extension ${name} is invalid: its name must be letters and not auth, and its value ASCII`, [
+        'sasl.jaas.config',
+      ]);
     });
   const token = await bearerToken(settings, options, clock, signal);
   return Buffer.from(`n,,\x01auth=Bearer ${token}\x01${extensions.join('')}\x01`);
@@ -95,7 +97,11 @@ function clientCredentials(settings: Settings, options: Options): { form: string
   const encode = settings.string('sasl.oauthbearer.header.urlencode') === 'true' ? encodeURIComponent : String;
   const required = (name: string, option: string): string => {
     const value = settings.string(name) || options.get(option)?.trim();
-    if (!value) throw configError(`The OAuth configuration option ${name} value is required`);
+    if (!value)
+      throw configError(`The OAuth configuration option ${name} value is required`, [
+        name,
+        'sasl.oauthbearer.token.endpoint.url',
+      ]);
     return encode(value);
   };
   const id = required('sasl.oauthbearer.client.credentials.client.id', 'clientId');

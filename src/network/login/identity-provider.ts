@@ -4,7 +4,7 @@ import type { IncomingMessage } from 'node:http';
 import { fileURLToPath } from 'node:url';
 import type { Clock } from '../../base/clock.ts';
 import { messageOf } from '../../base/errors.ts';
-import { KafkaError } from '../../base/kafka-error.ts';
+import { configError } from '../../base/kafka-error.ts';
 import { readTextFile } from '../../base/text/decode.ts';
 import { connectError, TRY_ALL_ADDRESSES } from '../addresses.ts';
 
@@ -28,7 +28,7 @@ class RefusedError extends Error {}
 /** Reads the URL in a config. Throws KafkaError INVALID_CONFIG. */
 export function providerUrl(name: string, text: string): URL {
   if (/^(?:https?|file):/i.test(text) && URL.canParse(text)) return new URL(text);
-  throw new KafkaError('INVALID_CONFIG', `${name} must be a URL that begins with https:, http: or file:`);
+  throw configError(`${name} must be a URL that begins with https:, http: or file:`, name);
 }
 
 /** Returns the provider's answer. Rejects with an Error that names the address, without its password and its query. */

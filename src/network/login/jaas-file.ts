@@ -22,7 +22,7 @@ export function readJaasFile(javaOptions: string | undefined, warn?: (message: s
     const bytes = readUserFile(path.startsWith('file:') ? fileURLToPath(path) : path, { maxBytes: MAX_FILE_BYTES });
     decoded = decodeTextWithEncoding(bytes, { name: path, invalidUtf8: 'latin1' });
   } catch (error) {
-    throw configError(`the JAAS file in KAFKA_OPTS cannot be read: ${messageOf(error)}`);
+    throw configError(`the JAAS file in KAFKA_OPTS cannot be read: ${messageOf(error)}`, []);
   }
   const { text, encoding, hadMark } = decoded;
   const file = parseJaasFile(text, path, systemProperties);

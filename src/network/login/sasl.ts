@@ -3,6 +3,7 @@ import { asError } from '../../base/errors.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Random } from '../../base/random.ts';
+import { readingSettings, settingsIn } from '../../base/setting-origins.ts';
 import { saslHandshakeRequest, saslHandshakeResponse } from '../../protocol/messages/17-sasl-handshake.ts';
 import { saslAuthenticateRequest, saslAuthenticateResponse } from '../../protocol/messages/36-sasl-authenticate.ts';
 import { clientModule, missingSectionText, parseJaasConfig } from '../../security/sasl/jaas.ts';
@@ -17,7 +18,15 @@ import {
   signature,
 } from '../../security/sasl/scram-keys.ts';
 import type { Connection } from '../connection.ts';
-import { configError, disconnectError, errorOf, namedError, throwIfError, withReason } from '../errors.ts';
+import {
+  configError,
+  disconnectError,
+  errorOf,
+  namedError,
+  reportWrongSettings,
+  throwIfError,
+  withReason,
+} from '../errors.ts';
 import type { Settings } from '../settings.ts';
 import { readJaasFile } from './jaas-file.ts';
 
@@ -52,7 +61,14 @@ interface Attempt extends LoginEnvironment {
  * its session ends (KIP-368). Rejects with SASL_AUTHENTICATION_FAILED, UNSUPPORTED_SASL_MECHANISM, ILLEGAL_SASL_STATE when the
  * listener has no logins, or INVALID_CONFIG.
  */
-export async function authenticate(
+export function authenticate(...login: Parameters<typeof logIn>): Promise<void> {
+  return logIn(...login).catch((error: unknown) => {
+    reportWrongSettings(settingsIn(error));
+    throw error;
+  });
+}
+
+async function logIn(
   connection: Connection,
   settings: Settings,
   timeoutMs: number,
@@ -85,7 +101,10 @@ export async function authenticate(
   else if (mechanism === 'SCRAM-SHA-256' || mechanism === 'SCRAM-SHA-512')
     await scram(SCRAM_HASHES[mechanism], attempt);
   else if (mechanism === 'OAUTHBEARER') await oauthBearer(attempt);
-  else throw configError(`sasl.mechanism must be one of ${MECHANISMS.join(', ')}, received ${mechanism}`);
+  else
+    throw configError(`sasl.mechanism must be one of ${MECHANISMS.join(', ')}, received ${mechanism}`, [
+      'sasl.mechanism',
+    ]);
   if (renewAtMs === undefined) return;
   connection.renewSessionFrom(renewAtMs, () =>
     authenticate(connection, settings, timeoutMs, environment).catch((error: unknown) => {
@@ -104,10 +123,11 @@ export function loginOptions(
   warn?: (message: string) => void,
 ) {
   const text = settings.string('sasl.jaas.config');
-  if (text !== '') return parseJaasConfig(text).options;
+  if (text !== '') return readingSettings(['sasl.jaas.config'], () => parseJaasConfig(text)).options;
   const file = readJaasFile(javaOptions, warn);
   const module = clientModule(file?.sections.get(CLIENT_SECTION) ?? [], mechanism);
-  if (module === undefined) throw configError(missingSectionText([CLIENT_SECTION], file));
+  if (module === undefined)
+    throw configError(missingSectionText([CLIENT_SECTION], file), ['security.protocol', 'sasl.mechanism']);
   return module.options;
 }
 
@@ -130,7 +150,7 @@ async function shakeHands(connection: Connection, mechanism: string, timeoutMs: 
 
 function required({ options }: Attempt, option: string): string {
   const value = options.get(option);
-  if (value === undefined) throw configError(`sasl.jaas.config has no option ${option}`);
+  if (value === undefined) throw configError(`sasl.jaas.config has no option ${option}`, ['sasl.jaas.config']);
   return value;
 }
 

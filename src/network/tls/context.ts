@@ -1,7 +1,7 @@
 import { constants } from 'node:crypto';
 import { createSecureContext, getCiphers, type SecureContext, type SecureVersion } from 'node:tls';
 import { messageOf } from '../../base/errors.ts';
-import { KafkaError } from '../../base/kafka-error.ts';
+import { configError } from '../../base/kafka-error.ts';
 import type { Stores } from '../../security/key-stores/stores.ts';
 import type { Settings } from '../settings.ts';
 
@@ -24,10 +24,6 @@ const DEFAULT_CIPHERS = [
 
 // Without tickets no session is resumed. So every connection shows its certificate to the present trust store.
 const SERVER_OPTIONS = constants.SSL_OP_NO_RENEGOTIATION | constants.SSL_OP_NO_TICKET;
-
-function invalid(message: string): KafkaError {
-  return new KafkaError('INVALID_CONFIG', message);
-}
 
 /**
  * Creates what OpenSSL needs for one side of connections. Throws KafkaError INVALID_CONFIG.
@@ -60,8 +56,12 @@ export function tlsContext(
     return createSecureContext(options);
   } catch (error) {
     if (error instanceof Error && 'code' in error && error.code === 'ERR_SSL_NO_CIPHER_MATCH')
-      throw invalid('ssl.cipher.suites names no suite that OpenSSL has');
-    throw invalid(`the key store cannot be used for TLS: ${tlsReason(error)}`);
+      throw configError('ssl.cipher.suites names no suite that OpenSSL has', 'ssl.cipher.suites');
+    throw configError(
+      `the key store cannot be used for TLS: ${tlsReason(error)}`,
+      'ssl.keystore.location',
+      'ssl.keystore.key',
+    );
   }
 }
 
@@ -72,13 +72,20 @@ function versionRange(
   const names = settings.list('ssl.enabled.protocols');
   const enabled = VERSIONS.filter((version) => names.length === 0 || names.includes(version));
   if (enabled.length === 0 || names.some((name) => ![...VERSIONS, ...RETIRED_VERSIONS].includes(name))) {
-    throw invalid(`ssl.enabled.protocols can have TLSv1.2 and TLSv1.3, received "${names.join(',')}"`);
+    throw configError(
+      `ssl.enabled.protocols can have TLSv1.2 and TLSv1.3, received "${names.join(',')}"`,
+      'ssl.enabled.protocols',
+    );
   }
   const versionOf = (cipher: string): SecureVersion => (cipher.startsWith('TLS_') ? 'TLSv1.3' : 'TLSv1.2');
   const usable = enabled.filter((version) => ciphers.length === 0 || ciphers.map(versionOf).includes(version));
   const [minVersion, maxVersion] = [usable.at(0), usable.at(-1)];
   if (minVersion !== undefined && maxVersion !== undefined) return { minVersion, maxVersion };
-  throw invalid(`ssl.cipher.suites has no suite for ${enabled.join(' or ')}, which ssl.enabled.protocols asks for`);
+  throw configError(
+    `ssl.cipher.suites has no suite for ${enabled.join(' or ')}, which ssl.enabled.protocols asks for`,
+    'ssl.cipher.suites',
+    'ssl.enabled.protocols',
+  );
 }
 
 /** `ssl.cipher.suites` with OpenSSL's names. */
@@ -88,7 +95,10 @@ function cipherSuites(settings: Settings): string[] {
     const cipher = openSslName(name);
     if (name.startsWith('TLS_') && getCiphers().includes(cipher.toLowerCase())) return cipher;
     const example = 'TLS_AES_128_GCM_SHA256 or TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256';
-    throw invalid(`ssl.cipher.suites has the unknown suite "${name}"; names are Java's, such as ${example}`);
+    throw configError(
+      `ssl.cipher.suites has the unknown suite "${name}"; names are Java's, such as ${example}`,
+      'ssl.cipher.suites',
+    );
   });
 }
 

@@ -3,6 +3,7 @@ import type { Duplex } from 'node:stream';
 import { type ConnectionOptions, connect, type SecureContext, type TLSSocket } from 'node:tls';
 import type { Clock } from '../../base/clock.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
+import { settingsIn } from '../../base/setting-origins.ts';
 import { readStores } from '../../security/key-stores/stores.ts';
 import { ClientError, configError, disconnectError, type FailureReason, TlsError } from '../errors.ts';
 import type { Settings } from '../settings.ts';
@@ -109,7 +110,7 @@ export function tlsOptions(settings: Settings): ConnectionOptions {
     const verifies = settings.string('enable.ssl.certificate.verification').toLowerCase() !== 'false';
     return { ...clientOptions(context, settings), rejectUnauthorized: verifies };
   } catch (error) {
-    throw error instanceof KafkaError ? configError(error.message) : error;
+    throw error instanceof KafkaError ? configError(error.message, settingsIn(error)) : error;
   }
 }
 

@@ -1,7 +1,7 @@
 /** `--user`, `--tls` and `--acls` for a single broker. It is loaded only for a broker that is protected, or was before. */
 
 import { join, resolve } from 'node:path';
-import { KafkaError } from '../../base/kafka-error.ts';
+import { configError } from '../../base/kafka-error.ts';
 import { isForeignFile, OWN_FILE_MARK, OWNER_ONLY, SECURITY_FILE_NAMES } from '../../base/system/files/safe-removal.ts';
 import { storageError } from '../../base/system/files/storage-error.ts';
 import type { BrokerServer, BrokerServerOptions } from '../../broker/index.ts';
@@ -150,8 +150,10 @@ function checkIsAlone(properties: ReadonlyMap<string, string>): void {
     listOf(properties.get('controller.quorum.bootstrap.servers')).length > 1;
   if (!hasOthers) return;
   const remedy = "use ottla cluster start, or Kafka's own properties (docs/guides/secure.md)";
-  throw new KafkaError(
-    'INVALID_CONFIG',
+  throw configError(
     `--user and --tls protect a single broker, but this node has others; ${remedy}`,
+    'process.roles',
+    'controller.quorum.voters',
+    'controller.quorum.bootstrap.servers',
   );
 }

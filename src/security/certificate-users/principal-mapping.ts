@@ -1,5 +1,5 @@
 import { createRequire } from 'node:module';
-import { KafkaError } from '../../base/kafka-error.ts';
+import { configError, type KafkaError } from '../../base/kafka-error.ts';
 
 /** Turns the subject of a certificate into a user name. Undefined when no rule applies. */
 export type PrincipalMapping = (subject: string) => string | undefined;
@@ -21,7 +21,7 @@ interface Pattern {
 const RULE = /^(?:DEFAULT|RULE:((?:\\.|[^\\/])*)\/((?:\\.|[^\\/])*)\/([LU]?)([^,]*))?\s*(?:,\s*|$)/;
 
 function invalid(rule: string, why: string): KafkaError {
-  return new KafkaError('INVALID_CONFIG', `ssl.principal.mapping.rules has an invalid rule, ${why}: ${rule}`);
+  return configError(`ssl.principal.mapping.rules has an invalid rule, ${why}: ${rule}`, 'ssl.principal.mapping.rules');
 }
 
 /** Parses `ssl.principal.mapping.rules` (KIP-371). Throws KafkaError INVALID_CONFIG. */

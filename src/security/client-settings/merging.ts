@@ -96,5 +96,7 @@ export function protocolOf(settings: ReadonlyMap<string, Setting>): string {
 
 /** Names a setting as the user wrote it, with its place. */
 export function placeOf({ givenName, layer }: Pick<Setting, 'givenName' | 'layer'>): string {
-  return layer.origin === '-X' ? `-X ${givenName}` : `${givenName} in ${layer.origin}`;
+  return layer.origin === '-X'
+    ? `${layer.options?.get(givenName) ?? '-X'} ${givenName}`
+    : `${givenName} in ${layer.origin}`;
 }

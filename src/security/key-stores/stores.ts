@@ -3,6 +3,7 @@
 import { createHash, type KeyObject, X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { KafkaError } from '../../base/kafka-error.ts';
+import { readingSettings } from '../../base/setting-origins.ts';
 import { decodeText, readUserFile, TextError } from '../../base/text/decode.ts';
 import { SEQUENCE, storeError } from './der-reader.ts';
 import { readJks } from './jks.ts';
@@ -28,6 +29,9 @@ export interface Stores {
 type Configs = (name: string) => string;
 type StoreKind = 'ssl.keystore' | 'ssl.truststore';
 
+const KEY_STORE = ['location', 'key', 'certificate.chain', 'type', 'password'].map((part) => `ssl.keystore.${part}`);
+const TRUST_STORE = ['location', 'certificates', 'type', 'password'].map((part) => `ssl.truststore.${part}`);
+
 const MAX_FILE_BYTES = 4 * 1024 * 1024;
 const MAX_REMEMBERED = 16;
 const PEM_START = '-----BEGIN';
@@ -38,7 +42,10 @@ const JCEKS_MAGIC = 'cececece';
 
 /** Reads both stores. Throws KafkaError INVALID_CONFIG with one sentence that says what is wrong. */
 export function readStores(configs: Configs): Stores {
-  return { identity: readKeyStore(configs), trusted: readTrustStore(configs) };
+  return {
+    identity: readingSettings([...KEY_STORE, 'ssl.key.password'], () => readKeyStore(configs)),
+    trusted: readingSettings(TRUST_STORE, () => readTrustStore(configs)),
+  };
 }
 
 /** Reads stores, and remembers the last ones: checking a password is slow on purpose, and the broker stands still meanwhile. */

@@ -1,6 +1,6 @@
 /** Bearer tokens without a signature, which Kafka makes and accepts for development (KIP-255). Anybody can make one. */
 import type { Clock } from '../../base/clock.ts';
-import { KafkaError } from '../../base/kafka-error.ts';
+import { configError } from '../../base/kafka-error.ts';
 import { isUserName, parseJwt } from './jwt.ts';
 import { type Identity, userNamed } from './mechanism.ts';
 import { InvalidToken, type TokenValidator } from './oauth-bearer.ts';
@@ -12,7 +12,7 @@ const CLAIM_OPTION = /^unsecuredLogin(String|Number|List)Claim_(.+)$/;
 function numberOption(options: Options, name: string, pattern: RegExp, byDefault: string): number {
   const text = options.get(name)?.trim() || byDefault;
   if (pattern.test(text)) return Number(text);
-  throw new KafkaError('INVALID_CONFIG', `the JAAS option ${name} must be a number, received "${text}"`);
+  throw configError(`the JAAS option ${name} must be a number, received "${text}"`, 'sasl.jaas.config');
 }
 
 /** Checks tokens by the options `unsecuredValidator...` of the login module. Throws KafkaError INVALID_CONFIG. */
@@ -49,7 +49,7 @@ export function unsecuredToken(options: Options, nowMs: number): string {
   for (const [key, value] of options) {
     const [, kind, name = ''] = CLAIM_OPTION.exec(key) ?? [];
     if (name === 'iat' || name === 'exp') {
-      throw new KafkaError('INVALID_CONFIG', `Cannot explicitly set the '${name}' claim`);
+      throw configError(`Cannot explicitly set the '${name}' claim`, 'sasl.jaas.config');
     }
     if (kind === 'String') claims.set(name, value);
     if (kind === 'Number') claims.set(name, numberOption(options, key, /^-?\d+(?:\.\d+)?$/, ''));
@@ -59,7 +59,7 @@ export function unsecuredToken(options: Options, nowMs: number): string {
   const nameClaim = options.get('unsecuredLoginPrincipalClaimName')?.trim() || 'sub';
   if (!isUserName(claims.get(nameClaim))) {
     const needed = `the option unsecuredLoginStringClaim_${nameClaim} in sasl.jaas.config, or sasl.oauthbearer.token.endpoint.url`;
-    throw new KafkaError('INVALID_CONFIG', `OAUTHBEARER needs ${needed}`);
+    throw configError(`OAUTHBEARER needs ${needed}`, 'sasl.jaas.config');
   }
   const iat = nowMs / 1000;
   const exp = iat + numberOption(options, 'unsecuredLoginLifetimeSeconds', /^-?\d+$/, '3600');

@@ -1,7 +1,7 @@
 /** Turns `--user`, `--tls` and `--acls` into ordinary properties, which Apache Kafka accepts too. */
 
 import { networkInterfaces } from 'node:os';
-import { KafkaError } from '../../base/kafka-error.ts';
+import { configError } from '../../base/kafka-error.ts';
 import { listOf } from '../../configs/properties.ts';
 import type { KeptCertificates } from '../certificates/kept-certificates.ts';
 import { FOLLOWS_SCRAM_OPTION } from '../sasl/jaas.ts';
@@ -73,7 +73,7 @@ export function securedProperties(given: Properties, security: NodeSecurity): Ma
   const add = (option: string, pairs: Readonly<Pairs>): void => {
     for (const [name, value] of pairs) {
       if ((properties.get(name) ?? value) !== value)
-        throw new KafkaError('INVALID_CONFIG', `${option} sets ${name} itself; leave out the option or the property`);
+        throw configError(`${option} sets ${name} itself; leave out the option or the property`, name);
       properties.set(name, value);
     }
   };

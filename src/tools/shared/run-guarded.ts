@@ -1,4 +1,5 @@
 import { TextError } from '../../base/text/decode.ts';
+import { onWrongSettings } from '../../network/errors.ts';
 import { javaTrace, reasonOf } from './java/errors.ts';
 import { asksForJson, runForJson } from './json-answer.ts';
 import { runInProcess, sayFailure, type Tool, type ToolIo } from './tool.ts';
@@ -29,12 +30,20 @@ export async function runGuarded(
   isCalledByOurName = false,
 ): Promise<number> {
   const { withTarget } = await import('./targeting/kafka-line.ts');
+  const wrong = new Set<string>();
+  const stopListening = onWrongSettings((names) => {
+    for (const name of names) wrong.add(name);
+  });
   const ready = await withTarget(tool, argv, io, isCalledByOurName).then(
     (targeted) => ({ ...targeted, tool }),
     // A refusal is printed like one of the tool itself.
     (refusal: unknown) => ({ argv, io, tool: { ...tool, run: () => Promise.reject(refusal) } }),
   );
-  const run = (inner: ToolIo): Promise<number> => runToEnd(ready.tool, ready.argv, inner);
+  const run = async (inner: ToolIo): Promise<number> => {
+    const exitCode = await runToEnd(ready.tool, ready.argv, inner).finally(stopListening);
+    if (wrong.size > 0) (await import('./settings/origins.ts')).printOrigins([...wrong], io, inner);
+    return exitCode;
+  };
   // With `document`, an outer tool that runs this one already handles JSON.
   const answersInJson = io.document === undefined && tool.answersInJson === true && asksForJson(argv);
   return answersInJson ? runForJson(ready.io, run) : run(ready.io);

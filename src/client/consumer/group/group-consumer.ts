@@ -1,5 +1,5 @@
 import { messageOf } from '../../../base/errors.ts';
-import { ClientError, configError, isRetriable } from '../../../network/errors.ts';
+import { ClientError, configError, isRetriable, reportWrongSettings } from '../../../network/errors.ts';
 import type { KafkaClient } from '../../client.ts';
 import { ConfigValues } from '../../config-parser.ts';
 import { refuseIfReadOnly } from '../../read-only.ts';
@@ -26,6 +26,7 @@ import { Subscription, type SubscriptionRequest } from './subscription.ts';
 function checkHeartbeat(values: ConfigValues): void {
   if (values.string('group.protocol').toLowerCase() !== 'classic') return;
   if (values.number('heartbeat.interval.ms') < values.number('session.timeout.ms')) return;
+  reportWrongSettings(['heartbeat.interval.ms', 'session.timeout.ms']);
   throw new ClientError(
     'java.lang.IllegalArgumentException',
     'INVALID_CONFIG',
@@ -91,6 +92,7 @@ export class GroupConsumer {
     if (values.string('group.id') === '') {
       throw configError(
         'To use the group management or offset commit APIs, you must provide a valid group.id in the consumer configuration.',
+        ['group.id'],
         'found-by-constructor',
       );
     }

@@ -39,7 +39,7 @@ export interface ShareConfig {
 /** Reads the settings. Throws KafkaError with the text of Kafka's share consumer. */
 export function shareConfig(properties: ReadonlyMap<string, string>): ShareConfig {
   const refused = REFUSED.filter((name) => properties.has(name));
-  if (refused.length > 0) throw configError(`${refused.join(', ')} cannot be set when using a share group.`);
+  if (refused.length > 0) throw configError(`${refused.join(', ')} cannot be set when using a share group.`, refused);
   const values = new ConfigValues(properties, shareDefinitions);
   const mode = values.string('share.acquire.mode');
   const shareAcquireMode = ACQUIRE_MODES.indexOf(mode.toLowerCase());

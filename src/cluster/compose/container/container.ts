@@ -30,6 +30,8 @@ export class Container {
   readonly service: ComposeService;
   readonly files: MountedFiles;
   readonly properties: ReadonlyMap<string, string>;
+  /** The variable, option or mounted file that sets each property. */
+  readonly origins = new Map<string, string>();
   /** True for bitnami's image and its copies. */
   readonly isBitnami: boolean;
   /** True when a mounted server.properties counts. */
@@ -49,7 +51,7 @@ export class Container {
     this.files.checkSettings();
     this.#variables = resolvedVariables(service, this.files);
     if (this.jaasPath !== undefined && !this.isBitnami) this.files.expect('JAAS file', this.jaasPath);
-    const own = propertiesOf(service, this.#variables, (text) => this.warn(text));
+    const own = propertiesOf(service, this.#variables, (text) => this.warn(text), this.origins);
     const mounted = this.#mountedProperties(own.size > 0);
     this.hasMountedProperties = mounted.size > 0;
     const keepsAll = !hasQuorumOfVariables || protects(mounted);
@@ -91,6 +93,7 @@ export class Container {
       if (isUnused && !protects(mounted)) continue;
       if (path.startsWith('/bitnami') && hasVariables)
         this.warn(`ottla applies the variables, but the image would read only the mounted ${path}`);
+      for (const name of mounted.keys()) if (!this.origins.has(name)) this.origins.set(name, `the mounted ${path}`);
       return mounted;
     }
     return new Map();

@@ -92,11 +92,12 @@ export function withoutLineEnds(text: string): string {
   return text.slice(0, end);
 }
 
-/** Reads the broker properties of a service from its variables and from `kafka-server-start --override`. */
+/** Reads the broker properties of a service from its variables and from `kafka-server-start --override`, and fills `origins`. */
 export function propertiesOf(
   service: ComposeService,
   variables: ReadonlyMap<string, string> = resolvedVariables(service, undefined),
   warn: (text: string) => void = () => {},
+  origins = new Map<string, string>(),
 ): Map<string, string> {
   const names = [...variables.keys()].filter((name) => name.startsWith('KAFKA_') && !IMAGE_VARIABLES.test(name));
   const isCfg = (name: string): boolean => name.startsWith('KAFKA_CFG_');
@@ -108,21 +109,26 @@ export function propertiesOf(
     warn(`ottla applies ${foreign.join(', ')}, but the image would not; its variables begin with ${prefix}`);
   }
   const properties = new Map<string, string>();
+  const set = (name: string, value: string, origin = '--override'): void => {
+    properties.set(name, value);
+    origins.set(name, `${origin} of the service`);
+  };
   // The image's own variables come last and win.
   for (const name of new Set([...foreign, ...names])) {
     const property = propertyOfVariable(name.replace(/^KAFKA_(?:CFG_)?/, ''));
-    for (const entry of entriesOf(service, name, property, variables.get(name) ?? '', warn)) properties.set(...entry);
+    for (const entry of entriesOf(service, name, property, variables.get(name) ?? '', warn))
+      set(...entry, `the variable ${name}`);
   }
   const variable = (_: string, name: string): string => variables.get(name) ?? '';
   const words = service.command;
   for (const [, setting = ''] of words.join(' ').matchAll(OVERRIDE)) {
     const [, name, value = ''] = /^([\w.-]+)=(.*)$/s.exec(setting.replaceAll(/["']/g, '')) ?? [];
-    if (name !== undefined) properties.set(name, value.replaceAll(/\$\{?(\w+)\}?/g, variable));
+    if (name !== undefined) set(name, value.replaceAll(/\$\{?(\w+)\}?/g, variable));
   }
   // Without a shell, a word is a whole setting, also with spaces and quotes.
   for (const [i, word] of words.entries()) {
     const [, name, value = ''] = (words[i - 1] === '--override' && /^([\w.-]+)=([^$]*)$/.exec(word)) || [];
-    if (name !== undefined) properties.set(name, value);
+    if (name !== undefined) set(name, value);
   }
   return properties;
 }

@@ -46,6 +46,7 @@ export async function planCluster<F extends FormerCluster>(
   const nodes: NodeSpec[] = [...kept];
   const serviceNames = new Map(kept.map(({ id }) => [id, former?.serviceNames.get(id) ?? '']));
   const addresses: Record<string, ServiceAddress> = {};
+  const nodeOrigins = { ...former?.spec.nodeOrigins };
   const containers = members.map(({ container }) => container);
   const authorizers = new Map(members.map((member) => [member, authorizerOf(member.container, containers)]));
   const isSecured =
@@ -67,6 +68,9 @@ export async function planCluster<F extends FormerCluster>(
     };
     const { node, address } = await planNode(member, place, ports, random);
     nodes.push(node);
+    nodeOrigins[id] = Object.fromEntries(
+      [...member.container.origins].filter(([name]) => !LAUNCHER_PROPERTIES.has(name)),
+    );
     serviceNames.set(id, service.name);
     addresses[service.name] = address;
   }
@@ -89,6 +93,7 @@ export async function planCluster<F extends FormerCluster>(
       replicationFactor: 1,
       // Kafka's defaults also replicate the internal topics when a cluster has several brokers.
       overrides: internalTopicProperties(internalReplicationFactor(brokerCount)),
+      nodeOrigins,
       ...(security && { security }),
     },
     serviceNames,

@@ -5,6 +5,7 @@ import { givenProperties, timeoutOf } from '../../shared/console/settings.ts';
 import { clusterNames } from '../../shared/names/cluster-names.ts';
 import { warnOfFile } from '../../shared/options/command-config.ts';
 import type { CommandLine } from '../../shared/options/command-line.ts';
+import { noteOrigin } from '../../shared/settings/noted-origins.ts';
 import { ToolExit, type ToolIo } from '../../shared/tool.ts';
 import type { CONSOLE_CONSUMER_OPTIONS } from './options.ts';
 
@@ -68,6 +69,7 @@ function consumerProperties(line: ConsumerLine, io: ToolIo): Properties {
   setOffsetReset(line, properties);
   if (!properties.has('client.id')) properties.set('client.id', 'console-consumer');
   if (line.has('isolation-level') || !properties.has('isolation.level')) {
+    noteOrigin(io, 'isolation.level', '--isolation-level');
     properties.set('isolation.level', line.valueOf('isolation-level') ?? '');
   }
   // A read-only client joins no group.

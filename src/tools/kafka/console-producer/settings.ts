@@ -3,6 +3,7 @@ import { bootstrapAddressProblem } from '../../shared/connection/bootstrap-addre
 import { clusterNames } from '../../shared/names/cluster-names.ts';
 import { readCommandConfig, readSettingsFile } from '../../shared/options/command-config.ts';
 import type { CommandLine } from '../../shared/options/command-line.ts';
+import { noteOrigin } from '../../shared/settings/noted-origins.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import type { CONSOLE_PRODUCER_OPTIONS } from './options.ts';
 
@@ -104,9 +105,11 @@ export function producerProperties(line: ProducerLine, io: ToolIo): Properties {
   const keepsCodec =
     io.targetOptions !== undefined && !line.has('compression-codec') && properties.has('compression.type');
   if (!keepsCodec) properties.set('compression.type', codecOf(line));
+  if (line.has('compression-codec')) noteOrigin(io, 'compression.type', '--compression-codec');
   if (!properties.has('client.id')) properties.set('client.id', 'console-producer');
   for (const [setting, option, type] of SETTING_OPTIONS) {
     if (!line.has(option) && properties.has(setting)) continue;
+    if (line.has(option)) noteOrigin(io, setting, `--${option}`);
     const number = { string: () => undefined, int: () => line.integerOf(option), long: () => line.longOf(option) };
     const value = number[type]() ?? line.valueOf(option);
     if (value !== undefined) properties.set(setting, String(value));

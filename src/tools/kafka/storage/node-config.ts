@@ -1,6 +1,8 @@
 import { listOf, type Properties } from '../../../configs/properties.ts';
+import { reportWrongSettings } from '../../../network/errors.ts';
 import { illegalArgument, JavaException } from '../../shared/java/errors.ts';
 import { readSettingsFile } from '../../shared/options/command-config.ts';
+import { noteOrigin } from '../../shared/settings/noted-origins.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 
 /** The settings of a node's configuration file that kafka-storage needs. */
@@ -29,6 +31,7 @@ function required(properties: Properties, name: string): string {
   return value.trim();
 }
 
+const WHOLE_FILE = 'the configuration';
 const ENDPOINT = /^([A-Za-z0-9_-]+):\/\/\[?([0-9a-zA-Z\-%._:]*)\]?:(-?\d+)$/;
 
 function addressOf(listeners: readonly string[], name: string): { host: string; port: number } | undefined {
@@ -65,6 +68,17 @@ function logDirsOf(text: string): string[] {
 /** Reads a node's configuration file. Throws {@link JavaException} with Kafka's texts. */
 export function readNodeConfig(path: string, io: ToolIo): NodeConfig {
   const properties = readSettingsFile(path, io);
+  try {
+    return nodeConfigOf(properties);
+  } catch (error) {
+    // The file is the only source, also of a property that is missing.
+    noteOrigin(io, WHOLE_FILE, path);
+    reportWrongSettings([WHOLE_FILE]);
+    throw error;
+  }
+}
+
+function nodeConfigOf(properties: Properties): NodeConfig {
   const nodeText = properties.get('node.id') ?? properties.get('broker.id') ?? required(properties, 'node.id');
   if (!/^-?\d+$/.test(nodeText.trim())) {
     throw configException(`Invalid value ${nodeText} for configuration node.id: Not a number of type INT`);

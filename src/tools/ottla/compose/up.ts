@@ -231,7 +231,8 @@ async function startOne(
 ): Promise<Started> {
   const { former } = planned;
   const spec = { ...planned.spec, nodeFlags: withFlags(former?.spec.nodeFlags, nodeFlagsOf(options)) };
-  const isNew = former === undefined || JSON.stringify(former.spec) !== JSON.stringify(spec);
+  const textOf = (version: ClusterSpec): string => JSON.stringify({ ...version, nodeOrigins: undefined });
+  const isNew = former === undefined || textOf(former.spec) !== textOf(spec);
   const running = former?.cluster.runningIds() ?? [];
   const isChanged = (id: number): boolean => {
     const [before, after] = [former?.spec, spec].map((version) => version?.nodes.find((node) => node.id === id));

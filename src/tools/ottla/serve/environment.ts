@@ -9,10 +9,13 @@ const NOT_PROPERTIES =
  * `KAFKA_NUM_PARTITIONS=3` is `num.partitions=3`.
  */
 export function propertiesFromEnvironment(env: Readonly<Record<string, string | undefined>>): Map<string, string> {
-  const properties = new Map<string, string>();
-  for (const [name, value] of Object.entries(env)) {
-    if (value === undefined || !name.startsWith('KAFKA_') || NOT_PROPERTIES.test(name)) continue;
-    properties.set(propertyOfVariable(name.slice('KAFKA_'.length)), value);
-  }
-  return properties;
+  return new Map([...variablesOfProperties(env)].map(([property, variable]) => [property, env[variable] ?? '']));
+}
+
+/** The name of the variable that sets each of these properties. */
+export function variablesOfProperties(env: Readonly<Record<string, string | undefined>>): Map<string, string> {
+  const names = Object.keys(env).filter(
+    (name) => env[name] !== undefined && name.startsWith('KAFKA_') && !NOT_PROPERTIES.test(name),
+  );
+  return new Map(names.map((name) => [propertyOfVariable(name.slice('KAFKA_'.length)), name]));
 }

@@ -15,11 +15,11 @@ import { brokerProperties, DEFAULT_HOST } from './properties.ts';
 
 /** Translates the options of `ottla serve`. */
 export function nodeOptions(options: StartOptions, logger: Logger, io: ToolIo): NodeOptions {
-  const { properties, hasListeners, warnings } = brokerProperties(options, io);
+  const { properties, hasListeners, warnings, origins } = brokerProperties(options, io);
   for (const warning of warnings) logger.warn(warning);
-  for (const name of properties.keys()) {
-    if (!isBrokerProperty(name)) logger.warn(unknownPropertyWarning(name));
-  }
+  const unknown = [...properties.keys()].filter((name) => !isBrokerProperty(name));
+  const sources = unknown.length > 0 ? origins() : undefined;
+  for (const name of unknown) logger.warn(unknownPropertyWarning(name, sources?.get(name)));
   if (options.page === false && options.registryPorts !== undefined)
     logger.warn('--schema-registry has no effect, because --no-page turns the registry off');
   warnOfMissingNatives(logger);
@@ -39,6 +39,7 @@ export function nodeOptions(options: StartOptions, logger: Logger, io: ToolIo): 
     environment: {
       logger: { ...logger, info: timed, debug: timed },
       logLevel: options.verbose === true ? 'DEBUG' : 'WARN',
+      origins,
       clock: io.clock,
       random: io.random,
     },

@@ -1,13 +1,15 @@
 import { resolve } from 'node:path';
+import { type SettingOrigins, withOrigins } from '../../../base/setting-origins.ts';
 import { isPipeOrDevice } from '../../../base/system/files/bounded-read.ts';
 import { defaultFolder, NO_HOME_TEXT } from '../../../base/system/files/user-folders.ts';
+import { overrideOrigins } from '../../../cluster/spec/origins.ts';
 import { listOf } from '../../../configs/properties.ts';
 import type { SeedSource } from '../../../control/seeds/source.ts';
 import type { StartOptions } from '../../../node/options/table.ts';
 import { readSettingsFile } from '../../shared/options/command-config.ts';
 import type { StartFlags } from '../../shared/options/start-options.ts';
 import type { ToolIo } from '../../shared/tool.ts';
-import { propertiesFromEnvironment } from './environment.ts';
+import { propertiesFromEnvironment, variablesOfProperties } from './environment.ts';
 
 /** The command line of `ottla serve`, with all that was read for it. It is plain data, so a launcher can hand it over. */
 export interface ServeOptions extends StartFlags {
@@ -25,6 +27,8 @@ export interface ServeOptions extends StartFlags {
   readonly ownFolders?: string | undefined;
   /** The port that ottla has chosen for a named broker. */
   readonly ownPort?: number | undefined;
+  /** True when the options are those that a named broker remembers from its last start. */
+  readonly isRepeated?: boolean | undefined;
   /** True when `--config` is no file that can be read again. */
   readonly isFilePiped?: boolean | undefined;
 }
@@ -62,8 +66,8 @@ export function seedFolderOf(options: BrokerOptions, io: ToolIo): string | undef
   return firstDataDir(brokerProperties(options, io).properties, io);
 }
 
-type BrokerOptions = Pick<ServeOptions, 'fileProperties' | 'ownFolders' | 'ownPort'> &
-  Pick<StartOptions, 'configFile' | 'config' | 'ephemeral' | 'dataDir' | 'port' | 'host'>;
+type BrokerOptions = Pick<ServeOptions, 'fileProperties' | 'ownFolders' | 'ownPort' | 'isRepeated'> &
+  Pick<StartOptions, 'configFile' | 'config' | 'ephemeral' | 'dataDir' | 'port' | 'host' | 'clusterDir'>;
 
 export const DEFAULT_HOST = '127.0.0.1';
 export const DEFAULT_PORT = 9092;
@@ -75,18 +79,17 @@ export const DEFAULT_PORT = 9092;
 export function brokerProperties(
   options: BrokerOptions,
   io: ToolIo,
-): { properties: Map<string, string>; hasListeners: boolean; warnings: string[] } {
+): { properties: Map<string, string>; hasListeners: boolean; warnings: string[]; origins: SettingOrigins } {
   const properties = new Map<string, string>();
   const { configFile, fileProperties } = options;
-  const sources = [
+  const inFile =
     configFile === undefined || fileProperties
-      ? Object.entries(fileProperties ?? {})
-      : readSettingsFile(configFile, io),
-    propertiesFromEnvironment(io.env),
-    new Map(Object.entries(options.config ?? {})),
-  ];
+      ? new Map(Object.entries(fileProperties ?? {}))
+      : readSettingsFile(configFile, io);
+  const sources = [inFile, propertiesFromEnvironment(io.env), new Map(Object.entries(options.config ?? {}))];
   for (const source of sources) for (const [name, value] of source) properties.set(name, value);
   const given = new Map(properties);
+  const origins = () => originsOf([...inFile.keys()], options, given, io);
 
   if (options.ephemeral === true || options.dataDir !== undefined) {
     // The node makes the temporary folder itself.
@@ -107,8 +110,31 @@ export function brokerProperties(
   return {
     properties,
     hasListeners,
-    warnings: [...lostFolders(properties, options, io), ...lostListeners(given, properties, options)],
+    warnings: [
+      ...lostFolders(properties, options, io),
+      ...lostListeners(given, properties, options).map((text) => withOrigins(text, ['listeners'], origins)),
+    ],
+    // A value that --port, --host or --data-dir has replaced no longer comes from its source.
+    origins: () => new Map([...origins()].filter(([name]) => given.get(name) === properties.get(name))),
   };
+}
+
+/** The source that has won for each property. The file of a cluster's node is generated, so the cluster knows the real sources. */
+function originsOf(
+  inFile: readonly string[],
+  options: BrokerOptions,
+  given: ReadonlyMap<string, string>,
+  io: ToolIo,
+): Map<string, string> {
+  const { configFile, config = {}, clusterDir, isRepeated } = options;
+  const remembered = isRepeated === true ? ', remembered from the last start' : '';
+  return new Map([
+    ...(clusterDir === undefined
+      ? inFile.map((name) => [name, configFile + remembered] as const)
+      : overrideOrigins(clusterDir, Number(given.get('node.id')))),
+    ...[...variablesOfProperties(io.env)].map(([name, variable]) => [name, `the variable ${variable}`] as const),
+    ...Object.keys(config).map((name) => [name, `--override${remembered}`] as const),
+  ]);
 }
 
 /** `--data-dir` and `--ephemeral` are meant to replace the folders of a file. A folder on the same command line contradicts them. */

@@ -111,6 +111,7 @@ export function planStart(given: ServeOptions, io: ToolIo): StartPlan {
   const options = {
     ...withFileProperties(toRepeat === undefined ? given : repeated(given, toRepeat, io), io),
     ...(given.dataDir !== undefined && { dataDir: resolve(io.cwd, given.dataDir) }),
+    isRepeated: toRepeat !== undefined,
     ownFolders: name === undefined || given.ephemeral === true ? undefined : ownFoldersOf(name, named, io),
   };
   const { properties, hasListeners } = brokerProperties(options, ioWith(io, { cwd }));

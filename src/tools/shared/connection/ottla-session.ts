@@ -4,6 +4,7 @@ import { parseHostPort } from '../../../client/connections/bootstrap.ts';
 import { KafkaClient } from '../../../client/index.ts';
 import { withOwnDefaults } from '../../../client/own-defaults.ts';
 import type { Properties } from '../../../configs/properties.ts';
+import { reportWrongSettings } from '../../../network/errors.ts';
 import { isListening } from '../local-nodes/local-broker.ts';
 import { announce, type Purpose } from '../targeting/announce.ts';
 import { findTarget, settingsOf, type Target, type TargetQuestion } from '../targeting/target.ts';
@@ -29,6 +30,7 @@ export async function checkReachable(command: string, addresses: string, io: Too
   const endpoints = endpointsOf(addresses);
   const [first] = endpoints;
   if (first === undefined) {
+    reportWrongSettings(['bootstrap.servers']);
     const received = quotedAddress(addresses);
     throw new ToolExit(1, { stderr: `${command}: a broker's address is HOST:PORT, received ${received}\n` });
   }
@@ -37,6 +39,7 @@ export async function checkReachable(command: string, addresses: string, io: Too
   const hosts = [...new Set(endpoints.map(({ host }) => host))];
   const found = await Promise.all(hosts.map((host) => lookup(host).catch(() => undefined)));
   if (!found.some(Boolean)) {
+    reportWrongSettings(['bootstrap.servers']);
     throw new ToolExit(1, { stderr: `${command}: there is no host named ${hosts.join(' or ')}\n` });
   }
   const { noBrokerAt } = await import('../local-nodes/absent-nodes.ts');

@@ -1,6 +1,7 @@
 /** Gives one of Kafka's tools its target. The tools know only their own options, so ottla's are taken from the line first. */
 import { TextError } from '../../../base/text/decode.ts';
 import { addressIn } from '../../../security/client-settings/addresses.ts';
+import { mergeLayers, placeOf } from '../../../security/client-settings/merging.ts';
 import { ioWith } from '../io-with.ts';
 import { LOCAL_BROKER } from '../local-nodes/local-broker.ts';
 import { commandConfigPath, fileLayer, warnOfFile } from '../options/command-config.ts';
@@ -66,9 +67,12 @@ function withSettingsOf(target: Target, file: string | undefined, remarks: boole
     return settingsOf({ ...target, layers: [...target.layers, ...more] }, io.cwd);
   };
   const checkSettings = (used: ReadonlyMap<string, string>): void => {
+    const { settings } = mergeLayers(target.layers);
+    const shown = (name: string, setting = settings.get(name)): string =>
+      setting === undefined ? name : placeOf(setting);
     for (const [name, value] of clientSettings(file))
       if (name !== 'bootstrap.servers' && used.get(name)?.trim() !== value.trim())
-        warnOfFile(io, `${name} has no effect, because ${io.calledAs} sets it itself or from an option`);
+        warnOfFile(io, `${shown(name)} has no effect, because ${io.calledAs} sets it itself or from an option`);
   };
   return ioWith(io, { clientSettings, checkSettings: remarks ? checkSettings : undefined });
 }

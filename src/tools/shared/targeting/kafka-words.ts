@@ -68,12 +68,14 @@ export function namedOn({ name: tool }: Tool, { options }: KafkaLine): TargetOpt
   const hasBrokerList = tool !== 'kafka-log-dirs' && tool !== 'kafka-reassign-partitions';
   const address = options.findLast(({ name }) => ADDRESS.test(name) || (hasBrokerList && name === 'broker-list'));
   const isFile = tool === 'kafka-cluster' ? CLUSTER_SETTINGS_FILE : SETTINGS_FILE;
-  const settings = parseKeyValues(options.flatMap(({ name, value }) => (SETTING.test(name) ? (value ?? []) : [])));
+  const ofSettings = options.filter(({ name }) => SETTING.test(name));
+  const settings = parseKeyValues(ofSettings.flatMap(({ value }) => value ?? []));
   // The consumers compare this group with that of the file, so they must see the two apart.
   settings.delete('group.id');
   return {
     bootstrapServer: address && (address.value ?? ''),
     commandConfig: options.findLast(({ name }) => isFile.test(name))?.value,
     commandProperty: Object.fromEntries(settings),
+    propertyOptions: new Map(ofSettings.map(({ name, value = '' }) => [value.replace(/=.*/s, ''), `--${name}`])),
   };
 }

@@ -2,11 +2,13 @@
 import { quotedAddress } from '../../../base/text/secret-names.ts';
 import { READ_ONLY_SETTING } from '../../../client/read-only.ts';
 import type { Properties } from '../../../configs/properties.ts';
+import { reportWrongSettings } from '../../../network/errors.ts';
 import { addressIn, doubtfulAddressIn, misspelledAddressIn } from '../../../security/client-settings/addresses.ts';
 import { kafkaSettings } from '../../../security/client-settings/kafka-settings.ts';
 import type { SettingsLayer } from '../../../security/client-settings/layers.ts';
 import { LOCAL_BROKER } from '../local-nodes/local-broker.ts';
 import { commandConfigPath, fileLayer } from '../options/command-config.ts';
+import { noteOrigin } from '../settings/noted-origins.ts';
 import type { ToolIo } from '../tool.ts';
 import { addressesOf, isAmong, isPartOf, localClusters } from './local-default.ts';
 import type { NamedCluster } from './named-cluster.ts';
@@ -179,6 +181,16 @@ async function chosenProfileAt(address: Address, wantsLogin: boolean, io: Place)
   return (await import('./named-cluster.ts')).namedClusterAt(name, address.bootstrapServers, wantsLogin, io);
 }
 
+function readLayer(path: string, isExported: boolean, io: Place): SettingsLayer {
+  try {
+    return fileLayer(path, io);
+  } catch (error) {
+    if (isExported) noteOrigin(io, path, 'the variable OTTLA_COMMAND_CONFIG');
+    reportWrongSettings([path]);
+    throw error;
+  }
+}
+
 /**
  * Turns options, variables, files and the running brokers into a target. Throws TargetError, and TextError for a file of settings
  * that cannot be read.
@@ -186,9 +198,15 @@ async function chosenProfileAt(address: Address, wantsLogin: boolean, io: Place)
 export async function findTarget(options: TargetQuestion, io: Place): Promise<Target> {
   const question = mergedOptions<TargetQuestion>(io.targetOptions, options);
   const properties = new Map(Object.entries(question.commandProperty ?? {}));
-  const given = properties.size === 0 ? undefined : { origin: '-X', properties, isShared: false };
+  const given =
+    properties.size === 0
+      ? undefined
+      : { origin: '-X', options: question.propertyOptions, properties, isShared: false };
   const path = question.profile === undefined ? commandConfigPath(question.commandConfig, io) : question.commandConfig;
-  const layers = { given, file: path === undefined ? undefined : fileLayer(path, io) };
+  const layers = {
+    given,
+    file: path === undefined ? undefined : readLayer(path, question.commandConfig === undefined, io),
+  };
   const address = await chooseAddress(question, layers, io);
   const overruled = overruledBy(address, layers, io.env);
   let { file } = layers;

@@ -7,6 +7,8 @@ export interface TargetOptions {
   /** A file of client settings. */
   readonly commandConfig?: string | undefined;
   readonly commandProperty?: Readonly<Record<string, string>> | undefined;
+  /** The option of a Kafka tool that has given each of these properties. */
+  readonly propertyOptions?: ReadonlyMap<string, string> | undefined;
 }
 
 /** The options, variables or files name no Kafka that can be used. The message is a sentence for people. */
@@ -27,7 +29,7 @@ export function mergedOptions<Options extends TargetOptions>(first: Options | un
   return { ...first, ...(Object.fromEntries(given) as Options), commandProperty };
 }
 
-const FIELDS: Readonly<Record<string, keyof TargetOptions>> = {
+const FIELDS: Readonly<Record<string, Exclude<keyof TargetOptions, 'propertyOptions'>>> = {
   '-b': 'bootstrapServer',
   '--brokers': 'bootstrapServer',
   '--bootstrap-server': 'bootstrapServer',

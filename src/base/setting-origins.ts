@@ -1,0 +1,45 @@
+/**
+ * Connects a message about settings with the places that set them. The code that checks a setting marks its error with the setting's
+ * name, and the code that has read the files, variables and options adds the origins. No message is parsed.
+ */
+import { causesOf } from './errors.ts';
+
+/** Where each setting of the user comes from, such as `the variable KAFKA_NODE_ID`. It is only called for a message. */
+export type SettingOrigins = () => ReadonlyMap<string, string>;
+
+/** The names are kept beside the errors, because the fields of an error are public. */
+const SUBJECTS = new WeakMap<Error, readonly string[]>();
+
+/** Marks an error as being about these settings, and returns it. */
+export function aboutSettings<Thrown>(error: Thrown, ...names: readonly string[]): Thrown {
+  if (error instanceof Error && names.length > 0) SUBJECTS.set(error, names);
+  return error;
+}
+
+/** The settings that an error or its causes are about. */
+export function settingsIn(error: unknown): string[] {
+  return causesOf(error).flatMap((cause) => SUBJECTS.get(cause) ?? []);
+}
+
+/** Runs `read`. Whatever it throws is about these settings. */
+export function readingSettings<T>(names: readonly string[], read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    throw aboutSettings(error, ...names);
+  }
+}
+
+/** Such as `acks comes from app.properties, retries comes from -X`. */
+export function originsText(origins: Iterable<readonly [name: string, origin: string]>): string {
+  return [...new Map(origins)].map(([name, origin]) => `${name} comes from ${origin}`).join(', ');
+}
+
+/** Adds the origins of broker properties to a message. A name also stands for its forms with a listener prefix. */
+export function withOrigins(message: string, names: readonly string[], origins: SettingOrigins | undefined): string {
+  const all = names.length === 0 ? [] : [...(origins?.() ?? [])];
+  const found = names.flatMap((name) =>
+    all.filter(([given]) => given === name || (given.startsWith('listener.name.') && given.endsWith(`.${name}`))),
+  );
+  return found.length === 0 ? message : `${message} (${originsText(found)})`;
+}
