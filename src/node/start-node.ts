@@ -9,6 +9,7 @@ import { BrokerServer, type BrokerServerOptions, systemEnvironment, tcpListenInB
 import type { BrokerOperations } from '../broker/operations.ts';
 import { readPermission } from '../cluster/control-permission.ts';
 import { ClusterLayout } from '../cluster/layout.ts';
+import { directoriesOfOption, logDirsText } from '../configs/log-dirs.ts';
 import { quickGroupDefaults } from '../configs/quick-groups.ts';
 import type { Target } from '../control/target.ts';
 import type { Finding } from '../doctor/types.ts';
@@ -89,11 +90,13 @@ export async function startNode(options: NodeOptions): Promise<StartedNode> {
   const path = folder?.path ?? (folder && !options.properties.has('log.dirs') ? makeBrokerFolder() : undefined);
   const hasQuickGroups = options.isForTests === true && environment.kindnesses.has('quick-groups');
   const defaults = hasQuickGroups ? quickGroupDefaults(options.properties) : new Map<string, string>();
-  if (path !== undefined) defaults.set('log.dirs', path);
+  if (path !== undefined)
+    defaults.set('log.dirs', logDirsText(folder?.path === undefined ? [path] : directoriesOfOption(path, '.')));
   const properties = new Map([...defaults, ...given]);
   const ephemeral = folder?.isEphemeral ? new EphemeralData(path, logger) : undefined;
   // Data that is all removed at the end needs no syncs.
-  const isAllRemoved = ephemeral && properties.get('log.dirs') === path && !properties.has('metadata.log.dir');
+  const isAllRemoved =
+    ephemeral && properties.get('log.dirs') === defaults.get('log.dirs') && !properties.has('metadata.log.dir');
   const allowsControl = options.allowsControl === true || ephemeral !== undefined;
   let server: BrokerServer | undefined;
   let http: HttpEntry | undefined;

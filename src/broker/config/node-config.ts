@@ -1,4 +1,5 @@
 import { configError } from '../../base/kafka-error.ts';
+import { logDirPath } from '../../configs/log-dirs.ts';
 import { listOf } from '../../configs/properties.ts';
 import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
 import { checkBrokerConstraints } from '../../metadata/configs/broker-constraints.ts';
@@ -49,7 +50,7 @@ export function nodeConfig(properties: ReadonlyMap<string, string>, config: Brok
   const nodeId = nodeIdOf(properties);
   const roles = rolesOf(properties.get('process.roles') ?? 'broker,controller');
   const dirs = properties.get('log.dirs') ?? properties.get('log.dir') ?? '/tmp/kafka-logs';
-  const logDirs = listOf(dirs);
+  const logDirs = listOf(dirs).map(logDirPath);
   if (logDirs.length === 0) throw configError(`log.dirs must name a folder, received "${dirs}"`, 'log.dirs', 'log.dir');
   const controllerListenerNames = listOf(properties.get('controller.listener.names'));
   const listeners = parseListeners({

@@ -2,6 +2,7 @@ import { resolve } from 'node:path';
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import { SCHEMAS_TOPIC } from '../../base/internal-topics.ts';
 import { storageError } from '../../base/system/files/storage-error.ts';
+import { logDirPath } from '../../configs/log-dirs.ts';
 import { DEFAULT_LOG_CONFIG, type LogConfig, logConfigFrom, TOPIC_TABLE } from '../../configs/topic-configs.ts';
 import { LogManager } from '../../log/log-manager.ts';
 import type { FailedDirectory, LogManagerOptions } from '../../log/log-manager-options.ts';
@@ -27,7 +28,8 @@ export function openLogs(
   const options: LogManagerOptions = {
     directories: allDataDirs(node),
     isFirstForMetadataOnly: !node.logDirs.includes(node.metadataLogDir),
-    isCordoned: (path) => config.list('cordoned.log.dirs').some((entry) => entry === '*' || resolve(entry) === path),
+    isCordoned: (path) =>
+      config.list('cordoned.log.dirs').some((entry) => entry === '*' || resolve(logDirPath(entry)) === path),
     offlineDirectories,
     maxEagerLogs: context.maxEagerLogs,
     onDirectoryFailed,

@@ -1,6 +1,7 @@
 import { brokerListenersOf, withContainerListener } from '../../configs/container-listener.ts';
 import { internalTopicProperties } from '../../configs/internal-replication.ts';
 import { defaultsWith, kindnessesOf } from '../../configs/kindnesses.ts';
+import { directoriesAt, logDirsText, metaPropertiesIn } from '../../configs/log-dirs.ts';
 import { quickGroupDefaults } from '../../configs/quick-groups.ts';
 import type { ClusterSpec, NamedListener, NodeSpec } from '../layout.ts';
 
@@ -53,6 +54,8 @@ export function nodeProperties(spec: ClusterSpec, node: NodeSpec, dataDir: strin
   const own = { ...spec.overrides, ...node.overrides };
   const kindnesses = kindnessesOf(spec.nodeFlags?.['--like-kafka'] === true);
   const hasQuickGroups = spec.isForTests === true && kindnesses.has('quick-groups');
+  const holdData = ([first = '']: readonly string[]): boolean =>
+    metaPropertiesIn(first)?.get('directory.id') === node.directoryId;
 
   return withContainers(node, {
     'process.roles': node.roles.join(','),
@@ -68,7 +71,7 @@ export function nodeProperties(spec: ClusterSpec, node: NodeSpec, dataDir: strin
       .join(','),
     'controller.quorum.bootstrap.servers': voterAddresses(spec).join(','),
     ...Object.fromEntries(defaultsWith(kindnesses, Object.entries(QUICK))),
-    'log.dirs': dataDir,
+    'log.dirs': logDirsText(directoriesAt(dataDir, '.', holdData)),
     ...(node.rack === undefined ? {} : { 'broker.rack': node.rack }),
     'replica.selector.class': 'org.apache.kafka.common.replica.RackAwareReplicaSelector',
     'default.replication.factor': String(spec.replicationFactor),

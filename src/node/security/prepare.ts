@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { SECURITY_FILE_NAMES } from '../../base/system/files/safe-removal.ts';
 import type { BrokerView } from '../../broker/broker-view.ts';
 import type { BrokerEnvironment } from '../../broker/index.ts';
-import { listOf } from '../../configs/properties.ts';
+import { dataDirsOf } from '../../configs/log-dirs.ts';
 import { isSecured, type SecurityChoice } from '../../security/setup/choice.ts';
 import type { AllowedWeakening } from './folder-protection.ts';
 import type { SecuredBroker } from './secure-broker.ts';
@@ -19,10 +19,6 @@ export interface SecurityRequest {
 }
 
 export type SecurityEnvironment = Pick<BrokerEnvironment, 'fileSystem' | 'clock' | 'random'>;
-
-export function dataDirsOf(properties: ReadonlyMap<string, string>): string[] {
-  return listOf(properties.get('log.dirs') ?? properties.get('log.dir'));
-}
 
 /** Returns undefined for a broker that has no protection and had none. Throws KafkaError INVALID_CONFIG or KAFKA_STORAGE_ERROR. */
 export async function prepareSecurity(

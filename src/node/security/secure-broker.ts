@@ -5,6 +5,7 @@ import { configError } from '../../base/kafka-error.ts';
 import { isForeignFile, OWN_FILE_MARK, OWNER_ONLY, SECURITY_FILE_NAMES } from '../../base/system/files/safe-removal.ts';
 import { storageError } from '../../base/system/files/storage-error.ts';
 import type { BrokerServer, BrokerServerOptions } from '../../broker/index.ts';
+import { dataDirsOf } from '../../configs/log-dirs.ts';
 import { listOf, propertiesText } from '../../configs/properties.ts';
 import { keepCertificates } from '../../security/certificates/kept-certificates.ts';
 import { checkChoice, isSecured, makeNodePassword } from '../../security/setup/choice.ts';
@@ -24,7 +25,7 @@ import {
   type SecurityState,
   writeState,
 } from './folder-protection.ts';
-import { dataDirsOf, type SecurityEnvironment, type SecurityRequest } from './prepare.ts';
+import type { SecurityEnvironment, SecurityRequest } from './prepare.ts';
 
 export interface SecuredBroker {
   /** These options replace those of the broker. */

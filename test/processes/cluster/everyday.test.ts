@@ -168,7 +168,7 @@ test('ports and properties can be changed while the cluster is stopped, and the 
       'num.partitions is 6 (before: 3)',
       'num.partitons is 6 (before: not set)',
       expect.stringMatching(`^the brokers are on ${port}, ${port + 1}, ${port + 2} \\(before: `),
-      'the property num.partitons is not known to Kafka 4.4 and has no effect',
+      'the property num.partitons is not known to Kafka 4.4 and has no effect (from --override, which the cluster remembers)',
       '',
     ],
   ]);

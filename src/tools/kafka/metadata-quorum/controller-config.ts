@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { TextError } from '../../../base/text/decode.ts';
 import { isUuid, type Uuid } from '../../../base/uuid.ts';
 import type { RaftVoterEndpoint } from '../../../client/admin/cluster/quorum.ts';
+import { logDirPath } from '../../../configs/log-dirs.ts';
 import { listOf, type Properties, readPropertiesFile } from '../../../configs/properties.ts';
 import { readSettingsFile } from '../../shared/options/command-config.ts';
 import type { ToolIo } from '../../shared/tool.ts';
@@ -29,7 +30,7 @@ function idOf(properties: Properties): number {
 }
 
 function directoryIdOf(properties: Properties, cwd: string): Uuid {
-  const directory = properties.get('metadata.log.dir') ?? listOf(properties.get('log.dirs'))[0];
+  const directory = properties.get('metadata.log.dir') ?? listOf(properties.get('log.dirs')).map(logDirPath)[0];
   if (directory === undefined) throw terse(`Neither metadata.log.dir nor log.dirs were found. ${HINT}`);
   let meta: Properties;
   try {

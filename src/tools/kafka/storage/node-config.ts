@@ -1,3 +1,4 @@
+import { logDirPath } from '../../../configs/log-dirs.ts';
 import { listOf, type Properties } from '../../../configs/properties.ts';
 import { reportWrongSettings } from '../../../network/errors.ts';
 import { illegalArgument, JavaException } from '../../shared/java/errors.ts';
@@ -62,7 +63,7 @@ function logDirsOf(text: string): string[] {
   }
   const directories = text.split(',').map((directory) => directory.trim());
   if (directories.includes('')) throw configException("Configuration 'log.dirs' values must not be empty.");
-  return directories;
+  return directories.map(logDirPath);
 }
 
 /** Reads a node's configuration file. Throws {@link JavaException} with Kafka's texts. */

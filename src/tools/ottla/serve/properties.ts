@@ -3,6 +3,7 @@ import { type SettingOrigins, withOrigins } from '../../../base/setting-origins.
 import { isPipeOrDevice } from '../../../base/system/files/bounded-read.ts';
 import { defaultFolder, NO_HOME_TEXT } from '../../../base/system/files/user-folders.ts';
 import { overrideOrigins } from '../../../cluster/spec/origins.ts';
+import { dataDirsOf, directoriesAt, directoriesOfOption, logDirsText } from '../../../configs/log-dirs.ts';
 import { listOf } from '../../../configs/properties.ts';
 import type { SeedSource } from '../../../control/seeds/source.ts';
 import type { StartOptions } from '../../../node/options/table.ts';
@@ -23,7 +24,7 @@ export interface ServeOptions extends StartFlags {
   /** The content of `--config`, and the seed. A pipe gives them only once, and only to the process that the user has started. */
   readonly fileProperties?: Readonly<Record<string, string>> | undefined;
   readonly seedSource?: SeedSource | undefined;
-  /** The data folders of a named broker, unless its options name others. */
+  /** The `log.dirs` of a named broker, unless its options name others. */
   readonly ownFolders?: string | undefined;
   /** The port that ottla has chosen for a named broker. */
   readonly ownPort?: number | undefined;
@@ -57,7 +58,7 @@ export function checkFolderOptions({ ephemeral, dataDir }: ServeOptions): void {
 
 /** The first data folder that the properties name; undefined for a temporary one. */
 export function firstDataDir(properties: ReadonlyMap<string, string>, io: ToolIo): string | undefined {
-  const [first] = listOf(properties.get('log.dirs') ?? properties.get('log.dir'));
+  const [first] = dataDirsOf(properties);
   return first && resolve(io.cwd, first);
 }
 
@@ -90,16 +91,24 @@ export function brokerProperties(
   for (const source of sources) for (const [name, value] of source) properties.set(name, value);
   const given = new Map(properties);
   const origins = () => originsOf([...inFile.keys()], options, given, io);
+  const splits: string[] = [];
+  const setLogDirs = (path: string, directoriesOf: typeof directoriesOfOption): void => {
+    const directories = directoriesOf(path, io.cwd);
+    if (directories.length > 1)
+      splits.push(`the comma in ${path} splits it into several directories: ${directories.join(' and ')}`);
+    properties.set('log.dirs', logDirsText(directories));
+  };
 
   if (options.ephemeral === true || options.dataDir !== undefined) {
     // The node makes the temporary folder itself.
     if (options.dataDir === undefined) properties.delete('log.dirs');
-    else properties.set('log.dirs', resolve(io.cwd, options.dataDir));
+    else setLogDirs(resolve(io.cwd, options.dataDir), directoriesOfOption);
     properties.delete('metadata.log.dir');
   } else if (!properties.has('log.dirs') && !properties.has('log.dir')) {
     const folder = options.ownFolders ?? defaultFolder('broker', io.env);
     if (folder === undefined) throw new RangeError(NO_HOME_TEXT);
-    properties.set('log.dirs', folder);
+    if (options.ownFolders === undefined) setLogDirs(folder, directoriesAt);
+    else properties.set('log.dirs', folder);
   }
   const hasListeners = properties.has('listeners');
   if (options.port !== undefined || options.host !== undefined || !hasListeners) {
@@ -111,6 +120,7 @@ export function brokerProperties(
     properties,
     hasListeners,
     warnings: [
+      ...splits,
       ...lostFolders(properties, options, io),
       ...lostListeners(given, properties, options).map((text) => withOrigins(text, ['listeners'], origins)),
     ],
@@ -143,7 +153,7 @@ function lostFolders(properties: ReadonlyMap<string, string>, options: BrokerOpt
   const winner = options.ephemeral === true ? '--ephemeral' : '--data-dir';
   return ['log.dirs', 'log.dir', 'metadata.log.dir'].flatMap((name) => {
     const folder = options.config?.[name];
-    if (folder === undefined || resolve(io.cwd, folder) === properties.get('log.dirs')) return [];
+    if (folder === undefined || logDirsText([resolve(io.cwd, folder)]) === properties.get('log.dirs')) return [];
     return `--override ${name} has no effect, because ${winner} chooses the folder`;
   });
 }

@@ -5,6 +5,7 @@ import { defaultFolder, NO_HOME_TEXT } from '../../../base/system/files/user-fol
 import { safeLine } from '../../../base/text/escape.ts';
 import { portsOf } from '../../../cluster/layout.ts';
 import { isFree } from '../../../cluster/spec/ports.ts';
+import { directoriesAt, logDirsText, metaPropertiesIn } from '../../../configs/log-dirs.ts';
 import { listOf } from '../../../configs/properties.ts';
 import { ioWith } from '../../shared/io-with.ts';
 import { titleOf } from '../../shared/local-nodes/choose-instance.ts';
@@ -66,11 +67,12 @@ function brokerNamed(name: string, all: readonly LocalInstance[], io: ToolIo): L
 }
 
 function ownFoldersOf(name: string, known: LocalInstance | undefined, io: ToolIo): string | undefined {
-  if (known !== undefined && !known.node?.isEphemeral) return known.dataDirs.join(',');
+  if (known !== undefined && !known.node?.isEphemeral) return logDirsText(known.dataDirs);
   if (name === DEFAULT_BROKER) return undefined;
   const folder = defaultFolder('brokers', io.env);
   if (folder === undefined) throw new RangeError(NO_HOME_TEXT);
-  return join(folder, name);
+  // The first part of a split path is the same for all names.
+  return logDirsText(directoriesAt(join(folder, name), io.cwd, (parts) => parts.every(metaPropertiesIn)));
 }
 
 /** A name and a folder belong together for good. Only a name that ottla has made up gives way to one of the user's. */

@@ -95,7 +95,7 @@ test('up lists what it does not do and can be repeated; a changed file keeps the
     0,
     [
       'ottla compose: not run, because ottla runs only Kafka brokers: ui',
-      'ottla compose: kafka: Kafka 4.4 does not know, and ignores: inter.broker.protocol.version',
+      'ottla compose: kafka: Kafka 4.4 does not know, and ignores: inter.broker.protocol.version (from the variable KAFKA_INTER_BROKER_PROTOCOL_VERSION of the service)',
     ],
   ]);
   expect(up.stdout.split('\n')).toEqual([

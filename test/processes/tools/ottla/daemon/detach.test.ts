@@ -44,14 +44,13 @@ test('starts at once that claim one name for two folders give one broker', async
   expect(await user.rows()).toHaveLength(1);
 });
 
-test('a comma in the path of the data is refused, and a plain start warns of it', async () => {
-  const line = ['--port', '0', '--data-dir', 'data'];
-  const place = { env: user.env, cwd: user.path('a,b') };
-  const stderr = expect.stringContaining('splits it into several folders');
-  expect(await runCaptured(serve, [...line, '-d'], place)).toEqual({ code: 1, stdout: '', stderr });
-  expect(readdirSync(user.folder)).toEqual([]);
-  const plain = await runCaptured(serve, [...line, '--override', 'num.partitions=many'], place);
-  expect(plain.stderr).toMatch(/several folders.*\n.*num\.partitions/);
+test('a name brings back a path with a comma, and a warning names the remembered option', async () => {
+  const dataDir = user.path('a,b');
+  const { clusterId } = await user.detach('--name', 'shop', '--data-dir', dataDir, '--override', 'typo=1');
+  await user.run('stop', 'shop');
+  const stderr = expect.stringContaining('(from --override, remembered from the last start)');
+  expect(await user.detach('--name', 'shop')).toMatchObject({ clusterId, dataDir, stderr });
+  expect(existsSync(user.path('a'))).toBe(false);
 });
 
 test('a start says that it cannot write its log or its lock', async () => {

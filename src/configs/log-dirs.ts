@@ -1,0 +1,51 @@
+/** `log.dirs` is a list with commas and has no escape. So ottla writes a path with a comma as a `file:` URL, with `%2C`. */
+import { existsSync, readFileSync } from 'node:fs';
+import { isAbsolute, join, resolve } from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { attempt } from '../base/errors.ts';
+import { listOf, type Properties, parseProperties } from './properties.ts';
+
+/** The value of `log.dirs` for these directories. */
+export function logDirsText(directories: readonly string[]): string {
+  return directories
+    .map((path) => (path.includes(',') ? pathToFileURL(path).href.replaceAll(',', '%2C') : path))
+    .join();
+}
+
+/** The path in one entry of `log.dirs`. */
+export function logDirPath(entry: string): string {
+  return /^file:\/\/.*%2C/.test(entry) ? (attempt(() => fileURLToPath(entry)) ?? entry) : entry;
+}
+
+/** The directories of `log.dirs`, or else of `log.dir`. */
+export function dataDirsOf(properties: ReadonlyMap<string, string>): string[] {
+  return listOf(properties.get('log.dirs') ?? properties.get('log.dir')).map(logDirPath);
+}
+
+/** Undefined for a directory that is not formatted. */
+export function metaPropertiesIn(directory: string): Properties | undefined {
+  return attempt(() => parseProperties(readFileSync(join(directory, 'meta.properties'), 'utf8')));
+}
+
+/**
+ * The directories that the path of a node's data stands for: usually itself. Releases up to 0.5.0 split
+ * every path at its commas, so data that lies in the parts stays there.
+ * @param holdData tells whether the parts hold this node's data. By default the first one decides, which has the metadata log.
+ */
+export function directoriesAt(
+  path: string,
+  cwd: string,
+  holdData = ([first = '']: readonly string[]): boolean => metaPropertiesIn(first) !== undefined,
+): string[] {
+  if (!path.includes(',') || metaPropertiesIn(resolve(cwd, path)) !== undefined) return [path];
+  const parts = listOf(path).map((entry) => resolve(cwd, entry));
+  return holdData(parts) ? parts : [path];
+}
+
+/** Does the same for a path that the user has given, which may also be a list such as `/disk1,/disk2`. */
+export function directoriesOfOption(given: string, cwd: string): string[] {
+  const [first, ...others] = listOf(given);
+  // The name of a directory may also end with a comma.
+  const isList = others.length > 0 && others.every(isAbsolute) && !existsSync(resolve(cwd, `${first},`));
+  return isList ? listOf(given).map((entry) => resolve(cwd, entry)) : directoriesAt(given, cwd);
+}
