@@ -1,9 +1,9 @@
 /** `log.dirs` is a list with commas and has no escape. So ottla writes a path with a comma as a `file:` URL, with `%2C`. */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { isAbsolute, join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { attempt } from '../base/errors.ts';
-import { listOf, type Properties, parseProperties } from './properties.ts';
+import { listOf, type Properties, readPropertiesFile } from './properties.ts';
 
 /** The value of `log.dirs` for these directories. */
 export function logDirsText(directories: readonly string[]): string {
@@ -24,7 +24,7 @@ export function dataDirsOf(properties: ReadonlyMap<string, string>): string[] {
 
 /** Undefined for a directory that is not formatted. */
 export function metaPropertiesIn(directory: string): Properties | undefined {
-  return attempt(() => parseProperties(readFileSync(join(directory, 'meta.properties'), 'utf8')));
+  return attempt(() => readPropertiesFile(join(directory, 'meta.properties'), '.'));
 }
 
 /**

@@ -16,7 +16,7 @@ export interface BrokerEnvironment {
   readonly logger: Logger;
   /** The first level of the root logger. Default: DEBUG when `logger` has that function, else INFO. */
   readonly logLevel?: string;
-  /** Where the properties come from, for errors and warnings. */
+  /** The origins of the properties, for errors and warnings. */
   readonly origins?: SettingOrigins | undefined;
   readonly connector: Connector;
   readonly listen: ListenFunction;

@@ -1,9 +1,11 @@
+import { attempt } from '../../base/errors.ts';
+import { nodeFileSystem } from '../../base/system/files/file-system.ts';
 import { brokerListenersOf, withContainerListener } from '../../configs/container-listener.ts';
 import { internalTopicProperties } from '../../configs/internal-replication.ts';
 import { defaultsWith, kindnessesOf } from '../../configs/kindnesses.ts';
 import { directoriesAt, logDirsText, metaPropertiesIn } from '../../configs/log-dirs.ts';
 import { quickGroupDefaults } from '../../configs/quick-groups.ts';
-import type { ClusterSpec, NamedListener, NodeSpec } from '../layout.ts';
+import { ClusterLayout, type ClusterSpec, type NamedListener, type NodeSpec } from '../layout.ts';
 
 /** The names of the listeners, the same on every node. */
 const BROKER_LISTENER = 'PLAINTEXT';
@@ -87,4 +89,20 @@ function withContainers({ containerPort }: NodeSpec, properties: Record<string, 
   const model = listeners.find(({ port }) => port === containerPort) ?? listeners[0];
   if (containerPort === undefined || model === undefined) return properties;
   return Object.fromEntries(withContainerListener(given, containerPort, model));
+}
+
+/** The origins of the user's properties in the generated server.properties of a node. */
+export function overrideOrigins(directory: string, nodeId: number): (readonly [name: string, origin: string])[] {
+  const layout = new ClusterLayout(directory, nodeFileSystem);
+  const spec = attempt(() => layout.readSpec());
+  if (spec === undefined) return [];
+  if (nodeFileSystem.exists(layout.composeNotesPath)) {
+    const names = Object.keys(spec.nodes.find(({ id }) => id === nodeId)?.overrides ?? {});
+    // Earlier releases have stored no origins.
+    const stored = spec.nodeOrigins?.[nodeId];
+    return stored === undefined ? names.map((name) => [name, 'the compose file']) : Object.entries(stored);
+  }
+  const origin =
+    spec.configOrigin ?? (spec.isForTests === true ? '--override' : '--override, which the cluster remembers');
+  return Object.keys(spec.overrides).map((name) => [name, origin]);
 }

@@ -2,7 +2,7 @@ import { resolve } from 'node:path';
 import { type SettingOrigins, withOrigins } from '../../../base/setting-origins.ts';
 import { isPipeOrDevice } from '../../../base/system/files/bounded-read.ts';
 import { defaultFolder, NO_HOME_TEXT } from '../../../base/system/files/user-folders.ts';
-import { overrideOrigins } from '../../../cluster/spec/origins.ts';
+import { overrideOrigins } from '../../../cluster/spec/server-properties.ts';
 import { dataDirsOf, directoriesAt, directoriesOfOption, logDirsText } from '../../../configs/log-dirs.ts';
 import { listOf } from '../../../configs/properties.ts';
 import type { SeedSource } from '../../../control/seeds/source.ts';

@@ -42,9 +42,9 @@ describe('a listener or folder that an option replaces', () => {
       ...warningsFor({ ephemeral: true, config: { 'log.dir': 'a' } }),
       ...warningsFor({ dataDir: 'a', config: { 'log.dirs': 'a,b', 'metadata.log.dir': 'm' } }),
     ]).toEqual([
-      `--port replaces ${ONE} of the property listeners by PLAINTEXT://127.0.0.1:0`,
-      `--host replaces ${ONE} of the property listeners by PLAINTEXT://0.0.0.0:9092`,
-      `--port replaces ${ONE},OTHER://:9096 of the property listeners by PLAINTEXT://127.0.0.1:1`,
+      `--port replaces ${ONE} of the property listeners by PLAINTEXT://127.0.0.1:0 (listeners comes from --override)`,
+      `--host replaces ${ONE} of the property listeners by PLAINTEXT://0.0.0.0:9092 (listeners comes from the variable KAFKA_LISTENERS)`,
+      `--port replaces ${ONE},OTHER://:9096 of the property listeners by PLAINTEXT://127.0.0.1:1 (listeners comes from the variable KAFKA_LISTENERS)`,
       '--override log.dir has no effect, because --ephemeral chooses the folder',
       '--override log.dirs has no effect, because --data-dir chooses the folder',
       '--override metadata.log.dir has no effect, because --data-dir chooses the folder',

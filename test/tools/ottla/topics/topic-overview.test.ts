@@ -36,7 +36,7 @@ describe('the overview', () => {
     expect(code).toBe(0);
     expect(stdout).toMatch(/^Topic +Partitions +Records +Size +Kept +Read by$/m);
     expect(stdout).toMatch(/^orders +2 +5 +\d+ B +7 days +workers \(1 behind\)$/m);
-    expect(stdout).toMatch(/^state +1 +~1 +\d+ B +compacted$/m);
+    expect(stdout).toMatch(/^state +1 +1 +\d+ B +compacted$/m);
     expect(stdout).not.toContain('__consumer_offsets');
     expect((await bench.run(topics, ['--internal'])).stdout).toContain('__consumer_offsets');
   });

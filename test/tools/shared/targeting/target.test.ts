@@ -287,7 +287,7 @@ test('a Kafka tool takes the codec of -X, and remarks on a setting that it repla
   const produce = (more: string) =>
     run(words(`console-producer --topic orders -b LEFT -X compression.codec=gzip${more}`));
   expect(await produce('')).toMatchObject({ code: 0, stderr: '' });
-  expect((await produce(' --compression-codec lz4')).stderr).toContain('compression.type has no effect, because');
+  expect((await produce(' --compression-codec lz4')).stderr).toContain('-X compression.codec has no effect, because');
 });
 
 test.each([
