@@ -35,7 +35,7 @@ const FIRST_VERSION_WITH_SASL_AUTHENTICATE = 1;
 const MAX_ITERATIONS = 1_000_000;
 const CLIENT_SECTION = 'KafkaClient';
 
-export interface LoginEnvironment {
+interface LoginEnvironment {
   readonly clock: Clock;
   readonly random: Random;
   /** The options of Java, which may name a JAAS file. It counts when the settings have no `sasl.jaas.config`. */
