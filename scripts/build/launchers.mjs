@@ -3,6 +3,12 @@ import { join } from 'node:path';
 import { manifest, root } from './project.mjs';
 
 /**
+ * Makes `sh FILE` and `bash FILE` work; to Node, the second line is a string and a comment. The shebang must name Node, because npm
+ * builds its Windows shims from it. When bash finds the script in PATH, only BASH_SOURCE has its path.
+ */
+const HEADER = `#!/usr/bin/env node\n':' //; exec node -- "\${BASH_SOURCE:-$0}" "$@"\n`;
+
+/**
  * Writes bin/kafka-*; bin/ottla is in git. The launchers are CommonJS (bin/package.json), because Node does not load files with the
  * ending .sh as modules. Absolute paths are resolved faster than relative ones.
  */
@@ -11,7 +17,7 @@ export function writeLaunchers() {
     if (command === 'ottla') continue;
     const path = join(root, file);
     const name = command.replace(/\.sh$/, '');
-    const text = `#!/usr/bin/env node\nrequire(\`\${__dirname}/../dist/launch.cjs\`).launch('${name}');\n`;
+    const text = `${HEADER}require(\`\${__dirname}/../dist/launch.cjs\`).launch('${name}');\n`;
     if (!existsSync(path) || readFileSync(path, 'utf8') !== text) writeFileSync(path, text);
     chmodSync(path, 0o755);
   }

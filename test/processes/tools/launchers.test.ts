@@ -1,8 +1,8 @@
 /** Goal: every command of the package starts under Kafka's name, with and without `.sh`, and as `ottla <name>`. */
-import { readFileSync } from 'node:fs';
+import { readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
-import { ottla, repository, run } from '../../support/processes.ts';
+import { expect, onTestFinished, test } from 'vitest';
+import { ottla, removeFolder, repository, run, temporaryFolder } from '../../support/processes.ts';
 import { IS_WINDOWS } from '../../support/system.ts';
 
 const manifest = JSON.parse(readFileSync(join(repository, 'package.json'), 'utf8')) as { bin: Record<string, string> };
@@ -31,3 +31,19 @@ test('every bin of the package is built', () => {
   for (const path of Object.values(manifest.bin))
     expect(readFileSync(join(repository, path), 'utf8')).toMatch(/^#!.*node/);
 });
+
+test.skipIf(IS_WINDOWS)(
+  'sh and bash run every script through a link, as an install has it',
+  async () => {
+    const cwd = temporaryFolder();
+    onTestFinished(() => removeFolder(cwd));
+    const names = Object.keys(manifest.bin).filter((name) => /\.sh$|^ottla$|^kafka-topics$/.test(name));
+    for (const [i, name] of names.entries()) {
+      symlinkSync(join(repository, 'bin', name), join(cwd, name));
+      const byShell = await run(i % 2 === 0 ? 'sh' : 'bash', [name, '--help'], { cwd });
+      expect(byShell.stdout + byShell.stderr, name).toMatch(/^(?:usage|option|examples)\b/im);
+    }
+    expect((await run('sh', ['ottla', 'a  $b *'], { cwd })).stderr).toContain('"a  $b *"');
+  },
+  120_000,
+);
