@@ -1,4 +1,4 @@
-import { createRequire } from 'node:module';
+import { loadDependency } from '../base/system/dependencies.ts';
 import { loadNative } from '../base/system/native-packages.ts';
 
 type Checksum = (bytes: Buffer) => number;
@@ -8,7 +8,7 @@ let loaded: Checksum | undefined;
 function load(): Checksum {
   const native = loadNative<typeof import('@node-rs/crc32')>('@node-rs/crc32');
   if (native !== undefined) return native.crc32c;
-  const portable: { buf(bytes: Buffer): number } = createRequire(import.meta.url)('crc-32/crc32c');
+  const portable: { buf(bytes: Buffer): number } = loadDependency('crc-32/crc32c');
   return (bytes) => portable.buf(bytes) >>> 0;
 }
 

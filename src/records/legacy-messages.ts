@@ -1,9 +1,5 @@
-/**
- * Reads the message formats 0 and 1, which Kafka wrote before 0.11. Brokers before 4.0 may still hold and serve them. A message is:
- * offset, size, CRC-32, magic, attributes, timestamp (format 1), key, value. A compressed message has other messages as its value.
- */
-import { createRequire } from 'node:module';
 import { KafkaError } from '../base/kafka-error.ts';
+import { loadDependency } from '../base/system/dependencies.ts';
 import { BatchBuilder } from './batch-builder.ts';
 import { codecName, decompress } from './compression.ts';
 import * as batch from './record-batch.ts';
@@ -43,7 +39,7 @@ export function hasLegacyMessages(bytes: Buffer): boolean {
 
 /** Replaces each old message by a batch with the same records and offsets. Throws KafkaError CORRUPT_MESSAGE. */
 export function withoutLegacyMessages(name: string, bytes: Buffer, checksCrcs: boolean): Buffer {
-  const crc32: { buf(bytes: Buffer): number } = createRequire(import.meta.url)('crc-32');
+  const crc32: { buf(bytes: Buffer): number } = loadDependency('crc-32');
   const read = (entry: Buffer): Message => {
     const offset = Number(entry.readBigInt64BE(0));
     try {

@@ -1,7 +1,7 @@
 import { EMPTY_BUFFER } from '../base/bytes.ts';
 import { messageOf } from '../base/errors.ts';
 import { KafkaError } from '../base/kafka-error.ts';
-import { loadNative } from '../base/system/native-packages.ts';
+import { nativeOr } from '../base/system/native-packages.ts';
 import { compressSync, uncompressSync } from './portable/lz4-block.ts';
 
 /**
@@ -9,16 +9,8 @@ import { compressSync, uncompressSync } from './portable/lz4-block.ts';
  * independent blocks, no checksums). Reading it here can stop at a size limit, which the library's reader cannot do.
  */
 
-const portable = { compressSync, uncompressSync };
-type Lz4 = typeof portable;
-
-let loaded: Lz4 | undefined;
-
 // The library is loaded on first use, because this takes about 7 ms and 5 MB.
-function library(): Lz4 {
-  loaded ??= loadNative<typeof import('lz4-napi')>('lz4-napi') ?? portable;
-  return loaded;
-}
+const library = nativeOr('lz4-napi', { compressSync, uncompressSync });
 
 const FRAME_MAGIC = 0x184d2204;
 // Version 1 with independent blocks; blocks of 64 KB; the checksum of the header.

@@ -1,5 +1,5 @@
 import { KafkaError } from '../base/kafka-error.ts';
-import { loadNative } from '../base/system/native-packages.ts';
+import { nativeOr } from '../base/system/native-packages.ts';
 import { compressSync, uncompressSync } from './portable/snappy-block.ts';
 
 /**
@@ -10,13 +10,8 @@ import { compressSync, uncompressSync } from './portable/snappy-block.ts';
 const portable = { compressSync, uncompressSync };
 type Snappy = typeof import('snappy') | typeof portable;
 
-let loaded: Snappy | undefined;
-
 // The library is loaded on first use, because this takes about 10 ms and 6 MB.
-function library(): Snappy {
-  loaded ??= loadNative<typeof import('snappy')>('snappy') ?? portable;
-  return loaded;
-}
+const library = nativeOr<Snappy>('snappy', portable);
 
 const XERIAL_MAGIC = Buffer.from([0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0x00]);
 const XERIAL_HEADER = Buffer.concat([XERIAL_MAGIC, Buffer.from([0, 0, 0, 1, 0, 0, 0, 1])]);

@@ -3,6 +3,7 @@ import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import zlib from 'node:zlib';
 import { KafkaError } from '../base/kafka-error.ts';
+import { dependencyPath, missingDependency } from '../base/system/dependencies.ts';
 
 /**
  * zstd from node:zlib if Node has it (22.15 and newer) and it works, else from @bokuweb/zstd-wasm. That package starts asynchronously,
@@ -66,19 +67,26 @@ function isSound(native: ZstdOfNode): boolean {
   return isNodeDecoderSound;
 }
 
+const WASM_PACKAGE = '@bokuweb/zstd-wasm';
+
 function loadWasm(): ZstdModule {
-  if (wasm !== undefined) return wasm;
-  const require = createRequire(import.meta.url);
-  const folder = dirname(require.resolve('@bokuweb/zstd-wasm'));
-  const binary = readFileSync(join(folder, 'zstd.wasm'));
-  const module: ZstdModule = require(join(folder, 'module.js')).Module;
+  try {
+    wasm ??= instantiateWasm(dirname(dependencyPath(WASM_PACKAGE)));
+    return wasm;
+  } catch (error) {
+    throw missingDependency(WASM_PACKAGE, error);
+  }
+}
+
+function instantiateWasm(directory: string): ZstdModule {
+  const binary = readFileSync(join(directory, 'zstd.wasm'));
+  const module: ZstdModule = createRequire(import.meta.url)(join(directory, 'module.js')).Module;
   module.instantiateWasm = (imports, receive) => {
     const compiled = new WebAssembly.Module(binary);
     return receive(new WebAssembly.Instance(compiled, imports), compiled);
   };
   // Another copy of ottla in this process may have started the module. A second start would leave its functions with the old memory.
   if (module.HEAPU8 === undefined) module.init(binary);
-  wasm = module;
   return module;
 }
 

@@ -8,7 +8,10 @@ import { crc32c } from '../../src/records/crc32c.ts';
 import * as portableLz4 from '../../src/records/portable/lz4-block.ts';
 import * as portableSnappy from '../../src/records/portable/snappy-block.ts';
 
-vi.mock('../../src/base/system/native-packages.ts', () => ({ loadNative: () => undefined }));
+vi.mock('../../src/base/system/native-packages.ts', () => ({
+  loadNative: () => undefined,
+  nativeOr: (_: string, portable: unknown) => () => portable,
+}));
 
 let state = 1;
 function below(limit: number): number {

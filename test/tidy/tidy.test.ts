@@ -67,11 +67,10 @@ const BROKER_FOLDERS = [
 
 /** The npm packages that each folder may import. */
 const ALLOWED_PACKAGES: Record<string, readonly string[]> = {
-  base: ['fs-native-extensions', 'cross-spawn', 'yaml'],
+  base: ['fs-native-extensions', 'cross-spawn', 'yaml', 're2js'],
   records: ['@node-rs/crc32', 'snappy', 'lz4-napi', '@bokuweb/zstd-wasm'],
-  groups: ['re2js', '@node-rs/xxhash'],
+  groups: ['re2js'],
   registry: ['re2js'],
-  security: ['re2js'],
   inspect: ['re2js'],
   page: ['preact', '@preact/signals', 'uplot', '@dagrejs/dagre'],
   cluster: ['yaml'],

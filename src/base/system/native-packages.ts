@@ -1,4 +1,4 @@
-import { createRequire } from 'node:module';
+import { isRemoved, loadDependency } from './dependencies.ts';
 
 /**
  * Native packages only make ottla faster. They are missing after `--omit=optional` and on rare processors, and Windows cannot
@@ -15,12 +15,22 @@ let hasWarned = false;
 /** Returns the exports of a native package, or undefined when it cannot be loaded. */
 export function loadNative<Exports>(name: string): Exports | undefined {
   try {
-    return createRequire(import.meta.url)(name);
+    return loadDependency(name);
   } catch {
     firstMissing ??= name;
     warnOnce();
     return undefined;
   }
+}
+
+/** Returns a function that gives a native package, loaded at the first call, or else its replacement in JavaScript. */
+export function nativeOr<Exports>(name: string, portable: Exports): () => Exports {
+  let loaded: Exports | undefined;
+  return () => {
+    // A package that is being reinstalled is tried again later.
+    if (loaded === undefined && !isRemoved(name)) loaded = loadNative<Exports>(name) ?? portable;
+    return loaded ?? portable;
+  };
 }
 
 /** Warns when a native package is missing, now or at its first use. A process warns only once. */

@@ -1,5 +1,4 @@
-/** The partitioners that librdkafka's setting `partitioner` names (`rdkafka_msg.c`). */
-import { createRequire } from 'node:module';
+import { loadDependency } from '../../base/system/dependencies.ts';
 import { murmur2 } from './partitioner.ts';
 
 /** Returns a number from 0 whose remainder is the partition; undefined when any partition will do. */
@@ -9,7 +8,7 @@ const NO_KEY = Buffer.alloc(0);
 let crc32Module: { buf(bytes: Buffer): number } | undefined;
 
 function crc32(key: Buffer): number {
-  crc32Module ??= createRequire(import.meta.url)('crc-32');
+  crc32Module ??= loadDependency('crc-32');
   return (crc32Module?.buf(key) ?? 0) >>> 0;
 }
 

@@ -4,15 +4,17 @@ import { fileURLToPath } from 'node:url';
 import { ClusterError } from '../layout.ts';
 import type { OttlaCommand } from './node-process.ts';
 
-/** The command that runs this package, from source or from the bundle: `bin/ottla` in a parent folder of this file. */
+let root: string | undefined;
+
+/** The command that runs this package. It is looked up once, because the files are absent during a reinstall. */
 export function ottlaCommand(): OttlaCommand {
-  let folder = dirname(fileURLToPath(import.meta.url));
-  for (;;) {
-    const launcher = join(folder, 'bin', 'ottla');
-    if (existsSync(launcher) && existsSync(join(folder, 'package.json')))
-      return { program: process.execPath, args: [launcher] };
-    const parent = dirname(folder);
-    if (parent === folder) throw new ClusterError('bin/ottla is missing; in a clone run: npm run build');
-    folder = parent;
-  }
+  root ??= findPackage(dirname(fileURLToPath(import.meta.url)));
+  return { program: process.execPath, args: [join(root, 'bin', 'ottla')] };
+}
+
+/** The source and the bundles lie at different depths. */
+function findPackage(directory: string): string {
+  if (existsSync(join(directory, 'bin', 'ottla')) && existsSync(join(directory, 'package.json'))) return directory;
+  if (dirname(directory) === directory) throw new ClusterError('bin/ottla is missing; in a clone run: npm run build');
+  return findPackage(dirname(directory));
 }

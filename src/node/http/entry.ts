@@ -70,8 +70,7 @@ export class HttpEntry {
 
   /** The findings of the broker's doctor. They need no {@link open}. */
   async findings(): Promise<readonly Finding[]> {
-    this.#service ??= this.#load();
-    return (await this.#service).findings();
+    return (await this.#loaded()).findings();
   }
 
   /** The address for a browser on this machine; undefined when no listener serves the page. */
@@ -109,14 +108,22 @@ export class HttpEntry {
       refuse(connection, `${PAGE_IS_OFF} ${REGISTRY_IS_LOCAL}`);
       return;
     }
-    this.#service ??= this.#load();
-    this.#service.then(
+    this.#loaded().then(
       (service) => service.accept(connection, { listener, principal, remoteAddress, restriction }),
       (error: unknown) => {
         this.#options.logger.error('the page cannot be loaded', error);
         connection.destroy();
       },
     );
+  }
+
+  /** A failed load is tried again at the next request. */
+  #loaded(): Promise<HttpService> {
+    this.#service ??= this.#load().catch((error: unknown) => {
+      this.#service = undefined;
+      throw error;
+    });
+    return this.#service;
   }
 
   async #load(): Promise<HttpService> {

@@ -1,5 +1,5 @@
-import { createRequire } from 'node:module';
 import { configError, type KafkaError } from '../../base/kafka-error.ts';
+import { loadRe2js } from '../../base/system/dependencies.ts';
 
 /** Turns the subject of a certificate into a user name. Undefined when no rule applies. */
 export type PrincipalMapping = (subject: string) => string | undefined;
@@ -91,7 +91,7 @@ function compile(source: string): Pattern {
 }
 
 function re2Pattern(source: string): Pattern {
-  const { RE2JS } = createRequire(import.meta.url)('re2js') as typeof import('re2js');
+  const { RE2JS } = loadRe2js();
   const pattern = RE2JS.compile(source);
   const groupCount = pattern.groupCount();
   return {

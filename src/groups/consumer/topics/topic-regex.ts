@@ -1,16 +1,6 @@
-import { createRequire } from 'node:module';
 import type { RE2JS } from 're2js';
 import { KafkaError } from '../../../base/kafka-error.ts';
-
-type Re2js = typeof import('re2js');
-
-let loaded: Re2js | undefined;
-
-// Loads the library at the first use, because it takes about 10 ms and most brokers have no patterns.
-function library(): Re2js {
-  loaded ??= createRequire(import.meta.url)('re2js') as Re2js;
-  return loaded;
-}
+import { loadRe2js } from '../../../base/system/dependencies.ts';
 
 /**
  * The longest allowed pattern, with repetitions written out: `[a-z]{3}` counts 15. Compiling and matching take time in
@@ -27,7 +17,7 @@ const MAX_TOPIC_NAME_LENGTH = 249;
  */
 export function compileTopicRegex(regex: string, longestName = MAX_TOPIC_NAME_LENGTH): RE2JS {
   const maxLength = MAX_EXPANDED_LENGTH * Math.min(1, MAX_TOPIC_NAME_LENGTH / longestName);
-  const { RE2JS, RE2JSSyntaxException } = library();
+  const { RE2JS, RE2JSSyntaxException } = loadRe2js();
   try {
     if (regex.length > maxLength || expandedLength(regex) > maxLength)
       throw new RE2JSSyntaxException('expression is too long');

@@ -1,4 +1,5 @@
-import { RE2JS } from 're2js';
+import type { RE2JS } from 're2js';
+import { loadRe2js } from '../../../base/system/dependencies.ts';
 import { Budget } from '../budget.ts';
 import { arrayChanges } from './array-rules.ts';
 import { type Change, type Compare, change, isSubset, limitChanges } from './changes.ts';
@@ -192,6 +193,7 @@ function isMultiple(number: number, factor: number): boolean {
 }
 
 function compile(pattern: string): RE2JS | undefined {
+  const { RE2JS } = loadRe2js();
   try {
     return RE2JS.compile(pattern);
   } catch {

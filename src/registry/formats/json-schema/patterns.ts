@@ -1,7 +1,8 @@
 /** The patterns of JSON Schema are those of JavaScript. They come from clients, so they must not hold up the process. */
 
-import { RE2JS } from 're2js';
+import type { RE2JS } from 're2js';
 import { RegexBudget } from '../../../base/system/bounded-regex.ts';
+import { loadRe2js } from '../../../base/system/dependencies.ts';
 
 /** The time for all patterns of one value that RE2 cannot run. */
 const MAX_BACKTRACKING_MS = 1000;
@@ -29,6 +30,7 @@ function toRe2(pattern: string): string | undefined {
 }
 
 function compile(pattern: string): RE2JS | RegExp {
+  const { RE2JS } = loadRe2js();
   const translated = toRe2(pattern);
   const attempts = [
     () => (translated === undefined ? undefined : RE2JS.compile(translated)),

@@ -1,0 +1,54 @@
+/**
+ * Loads the npm packages that are not bundled, each at its first use. A broker may outlive its installation, as during `npm ci`, so a
+ * failed load must leave nothing behind. So its code has no static import of such a package: a module that has failed is never run again.
+ */
+import { existsSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { attempt, messageOf } from '../errors.ts';
+import { KafkaError } from '../kafka-error.ts';
+
+/** The packages that a broker may first need long after its start. */
+const LATE_DEPENDENCIES = ['@bokuweb/zstd-wasm', '@node-rs/xxhash', 'crc-32', 'lz4-napi', 're2js', 'snappy'];
+
+const locations = new Map<string, string>();
+
+/** Resolves the packages while they are installed. Node caches a missing package.json, and would never find that package again. */
+export function locateDependencies(): void {
+  for (const name of LATE_DEPENDENCIES) attempt(() => locations.set(name, dependencyPath(name)));
+}
+
+/** The main file of a package. */
+export function dependencyPath(name: string): string {
+  return locations.get(name) ?? createRequire(import.meta.url).resolve(name);
+}
+
+/** True while a package that was installed at {@link locateDependencies} is absent. */
+export function isRemoved(name: string): boolean {
+  const path = locations.get(name);
+  return path !== undefined && !existsSync(path);
+}
+
+/** The error for a package that cannot be loaded. `errorName` must be one that clients retry. */
+export function missingDependency(name: string, cause: unknown, errorName = 'KAFKA_STORAGE_ERROR'): KafkaError {
+  const [reason] = messageOf(cause).split('\n');
+  return new KafkaError(errorName, `the package ${name} cannot be loaded; reinstall ottla, or restart it (${reason})`);
+}
+
+/** Returns the exports of a package. Throws a {@link missingDependency}. */
+export function loadDependency<Exports>(name: string, errorName?: string): Exports {
+  try {
+    return createRequire(import.meta.url)(locations.get(name) ?? name);
+  } catch (error) {
+    throw missingDependency(name, error, errorName);
+  }
+}
+
+type Re2js = typeof import('re2js');
+
+let re2js: Re2js | undefined;
+
+/** Regular expressions that match in linear time. Loading takes about 10 ms. */
+export function loadRe2js(): Re2js {
+  re2js ??= loadDependency<Re2js>('re2js', 'COORDINATOR_LOAD_IN_PROGRESS');
+  return re2js;
+}
