@@ -17,6 +17,8 @@ const POLL_MS = 15;
 const END_CHECK_MS = 50;
 /** A look at the size of a log costs next to nothing. */
 const LOG_POLL_MS = 1;
+/** A node cannot write its ready event to a full disk. So it is asked after this time, and its answer is enough after as long again. */
+const SILENT_LOG_MS = 3000;
 
 /**
  * Waits until all the nodes answer and all the brokers are unfenced. Throws ClusterError when a node has ended (with its
@@ -35,11 +37,13 @@ export async function waitUntilReady(
   let missing = ids;
   let nextCheckMs = 0;
   let nextQuestionMs = 0;
+  const startedMs = clock.monotonicMs();
+  let answeredMs = Number.POSITIVE_INFINITY;
   const polling = { clock, timeoutMs: START_TIMEOUT_MS, pauseMs: isAlone ? LOG_POLL_MS : POLL_MS / 3 };
   const areReady = await pollUntil(polling, () => {
     const nowMs = clock.monotonicMs();
-    starting = starting.filter((start) => !start.hasAnnounced());
-    const isDone = isAlone ? starting.length === 0 : missing.length === 0;
+    starting = nowMs > answeredMs + SILENT_LOG_MS ? [] : starting.filter((start) => !start.hasAnnounced());
+    const isDone = starting.length === 0 && (isAlone || missing.length === 0);
     if (isCancelled()) throw new ClusterError('interrupted');
     if (isDone || nowMs >= nextCheckMs) {
       for (const id of ids) throwIfEnded(cluster, id);
@@ -47,11 +51,12 @@ export async function waitUntilReady(
     }
     if (isDone) return true;
     // An answer may take seconds. The loop goes on meanwhile, so that it notices a node that ends.
-    if (starting.length === 0 && nowMs >= nextQuestionMs) {
+    if ((starting.length === 0 || nowMs > startedMs + SILENT_LOG_MS) && nowMs >= nextQuestionMs) {
       nextQuestionMs = Number.POSITIVE_INFINITY;
       void unreadyNodes(cluster, ids).then((found) => {
         missing = found;
-        nextQuestionMs = clock.monotonicMs() + POLL_MS;
+        if (found.length === 0) answeredMs = clock.monotonicMs();
+        else nextQuestionMs = clock.monotonicMs() + POLL_MS;
       });
     }
     return false;

@@ -2,6 +2,7 @@
 import * as v from 'valibot';
 import { messageOf } from '../base/errors.ts';
 import { KafkaError } from '../base/kafka-error.ts';
+import { workingDirectory } from '../base/system/processes/working-directory.ts';
 import { closest } from '../base/text/closest.ts';
 import { BROKER_TABLE, isBrokerProperty } from '../configs/config-tables.ts';
 import { checkFields } from '../control/call.ts';
@@ -148,6 +149,6 @@ export async function readOptions(starter: StartFunction, object: unknown): Prom
   const { loadStartSeed } = await import('../control/seeds/reading/start-seed.ts');
   const { seed: _, ...others }: StartOptions = values;
   const folder = () => others.dataDir ?? (others.config?.['log.dirs'] ?? others.config?.['log.dir'])?.split(',')[0];
-  const source = await loadStartSeed(seed, { cwd: process.cwd(), folder, warn: warnProcess }).catch(asWrongOption);
+  const source = await loadStartSeed(seed, { cwd: workingDirectory(), folder, warn: warnProcess }).catch(asWrongOption);
   return source === undefined ? others : { ...others, seed: source };
 }

@@ -1,5 +1,6 @@
 /** The library with OTTLA_USE: `startBroker` and `startCluster` start nothing, and their calls go to a real Kafka. */
 import { KafkaError } from '../base/kafka-error.ts';
+import { workingDirectory } from '../base/system/processes/working-directory.ts';
 import { parseHostPort } from '../client/connections/bootstrap.ts';
 import { joinRealKafka, settingsOf } from '../control/use/real-kafka.ts';
 import { notWithRealKafka, RUN_MARK } from '../control/use/refusal.ts';
@@ -17,7 +18,7 @@ export async function useRealKafka(
   options: StartOptions,
   givenTopics: readonly (TopicDefinition | string)[],
 ): Promise<unknown> {
-  const settings = settingsOf(process.env, process.cwd());
+  const settings = settingsOf(process.env, workingDirectory());
   const refusal = (what: string): KafkaError => notWithRealKafka(settings, what);
   const [refused] = unfitForRealKafka(options, 'refused');
   if (refused !== undefined) throw new KafkaError('INVALID_CONFIG', refusal(`the option ${refused[0]}`).message);

@@ -5,6 +5,7 @@ import { messageOf } from '../base/errors.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { type Logger, silentLogger } from '../base/logger.ts';
 import { warnOfMissingNatives } from '../base/system/native-packages.ts';
+import { workingDirectory } from '../base/system/processes/working-directory.ts';
 import type { ContainerAddresses } from '../cluster/container-addresses.ts';
 import { commandName } from '../cluster/processes/command-name.ts';
 import { defaultsWith, kindnessesOf } from '../configs/kindnesses.ts';
@@ -147,7 +148,7 @@ async function start(given: StartBrokerOptions): Promise<Broker> {
 function nodeOptions(options: StartOptions, properties: ReadonlyMap<string, string>): NodeOptions {
   const { dataDir, config = {}, keepAlive = false, logger = silentLogger } = options;
   const hasHttp = options.page === true || options.schemaRegistry === true;
-  const command = (): string => commandName(process.env, process.cwd());
+  const command = (): string => commandName(process.env, workingDirectory());
   const forTools =
     options.page === false
       ? undefined

@@ -1,6 +1,7 @@
 /** The library's methods for the calls in `src/control`. */
 
 import { KafkaError } from '../base/kafka-error.ts';
+import { workingDirectory } from '../base/system/processes/working-directory.ts';
 import type { CallName, ResultOf } from '../control/calls.ts';
 import { type ClearOptions, checkClear, clear } from '../control/clear.ts';
 import { type ClientOptions, clientOptionsOf } from '../control/client-options.ts';
@@ -159,7 +160,7 @@ export function suiteHelpers(session: Session): SuiteHelpers {
     async seed(given) {
       const { loadSeed } = await import('../control/seeds/reading/load.ts');
       const { seed } = await import('../control/seeds/seed.ts');
-      const result = await seed(session, await loadSeed(given, process.cwd()));
+      const result = await seed(session, await loadSeed(given, workingDirectory()));
       for (const warning of result.warnings ?? []) warnProcess(warning);
       return result;
     },

@@ -130,6 +130,9 @@ export async function runNamed(name: string, argv: readonly string[], io: ToolIo
 export async function runTool(name: string, argv: readonly string[], keepCompiledCode: () => void): Promise<number> {
   hideSecretsOfProcess();
   const io = ioWith(processIo(), { keepCompiledCode });
+  // Scripts send SIGQUIT to get a thread dump, after which the JVM goes on.
+  if (name !== 'ottla')
+    process.on('SIGQUIT', () => io.stderr.write('ottla: SIGQUIT ignored; there is no JVM thread dump\n'));
   // Node ends with 0 when it has nothing left to wait for, even in the middle of a command.
   const endTooEarly = (): void => {
     io.stderr.write('ottla: the command ended before its work was done. This is a fault in ottla\n');

@@ -7,6 +7,7 @@ const toolsFolder = join(import.meta.dirname, '../../src/tools');
 
 /** The tools that may import another tool, each with its reason. */
 const ALLOWED: Readonly<Record<string, string>> = {
+  'kafka/server-stop -> ottla/serve': 'it reads the options with which a node was started',
   'kafka/server-start -> ottla/serve': 'it translates its command line and runs ottla serve',
   'ottla/topics -> kafka/topics': 'it passes all options of kafka-topics on to that tool',
   'ottla/groups -> kafka/groups': 'it passes all options of kafka-groups on to that tool',

@@ -1,11 +1,12 @@
 import { once } from 'node:events';
-import { closeSync, existsSync, fstatSync, openSync, realpathSync, writeSync } from 'node:fs';
+import { appendFileSync, closeSync, existsSync, fstatSync, realpathSync } from 'node:fs';
 import type { Clock } from '../../base/clock.ts';
+import { attempt } from '../../base/errors.ts';
 import { logDate } from '../../base/java/log-date.ts';
 import { parseObject } from '../../base/json-object.ts';
 import { lockHolder } from '../../base/system/files/file-lock.ts';
 import type { FileSystem } from '../../base/system/files/file-system.ts';
-import { openLog } from '../../base/system/files/log-file.ts';
+import { openLog, readFrom } from '../../base/system/files/log-file.ts';
 import { startDetached } from '../../base/system/processes/detached.ts';
 import { holdsLock } from '../../base/system/processes/lock-proof.ts';
 import { printsTo } from '../../base/system/processes/proc-files.ts';
@@ -91,7 +92,7 @@ export class NodeProcess {
     if (this.state() !== 'stopped') throw new ClusterError(`node ${this.id} is running already`);
     const logPath = this.#layout.logPath(this.id);
     const log = openLog(logPath);
-    this.#note(log, `node ${this.id} starts`);
+    this.#noteInLog(`node ${this.id} starts`);
     const start = { id: this.id, hasAnnounced: watchForReadyEvent(logPath, fstatSync(log).size) };
     const all = [...args, '--log-times', '--log-file', logPath, ...(endsWithUs ? ['--until-stdin-ends'] : [])];
     const stdin = endsWithUs ? 'pipe' : 'ignore';
@@ -203,21 +204,15 @@ export class NodeProcess {
     this.#writeFile({ ...found, isPaused: false });
   }
 
-  /** Writes the launcher's own line into the node's log. */
-  #note(log: number, text: string): void {
-    writeSync(log, `[${logDate(this.#clock.nowMs())}] ---- ${text} ----\n`);
-  }
-
+  /** Writes the launcher's own line into the node's log. A full disk must not keep a node from starting or stopping. */
   #noteInLog(text: string): void {
-    const log = openSync(this.#layout.logPath(this.id), 'a');
-    this.#note(log, text);
-    closeSync(log);
+    const line = `[${logDate(this.#clock.nowMs())}] ---- ${text} ----\n`;
+    attempt(() => appendFileSync(this.#layout.logPath(this.id), line));
   }
 
   #lines(): string[] {
-    const path = this.#layout.logPath(this.id);
-    if (!this.#fileSystem.exists(path)) return [];
-    return this.#fileSystem.readFile(path).toString().trimEnd().split('\n');
+    const text = readFrom(this.#layout.logPath(this.id), 0).toString().trimEnd();
+    return text === '' ? [] : text.split('\n');
   }
 
   #linesSinceStart(): string[] {

@@ -4,6 +4,7 @@ import { createHash, type KeyObject, X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { readingSettings } from '../../base/setting-origins.ts';
+import { workingDirectory } from '../../base/system/processes/working-directory.ts';
 import { decodeText, readUserFile, TextError } from '../../base/text/decode.ts';
 import { SEQUENCE, storeError } from './der-reader.ts';
 import { readJks } from './jks.ts';
@@ -189,7 +190,7 @@ export function storeWarnings(configs: Configs): string[] {
 
 function readFile(location: string): Buffer {
   try {
-    return readUserFile(location, { maxBytes: MAX_FILE_BYTES, refusesPipes: true });
+    return readUserFile(location, { cwd: workingDirectory(), maxBytes: MAX_FILE_BYTES, refusesPipes: true });
   } catch (error) {
     throw error instanceof TextError ? storeError(error.reason) : error;
   }

@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { isMainThread } from 'node:worker_threads';
 import { systemClock } from '../../base/clock.ts';
 import { systemRandom } from '../../base/random.ts';
+import { workingDirectory } from '../../base/system/processes/working-directory.ts';
 import type { ContainerAddresses } from '../../cluster/container-addresses.ts';
 import { type ClearOptions, checkClear } from '../../control/clear.ts';
 import { shown } from '../../control/options.ts';
@@ -222,7 +223,7 @@ const ownBroker: Target = {
 /** The variables change with each test file, and this module may outlast a file. */
 function realKafka(): Target {
   const run = { mark: variableOfRun(MARK), folder: variableOfRun(DATA_DIR), warn: warnProcess };
-  return realKafkaTarget(settingsOf(process.env, process.cwd()), run);
+  return realKafkaTarget(settingsOf(process.env, workingDirectory()), run);
 }
 
 const viaRealKafka: Target = {

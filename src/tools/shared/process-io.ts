@@ -1,3 +1,4 @@
+import type { EventEmitter } from 'node:events';
 import { fstatSync, type Stats, writeSync } from 'node:fs';
 import { basename } from 'node:path';
 import { type Readable, Writable } from 'node:stream';
@@ -7,6 +8,8 @@ import { systemClock } from '../../base/clock.ts';
 import { attempt } from '../../base/errors.ts';
 import { systemRandom } from '../../base/random.ts';
 import { openStdin } from '../../base/system/files/read-stream.ts';
+import { watchHangups } from '../../base/system/processes/hangup.ts';
+import { workingDirectory } from '../../base/system/processes/working-directory.ts';
 import { safeLine, safeText } from '../../base/text/escape.ts';
 import { makeRoomForLine } from './terminal/progress.ts';
 import { EXIT_CODE_OF, type Interrupt, type ToolIo, type ToolOutput } from './tool.ts';
@@ -263,9 +266,11 @@ export function processIo(): ToolIo {
   const stdout = new BufferedOutput(statsOf(STDOUT)?.isFile() ? fileStream(STDOUT) : process.stdout, systemClock);
   const stderr = new BufferedOutput(process.stderr, systemClock);
   const showStatus = statusLine(process.stderr, [stdout, stderr]);
+  const hangups = watchHangups();
+  const sourceOf = (signal: Interrupt): EventEmitter => (signal === 'SIGHUP' ? hangups : process);
   const guarded: GuardedProcess = {
-    on: (signal, listener) => process.on(signal, listener),
-    off: (signal, listener) => process.off(signal, listener),
+    on: (signal, listener) => sourceOf(signal).on(signal, listener),
+    off: (signal, listener) => sourceOf(signal).off(signal, listener),
     end: (exitCode) => {
       showStatus('');
       endProcess(exitCode, [stdout, stderr]);
@@ -282,7 +287,7 @@ export function processIo(): ToolIo {
     stdout,
     stderr,
     env: process.env,
-    cwd: process.cwd(),
+    cwd: workingDirectory(),
     terminal: {
       get stdin() {
         return isatty(STDIN);

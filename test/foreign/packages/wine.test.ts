@@ -1,8 +1,9 @@
 /** Goal: the installed package does its main job with Windows' own Node, and treats processes and paths as Windows needs it. */
 import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { freePort, isMissing, repository } from '../../support/processes.ts';
+import { freePort, isMissing, repository, run } from '../../support/processes.ts';
 import { until } from '../../support/wait.ts';
 import { IS_WHOLE } from '../../support/whole.ts';
 import { tarball } from './installs.ts';
@@ -240,6 +241,30 @@ describe.skipIf(isMissing(...WINE_PROGRAMS))('under Wine', () => {
     await compose('down');
     const [project = ''] = readdirSync(join(cwd, 'projects'));
     expect(hasStoppedCleanly(`shop/projects/${project}/node-1/data`)).toBe(true);
+  });
+
+  test("npm's shims run Kafka's scripts, from the start of a daemon to its stop", { timeout: SLOW_MS }, async () => {
+    // npm writes shims only on Windows, so its own module writes them here.
+    const npm = (await run('npm', ['exec', '-c', 'echo "$npm_execpath"'])).stdout.trim();
+    const writeShim: (from: string, to: string) => Promise<void> = createRequire(npm)('cmd-shim');
+    const call = async (name: string, ...args: string[]) => {
+      await writeShim(join(wine.project, 'node_modules/ottla/bin', name), join(wine.project, name));
+      // Wine's cmd ends a batch file at this jump to a missing label, where Windows goes on with the line.
+      write(
+        `${name}.cmd`,
+        readFileSync(join(wine.project, `${name}.cmd`), 'utf8').replace(/^endLocal .*COMSPEC% & /m, ''),
+      );
+      const line = JSON.stringify([`${name}.cmd`, ...args].join(' '));
+      return outputOf(script('shim.cjs', `require('child_process').execSync(${line}, { stdio: 'inherit' })`));
+    };
+    const address = `127.0.0.1:${await freePort()}`;
+    write('shim.properties', `listeners=PLAINTEXT://${address}\nlog.dirs=shim-data`);
+    await call('kafka-server-start.sh', '-daemon', 'shim.properties');
+    expect(await call('kafka-topics.sh', '--bootstrap-server', address, '--create', '--topic', 't')).toContain(
+      'Created topic t.',
+    );
+    await call('kafka-server-stop.sh', 'shim.properties');
+    expect(hasStoppedCleanly('shim-data')).toBe(true);
   });
 
   describe('ottla exec', () => {

@@ -1,6 +1,7 @@
 /** Processes that outlive the one that starts them. */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { closeSync } from 'node:fs';
+import { closeSync, openSync } from 'node:fs';
+import { inheritableDescriptors } from './proc-files.ts';
 import { identifyChild, type ProcessIdentity } from './process-identity.ts';
 import { MARK_VARIABLE, openMark } from './process-mark.ts';
 
@@ -9,6 +10,8 @@ export interface DetachedOptions {
   /** The descriptor of a file for stdout and stderr; by default they are dropped. */
   readonly output?: number;
   readonly env?: NodeJS.ProcessEnv;
+  /** True for an IPC channel, which keeps this process alive until it is disconnected. */
+  readonly ipc?: boolean;
 }
 
 /**
@@ -18,14 +21,23 @@ export interface DetachedOptions {
 export function startDetached(
   program: string,
   args: readonly string[],
-  { stdin = 'ignore', output, env = process.env }: DetachedOptions = {},
+  { stdin = 'ignore', output, env = process.env, ipc = false }: DetachedOptions = {},
 ): { readonly child: ChildProcess; readonly identity: ProcessIdentity | undefined } {
   const mark = process.platform === 'win32' ? openMark() : undefined;
+  const stdio: (number | 'pipe' | 'ignore' | 'ipc')[] = [stdin, output ?? 'ignore', output ?? 'ignore'];
+  if (mark !== undefined) stdio.push(mark.descriptor);
+  if (ipc) stdio.push('ipc');
+  // On Linux, Node passes on the high descriptors that it has inherited, such as the lock of `flock 200`. It cannot close them in
+  // the child, but it can replace them. On macOS, libuv closes them itself.
+  const inherited = inheritableDescriptors().filter((descriptor) => descriptor >= stdio.length);
+  const devNull = inherited.length > 0 ? openSync('/dev/null', 'r') : undefined;
+  while (devNull !== undefined && stdio.length <= Math.max(...inherited))
+    stdio.push(inherited.includes(stdio.length) ? devNull : 'ignore');
   try {
     const child = spawn(program, args, {
       detached: true,
       windowsHide: true,
-      stdio: [stdin, output ?? 'ignore', output ?? 'ignore', ...(mark === undefined ? [] : [mark.descriptor])],
+      stdio,
       env: { ...env, [MARK_VARIABLE]: mark?.path },
     });
     child.unref();
@@ -34,6 +46,7 @@ export function startDetached(
     return { child, identity: identifyChild(child, mark?.path) };
   } finally {
     if (mark !== undefined) closeSync(mark.descriptor);
+    if (devNull !== undefined) closeSync(devNull);
   }
 }
 

@@ -1,16 +1,51 @@
 /** The facts about processes that Linux has in /proc. Other systems have no /proc, and a container may hide parts of it. */
-import { promises, readFileSync, readlinkSync, statSync } from 'node:fs';
+import { promises, readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs';
 import { attempt } from '../../errors.ts';
+
+/** The fields of /proc/PID/stat from the state on. The name before them may contain anything. */
+function statFieldsOf(pid: number): string[] | undefined {
+  const stat = attempt(() => readFileSync(`/proc/${pid}/stat`, 'utf8'));
+  return stat?.slice(stat.lastIndexOf(')') + 2).split(' ');
+}
 
 /** The start of a process in ticks since the boot. Undefined without /proc, and when the process has ended or is a zombie. */
 export function startTicksOf(pid: number): string | undefined {
-  const stat = attempt(() => readFileSync(`/proc/${pid}/stat`, 'utf8'));
-  if (stat === undefined) return undefined;
-  // The name in parentheses may contain anything; the fields behind it are separated by single spaces.
-  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+  const fields = statFieldsOf(pid);
+  if (fields === undefined) return undefined;
   // The first thread may have ended while other threads still hold the process's files and locks.
   const hasEnded = fields[0] === 'Z' && Number(fields[17]) <= 1;
   return hasEnded ? undefined : fields[19];
+}
+
+/** The place of a process in job control. */
+export interface JobStatus {
+  readonly session: number;
+  /** The device number of the controlling terminal; 0 without one. */
+  readonly terminal: number;
+  readonly isInForeground: boolean;
+  readonly ignoresHangup: boolean;
+}
+
+export function jobStatusOf(pid: number): JobStatus | undefined {
+  const fields = statFieldsOf(pid)?.map(Number);
+  if (fields === undefined) return undefined;
+  const { 2: group, 3: session = 0, 4: terminal = 0, 5: foregroundGroup, 30: ignoredSignals = 0 } = fields;
+  return { session, terminal, isInForeground: group === foregroundGroup, ignoresHangup: ignoredSignals % 2 === 1 };
+}
+
+/** The `O_*` flags of one of this process's descriptors. */
+export function descriptorFlags(descriptor: number): number | undefined {
+  const info = attempt(() => readFileSync(`/proc/self/fdinfo/${descriptor}`, 'utf8'));
+  const octal = /^flags:\s*(\d+)/m.exec(info ?? '')?.[1];
+  return octal === undefined ? undefined : Number.parseInt(octal, 8);
+}
+
+const O_CLOEXEC = 0o2000000;
+
+/** The descriptors of this process that a child would inherit. */
+export function inheritableDescriptors(): number[] {
+  const descriptors = attempt(() => readdirSync('/proc/self/fdinfo').map(Number)) ?? [];
+  return descriptors.filter((descriptor) => ((descriptorFlags(descriptor) ?? O_CLOEXEC) & O_CLOEXEC) === 0);
 }
 
 /** The program and the arguments of a process, joined by spaces. Undefined also while the process ends. */

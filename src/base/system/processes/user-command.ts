@@ -1,6 +1,7 @@
 /** A command of the user's that runs in the foreground, with this process's streams. */
 import { constants } from 'node:os';
 import spawn from 'cross-spawn';
+import { workingDirectory } from './working-directory.ts';
 
 export interface RunningCommand {
   /** The exit code as a shell reports it. Rejects when the command cannot be started; the code is ENOENT when it is missing. */
@@ -17,7 +18,9 @@ export function startCommand(
 ): RunningCommand {
   let child: ReturnType<typeof spawn> | undefined;
   const exitCode = new Promise<number>((resolve, reject) => {
-    child = spawn(file, args, { ...options, stdio: 'inherit' });
+    // A deleted working directory can be inherited, but not entered.
+    const cwd = options.cwd === workingDirectory() ? undefined : options.cwd;
+    child = spawn(file, args, { ...options, cwd, stdio: 'inherit' });
     child.once('error', reject);
     child.once('exit', (code, signal) => resolve(code ?? 128 + (signal === null ? 0 : constants.signals[signal])));
   });

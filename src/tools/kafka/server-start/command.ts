@@ -1,4 +1,4 @@
-import { tool as serve } from '../../ottla/serve/command.ts';
+import { runServe } from '../../ottla/serve/command.ts';
 import { KAFKA_VERSION } from '../../shared/java/kafka-version.ts';
 import { type CommandLineSpec, printHelp } from '../../shared/options/command-line.ts';
 import { flag, text } from '../../shared/options/option-types.ts';
@@ -50,7 +50,8 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
     sayError(io, io.calledAs, '-daemon is in the wrong place; put it before the file');
     return 1;
   }
-  return serve.run(['--config', file, ...rest], io);
+  const { start } = await import('../../ottla/serve/start.ts');
+  return runServe(['--config', file, ...rest], io, (options) => start({ ...options, isServerScript: true }, io));
 }
 
 export const tool: Tool = { name: 'kafka-server-start', run };

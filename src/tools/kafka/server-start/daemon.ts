@@ -1,11 +1,13 @@
 /** `kafka-server-start -daemon`. Kafka's script returns at once; this one first waits until the start has succeeded or failed. */
 import { basename, join, resolve } from 'node:path';
+import { limitLog } from '../../../base/system/files/log-file.ts';
 import { defaultFolder } from '../../../base/system/files/user-folders.ts';
 import { safeText } from '../../../base/text/escape.ts';
 import { runServe } from '../../ottla/serve/command.ts';
 import { failure } from '../../ottla/serve/failure.ts';
 import { Launch, readInputs } from '../../ottla/serve/launch.ts';
 import { checkFolderOptions, type ServeOptions } from '../../ottla/serve/properties.ts';
+import { serverLogDirectory } from '../../ottla/serve/server-log.ts';
 import { planStart, withOwnPort } from '../../ottla/serve/start-plan.ts';
 import { digestOf } from '../../shared/local-nodes/instance-records.ts';
 import { sayError } from '../../shared/own-error.ts';
@@ -13,9 +15,8 @@ import { ToolExit, type ToolIo } from '../../shared/tool.ts';
 
 const START_TIMEOUT_MS = 60_000;
 
-/** With Kafka's variable LOG_DIR the log is where Kafka has it. Otherwise each file of properties has a log of its own. */
+/** Without LOG_DIR, each properties file has a log of its own. */
 function logPathOf({ configFile = '', isFilePiped }: ServeOptions, name: string, { env, cwd }: ToolIo): string {
-  if (env['LOG_DIR']) return resolve(cwd, env['LOG_DIR'], 'kafkaServer.out');
   const folder = defaultFolder('logs', env);
   if (folder === undefined) throw new RangeError('this user has no home folder for the log; set HOME or LOG_DIR');
   const file = resolve(cwd, configFile);
@@ -25,15 +26,19 @@ function logPathOf({ configFile = '', isFilePiped }: ServeOptions, name: string,
 async function start(given: ServeOptions, io: ToolIo): Promise<number> {
   checkFolderOptions(given);
   const plan = planStart(await readInputs(given, io), io);
-  const logPath = logPathOf(plan.options, plan.name, io);
-  const launch = new Launch({ ...(await withOwnPort(plan)), name: plan.name }, logPath, io);
+  const directory = serverLogDirectory(io);
+  const logPath = directory === undefined ? logPathOf(plan.options, plan.name, io) : join(directory, 'kafkaServer.out');
+  // Kafka's script empties this file, so a script that waits for a line never finds that of an earlier start.
+  if (directory !== undefined && !plan.known?.isRunning) limitLog(logPath, 0);
+  const launch = new Launch({ ...(await withOwnPort(plan)), name: plan.name, isServerScript: true }, logPath, io);
   // A node that waits for other nodes does not hold the script up, because the same script may start them next.
   const state = await launch.next(START_TIMEOUT_MS);
+  launch.disconnect();
   const failed = state === 'ended' ? launch.failure() : undefined;
   if (failed !== undefined) sayError(io, io.calledAs, failed.cause);
   for (const message of failed?.warnings ?? launch.messages()) io.stderr.write(`${io.calledAs}: ${message}\n`);
   if (failed === undefined) {
-    const ready = launch.readyEvent();
+    const ready = launch.announcement?.ready;
     const notReady =
       state === 'waiting' ? 'the node runs, and waits for its controllers' : 'the node is still starting';
     const text = ready === undefined ? notReady : `node ${ready.nodeId} is ready on ${ready.bootstrapServers}`;

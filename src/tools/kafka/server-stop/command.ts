@@ -1,6 +1,11 @@
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { askToStop } from '../../../base/system/processes/signals.ts';
+import { safeLine } from '../../../base/text/escape.ts';
+import { keptStartIn } from '../../ottla/serve/kept-start.ts';
 import { KAFKA_VERSION } from '../../shared/java/kafka-version.ts';
 import { titleOf } from '../../shared/local-nodes/choose-instance.ts';
+import { realFolder, recordOf } from '../../shared/local-nodes/instance-records.ts';
 import type { LocalInstance } from '../../shared/local-nodes/instances.ts';
 import { keepInstances } from '../../shared/local-nodes/kept-instances.ts';
 import { isBrokerProcess, type RunningNode, startedNodes } from '../../shared/local-nodes/running-nodes.ts';
@@ -16,6 +21,7 @@ const HELP = `Examples:
   kafka-server-stop
 
   # stop one node, or one kind of them
+  kafka-server-stop server.properties
   kafka-server-stop --node-id=1
   kafka-server-stop --process-role=broker
 
@@ -23,12 +29,28 @@ Stops the nodes that ottla serve, kafka-server-start and ottla cluster started
 on this machine. Waits until they have ended. ottla stop NAME stops only one.
 
 Usage: kafka-server-stop [--process-role=<broker|controller>] [--node-id=<id>]
+                         [server.properties ...]
 `;
 
 const OPTIONS = { 'process-role': text('', ''), 'node-id': text('', '') };
 
+interface Choice {
+  readonly role: string | undefined;
+  readonly nodeId: string | undefined;
+  /** The real paths of properties files. */
+  readonly files: readonly string[];
+}
+
+/** A node of 0.5.0 has its file only in the record of its last start. */
+function configFileOf({ configFile, dataDir }: RunningNode, { env }: ToolIo): string | undefined {
+  const path = configFile ?? (dataDir && keptStartIn(recordOf(realFolder(dataDir), env))?.options.configFile);
+  return path && realFolder(path);
+}
+
 /** Kafka's script ignores what it does not know. It would then stop all nodes for a misspelt `--node-id`, so this one refuses. */
-function choiceOf(words: readonly string[], io: ToolIo): { role: string | undefined; nodeId: string | undefined } {
+function choiceOf(argv: readonly string[], io: ToolIo): Choice {
+  // Scripts often repeat the arguments of kafka-server-start.
+  const words = argv.filter((word) => word !== '-daemon');
   const refuse = (sentence: string): never => {
     throw new ToolExit(1, { stderr: `${io.calledAs}: ${refusalFor(sentence)}\n`, reason: refusalFor(sentence) });
   };
@@ -36,8 +58,13 @@ function choiceOf(words: readonly string[], io: ToolIo): { role: string | undefi
     const { options, words: leftOver } = tokenize(OPTIONS, words);
     const given = (option: string): string | undefined => options.find(({ name }) => name === option)?.value;
     const absentOptions = Object.keys(OPTIONS).filter((name) => given(name) === undefined);
-    const strayWord = strayWordIn({ words, leftOver: given('node-id') === undefined ? leftOver : [], absentOptions });
-    return strayWord === undefined ? { role: given('process-role'), nodeId: given('node-id') } : refuse(strayWord);
+    const isFile = (word: string): boolean => /[./\\]/.test(word) || (word !== '' && existsSync(resolve(io.cwd, word)));
+    const files = leftOver.filter(isFile).map((word) => realFolder(resolve(io.cwd, word)));
+    const strays = leftOver.filter((word) => !isFile(word));
+    const [role, nodeId] = [given('process-role'), given('node-id')];
+    const strayWord = strayWordIn({ words, leftOver: nodeId === undefined ? strays : [], absentOptions });
+    // Beside --node-id, other words have always been ignored.
+    return strayWord === undefined ? { role, nodeId, files: nodeId === undefined ? files : [] } : refuse(strayWord);
   } catch (error) {
     if (!(error instanceof JoptError)) throw error;
     return refuse(pastedWordIn(words) ?? error.message);
@@ -76,14 +103,19 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
     io.stdout.write(`${KAFKA_VERSION}\n`);
     return 0;
   }
-  const { role, nodeId } = choiceOf(argv, io);
-  const nodes = startedNodes(io.env).filter(
+  const { role, nodeId, files } = choiceOf(argv, io);
+  const candidates = startedNodes(io.env).filter(
     (node) =>
       (role === undefined || node.roles.includes(role)) &&
       (nodeId ?? String(node.nodeId)) === String(node.nodeId) &&
       isBrokerProcess(node),
   );
+  const nodes = candidates.filter((node) => files.length === 0 || files.includes(configFileOf(node, io) ?? ''));
   if (nodes.length === 0) {
+    for (const node of candidates) {
+      const started = `was started with ${configFileOf(node, io) ?? 'no file'}, not with ${files.join(' or ')}`;
+      io.stderr.write(`${io.calledAs}: node ${node.nodeId} (process ${node.pid}) ${safeLine(started)}\n`);
+    }
     io.stdout.write('No kafka server to stop\n');
     return 1;
   }

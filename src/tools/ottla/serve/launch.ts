@@ -2,7 +2,6 @@
 
 import type { ChildProcess } from 'node:child_process';
 import { closeSync, fstatSync } from 'node:fs';
-import { parseObject } from '../../../base/json-object.ts';
 import { readFrom } from '../../../base/system/files/log-file.ts';
 import { startDetached } from '../../../base/system/processes/detached.ts';
 import type { ProcessIdentity } from '../../../base/system/processes/process-identity.ts';
@@ -17,6 +16,7 @@ import { readStartValues } from '../../shared/options/start-values.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import type { Announcement } from './announcement.ts';
 import { failure } from './failure.ts';
+import type { LaunchEvent } from './launched.ts';
 import { beginLog, MARKER_LINE } from './own-log.ts';
 import { type ServeOptions, seedFolderOf, withFileProperties, withUsers } from './properties.ts';
 
@@ -50,6 +50,10 @@ export class Launch {
   readonly #logStart: number;
   readonly #io: ToolIo;
   #ending: string | undefined;
+  #stderr = '';
+  #isOrderlyExit = false;
+  /** Undefined until the broker is ready. */
+  announcement: Announcement | undefined;
 
   /** @param options the result of {@link readInputs} */
   constructor(options: ServeOptions, logPath: string, io: ToolIo) {
@@ -67,17 +71,23 @@ export class Launch {
       ];
       const words = ['serve', ...labels.flat(), '--launched', '--output', 'json', '--log-file', logPath];
       const env = { ...io.env, OTTLA_USERS: undefined };
-      const started = startDetached(program, [...args, ...words], { stdin: 'pipe', output, env });
+      const started = startDetached(program, [...args, ...words], { stdin: 'pipe', output, env, ipc: true });
       this.#child = started.child;
       this.#identity = started.identity;
     } finally {
       closeSync(output);
     }
     this.#child.stdin?.end(JSON.stringify(options));
+    this.#child.on('message', (event: LaunchEvent) => {
+      if (event.type === 'stderr') this.#stderr += event.text;
+      else if (event.type === 'ready') this.announcement = event.announcement;
+      else this.#isOrderlyExit = true;
+    });
     this.#child.once('error', ({ message }) => {
       this.#ending = `the broker could not be started: ${message}`;
     });
-    this.#child.once('exit', (code, signal) => {
+    // Unlike `exit`, this event comes after the last message.
+    this.#child.once('close', (code, signal) => {
       this.#ending = `the broker has ended before it was ready, ${signal === null ? `with exit code ${code}` : `by ${signal}`}`;
     });
   }
@@ -86,19 +96,11 @@ export class Launch {
     return this.#child.pid;
   }
 
-  #lines(): string[] {
-    return readFrom(this.#logPath, this.#logStart).toString().split('\n');
-  }
-
-  /** Other nodes may write to the same log, so the event must have the id of this process. */
-  readyEvent(): Announcement['ready'] | undefined {
-    const events = this.#lines().flatMap((line) => (line.startsWith(READY_EVENT) ? [parseObject(line)] : []));
-    return events.find((event) => event?.['pid'] === this.pid) as Announcement['ready'] | undefined;
-  }
-
-  /** The messages since the start. */
+  /** The messages since the start. After a crash, only the log has Node's report. */
   messages(): string[] {
-    const text = this.#lines().filter((line) => !line.startsWith(READY_EVENT) && !MARKER_LINE.test(line));
+    const hasCrashed = this.#ending !== undefined && !this.#isOrderlyExit;
+    const output = hasCrashed ? readFrom(this.#logPath, this.#logStart).toString() : this.#stderr;
+    const text = output.split('\n').filter((line) => !line.startsWith(READY_EVENT) && !MARKER_LINE.test(line));
     return safeText(text.join('\n'))
       .split(MESSAGE_START)
       .flatMap((message) => message.trim() || []);
@@ -118,7 +120,7 @@ export class Launch {
     let openAtMs: number | undefined;
     const step = await pollUntil({ clock, timeoutMs, pauseMs: POLL_MS }, () => {
       if (this.#ending !== undefined) return 'ended';
-      if (this.readyEvent() !== undefined) return 'ready';
+      if (this.announcement !== undefined) return 'ready';
       const nowMs = clock.monotonicMs();
       if (openAtMs !== undefined && nowMs > openAtMs + QUORUM_MS) return 'waiting';
       if (openAtMs === undefined && nowMs > lookAtMs) {
@@ -129,6 +131,11 @@ export class Launch {
       return undefined;
     });
     return step ?? 'starting';
+  }
+
+  /** Ends the connection to the broker, which runs on. */
+  disconnect(): void {
+    if (this.#child.connected) this.#child.disconnect();
   }
 
   stop(): void {

@@ -1,5 +1,6 @@
 import { closeSync, writeSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { attempt } from '../../../base/errors.ts';
 import { logDate } from '../../../base/java/log-date.ts';
 import { nodeFileSystem } from '../../../base/system/files/file-system.ts';
 import { limitLog, openLog } from '../../../base/system/files/log-file.ts';
@@ -23,8 +24,25 @@ export function markerLine(text: string, io: ToolIo): string {
 export function beginLog(path: string, io: ToolIo): number {
   nodeFileSystem.makeDirectory(dirname(path));
   const descriptor = openLog(path, OWNER_ONLY);
-  writeSync(descriptor, markerLine('the broker starts', io));
+  attempt(() => writeSync(descriptor, markerLine('the broker starts', io)));
   return descriptor;
+}
+
+/** An output that also passes everything to `copy`. */
+export function teeOutput(output: ToolOutput, copy: (data: string | Uint8Array) => void): ToolOutput {
+  return {
+    write(data) {
+      copy(data);
+      output.write(data);
+    },
+    drained: () => output.drained(),
+    get needsDrain() {
+      return output.needsDrain;
+    },
+    get closed() {
+      return output.closed;
+    },
+  };
 }
 
 /** Keeps the log of this process within its limit. In the foreground it also writes that log, as a copy of the output. */
@@ -41,23 +59,8 @@ export class OwnLog {
   constructor({ logFile }: ServeOptions, io: ToolIo) {
     this.path = logFile;
     const onInterrupt: ToolIo['onInterrupt'] = (run, waitsFor) => io.onInterrupt(run, waitsFor);
-    this.io = ioWith(io, { onInterrupt, stdout: this.#watched(io.stdout), stderr: this.#watched(io.stderr) });
-  }
-
-  #watched(output: ToolOutput): ToolOutput {
-    return {
-      write: (data) => {
-        this.#onWrite(data);
-        output.write(data);
-      },
-      drained: () => output.drained(),
-      get needsDrain() {
-        return output.needsDrain;
-      },
-      get closed() {
-        return output.closed;
-      },
-    };
+    const watched = (output: ToolOutput): ToolOutput => teeOutput(output, (data) => this.#onWrite(data));
+    this.io = ioWith(io, { onInterrupt, stdout: watched(io.stdout), stderr: watched(io.stderr) });
   }
 
   /** Ends the start: from now on the output is copied to `path`, if there is one. A broker also runs without a log. */

@@ -21,6 +21,8 @@ export interface ServeOptions extends StartFlags {
   readonly logFile?: string | undefined;
   /** True in the process that `--detach` or `-daemon` has started. It gets its options on stdin. */
   readonly launched?: boolean | undefined;
+  /** True for `kafka-server-start`, which also logs like Apache Kafka. */
+  readonly isServerScript?: boolean | undefined;
   /** The content of `--config`, and the seed. A pipe gives them only once, and only to the process that the user has started. */
   readonly fileProperties?: Readonly<Record<string, string>> | undefined;
   readonly seedSource?: SeedSource | undefined;

@@ -12,10 +12,11 @@ import {
   noteRunningNode,
   type RunningNode,
 } from '../../shared/local-nodes/running-nodes.ts';
-import { announce, announcementOf } from './announcement.ts';
+import { type Announcement, announce, announcementOf } from './announcement.ts';
 import { keptStartOf } from './kept-start.ts';
 import { markerLine, type OwnLog } from './own-log.ts';
 import type { ServeOptions } from './properties.ts';
+import { logServerStarted } from './server-log.ts';
 
 /** The note is written again after this time, because systems delete temporary files that are a few days old. */
 const RENEWAL_MS = 60 * 60 * 1000;
@@ -50,6 +51,7 @@ export class Registration {
     const { node, clusterId, bootstrapServers: bound } = broker;
     const dataDirs = [...new Set([...node.logDirs, node.metadataLogDir].map((folder) => resolve(folder)))];
     const [dataDir = ''] = dataDirs;
+    const { configFile } = this.#options;
     // The nodes of a cluster share the file in the cluster's folder.
     const directory = hasAccess ? dataDir : clusterFolderOf(dataDir);
     const listeners = node.listeners.filter(({ type }) => type === 'broker');
@@ -69,6 +71,7 @@ export class Registration {
       isEphemeral: this.#options.ephemeral,
       isDetached: this.#options.launched,
       logPath: this.#log.path,
+      configFile: configFile && realFolder(resolve(this.#log.io.cwd, configFile)),
       ...more,
     });
   }
@@ -110,7 +113,7 @@ export class Registration {
   }
 
   /** Lets tools find the ready broker, and then tells the user. */
-  async announce(started: StartedNode): Promise<void> {
+  async announce(started: StartedNode): Promise<Announcement> {
     const { io } = this.#log;
     const { broker, http, access } = started;
     const announcement = await announcementOf(started, { ...this.#options, name: this.#record?.name }, io);
@@ -122,7 +125,9 @@ export class Registration {
     if (this.#record !== undefined && this.#isRecorded) writeRecord(this.#record, io.env);
     if (this.#isKnown) this.#publish(node);
     await announce(announcement, this.#options, io);
+    if (this.#options.isServerScript === true) logServerStarted(node.nodeId, this.#options, io);
     if (this.#isRecorded) forgetLost(io.env);
+    return announcement;
   }
 
   /** Called after a clean stop. */

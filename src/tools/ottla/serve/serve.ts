@@ -1,7 +1,14 @@
+import { tmpdir } from 'node:os';
+import { isAbsolute } from 'node:path';
+import { attempt } from '../../../base/errors.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import type { Logger } from '../../../base/logger.ts';
+import { packageVersion } from '../../../base/package-version.ts';
+import { locateDependencies } from '../../../base/system/dependencies.ts';
 import { acceptStopRequests, stopWithParent } from '../../../base/system/processes/signals.ts';
+import { releaseWorkingDirectory } from '../../../base/system/processes/working-directory.ts';
 import { safeLine } from '../../../base/text/escape.ts';
+import { ottlaCommand } from '../../../cluster/processes/ottla-command.ts';
 import { listOf } from '../../../configs/properties.ts';
 import { hasPending } from '../../../control/seeds/keeping/pending.ts';
 import type { StartOptions } from '../../../node/options/table.ts';
@@ -11,15 +18,19 @@ import { runningNodes } from '../../shared/local-nodes/running-nodes.ts';
 import { noteSeeding } from '../../shared/local-nodes/seeding-note.ts';
 import { readStartValues } from '../../shared/options/start-values.ts';
 import { ToolExit, type ToolIo } from '../../shared/tool.ts';
+import type { Announcement } from './announcement.ts';
 import { failure, isInUse, report, reportFailure } from './failure.ts';
 import { watchFaultFile } from './fault-file.ts';
 import { nodeOptions } from './node-options.ts';
 import { OwnLog } from './own-log.ts';
 import { type ServeOptions, seedFolderOf, withFileProperties, withUsers } from './properties.ts';
 import { Registration } from './registration.ts';
+import { withServerLog } from './server-log.ts';
 
 /** Opening stdin takes 2 ms, so it waits until most brokers are ready. */
 const USUAL_START_MS = 100;
+
+type OnReady = (announcement: Announcement) => void | Promise<void>;
 
 function brokerLogger(options: ServeOptions, io: ToolIo): Logger {
   return {
@@ -56,8 +67,8 @@ async function warnOfClusterPorts(
  * Runs a broker until it is interrupted. Returns the exit code: 0 after a clean stop, 1 when the broker cannot run.
  * @param onReady is called when tools can find the broker
  */
-export async function serve(options: ServeOptions, plainIo: ToolIo, onReady = (): void => {}): Promise<number> {
-  const log = new OwnLog(options, plainIo);
+export async function serve(options: ServeOptions, plainIo: ToolIo, onReady: OnReady = () => {}): Promise<number> {
+  const log = new OwnLog(options, withServerLog(options, plainIo));
   const { io } = log;
   const logger = brokerLogger(options, io);
   // A person reads the cause of a failed start first. So the warnings about the settings wait until the broker is open.
@@ -93,10 +104,18 @@ async function readValues(options: ServeOptions, io: ToolIo): Promise<[StartOpti
   return [{ ...values, ...(seedSource && { seed: seedSource }) }, withUsers(options, values)];
 }
 
+/** Prepares for a long life, during which the package may be reinstalled and the caller's directory may go away. */
+function outliveCaller({ broker: { node } }: StartedNode, { logFile }: ServeOptions): void {
+  for (const remember of [locateDependencies, ottlaCommand, packageVersion]) attempt<unknown>(remember);
+  const isDaemon = logFile !== undefined;
+  if (isDaemon && [...node.logDirs, node.metadataLogDir, logFile, tmpdir()].every(isAbsolute))
+    releaseWorkingDirectory();
+}
+
 async function runBroker(
   options: ServeOptions,
   logger: Logger,
-  { onOpen, onReady }: { onOpen(): void; onReady(): void },
+  { onOpen, onReady }: { onOpen(): void; onReady: OnReady },
   log: OwnLog,
 ): Promise<number> {
   const { io } = log;
@@ -149,8 +168,8 @@ async function runBroker(
   const announceReady = async (node: StartedNode): Promise<void> => {
     // The parent may kill this broker as soon as it is ready.
     if (options.untilStdinEnds === true) io.keepCompiledCode?.();
-    await registration.announce(node);
-    onReady();
+    else outliveCaller(node, options);
+    await onReady(await registration.announce(node));
   };
   try {
     const node = await startNode({
@@ -160,7 +179,7 @@ async function runBroker(
       prepare,
       ...(options.launched !== true && { announce: announceReady }),
     });
-    // The launcher reads the log up to the ready event, so that comes after the last warning.
+    // The launcher shows the warnings up to the ready event, so that comes last.
     if (options.launched === true) await io.stderr.drained().then(() => announceReady(node));
     await finished;
     await node.close();

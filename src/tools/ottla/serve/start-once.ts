@@ -8,15 +8,13 @@ import { commandName } from '../../../cluster/processes/command-name.ts';
 import { takeLauncherLock } from '../../../cluster/processes/launcher-lock.ts';
 import { ioWith } from '../../shared/io-with.ts';
 import { titleOf } from '../../shared/local-nodes/choose-instance.ts';
-import { realFolder, recordOf } from '../../shared/local-nodes/instance-records.ts';
-import { localInstances } from '../../shared/local-nodes/instances.ts';
 import { isOwnLog, logOfName } from '../../shared/local-nodes/kept-instances.ts';
 import type { RunningNode } from '../../shared/local-nodes/running-nodes.ts';
 import { readStartValues } from '../../shared/options/start-values.ts';
 import { EXIT_CODE_OF, type Interrupt, type ToolIo } from '../../shared/tool.ts';
 import { type Announcement, announce, readyText } from './announcement.ts';
 import { failure, report, reportFailure } from './failure.ts';
-import { checkRepetition, differences, keptStartIn, remarkOnOptions } from './kept-start.ts';
+import { checkRepetition, differences, remarkOnOptions } from './kept-start.ts';
 import { Launch, readInputs } from './launch.ts';
 import { DEFAULT_PORT, type ServeOptions, withFileProperties, withUsers } from './properties.ts';
 import { planStart, portOf, type StartPlan, withOwnPort } from './start-plan.ts';
@@ -58,11 +56,12 @@ async function sayRunning(plan: StartPlan, node: RunningNode, io: ToolIo): Promi
   return 0;
 }
 
-async function announceLaunched(launch: Launch, { name, options }: StartPlan, io: ToolIo): Promise<void> {
-  const ready = launch.readyEvent() as Announcement['ready'];
-  const { directory } = localInstances(io.env).find(({ node }) => node?.pid === ready.pid) ?? {};
-  const kept = keptStartIn(recordOf(directory ?? realFolder(ready.dataDir), io.env))?.announcement;
-  const announcement = kept?.ready.pid === ready.pid ? kept : { ready };
+async function announceLaunched(
+  launch: Launch,
+  announcement: Announcement,
+  { name, options }: StartPlan,
+  io: ToolIo,
+): Promise<void> {
   for (const message of launch.messages()) if (message !== announcement.wrongAddress) report(message, options, io);
   await io.stderr.drained();
   const ottla = commandName(io.env, io.cwd);
@@ -88,7 +87,9 @@ async function detach(plan: StartPlan, options: ServeOptions, replan: () => Star
   for (; state === 'waiting' || (state === 'ready' && interrupt !== undefined); state = await next())
     await sleep(io.clock, POLL_MS);
   unhook();
-  if (state === 'ready') return announceLaunched(launch, plan, io).then(() => 0);
+  launch.disconnect();
+  if (state === 'ready' && launch.announcement)
+    return announceLaunched(launch, launch.announcement, plan, io).then(() => 0);
   // A start without the lock, such as a plain `ottla serve`, may have been faster.
   const now = replan();
   const winner = readyNodeOf(now);

@@ -1,4 +1,3 @@
-import { parseObject } from '../../../base/json-object.ts';
 import { ToolExit, type ToolIo } from '../../shared/tool.ts';
 import { failure, reportFailure } from './failure.ts';
 import { checkFolderOptions, type ServeOptions } from './properties.ts';
@@ -11,7 +10,7 @@ async function serve(options: ServeOptions, io: ToolIo, onReady?: () => void): P
 /** Chooses the way to start, and returns the exit code. */
 export async function start(options: ServeOptions, io: ToolIo): Promise<number> {
   try {
-    if (options.launched === true) return await serve(await handedOver(options, io), io);
+    if (options.launched === true) return await (await import('./launched.ts')).serveLaunched(options, io);
     checkFolderOptions(options);
     const isPlain = options.name === undefined && options.detach !== true;
     if (isPlain) return await serve(options, io);
@@ -22,12 +21,4 @@ export async function start(options: ServeOptions, io: ToolIo): Promise<number> 
     reportFailure(failure(error), options, io);
     return 1;
   }
-}
-
-/** Reads the options that the launcher sends. They are not on the command line, because they may hold passwords. */
-async function handedOver({ output, logFile }: ServeOptions, io: ToolIo): Promise<ServeOptions> {
-  const { text } = await import('node:stream/consumers');
-  const options = parseObject(await text(io.stdin));
-  if (options === undefined) throw new RangeError('the launcher has ended before it had sent the options');
-  return { ...options, output, logFile, logTimes: true, launched: true };
 }

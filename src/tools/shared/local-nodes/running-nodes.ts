@@ -38,6 +38,8 @@ export interface RunningNode extends ProcessIdentity {
   readonly isEphemeral?: boolean | undefined;
   readonly isDetached?: boolean | undefined;
   readonly logPath?: string | undefined;
+  /** The real path of the properties file with which the node was started. Releases before 0.6.0 wrote none. */
+  readonly configFile?: string | undefined;
   /** The address of the page. */
   readonly url?: string | undefined;
   readonly registryUrl?: string | undefined;

@@ -1,12 +1,19 @@
 /** Goal: `kafka-server-start -daemon` leaves a node running, says at once why one cannot start, and kafka-server-stop ends it. */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { tool as start } from '../../../../../src/tools/kafka/server-start/command.ts';
 import { tool as stop } from '../../../../../src/tools/kafka/server-stop/command.ts';
 import { isListening } from '../../../../../src/tools/shared/local-nodes/local-broker.ts';
 import { runningNodes } from '../../../../../src/tools/shared/local-nodes/running-nodes.ts';
-import { freePort, ottla, removeFolder, temporaryFolder } from '../../../../support/processes.ts';
+import {
+  BackgroundProcess,
+  freePort,
+  ottla,
+  removeFolder,
+  repository,
+  temporaryFolder,
+} from '../../../../support/processes.ts';
 import { runCaptured } from '../../../../support/tool-io.ts';
 
 let folder: string;
@@ -66,4 +73,60 @@ test('a node that waits for other controllers does not hold the script up, and c
   expect(runningNodes(env)).toEqual([]);
   expect((await runCaptured(stop, ['--node-id=1'], { env })).code).toBe(0);
   expect(await isListening('127.0.0.1', port)).toBe(false);
+});
+
+const STARTED = /^\[[^\]]+\] INFO \[KafkaRaftServer nodeId=1\] Kafka Server started /gm;
+
+function startInForeground(...args: string[]): BackgroundProcess {
+  const script = join(repository, 'bin/kafka-server-start.sh');
+  return new BackgroundProcess(process.execPath, [script, ...args], { env, cwd: folder });
+}
+
+test('in LOG_DIR, server.log gets every start, and kafkaServer.out has the last start with -daemon', async () => {
+  env['LOG_DIR'] = 'var/log';
+  const starts = (name: string) => readFileSync(join(folder, 'var/log', name), 'utf8').match(STARTED)?.length;
+  const foreground = startInForeground(properties());
+  await foreground.untilPrinted(/Kafka Server started/);
+  expect([readdirSync(join(folder, 'var/log')), starts('server.log')]).toEqual([['server.log'], 1]);
+  await foreground.stop();
+  for (const count of [2, 3]) {
+    const { stderr } = await ottla('kafka-server-start.sh', ['-daemon', properties()], { env, cwd: folder });
+    expect([starts('server.log'), starts('kafkaServer.out')], stderr).toEqual([count, 1]);
+    await runCaptured(stop, [], { env });
+  }
+});
+
+test('with --output json, stdout stays JSON', async () => {
+  const node = startInForeground(properties(), '--output', 'json');
+  await node.untilPrinted(/ready/);
+  await node.stop();
+  expect([JSON.parse(node.stdout).event, node.stderr]).toEqual(['ready', expect.stringMatching(STARTED)]);
+});
+
+test('kafka-server-stop FILE stops only the node of that file, under any spelling of its path', async () => {
+  for (const id of [1, 2, 3])
+    writeFileSync(join(folder, `${id}.conf`), `node.id=${id}\nlisteners=PLAINTEXT://127.0.0.1:0\nlog.dirs=data-${id}`);
+  symlinkSync(folder, join(folder, 'link'), 'junction');
+  await startInForeground('1.conf').untilPrinted(/Kafka Server started/);
+  for (const file of ['link/2.conf', '3.conf'])
+    await ottla('kafka-server-start', ['-daemon', file], { env, cwd: folder });
+  const stopWith = async (...args: string[]) => {
+    const { code } = await runCaptured(stop, args, { env, cwd: folder });
+    return [
+      code,
+      runningNodes(env)
+        .map(({ nodeId }) => nodeId)
+        .sort(),
+    ];
+  };
+  expect(await runCaptured(stop, [properties()], { env })).toEqual({
+    code: 1,
+    stdout: 'No kafka server to stop\n',
+    stderr: expect.stringContaining('1.conf'),
+  });
+  expect(await stopWith(join(folder, 'link/1.conf'))).toEqual([0, [2, 3]]);
+  expect(await stopWith('1.conf')).toEqual([1, [2, 3]]);
+  expect(await stopWith('-daemon', './2.conf')).toEqual([0, [3]]);
+  rmSync(join(folder, '3.conf'));
+  expect(await stopWith('3.conf')).toEqual([0, []]);
 });

@@ -112,7 +112,7 @@ test('purge leaves the files of the user, the targets of links, and a folder tha
 });
 
 test('a running broker keeps its log within the limit, and logs -f goes on', async () => {
-  await user.detach('--name', 'shop', '--verbose');
+  await user.detach('--name', 'shop', '--port', '0', '--verbose');
   const path = user.path('ottla', 'logs', 'shop.log');
   appendFileSync(path, `${'x'.repeat(1023)}\n`.repeat(MAX_LOG_BYTES / 1024));
   const words = [join(repository, 'bin', 'ottla'), 'logs', '-f', '-n', '1'];
