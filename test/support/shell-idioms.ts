@@ -28,7 +28,7 @@ const TOOLS = {
     RUNS="--bootstrap-server $BROKER --topic $TOPIC" FAILS="--bootstrap-server $BROKER" INPUT=input
     ottla topics create -b $BROKER $TOPIC >/dev/null
     mkfifo input; exec 8<>input
-    sends() { echo line >&8; ottla consume -b $BROKER $TOPIC -o beginning --max-messages $1 >/dev/null; }
+    sends() { echo line >&8; ottla consume -b $BROKER $TOPIC --max $1 >/dev/null || exit; }
     ready() { sends 1; }
     works() { sends 2; }
     job() { "$@" $RUNS >out; }`,
