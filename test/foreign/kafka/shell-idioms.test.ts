@@ -10,7 +10,9 @@ afterAll(() => removeFolder(bin));
 
 // Kafka's scripts are not in its jars. Like these, each replaces its shell with the JVM.
 for (const tool of ['server-start', 'topics', 'console-producer', 'console-consumer']) {
-  const script = `#!/bin/bash\nKAFKA_OPTS=-Dkafka.server.log.level=INFO exec '${apacheKafka}' kafka-${tool} "$@"\n`;
+  // With stdin closed, the JVM's own runtime image gets descriptor 0, and the producer would send all of it.
+  const guard = tool === 'console-producer' ? '[ -e /dev/fd/0 ] || exec </dev/null' : '';
+  const script = `#!/bin/bash\n${guard}\nKAFKA_OPTS=-Dkafka.server.log.level=INFO exec '${apacheKafka}' kafka-${tool} "$@"\n`;
   writeFileSync(join(bin, `kafka-${tool}.sh`), script, { mode: 0o755 });
 }
 
