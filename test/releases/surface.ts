@@ -16,6 +16,10 @@ export class Surface {
     this.#entries.set(name, new Set([...(this.#entries.get(name) ?? []), ...words]));
   }
 
+  has(name: string, word: string): boolean {
+    return this.#entries.get(name)?.has(word) ?? false;
+  }
+
   addAll(other: Surface): void {
     for (const [name, words] of other.#entries) this.add(name, words);
   }

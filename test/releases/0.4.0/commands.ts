@@ -19,6 +19,7 @@ export async function commands(machine: Machine): Promise<void> {
     await records(machine);
     await groups(machine);
   });
+  await insideExec(machine);
   await composeUp(machine);
   await coordinators(machine);
   await seedsAndStates(machine);
@@ -47,6 +48,24 @@ async function withDaemon(machine: Machine, use: () => Promise<void>): Promise<v
   } finally {
     await machine.attempt('kafka-server-stop --node-id=40');
   }
+}
+
+/** Inside `ottla exec`, record counts are exact, and the settings may come from an application's file. 0.5.0 broke both. */
+async function insideExec(machine: Machine): Promise<void> {
+  if (machine.build.name === '0.5.0') return;
+  Object.assign(machine.values, { NODE: process.execPath, BIN: join(machine.build.root, 'bin') });
+  machine.write('app.properties', 'application.id=shop\napplication.server=localhost:7070\nserver.port=8080\n');
+  machine.write(
+    'count.sh',
+    `for i in 1 2; do
+      "$NODE" "$BIN/kafka-producer-perf-test" --topic paid --num-records 3 --record-size 1 --throughput -1 \\
+        --transactional-id pay --transaction-duration-ms 600000 --bootstrap-server "\${KAFKA_BOOTSTRAP_SERVERS}" >&2
+    done
+    "$NODE" "$BIN/ottla" wait --topic paid --count 6 --timeout 1m >&2
+    "$NODE" "$BIN/ottla" topics paid --command-config app.properties --output json`,
+  );
+  const [{ records, isEstimate }] = JSON.parse(await machine.run('ottla exec --topic paid -- sh -e count.sh'));
+  assert.deepEqual([records, isEstimate ?? false], [6, false]);
 }
 
 /** Starts two brokers, because a coordinator needs another broker to move to. */
