@@ -91,13 +91,15 @@ export async function awaitRest(
   );
   await pollUntil(polling, async (_, pauses) => {
     const before = work;
+    // Only a read that began after a quiet period proves that nothing has moved in it.
+    const readMs = pauses > 0 ? clock.monotonicMs() : movedMs;
     if (pauses > 0) work = await read(true);
     if (work.progress !== before.progress || work.isRebalancing !== before.isRebalancing) {
       const finished = holders?.filter(({ groupId }) => !work.lags.has(groupId)) ?? [];
       noteTimers(visit, finished, clock.monotonicMs() - movedMs);
       [movedMs, holders] = [clock.monotonicMs(), undefined];
     }
-    const stillMs = clock.monotonicMs() - movedMs;
+    const stillMs = readMs - movedMs;
     if (stillMs < (isBusy(work) ? (work.isRebalancing ? REBALANCE_MS : QUIET_MS) : LINGER_MS)) return false;
     holders ??= work.lags.size === 0 ? [] : (await work.findHolders()).filter(mayFinish);
     return holders.length === 0 || stillMs >= holdingMs;

@@ -1,11 +1,13 @@
 /** Goal: `restore` gives back the records, seeds, faults, users and groups of a broker. returns.test.ts judges the rest. */
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { setTimeout as delay } from 'node:timers/promises';
+import { expect, test, vi } from 'vitest';
 import { alterConsumerGroupOffsets } from '../../../src/client/admin/groups/group-offsets.ts';
 import { alterUserScramCredentials } from '../../../src/client/admin/security/scram.ts';
 import { createPartitions } from '../../../src/client/admin/topics/topic-changes.ts';
 import { BROKER_HANDLE } from '../../../src/control/remote.ts';
+import { Visit } from '../../../src/control/states/visit.ts';
 import type { BrokerHandle } from '../../../src/control/target.ts';
 import { connectTo } from '../../support/raw-client.ts';
 import { scramLogin } from '../../support/raw-login.ts';
@@ -120,17 +122,26 @@ test('fault rules come back with their ids and their remaining hits', async () =
   }
 });
 
-test('a write that a fault has held does not reach the next test', async () => {
-  const broker = await brokerWith({ topics: ['orders'] });
-  const producer = await producerOf(kafkaOf(broker));
-  const state = await broker.remember();
-  const fault = await broker.fault({ api: 'Produce', delayMs: 3_600_000 });
-  const sent = producer.send({ topic: 'orders', messages: [{ value: 'late' }] });
-  await fault.waitForHits(1, PATIENT);
-  await broker.restore(state);
-  await sent;
-  expect(await valuesOf(broker, 'orders')).toEqual([]);
-});
+test.each([0, 100])(
+  'a write that a fault has held does not reach the next test (client start: %i ms)',
+  async (startMs) => {
+    const broker = await brokerWith({ topics: ['orders'] });
+    const producer = await producerOf(kafkaOf(broker));
+    const state = await broker.remember();
+    const fault = await broker.fault({ api: 'Produce', delayMs: 3_600_000 });
+    const sent = producer.send({ topic: 'orders', messages: [{ value: 'late' }] });
+    await fault.waitForHits(1, PATIENT);
+    // On a busy machine, the client of `restore` needs longer to start than `restore` waits for late writes.
+    const { client } = Visit.prototype;
+    vi.spyOn(Visit.prototype, 'client').mockImplementation(async function (this: Visit) {
+      if (startMs > 0) await delay(startMs);
+      return client.call(this);
+    });
+    await broker.restore(state);
+    await sent;
+    expect(await valuesOf(broker, 'orders')).toEqual([]);
+  },
+);
 
 test('a user logs in with the remembered password', async () => {
   const broker = await brokerWith({ users: { admin: 'secret', anna: 'first', ben: 'second' } });
