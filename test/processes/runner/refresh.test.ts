@@ -68,6 +68,7 @@ function projectWithRunner() {
     '.ci/costs.mjs',
     'test/runner',
     'test/support/own-time.ts',
+    'test/support/system.ts',
     'src/base/clock.ts',
   ])
     cpSync(join(repository, path), join(root, path), { recursive: true });
