@@ -18,6 +18,8 @@ export interface KeyedCall<K, V> {
   readonly lookupApi: string;
   readonly keys: ReadonlyMap<string, K>;
   readonly timeoutMs?: number | undefined;
+  /** Gets the result of each key at once, while other keys may still wait for their broker. */
+  readonly onResult?: ((id: string, result: Result<V>) => void) | undefined;
   readonly subjectOf: (key: K) => WaitSubject;
   /** Finds the brokers of keys. It tells `onRefusal` about an error after which it leaves a key out. */
   readonly lookup: (
@@ -183,7 +185,7 @@ class KeyedRun<K, V> {
         }
         return undefined;
       }
-      for (const id of keys.keys()) this.#results.set(id, { result: error });
+      for (const id of keys.keys()) this.#finishKey(id, error);
       return undefined;
     }
   }
@@ -195,7 +197,7 @@ class KeyedRun<K, V> {
 
   #settle(id: string, result: Result<V>): void {
     if (!(result instanceof KafkaError) || !isRetriable(result)) {
-      this.#results.set(id, { result });
+      this.#finishKey(id, result);
       return;
     }
     this.#lastErrors.set(id, result);
@@ -209,13 +211,18 @@ class KeyedRun<K, V> {
     }
   }
 
+  #finishKey(id: string, result: Result<V>): void {
+    this.#results.set(id, { result });
+    this.#call.onResult?.(id, result);
+  }
+
   #giveUp(nowMs: number): void {
     const { name, api, lookupApi } = this.#call;
     for (const [id, key] of this.#pending()) {
       const callName = `${name}(api=${this.#places.has(id) ? api : lookupApi})`;
       const text = callText(callName, this.#deadlineMs, this.#tries, nowMs, nowMs);
       const error = this.#client.waits.timeout(this.#waitOf(id, key), text, this.#lastErrors.get(id));
-      this.#results.set(id, { result: error });
+      this.#finishKey(id, error);
     }
   }
 }

@@ -17,7 +17,7 @@ export const FIRST_VERSION_WITH_SEVERAL_KEYS = 4;
 const IGNORED_UNTIL_TIMEOUT = new Set(['UNKNOWN_TOPIC_OR_PARTITION', 'LEADER_NOT_AVAILABLE', 'BROKER_NOT_AVAILABLE']);
 
 /** A {@link KeyedCall} whose keys and lookup follow from the kind of its items. */
-interface CallForItems<Item, V> extends Pick<KeyedCall<Item, V>, 'name' | 'api' | 'timeoutMs'> {
+interface CallForItems<Item, V> extends Pick<KeyedCall<Item, V>, 'name' | 'api' | 'timeoutMs' | 'onResult'> {
   readonly attempt: (connection: Connection, items: Item[], timeoutMs: number) => Promise<Results<string, V>>;
 }
 

@@ -79,6 +79,15 @@ export class Network {
     return Math.max(0, link.retryAtMs - this.#environment.clock.monotonicMs());
   }
 
+  /** True while attempts to connect to the node are being made, and fail or hang. */
+  isUnreachable(node: Node): boolean {
+    const link = this.#links.get(node.id);
+    if (link === undefined || link.connection !== undefined) return false;
+    const nowMs = this.#environment.clock.monotonicMs();
+    if (link.opening !== undefined) return link.failures > 0 || nowMs > (link.slowFromMs ?? nowMs);
+    return link.failures > 1 && nowMs < link.retryAtMs + 2 * this.#config.retryBackoffMaxMs;
+  }
+
   /** True when the last attempt to connect to the node has met another broker at its address. */
   isMisrouted(node: Node): boolean {
     return this.backoffMs(node) > 0 && hasReason(this.#links.get(node.id)?.lastError, 'other-broker');

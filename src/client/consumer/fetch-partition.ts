@@ -55,10 +55,13 @@ export class FetchPartition implements TopicPartition {
   /** The replica from which the leader told the client to read, and the end of that period (KIP-392). */
   preferredReplica = -1;
   preferredUntilMs = 0;
+  /** True when a follower has rejected the offset, so that the next fetch asks the leader whether it is valid. */
+  needsLeader = false;
   highWatermark = -1;
   lastStableOffset = -1;
   logStartOffset = -1;
   #target: FetchTarget | undefined;
+  #server = { brokerId: -1, isLeader: false };
 
   constructor(topic: string, partition: number) {
     this.topic = topic;
@@ -72,14 +75,22 @@ export class FetchPartition implements TopicPartition {
     return isReady && this.chunkCount < MAX_CHUNKS && this.retryAtMs <= nowMs;
   }
 
-  /** The broker to fetch from: the replica that the leader prefers, or else the leader. */
-  nodeIn(metadata: ClusterMetadata, nowMs: number): Node | undefined {
+  /** The broker to fetch from: the chosen replica, the one that the leader prefers, or else the leader. */
+  nodeIn(metadata: ClusterMetadata, nowMs: number, replicaId?: number): Node | undefined {
+    if (replicaId !== undefined && !this.needsLeader) return metadata.brokers.get(replicaId);
     if (this.preferredReplica >= 0 && this.preferredUntilMs > nowMs) {
       const replica = metadata.brokers.get(this.preferredReplica);
       if (replica !== undefined) return replica;
     }
     this.preferredReplica = -1;
     return metadata.leader(this.topic, this.partition);
+  }
+
+  /** Notes the broker that has served a fetch. Returns true when it, or its role, is new. */
+  noteServer(brokerId: number, isLeader: boolean): boolean {
+    const isNew = brokerId !== this.#server.brokerId || isLeader !== this.#server.isLeader;
+    if (isNew) this.#server = { brokerId, isLeader };
+    return isNew;
   }
 
   /** Stores the log offsets of a response; -1 means that the response does not have them. */
@@ -120,6 +131,7 @@ export class FetchPartition implements TopicPartition {
     this.generation++;
     this.chunkCount = 0;
     this.retryAtMs = 0;
+    this.needsLeader = false;
     this.preferredReplica = -1;
     if (typeof start === 'number') {
       this.position = start;

@@ -14,6 +14,18 @@ export interface FetcherOptions {
   readonly onNewTopic?: (partition: TopicPartition) => void;
   /** Nothing is fetched while this many fetched bytes wait for a poll. */
   readonly maxUnreadBytes?: number;
+  /** The only broker to take records from, whether it is the leader or a follower. */
+  readonly replicaId?: number | undefined;
+  /** Called when a broker begins to serve partitions, or to serve them in another role. */
+  readonly onServed?: (brokerId: number, partitions: readonly ServedPartition[]) => void;
+  /** Called before a poll advances a partition from this position. */
+  readonly beforeDelivery?: (
+    position: TopicPartition & { readonly offset: number; readonly leaderEpoch: number },
+  ) => void;
+}
+
+export interface ServedPartition extends TopicPartition {
+  readonly isLeader: boolean;
 }
 
 /** A move from an offset that the log does not have to one that it has. */

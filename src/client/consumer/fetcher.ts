@@ -24,6 +24,7 @@ import {
   fetcherConfig,
   fetcherDefinitions,
   fetchLimits,
+  type ServedPartition,
 } from './fetcher-config.ts';
 import { MetadataRefresh } from './metadata-refresh.ts';
 import { PartitionErrors } from './partition-errors.ts';
@@ -74,6 +75,8 @@ export class Fetcher {
     });
     this.#refresh = new MetadataRefresh(client, this.config.allowAutoCreateTopics, {
       partitions: () => this.assignment,
+      isComplete: () =>
+        [...this.#partitions.values()].every((partition) => this.#nodeOf(partition, this.#monotonicMs())),
       failed: (error) => this.#fail(error),
       ended: () => this.#fetch(),
     });
@@ -209,7 +212,11 @@ export class Fetcher {
         i++;
         continue;
       }
-      if (!chunk.isStale) count += chunk.deliver(visit, maxRecords - count);
+      if (!chunk.isStale) {
+        const { topic, partition, position: offset = 0, positionEpoch: leaderEpoch } = chunk.partition;
+        this.#options.beforeDelivery?.({ topic, partition, offset, leaderEpoch });
+        count += chunk.deliver(visit, maxRecords - count);
+      }
       if (chunk.isDone || chunk.isStale) {
         if (!chunk.isStale) chunk.partition.chunkCount--;
         this.#remove(chunk);
@@ -275,13 +282,17 @@ export class Fetcher {
     return this.#chunks.reduce((sum, { partition, records }) => sum + (partition.isPaused ? 0 : records.length), 0);
   }
 
+  #nodeOf(partition: FetchPartition, nowMs: number): Node | undefined {
+    return partition.nodeIn(this.client.metadata, nowMs, this.#options.replicaId);
+  }
+
   #byNode(): Map<Node, FetchPartition[]> {
     const nodes = new Map<Node, FetchPartition[]>();
     const nowMs = this.#monotonicMs();
     for (const partition of this.#partitions.values()) {
       if (partition.retryAtMs > nowMs) this.#fetchWhenDue(partition.retryAtMs - nowMs);
       if (!partition.isFetchable(nowMs)) continue;
-      const node = partition.nodeIn(this.client.metadata, nowMs);
+      const node = this.#nodeOf(partition, nowMs);
       if (node === undefined) this.#refresh.start();
       else getOrInsert(nodes, node, () => []).push(partition);
     }
@@ -308,6 +319,8 @@ export class Fetcher {
       },
       (error) => {
         if (!isRetriable(error)) this.#fail(error);
+        for (const target of this.#partitions.values())
+          if (target.preferredReplica === node.id) target.preferredReplica = -1;
         this.#refresh.start();
         again(Math.max(1, this.client.network.backoffMs(node)));
       },
@@ -345,16 +358,17 @@ export class Fetcher {
         session.failed(response.errorCode === ErrorCode.FETCH_SESSION_ID_NOT_FOUND);
       } else {
         session.succeeded(response.sessionId);
-        this.#storeResponse(response, generations);
+        this.#storeResponse(node, response, generations);
       }
       this.#fetch();
       this.#wake();
     });
   }
 
-  #storeResponse(response: FetchResponse, generations: ReadonlyMap<string, number>): void {
+  #storeResponse({ id }: Node, response: FetchResponse, generations: ReadonlyMap<string, number>): void {
     const { metadata } = this.client;
     const endpoints = new Map(response.nodeEndpoints.map(({ nodeId, ...node }) => [nodeId, { id: nodeId, ...node }]));
+    const served: ServedPartition[] = [];
     for (const { topic: name, topicId, partitions } of response.responses) {
       const topic = name === '' ? metadata.topicName(topicId) : name;
       for (const data of partitions) {
@@ -364,26 +378,35 @@ export class Fetcher {
         if (leaderId >= 0) {
           metadata.updateLeader(partition.topic, partition.partition, leaderId, leaderEpoch, endpoints.get(leaderId));
         }
-        this.#storePartition(partition, data);
+        if (!this.#isServed(partition, data)) continue;
+        const isLeader = metadata.partition(partition.topic, partition.partition)?.leaderId === id;
+        if (partition.noteServer(id, isLeader)) served.push({ ...partition, isLeader });
+        this.#storeRecords(partition, data);
       }
     }
+    if (served.length > 0) this.#options.onServed?.(id, served);
   }
 
-  #storePartition(partition: FetchPartition, data: PartitionData): void {
+  /** Handles errors and redirections, for which it returns false. */
+  #isServed(partition: FetchPartition, data: PartitionData): boolean {
     const error = errorOf(data.errorCode);
-    if (error !== undefined) {
-      this.#errors.failed(partition, error);
-      return;
-    }
-    if (data.divergingEpoch.endOffset >= 0) {
-      this.#errors.diverged(partition, data.divergingEpoch.endOffset);
-      return;
-    }
-    partition.noteOffsets(data);
-    if (data.preferredReadReplica >= 0) {
+    if (error !== undefined) this.#errors.failed(partition, error);
+    else if (data.divergingEpoch.endOffset >= 0) this.#errors.diverged(partition, data.divergingEpoch.endOffset);
+    else if (partition.needsLeader) {
+      // The offset is valid, so the chosen replica has yet to catch up.
+      partition.needsLeader = false;
+      this.#backOff(partition);
+    } else {
+      partition.noteOffsets(data);
+      if (data.preferredReadReplica < 0) return true;
       partition.preferredReplica = data.preferredReadReplica;
       partition.preferredUntilMs = this.#monotonicMs() + this.client.config.metadataMaxAgeMs;
+      return (data.records?.length ?? 0) > 0;
     }
+    return false;
+  }
+
+  #storeRecords(partition: FetchPartition, data: PartitionData): void {
     if (data.records === null || data.records.length === 0) return;
     const fetched = wholeBatches(partition, data.records, this.config.checkCrcs);
     if (fetched instanceof KafkaError) {

@@ -6,6 +6,8 @@ import type { TopicPartition } from '../types.ts';
 export interface RefreshListener {
   /** The partitions that are read now. */
   partitions(): readonly TopicPartition[];
+  /** True when the broker of each is known. */
+  isComplete(): boolean;
   failed(error: unknown): void;
   /** Called when the next refresh may start. That takes longer while partitions have no leader. */
   ended(): void;
@@ -42,10 +44,7 @@ export class MetadataRefresh {
     const done = (error: unknown): void => {
       if (error !== undefined && !isRetriable(error)) this.#listener.failed(error);
       this.#refreshedAtMs = client.environment.clock.monotonicMs();
-      const isLed = this.#listener
-        .partitions()
-        .every(({ topic, partition }) => client.metadata.leader(topic, partition));
-      this.#failures = error === undefined && isLed ? 0 : this.#failures + 1;
+      this.#failures = error === undefined && this.#listener.isComplete() ? 0 : this.#failures + 1;
       client.schedule(this.#failures === 0 ? 0 : client.retryBackoffMs(this.#failures - 1), () => {
         this.#isUnderWay = false;
         this.#listener.ended();

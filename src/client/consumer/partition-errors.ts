@@ -86,9 +86,10 @@ export class PartitionErrors {
   }
 
   #mayMove(partition: FetchPartition, exception: string, text: string): boolean {
-    if (partition.preferredReplica >= 0) {
+    if (partition.preferredReplica >= 0 || (this.#options.replicaId !== undefined && !partition.needsLeader)) {
       // The replica may lag or be truncated, so the next fetch goes to the leader.
       partition.preferredReplica = -1;
+      partition.needsLeader = this.#options.replicaId !== undefined;
       return false;
     }
     // The records that were fetched before are delivered first, because they change the position.

@@ -1,20 +1,29 @@
 import { KafkaError } from '../../base/kafka-error.ts';
-import { ClientError } from '../../network/errors.ts';
+import { ClientError, isRetriable } from '../../network/errors.ts';
 import { listOffsets, OffsetSpec } from '../admin/topics/offsets.ts';
 import type { KafkaClient } from '../client.ts';
 import { withDeniedTopic } from '../refusals/denials.ts';
 import type { FetchPartition } from './fetch-partition.ts';
 import type { FetcherConfig, FetcherOptions } from './fetcher-config.ts';
 
-/** Finds the start offsets of partitions without a position, with ListOffsets. */
+interface Query {
+  readonly partition: FetchPartition;
+  readonly generation: number;
+  /** Undefined without a reset policy. */
+  readonly timestamp: number | undefined;
+}
+
+/** Finds the start offsets of partitions without a position, with ListOffsets. An unavailable partition holds up no other. */
 export class PositionLookup {
   readonly #client: KafkaClient;
   readonly #config: FetcherConfig;
   readonly #onJump: FetcherOptions['onJump'];
   readonly #done: (error?: unknown) => void;
-  #isUnderWay = false;
+  /** The generation of each partition whose lookup is running. */
+  readonly #running = new Map<FetchPartition, number>();
+  #isNotifying = false;
 
-  /** @param done called after each lookup, with the error if it has failed */
+  /** @param done called when there are new positions, and with the error of a lookup that cannot succeed */
   constructor(
     client: KafkaClient,
     config: FetcherConfig,
@@ -27,29 +36,25 @@ export class PositionLookup {
     this.#done = done;
   }
 
-  /** Starts a lookup for the partitions that need one. Does nothing while a lookup is running. */
+  /** Starts a lookup for the partitions that need one and have none running. */
   lookUp(partitions: Iterable<FetchPartition>): void {
-    if (this.#isUnderWay) return;
-    const missing = [...partitions].filter((partition) => partition.position === undefined && !partition.isPaused);
-    if (missing.length === 0) return;
-    this.#isUnderWay = true;
-    this.#find(missing)
-      .then(
-        () => undefined,
-        (error: unknown) => error,
-      )
-      .then((error) => {
-        this.#isUnderWay = false;
-        this.#done(error);
-      });
+    const queries: Query[] = [];
+    for (const partition of partitions) {
+      const { position, isPaused, generation } = partition;
+      if (position !== undefined || isPaused || this.#running.get(partition) === generation) continue;
+      this.#running.set(partition, generation);
+      queries.push({ partition, generation, timestamp: this.#timestampOf(partition) });
+    }
+    if (queries.length === 0) return;
+    const end = (error?: unknown): void => {
+      for (const { partition, generation } of queries)
+        if (this.#running.get(partition) === generation) this.#running.delete(partition);
+      this.#done(error);
+    };
+    this.#find(queries).then(end, end);
   }
 
-  async #find(missing: readonly FetchPartition[]): Promise<void> {
-    const queries = missing.map((partition) => ({
-      partition,
-      generation: partition.generation,
-      timestamp: this.#timestampOf(partition),
-    }));
+  async #find(queries: readonly Query[]): Promise<void> {
     const undecided = queries.filter((query) => query.timestamp === undefined);
     if (undecided.length > 0) {
       const names = undecided.map((query) => query.partition.name).join(', ');
@@ -64,15 +69,31 @@ export class PositionLookup {
       partition: partition.partition,
       timestamp,
     }));
-    const results = await listOffsets(this.#client, requests, { readCommitted: this.#config.isReadCommitted });
-    let failure: KafkaError | undefined;
-    for (const { partition, generation } of queries) {
-      const result = results.get(partition.name);
-      if (result === undefined || partition.generation !== generation) continue;
-      if (result instanceof KafkaError) failure ??= withDeniedTopic(result, partition.topic);
-      else this.#move(partition, result.offset);
-    }
-    if (failure !== undefined) throw failure;
+    const byName = new Map(queries.map((query) => [query.partition.name, query]));
+    await listOffsets(this.#client, requests, {
+      readCommitted: this.#config.isReadCommitted,
+      onResult: (name, result) => {
+        const { partition, generation } = byName.get(name) ?? {};
+        if (partition === undefined || partition.generation !== generation) return;
+        if (!(result instanceof KafkaError)) {
+          this.#move(partition, result.offset);
+          this.#notify();
+        } else if (!isRetriable(result)) this.#done(withDeniedTopic(result, partition.topic));
+      },
+    });
+    // Like Kafka's consumer, this never gives up on a partition.
+    if (queries.some(({ partition, generation }) => partition.generation === generation))
+      await this.#client.sleep(this.#client.config.retryBackoffMs);
+  }
+
+  /** Reports once for all partitions of a response, so that one Fetch has them all. */
+  #notify(): void {
+    if (this.#isNotifying) return;
+    this.#isNotifying = true;
+    void Promise.resolve().then(() => {
+      this.#isNotifying = false;
+      this.#done();
+    });
   }
 
   #move(fetched: FetchPartition, found: number): void {

@@ -128,7 +128,7 @@ test('the live view shows the present, with a page that answers; a start says th
     const whole = await untilShown('try: ottla cluster kill 2');
     expect(whole).toContain(`open http://${addresses[0]}`);
     expect(whole).not.toContain('ended');
-    await until('the reader goes on', () => reader.io.stderr.text.includes('all partitions have a leader again\n'));
+    await until('the reader goes on', () => reader.io.stderr.text.includes('all partitions are available again\n'));
   } finally {
     io.interrupt('SIGINT');
     await ended;

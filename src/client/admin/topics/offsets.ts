@@ -3,7 +3,14 @@ import { listOffsetsRequest, listOffsetsResponse } from '../../../protocol/messa
 import { deleteRecordsRequest, deleteRecordsResponse } from '../../../protocol/messages/21-delete-records.ts';
 import type { KafkaClient } from '../../client.ts';
 import { callLeaders } from '../../lookups.ts';
-import { type CallOptions, type ChangeOptions, partitionName, type Results, type TopicPartition } from '../../types.ts';
+import {
+  type CallOptions,
+  type ChangeOptions,
+  partitionName,
+  type Result,
+  type Results,
+  type TopicPartition,
+} from '../../types.ts';
 import { byTopic } from '../by-topic.ts';
 
 /** Special timestamps of ListOffsets; any other number is a time in ms. */
@@ -30,6 +37,8 @@ export type ListOffsetsOptions = CallOptions & {
   readonly readCommitted?: boolean;
   /** True when an unknown topic is an error at once, as for Kafka's Admin client. */
   readonly needsTopics?: boolean;
+  /** Gets each partition's result as soon as it is known. */
+  readonly onResult?: (name: string, result: Result<OffsetAndTimestamp>) => void;
 };
 type OffsetQuery = TopicPartition & { readonly timestamp: number };
 
@@ -55,6 +64,7 @@ export function listOffsets(
     name: 'listOffsets',
     api: 'LIST_OFFSETS',
     needsTopics: options.needsTopics,
+    onResult: options.onResult,
     timeoutMs: options.timeoutMs,
     attempt: async (connection, brokerPartitions, timeoutMs) => {
       const topics = [...byTopic(brokerPartitions)].map(([name, group]) => ({

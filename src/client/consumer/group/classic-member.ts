@@ -169,6 +169,7 @@ export class ClassicMember implements Membership {
     if (this.#owned.length > 0) {
       await this.#listener.revoking(this.#owned);
       this.#owned = [];
+      if (this.#isLeaving) return;
     }
     this.#mustRejoin = false;
     this.#isJoining = true;

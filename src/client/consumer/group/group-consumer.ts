@@ -1,4 +1,6 @@
 import { messageOf } from '../../../base/errors.ts';
+import { getOrInsert } from '../../../base/get-or-insert.ts';
+import { pollUntil } from '../../../base/waiting/deadline.ts';
 import { ClientError, configError, isRetriable, reportWrongSettings } from '../../../network/errors.ts';
 import type { KafkaClient } from '../../client.ts';
 import { ConfigValues } from '../../config-parser.ts';
@@ -23,6 +25,9 @@ import {
 import { GroupOffsets, type PartitionOffset } from './offsets.ts';
 import { Subscription, type SubscriptionRequest } from './subscription.ts';
 
+const MAX_CONFIRMATION_MS = 5000;
+const CONFIRMATION_POLL_MS = 10;
+
 function checkHeartbeat(values: ConfigValues): void {
   if (values.string('group.protocol').toLowerCase() !== 'classic') return;
   if (values.number('heartbeat.interval.ms') < values.number('session.timeout.ms')) return;
@@ -44,8 +49,8 @@ export interface RebalanceListener {
 
 export interface GroupConsumerOptions extends FetcherOptions {
   readonly listener?: RebalanceListener;
-  /** Returns false when delivered records were lost on their way. Nothing is committed automatically then. */
-  readonly mayCommit?: () => boolean;
+  /** Called when partitions were revoked or lost before this many delivered records were committed. */
+  readonly onUncommitted?: (recordCount: number) => void;
   /** True to commit the records of a poll only after {@link GroupConsumer.confirm}. */
   readonly needsConfirmation?: boolean;
 }
@@ -64,17 +69,21 @@ export class GroupConsumer {
   readonly #membership: Membership;
   readonly #listener: RebalanceListener;
   readonly #autoCommit: boolean;
-  readonly #mayCommit: () => boolean;
-  readonly #needsConfirmation: boolean;
-  /** The positions before the records that wait for their confirmation. */
-  #unconfirmed: readonly PartitionOffset[] | undefined;
+  readonly #options: GroupConsumerOptions;
+  /** The positions before the records that wait for their confirmation, by partition name. */
+  readonly #unconfirmed: Map<string, PartitionOffset>;
+  /** The time for which a rebalance waits for a confirmation. No heartbeat is sent meanwhile. */
+  readonly #confirmationTimeoutMs: number;
   readonly #autoCommitIntervalMs: number;
   readonly #stateChange: Pause;
   readonly #commitPause: Pause;
   #owned: readonly TopicPartition[] = [];
-  /** Number of polls that delivered records, and how many of them a commit covers. */
-  #pollCount = 0;
-  #committedPollCount = 0;
+  #isAssigned = false;
+  /** The numbers of records that were delivered, confirmed, and covered by a commit. */
+  #deliveredCount = 0;
+  #confirmedCount = 0;
+  #committedCount = 0;
+  #lastCommit = Promise.resolve(true);
   #failure: { readonly error: unknown } | undefined;
   #closing: Promise<boolean> | undefined;
 
@@ -97,9 +106,15 @@ export class GroupConsumer {
       );
     }
     checkHeartbeat(values);
-    const fetcher = await Fetcher.create(properties, options);
+    const unconfirmed = new Map<string, PartitionOffset>();
+    const beforeDelivery = (position: PartitionOffset): void =>
+      void getOrInsert(unconfirmed, nameOf(position), () => position);
+    const fetcher = await Fetcher.create(
+      properties,
+      options.needsConfirmation ? { ...options, beforeDelivery } : options,
+    );
     try {
-      return new GroupConsumer(fetcher, values, request, options);
+      return new GroupConsumer(fetcher, values, request, options, unconfirmed);
     } catch (error) {
       fetcher.close();
       throw error;
@@ -111,12 +126,14 @@ export class GroupConsumer {
     values: ConfigValues,
     request: SubscriptionRequest,
     options: GroupConsumerOptions,
+    unconfirmed: Map<string, PartitionOffset>,
   ) {
     this.#fetcher = fetcher;
     this.#client = fetcher.client;
     this.#listener = options.listener ?? {};
-    this.#needsConfirmation = options.needsConfirmation === true;
-    this.#mayCommit = options.mayCommit ?? (() => true);
+    this.#options = options;
+    this.#unconfirmed = unconfirmed;
+    this.#confirmationTimeoutMs = Math.min(values.number('session.timeout.ms') / 2, MAX_CONFIRMATION_MS);
     this.#autoCommit = values.boolean('enable.auto.commit');
     this.#autoCommitIntervalMs = values.number('auto.commit.interval.ms');
     this.#stateChange = new Pause(this.#client.environment.clock);
@@ -137,6 +154,28 @@ export class GroupConsumer {
     return this.#client;
   }
 
+  get groupId(): string {
+    return this.#coordinator.key;
+  }
+
+  get memberId(): string {
+    return this.#membership.generation.memberId;
+  }
+
+  get hasCoordinator(): boolean {
+    return this.#coordinator.isKnown;
+  }
+
+  /** False before the first assignment, and from a revocation until the next one. */
+  get isAssigned(): boolean {
+    return this.#isAssigned;
+  }
+
+  /** The number of confirmed records that no automatic commit covers. */
+  get uncommittedCount(): number {
+    return this.#autoCommit ? Math.max(0, this.#confirmedCount - this.#committedCount) : 0;
+  }
+
   /** Partitions that this member may read now. */
   get owned(): readonly TopicPartition[] {
     return this.#owned;
@@ -150,25 +189,22 @@ export class GroupConsumer {
     if (this.#failure === undefined && this.#owned.length === 0) await this.#stateChange.wait(timeoutMs);
     if (this.#failure !== undefined) throw this.#failure.error;
     if (this.#owned.length === 0) return 0;
-    const before = this.#needsConfirmation ? this.#positions(this.#owned) : undefined;
     const count = await this.#fetcher.poll(timeoutMs, visit, maxRecords);
-    if (count === 0) return 0;
-    this.#pollCount++;
-    this.#unconfirmed ??= before;
+    this.#deliveredCount += count;
+    if (this.#options.needsConfirmation !== true) this.#confirmedCount = this.#deliveredCount;
     return count;
   }
 
   /** Says that the delivered records have reached their reader, and may be committed. The last one may still be `unfinished`. */
   confirm(unfinished?: PartitionOffset): void {
-    this.#unconfirmed = undefined;
+    this.#confirmedCount = this.#deliveredCount - (unfinished === undefined ? 0 : 1);
+    this.#unconfirmed.clear();
     if (unfinished === undefined) return;
     const { topic, partition, offset } = unfinished;
-    this.#unconfirmed = this.#positions(this.#owned).map((position) =>
-      position.topic === topic && position.partition === partition ? { topic, partition, offset } : position,
-    );
+    this.#unconfirmed.set(nameOf(unfinished), { topic, partition, offset });
   }
 
-  /** Reads no more of a partition. The record at `offset` counts as unread, also when it is being visited. */
+  /** Pauses a partition until the next rebalance. The record at `offset` counts as unread, also when it is being visited. */
   stopAt({ topic, partition, offset }: PartitionOffset): void {
     this.#fetcher.seek(topic, partition, offset);
     this.#fetcher.pause([{ topic, partition }]);
@@ -191,7 +227,7 @@ export class GroupConsumer {
 
   /** True when records were delivered that no commit covers. */
   get #isAhead(): boolean {
-    return this.#pollCount > this.#committedPollCount;
+    return this.uncommittedCount > 0;
   }
 
   get #isClosed(): boolean {
@@ -214,29 +250,29 @@ export class GroupConsumer {
     this.#stateChange.wake();
     this.#commitPause.wake();
     const owned = this.#owned;
-    if (this.#autoCommit && (this.#isAhead || this.#coordinator.isKnown)) await this.#tryCommit(owned);
+    this.#fetcher.pause(owned);
+    if (this.#autoCommit && (this.#isAhead || this.#coordinator.isKnown)) await this.#tryCommit();
     this.#setOwned([]);
     if (owned.length > 0) this.#listener.partitionsRevoked?.(owned);
     await this.#membership.leave();
-    return !this.#autoCommit || !this.#isAhead;
+    return !this.#isAhead;
   }
 
   #membershipListener(): MembershipListener {
     return {
       assigned: (partitions, added) => this.#assigned(partitions, added),
       revoking: async (revoked) => {
-        const kept = without(this.#owned, revoked);
-        const pollCount = this.#pollCount;
-        const positions = this.#positions(revoked);
-        this.#setOwned(kept);
-        const isCommitted = this.#autoCommit && (await this.#tryCommitOffsets(positions));
-        if (isCommitted && kept.length === 0) this.#committedPollCount = pollCount;
-        this.#listener.partitionsRevoked?.(revoked);
+        if (this.#isClosed) return;
+        this.#isAssigned = false;
+        // Nothing is delivered until the commit is done, so that it covers every record.
+        this.#fetcher.pause(this.#owned);
+        await this.#awaitConfirmation();
+        if (this.#autoCommit && !this.#isClosed) await this.#tryCommit();
+        if (this.#isClosed) return;
+        this.#fetcher.resume(this.#owned);
+        this.#release(revoked);
       },
-      lost: (partitions) => {
-        this.#setOwned(without(this.#owned, partitions));
-        this.#listener.partitionsRevoked?.(partitions);
-      },
+      lost: (partitions) => this.#release(partitions),
       failed: (error) => {
         this.#failure = { error };
         this.#stateChange.wake();
@@ -244,10 +280,30 @@ export class GroupConsumer {
     };
   }
 
+  async #awaitConfirmation(): Promise<void> {
+    const { clock } = this.#client.environment;
+    const polling = { clock, timeoutMs: this.#confirmationTimeoutMs, pauseMs: CONFIRMATION_POLL_MS };
+    await pollUntil(
+      polling,
+      () => !this.#autoCommit || this.#isClosed || this.#confirmedCount === this.#deliveredCount,
+    );
+  }
+
+  #release(partitions: readonly TopicPartition[]): void {
+    const uncommittedCount = this.#deliveredCount - this.#committedCount;
+    this.#committedCount = this.#deliveredCount;
+    this.#isAssigned = false;
+    this.#setOwned(without(this.#owned, partitions));
+    for (const partition of partitions) this.#unconfirmed.delete(nameOf(partition));
+    if (this.#autoCommit && uncommittedCount > 0) this.#options.onUncommitted?.(uncommittedCount);
+    this.#listener.partitionsRevoked?.(partitions);
+  }
+
   async #assigned(partitions: readonly TopicPartition[], added: readonly TopicPartition[]): Promise<void> {
     const committed = await this.#offsets.committed(added, this.#membership.generation);
     if (this.#isClosed) return;
     this.#owned = partitions;
+    this.#isAssigned = true;
     this.#fetcher.assign(
       partitions.map(({ topic, partition }) => committed.get(partitionName(topic, partition)) ?? { topic, partition }),
     );
@@ -257,13 +313,13 @@ export class GroupConsumer {
 
   #setOwned(partitions: readonly TopicPartition[]): void {
     this.#owned = partitions;
-    this.#unconfirmed &&= among(this.#unconfirmed, partitions);
     this.#fetcher.assign(partitions);
   }
 
   #positions(partitions: readonly TopicPartition[]): PartitionOffset[] {
-    if (this.#unconfirmed !== undefined) return among(this.#unconfirmed, partitions);
     return partitions.flatMap(({ topic, partition }): PartitionOffset[] => {
+      const confirmed = this.#unconfirmed.get(partitionName(topic, partition));
+      if (confirmed !== undefined) return [confirmed];
       const offset = this.#fetcher.position(topic, partition);
       const leaderEpoch = this.#fetcher.positionEpoch(topic, partition);
       return offset === undefined ? [] : [{ topic, partition, offset, leaderEpoch }];
@@ -276,24 +332,24 @@ export class GroupConsumer {
       await this.#commitPause.wait(this.#autoCommitIntervalMs);
       const text = JSON.stringify(this.#positions(this.#owned));
       if (this.#isClosed || (text === committed && !this.#isAhead)) continue;
-      committed = (await this.#tryCommit(this.#owned)) ? text : '';
+      committed = (await this.#tryCommit()) ? text : '';
     }
   }
 
-  async #tryCommit(partitions: readonly TopicPartition[]): Promise<boolean> {
-    const pollCount = this.#pollCount;
-    const isCommitted = await this.#tryCommitOffsets(this.#positions(partitions));
-    if (isCommitted) this.#committedPollCount = Math.max(this.#committedPollCount, pollCount);
-    return isCommitted;
+  #tryCommit(): Promise<boolean> {
+    // Commits take turns, or the retry of an older one could move the offsets back.
+    this.#lastCommit = this.#lastCommit.then(() => this.#commitPositions());
+    return this.#lastCommit;
   }
 
   // The group refuses a commit when another member owns the partitions; the commits of that member count then. A commit
   // that only repeats the last one is tried once.
-  async #tryCommitOffsets(offsets: readonly PartitionOffset[]): Promise<boolean> {
-    if (!this.#mayCommit()) return false;
+  async #commitPositions(): Promise<boolean> {
+    const [offsets, confirmedCount] = [this.#positions(this.#owned), this.#confirmedCount];
     const timeoutMs = this.#isAhead ? this.#client.config.requestTimeoutMs : 0;
     try {
       await this.#offsets.commit(offsets, this.#membership.generation, timeoutMs, true);
+      this.#committedCount = Math.max(this.#committedCount, confirmedCount);
       return true;
     } catch (error) {
       // The next commit includes these offsets. `close` reports when the last commit has failed.
@@ -307,9 +363,8 @@ export class GroupConsumer {
   }
 }
 
-function among(offsets: readonly PartitionOffset[], partitions: readonly TopicPartition[]): PartitionOffset[] {
-  const names = new Set(partitions.map(({ topic, partition }) => partitionName(topic, partition)));
-  return offsets.filter(({ topic, partition }) => names.has(partitionName(topic, partition)));
+function nameOf({ topic, partition }: TopicPartition): string {
+  return partitionName(topic, partition);
 }
 
 /** An offset as Java prints it. */

@@ -2,6 +2,7 @@ import { BufferPool } from '../../../base/buffer-pool.ts';
 import { Fetcher } from '../../../client/consumer/fetcher.ts';
 import { GroupConsumer } from '../../../client/consumer/group/group-consumer.ts';
 import { LoneConsumer } from '../../../client/consumer/lone-consumer.ts';
+import type { KafkaClient, TopicPartition } from '../../../client/index.ts';
 import { clientEnvironment } from '../../shared/connection/client-logger.ts';
 import { EMPTY_TOPIC, noteMissingTopic, runConsole } from '../../shared/console/console-run.ts';
 import type { RecordSource } from '../../shared/console/message-loop.ts';
@@ -10,6 +11,8 @@ import { constructionFailure, illegalArgument, type JavaException } from '../../
 import { javaRegex } from '../../shared/java/regex.ts';
 import { type CommandLineSpec, joptTool } from '../../shared/options/command-line.ts';
 import { watchOpenTransactions } from '../../shared/records/open-transactions.ts';
+import { watchAvailability } from '../../shared/records/partition-availability.ts';
+import { rebalanceWarning } from '../../shared/records/record-output.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import { CONSOLE_CONSUMER_OPTIONS } from './options.ts';
 import { type ConsumerSettings, readSettings } from './settings.ts';
@@ -48,13 +51,18 @@ async function openSource(settings: ConsumerSettings, io: ToolIo): Promise<Recor
   const isForPerson = io.terminal.stderr;
   const explainsWaits = isForPerson && properties.get('isolation.level') === 'read_committed';
   const environment = { ...clientEnvironment(io), pool: new BufferPool() };
+  const warn = (text: string): void => io.stderr.write(`${io.calledAs}: ${text}\n`);
+  const watch = (client: KafkaClient, partitions: () => readonly TopicPartition[]): void => {
+    void watchAvailability(client, { partitions, warn }, io);
+    if (explainsWaits) void watchOpenTransactions(client.apart, partitions, io);
+  };
   const withoutGroup = (fetcher: Fetcher, reader: Pick<RecordSource, 'poll'> = fetcher): RecordSource => {
-    if (explainsWaits) void watchOpenTransactions(fetcher.client.apart, () => fetcher.assignment, io);
+    watch(fetcher.client, () => fetcher.assignment);
     return {
       poll: (timeoutMs, visit, maxRecords) => reader.poll(timeoutMs, visit, maxRecords),
       close: async () => {
         fetcher.close();
-        return true;
+        return 0;
       },
     };
   };
@@ -82,18 +90,18 @@ async function openSource(settings: ConsumerSettings, io: ToolIo): Promise<Recor
   }
   const source = await GroupConsumer.create(properties, request, {
     environment,
-    mayCommit: () => io.stdout.failure === undefined,
+    onUncommitted: (recordCount) => warn(rebalanceWarning(recordCount)),
     needsConfirmation: true,
   });
   io.stderr.write(notice);
-  if (explainsWaits) void watchOpenTransactions(source.client.apart, () => source.owned, io);
+  watch(source.client, () => source.owned);
   return {
     poll: (...args) => source.poll(...args),
     confirm: () => source.confirm(),
     close(timeoutMs) {
       // Kafka's tool gives back the records that it has not printed (ConsoleConsumer.resetUnconsumedOffsets).
       source.seekToUnread();
-      return source.close(timeoutMs);
+      return source.close(timeoutMs).then(() => source.uncommittedCount);
     },
   };
 }

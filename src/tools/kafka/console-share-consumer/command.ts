@@ -102,7 +102,7 @@ async function open(line: Line, properties: Properties, formatter: MessageFormat
         // Records that are accepted but never printed would be lost.
         if (closeMs === 0 || !(await isPrinted(io))) consumer.discardAcknowledgements();
         await consumer.close(closeMs);
-        return true;
+        return 0;
       },
     },
     formatter: acknowledging(formatter, consumer, line, notes),

@@ -47,10 +47,16 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
     .option('--until <time>', 'show records from before this time, then end', pastMoment(io))
     .option(
       '--offset <offset>',
-      'where to start in each partition: a number, start or end; -5 is five offsets before the end',
+      'where to start in each partition: a number, start or end; -5 is five offsets before the end; a new --group takes start or end',
       startOffset,
     )
     .option('--partition <n>', 'read only this partition; repeatable', partitionNumbers, [])
+    .option(
+      '--replica <broker-id>',
+      'fetch from this broker, whether it is the leader or a follower',
+      wholeNumber(0, 2 ** 31 - 1),
+    )
+    .option('--rack <name>', 'fetch from an in-sync replica in this rack (client.rack)', notEmpty)
     .option('--key <key>', 'show records with exactly this key')
     .option('--grep <text>', 'show records with exactly this text in the value or key', notEmpty)
     .option(

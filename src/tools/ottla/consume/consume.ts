@@ -1,17 +1,14 @@
 import { BufferPool } from '../../../base/buffer-pool.ts';
+import { asError } from '../../../base/errors.ts';
 import { counted } from '../../../base/text/counts.ts';
 import { Fetcher } from '../../../client/consumer/fetcher.ts';
 import type { FetcherOptions } from '../../../client/consumer/fetcher-config.ts';
-import { GroupConsumer } from '../../../client/consumer/group/group-consumer.ts';
 import type { LogEvent } from '../../../client/environment.ts';
-import type { Properties } from '../../../configs/properties.ts';
-import { transactionalProducers } from '../../../inspect/transactions.ts';
 import { connectionNews } from '../../shared/connection/connection-news.ts';
 import { failWith, refusal } from '../../shared/connection/failure.ts';
 import { WaitNews } from '../../shared/connection/wait-news.ts';
-import { CLOSE_MS } from '../../shared/end-request.ts';
-import { cutRanges, type OffsetRange, wholeRanges } from '../../shared/records/offset-ranges.ts';
-import { openTransactionsText, watchOpenTransactions } from '../../shared/records/open-transactions.ts';
+import { EndRequest } from '../../shared/end-request.ts';
+import { UNAVAILABLE_AFTER_MS, watchAvailability } from '../../shared/records/partition-availability.ts';
 import {
   checkWritable,
   chooseTopic,
@@ -20,30 +17,30 @@ import {
 } from '../../shared/records/topic-client.ts';
 import { openDecoder, reachWithSchemas, type SchemaChoice } from '../../shared/schemas/choice.ts';
 import type { Purpose } from '../../shared/targeting/announce.ts';
-import { EXIT_CODE_OF, type ToolIo } from '../../shared/tool.ts';
+import type { ToolIo } from '../../shared/tool.ts';
 import { SchemaDecoding } from './decoding.ts';
 import { filterOf } from './filter.ts';
 import { FormatPrinter } from './format.ts';
-import { GroupWait, withGroupDefaults } from './group-wait.ts';
-import { introduction, ownedText, timesText } from './introduction.ts';
-import { newestRecords } from './newest.ts';
-import { type ConsumeOptions, contradiction, firstOffsetOf, isEnding, startOf } from './options.ts';
-import { otherKindText } from './other-kind.ts';
-import { FollowingSource } from './partitions/following-source.ts';
-import { leaderCheck } from './partitions/leader-watch.ts';
-import { RangeSource, type TopicRange } from './partitions/range-source.ts';
-import { changeText, jumpText, outsideTexts } from './partitions/remarks.ts';
+import { readInGroup } from './group/read-in-group.ts';
+import { introduce } from './introduction.ts';
+import { type ConsumeOptions, contradiction, firstOffsetOf, isEnding } from './options.ts';
+import { RangeLookup } from './partitions/range-lookup.ts';
+import { readPartitions } from './partitions/read-partitions.ts';
+import { changeText, jumpText } from './partitions/remarks.ts';
+import { missingReplicaText, servedText, unknownRackText } from './partitions/replicas.ts';
 import { TopicChoice } from './partitions/topic-choice.ts';
 import { type TopicChange, TopicWatch } from './partitions/topic-watch.ts';
 import { JsonPrinter, type RecordPrinter, valuePrinter } from './printers.ts';
 import { Reading } from './reading.ts';
 import { type Plan, planOf, withGroupOfSetting } from './settings.ts';
-import { GroupSource, type Source, withinBounds } from './sources.ts';
+import { type Source, withinBounds } from './sources.ts';
 import type { Where } from './where.ts';
 
 const COMMAND = 'ottla consume';
 /** Limits the memory that a slow reader of many partitions takes. */
 const MAX_UNREAD_BYTES = 8 * 1024 * 1024;
+/** `--tail` merges all partitions, so it waits longer for a missing one. */
+const TAIL_GRACE_MS = 5000;
 
 async function printerOf(options: ConsumeOptions, hasManyTopics: boolean, io: ToolIo): Promise<RecordPrinter> {
   if (options.output === 'json' || options.format === 'json') return new JsonPrinter();
@@ -74,40 +71,36 @@ export async function consume(topics: readonly string[], given: ConsumeOptions, 
   const problem = contradiction(given);
   if (problem !== undefined) throw refusal(COMMAND, problem);
   const where = given.where && (await (await import('./where.ts')).whereOf(given.where, io));
-  const { options, properties, schemas } = await plan(withGroupOfSetting(given, io), io);
+  const planned = await plan(withGroupOfSetting(given, io), io);
+  const { options, properties } = planned;
   if (options.group !== undefined) checkWritable(COMMAND, properties, 'join a group');
   const choice = new TopicChoice(topics.length > 0 ? topics : [await chooseTopic(COMMAND, properties, io)]);
   const printer = await printerOf(options, choice.mayBeMany, io);
   const reading = new Reading(io, printer, {
     matches: filterOf(options, where?.matches),
     maxRecords: options.max ?? Number.POSITIVE_INFINITY,
-    commits: options.group !== undefined,
+    commits: options.group !== undefined && properties.get('enable.auto.commit')?.trim().toLowerCase() !== 'false',
   });
-  let exitCode = 0;
-  const unhook = io.onInterrupt((signal) => {
-    exitCode = EXIT_CODE_OF[signal];
+  const onSignal = (): void => {
     // The terminal has printed ^C, so the next text starts on a new line.
     if (io.terminal.stderr) io.stderr.write('\n');
     reading.stop();
-  });
+  };
+  const endRequest = new EndRequest(io, onSignal, () => reading.abandon());
   try {
-    await new Consumption(choice, options, io, reading, where).run(properties, schemas);
+    await new Consumption(choice, options, io, reading, where).run(planned);
   } catch (error) {
-    if (!reading.isStopped) await failWith(COMMAND, error);
+    if (!reading.isStopped) reading.fail(asError(error));
   } finally {
     reading.flush();
-    unhook();
+    endRequest.release();
   }
+  const unfinished = (reading.failure ?? endRequest.exitCode) === undefined ? [] : reading.unfinished();
+  if (unfinished.length > 0) io.stderr.write(`${COMMAND}: did not finish ${unfinished.join(', ')}\n`);
   if (reading.failure !== undefined) await failWith(COMMAND, reading.failure);
   where?.remarkAtEnd();
-  if (io.terminal.stderr) io.stderr.write(`${counted(reading.count, 'record', String)}\n`);
-  return exitCode;
-}
-
-interface Beginning {
-  readonly watch: TopicWatch;
-  /** All records of the chosen partitions. */
-  readonly whole: readonly TopicRange[];
+  if (io.terminal.stderr) io.stderr.write(`${counted(reading.output.count, 'record', String)}\n`);
+  return endRequest.exitCode ?? 0;
 }
 
 class Consumption {
@@ -130,7 +123,9 @@ class Consumption {
     this.#where = where;
   }
 
-  async run(properties: Properties, { files, registry }: SchemaChoice): Promise<void> {
+  async run(planned: Plan & { schemas: SchemaChoice }): Promise<void> {
+    const { properties } = planned;
+    const { files, registry } = planned.schemas;
     const options = this.#options;
     const news = connectionNews(COMMAND, this.#io);
     const warn = (message: string, event?: LogEvent): void => {
@@ -138,40 +133,30 @@ class Consumption {
       else news.warn(message, event);
     };
     const environment = { ...new WaitNews(COMMAND, this.#io, 'no leader').environment, logger: { ...news, warn } };
-    const onJump: FetcherOptions['onJump'] = (jump) => this.#remark(jumpText(jump));
-    const fetching = {
+    const onJump: FetcherOptions['onJump'] = (jump) => this.#warn(jumpText(jump));
+    const fetching: FetcherOptions = {
       environment: { ...environment, pool: new BufferPool() },
       onJump,
       maxUnreadBytes: MAX_UNREAD_BYTES,
+      replicaId: options.replica,
+      onServed: (brokerId, partitions) => {
+        const hasChoice = fetcher.client.metadata.brokers.size > 1 || (options.replica ?? options.rack) !== undefined;
+        if (!this.#io.terminal.stderr || !hasChoice) return;
+        this.#io.stderr.write(servedText(brokerId, partitions));
+        // The line must come before the records.
+        void this.#io.stderr.drained();
+      },
     };
     const fetcher = await Fetcher.create(properties, { ...fetching, staysNear: true });
     if (options.raw !== true) {
       this.#decoding = new SchemaDecoding({
         files,
-        openDecoder: () => openDecoder(registry, { properties, environment }, this.#io, this.#remark),
-        warn: this.#remark,
+        openDecoder: () => openDecoder(registry, { properties, environment }, this.#io, this.#warn),
+        warn: this.#warn,
       });
     }
     try {
-      const beginning = await this.#reading.unlessStopped(this.#begin(fetcher));
-      if (beginning === undefined) return;
-      const { whole } = beginning;
-      this.#where?.remarkOn(whole);
-      await this.#reading.unlessStopped(this.#introduce(fetcher, whole));
-      if (this.#reading.isStopped) return;
-      if (options.group === undefined) await this.#readPartitions(fetcher, beginning);
-      else {
-        const wait = new GroupWait(options.group, fetcher.client, this.#io);
-        try {
-          await withGroupDefaults(properties, (chosen) => this.#readInGroup(chosen, fetching, whole, wait));
-        } catch (error) {
-          const names = { group: options.group, topic: whole[0]?.topic ?? '' };
-          const text = await otherKindText(fetcher.client, error, names, this.#io);
-          throw text === undefined ? error : refusal(COMMAND, text);
-        } finally {
-          wait.end();
-        }
-      }
+      await this.#read(fetcher, fetching, planned);
     } finally {
       this.#decoding?.close();
       fetcher.close();
@@ -179,11 +164,35 @@ class Consumption {
     }
   }
 
-  readonly #remark = (text: string): void => this.#io.stderr.write(`${COMMAND}: ${text}\n`);
+  readonly #warn = (text: string): void => this.#io.stderr.write(`${COMMAND}: ${text}\n`);
 
-  /** Finds the partitions to read and their ranges, and begins to watch their topics. */
-  async #begin({ client, config }: Fetcher): Promise<Beginning> {
-    const { partition: numbers } = this.#options;
+  async #read(fetcher: Fetcher, fetching: FetcherOptions, { options, properties, rackOrigin }: Plan): Promise<void> {
+    const [io, reading, warn] = [this.#io, this.#reading, this.#warn];
+    const { client, config } = fetcher;
+    const watch = await reading.unlessStopped(this.#watchTopics(fetcher));
+    if (watch === undefined || reading.isStopped) return;
+    const rackWarning = unknownRackText(client, config.rackId, rackOrigin);
+    if (rackWarning !== undefined) warn(rackWarning);
+    this.#where?.remarkOn(watch.partitions);
+    void watchAvailability(client, { partitions: () => watch.partitions, replicaId: options.replica, warn }, io);
+    const lookup = new RangeLookup(fetcher, watch.partitions);
+    if (isEnding(options)) reading.unfinished = () => [...lookup.ranges.keys(), ...lookup.pending.keys()];
+    const first = await reading.unlessStopped(lookup.takeFirst(options.tail ? TAIL_GRACE_MS : UNAVAILABLE_AFTER_MS));
+    if (first === undefined) return;
+    if (first.length === 0 && lookup.timeout !== undefined && isEnding(options)) throw lookup.timeout;
+    const decoded = (source: Source): Source => this.#decoded(source);
+    const session = { options, io, reading, fetcher, fetching, watch, lookup, decoding: this.#decoding, decoded, warn };
+    await reading.unlessStopped(introduce(session, first));
+    if (reading.isStopped) return;
+    if (options.group !== undefined) return readInGroup(session, properties, this.#choice.subscription);
+    return readPartitions(session, first, () => {
+      this.#isFollowing = true;
+    });
+  }
+
+  /** Finds the partitions to read, and begins to watch their topics. */
+  async #watchTopics({ client }: Fetcher): Promise<TopicWatch> {
+    const { partition: numbers, replica } = this.#options;
     const counts = await partitionCounts(COMMAND, client, await this.#choice.find(client));
     const watch = new TopicWatch(client, this.#choice, [...counts.keys()], numbers);
     // It is enough that one of the topics of a pattern has the partition.
@@ -194,12 +203,14 @@ class Consumption {
         throw refusal(COMMAND, missingPartitionText(topic, missing, count));
     }
     this.#watch = watch;
-    void watch.run({ changed: (change) => this.#changed(change), looked: leaderCheck(this.#remark, this.#io) });
-    const places = [...watch.first].flatMap(([topic, { partitions }]) =>
-      partitions.map((partition) => ({ topic, partition })),
-    );
-    const ranges = await wholeRanges(client, places, config.isReadCommitted);
-    return { watch, whole: ranges.map((range) => ({ ...range, topicId: watch.first.get(range.topic)?.topicId })) };
+    // A reassignment may take the replica away later.
+    const checkReplica = (): void => {
+      const text = replica === undefined ? undefined : missingReplicaText(client, watch.partitions, replica);
+      if (text !== undefined) this.#reading.fail(refusal(COMMAND, text));
+    };
+    checkReplica();
+    void watch.run({ changed: (change) => this.#changed(change), looked: checkReplica });
+    return watch;
   }
 
   /** Tells about a change of the topics. Ends the command when records that it must show are gone. */
@@ -211,25 +222,7 @@ class Consumption {
     if (isNamedAndGone || (isRangeGone && !isInGroup && !this.#isFollowing))
       this.#reading.fail(refusal(COMMAND, changeText(change)));
     else if (!isInGroup && !isEnding(this.#options))
-      this.#remark(`${changeText(change)}${kind === 'replaced' ? '; reading starts at its beginning' : ''}`);
-  }
-
-  async #introduce({ client, config }: Fetcher, whole: readonly OffsetRange[]): Promise<void> {
-    const io = this.#io;
-    const options = { ...this.#options, uncommitted: !config.isReadCommitted };
-    if (io.terminal.stderr) {
-      const hasTransactions = (await transactionalProducers(client, whole)).length > 0;
-      io.stderr.write(introduction(whole, options, hasTransactions));
-    } else if (timesText(options) !== '') io.stderr.write(`ottla consume: shows the records ${timesText(options)}\n`);
-    if (options.offset?.kind === 'offset' && options.offset.offset >= 0)
-      for (const text of await outsideTexts(client, whole, options.offset.offset, isEnding(options)))
-        this.#remark(text);
-    if (options.uncommitted) return;
-    if (options.exit === true) {
-      // A script is told, too: its backup ends before records that other producers have written.
-      const text = await openTransactionsText(client, whole, io);
-      if (text !== undefined) io.stderr.write(`${COMMAND}: ${text}\n`);
-    } else if (io.terminal.stderr) void watchOpenTransactions(client.apart, () => whole, io);
+      this.#warn(`${changeText(change)}${kind === 'replaced' ? '; reading starts at its beginning' : ''}`);
   }
 
   /** The records within the offsets and times of the options, decoded. */
@@ -238,63 +231,5 @@ class Consumption {
     const bounds = { firstOffset: firstOffsetOf(this.#options), sinceMs: since?.timeMs, untilMs: until?.timeMs };
     const source = withinBounds(all, bounds);
     return this.#decoding?.of(source) ?? source;
-  }
-
-  async #readPartitions(fetcher: Fetcher, { watch, whole }: Beginning): Promise<void> {
-    const options = this.#options;
-    const reading = this.#reading;
-    let ranges = await cutRanges(fetcher.client, whole, startOf(options));
-    if (options.tail !== undefined) {
-      const count = Math.min(options.tail, options.max ?? options.tail);
-      const matches = filterOf(options, this.#where?.matches);
-      const records = await newestRecords(fetcher, ranges, count, matches, (source, visit) =>
-        reading.readToEnd(this.#decoded(source), visit),
-      );
-      if (reading.isStopped) return;
-      for (const record of records) reading.print(record);
-      reading.flush();
-      ranges = ranges.map((range) => ({ ...range, from: range.to }));
-    }
-    this.#isFollowing = !isEnding(options);
-    const source = this.#isFollowing ? new FollowingSource(fetcher, ranges, watch) : new RangeSource(fetcher, ranges);
-    await reading.printAll(this.#decoded(source));
-  }
-
-  async #readInGroup(
-    properties: ReadonlyMap<string, string>,
-    fetching: FetcherOptions,
-    whole: readonly OffsetRange[],
-    wait: GroupWait,
-  ): Promise<void> {
-    const { group = '', exit } = this.#options;
-    const reading = this.#reading;
-    let hasJoined = false;
-    const partitionsAssigned = () => {
-      hasJoined = true;
-      wait.end();
-      if (this.#io.terminal.stderr) this.#io.stderr.write(ownedText(group, consumer.owned));
-    };
-    const consumer = await GroupConsumer.create(properties, this.#choice.subscription, {
-      ...fetching,
-      mayCommit: () => this.#io.stdout.failure === undefined,
-      needsConfirmation: true,
-      onNewTopic: ({ topic, partition }) =>
-        this.#remark(
-          `${changeText({ kind: 'replaced', topic })}; reading starts at the beginning of partition ${partition}`,
-        ),
-      listener: { partitionsAssigned, partitionsRevoked: () => wait.begin() },
-    });
-    wait.begin();
-    const source = new GroupSource(consumer, exit === true ? whole : undefined, () => hasJoined);
-    try {
-      await reading.printAll(this.#decoded(source), () => consumer.confirm(this.#decoding?.waiting));
-    } finally {
-      const isCommitted = await consumer.close(CLOSE_MS);
-      if (!isCommitted) {
-        this.#io.stderr.write(
-          `${COMMAND}: the last offsets were not committed; the group ${group} will read some records again\n`,
-        );
-      }
-    }
   }
 }

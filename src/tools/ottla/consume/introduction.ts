@@ -1,16 +1,20 @@
 import { counted } from '../../../base/text/counts.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import type { TopicPartition } from '../../../client/index.ts';
+import { transactionalProducers } from '../../../inspect/transactions.ts';
 import type { OffsetRange } from '../../shared/records/offset-ranges.ts';
+import { openTransactionsText, watchOpenTransactions } from '../../shared/records/open-transactions.ts';
 import { partitionsText } from '../../shared/topics/partitions.ts';
 import { type ConsumeOptions, isEnding } from './options.ts';
+import { outsideTexts } from './partitions/remarks.ts';
+import type { ConsumeSession } from './session.ts';
 
 /** Above this number of records, the introduction suggests a way to see fewer. */
 const MANY_RECORDS = 50;
 const MAX_NAMED_TOPICS = 8;
 
 /** Repeats `--since` and `--until` as they were understood; empty without them. */
-export function timesText({ since, until }: ConsumeOptions): string {
+function timesText({ since, until }: ConsumeOptions): string {
   return [since && `since ${since.understood}`, until && `before ${until.understood}`].filter(Boolean).join(' and ');
 }
 
@@ -33,9 +37,15 @@ function transactionsNote({ uncommitted }: ConsumeOptions): string {
 }
 
 /** Tells a person which records will be shown and how the command ends. */
-export function introduction(whole: readonly OffsetRange[], options: ConsumeOptions, hasTransactions: boolean): string {
+function introduction(
+  whole: readonly OffsetRange[],
+  unavailableCount: number,
+  options: ConsumeOptions,
+  hasTransactions: boolean,
+): string {
   const recordCount = whole.reduce((sum, { from, to }) => sum + to - from, 0);
-  const size = `${counted(whole.length, 'partition', String)}, ${hasTransactions ? 'at most ' : ''}${counted(recordCount, 'record', String)}`;
+  const unavailable = unavailableCount > 0 ? ` (and ${unavailableCount} unavailable)` : '';
+  const size = `${counted(whole.length, 'partition', String)}${unavailable}, ${hasTransactions ? 'at most ' : ''}${counted(recordCount, 'record', String)}`;
   const mayEnd = isEnding(options) || options.max !== undefined;
   const isNewOnly = options.tail === 0 || options.offset?.kind === 'end';
   const end = isNewOnly ? '; Ctrl-C ends' : ', then new ones; Ctrl-C ends';
@@ -44,6 +54,32 @@ export function introduction(whole: readonly OffsetRange[], options: ConsumeOpti
   const topics = [...new Set(whole.map(({ topic }) => topic))];
   const names = topics.length > MAX_NAMED_TOPICS ? counted(topics.length, 'topic', String) : topics.join(', ');
   return `${names}: ${size}; ${chosen}${mayEnd ? '' : end}\n${note}`;
+}
+
+/** Prints the messages before the first record. */
+export async function introduce(session: ConsumeSession, whole: readonly OffsetRange[]): Promise<void> {
+  const { io, lookup, warn } = session;
+  const { client, config } = session.fetcher;
+  const options = { ...session.options, uncommitted: !config.isReadCommitted };
+  if (io.terminal.stderr && whole.length > 0) {
+    const hasTransactions = (await transactionalProducers(client, whole)).length > 0;
+    io.stderr.write(introduction(whole, lookup.pending.size, options, hasTransactions));
+  } else if (timesText(options) !== '') warn(`shows the records ${timesText(options)}`);
+  await warnOfRanges(session, whole);
+  if (config.isReadCommitted && options.exit !== true && io.terminal.stderr)
+    void watchOpenTransactions(client.apart, () => [...lookup.ranges.values()], io);
+}
+
+/** Warns of an offset outside the logs, and of open transactions, before which a backup ends. */
+export async function warnOfRanges(
+  { options, fetcher, io, warn }: ConsumeSession,
+  whole: readonly OffsetRange[],
+): Promise<void> {
+  const { client, config } = fetcher;
+  if (options.offset?.kind === 'offset' && options.offset.offset >= 0)
+    for (const text of await outsideTexts(client, whole, options.offset.offset, isEnding(options))) warn(text);
+  const text = config.isReadCommitted && options.exit ? await openTransactionsText(client, whole, io) : undefined;
+  if (text !== undefined) warn(text);
 }
 
 /** Tells a person which partitions the group has assigned to this reader. */

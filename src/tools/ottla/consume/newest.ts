@@ -59,7 +59,7 @@ export async function newestRecords(
       return { ...tail.range, from: tail.unreadTo, to };
     });
     const tooOld = new Set<Tail>();
-    await readToEnd(new RangeSource(fetcher, pieces), (record) => {
+    await readToEnd(new RangeSource(fetcher).add(pieces), (record) => {
       const tail = byName.get(partitionName(record.topic, record.partition));
       if (tail === undefined || matches?.(record) === false) return true;
       if (timeOf(record) <= oldestMs) {

@@ -27,6 +27,9 @@ export interface ConsumeOptions extends TargetOptions, SchemaOptions {
   /** True to show the records of aborted and open transactions, too. */
   readonly uncommitted?: boolean;
   readonly group?: string;
+  /** The id of the broker to fetch from. */
+  readonly replica?: number;
+  readonly rack?: string;
   readonly output: 'text' | 'json';
   readonly format?: Format | 'json';
 }
@@ -89,8 +92,12 @@ export function contradiction(options: ConsumeOptions): string | undefined {
     return '--from-beginning shows all records and --tail the newest; use only one';
   const starts = START_OPTIONS.filter(([, name]) => options[name] !== undefined).map(([option]) => option);
   if (starts.length > 1) return `${starts.join(' and ')} are different places to start from; use only one`;
+  if (options.replica !== undefined && options.rack !== undefined)
+    return '--replica and --rack both choose the broker to read from; use only one';
   if (group === undefined) return undefined;
-  const others: string[] = starts.filter((option) => option !== '--from-beginning');
+  const others: string[] = [];
+  if (since !== undefined) others.push('--since');
+  if (options.offset?.kind === 'offset') others.push('a numeric --offset');
   if (tail !== undefined) others.push('--tail');
   if (until !== undefined) others.push('--until');
   if (partition.length > 0) others.push('--partition');

@@ -1,5 +1,4 @@
-import { Stop } from '../../../base/waiting/stop.ts';
-import { PacedOutput } from '../../shared/records/paced-output.ts';
+import { RecordOutput } from '../../shared/records/record-output.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import type { Filter } from './filter.ts';
 import type { RecordPrinter } from './printers.ts';
@@ -20,25 +19,26 @@ export interface ReadingOptions {
 export class Reading {
   readonly #io: ToolIo;
   readonly #printer: RecordPrinter;
-  readonly #matches: Filter | undefined;
   readonly #maxRecords: number;
-  readonly #output: PacedOutput;
-  readonly #stop = new Stop();
-  /** The number of printed records. */
-  count = 0;
+  readonly matches: Filter | undefined;
+  readonly output: RecordOutput;
+  /** Names the partitions that a read with an end has not finished. */
+  unfinished: () => readonly string[] = () => [];
+  /** Gives up the last commit, when the time after a signal is over. */
+  abandon: () => void = () => {};
   failure: Error | undefined;
 
   constructor(io: ToolIo, printer: RecordPrinter, { matches, maxRecords, commits }: ReadingOptions) {
     this.#io = io;
     this.#printer = printer;
-    this.#matches = matches;
+    this.matches = matches;
     this.#maxRecords = maxRecords;
-    this.#output = new PacedOutput(io.stdout, commits);
+    this.output = new RecordOutput(io, commits);
   }
 
-  /** Ends reading at once. */
+  /** Ends reading after the write in progress. */
   stop(): void {
-    this.#stop.stop();
+    this.output.stop.stop();
   }
 
   /** Ends reading because of an error. */
@@ -48,42 +48,45 @@ export class Reading {
   }
 
   get isStopped(): boolean {
-    return this.#stop.isStopped || this.#io.stdout.closed;
+    return this.output.stop.isStopped || this.#io.stdout.closed;
+  }
+
+  get remainingCount(): number {
+    return this.#maxRecords - this.output.count;
+  }
+
+  get isOver(): boolean {
+    return this.isStopped || this.remainingCount <= 0;
   }
 
   /** Resolves to the result of `work`, or to undefined as soon as reading is stopped. */
   unlessStopped<T>(work: Promise<T>): Promise<T | undefined> {
-    return this.#stop.unless(work);
+    return this.output.stop.unless(work);
   }
 
   /** Passes all records of a source to `visit`, until the end of the source. */
   async readToEnd(source: Source, visit: VisitReadRecord): Promise<void> {
     while (!this.isStopped && !source.isAtEnd()) {
-      await this.unlessStopped(source.poll(SHORT_POLL_MS, (record) => !this.#stop.isStopped && visit(record)));
+      await this.unlessStopped(source.poll(SHORT_POLL_MS, (record) => !this.output.stop.isStopped && visit(record)));
     }
   }
 
   /** Prints the matching records of a source until its end. `onTaken` is called whenever the output has taken all of them. */
   async printAll(source: Source, onTaken: () => void = () => {}): Promise<void> {
     const visit = (record: ShownRecord): boolean => {
-      if (this.#stop.isStopped) return false;
-      if (this.#matches === undefined || this.#matches(record)) this.print(record);
-      return this.count < this.#maxRecords && !this.#output.isAhead;
+      if (this.output.stop.isStopped) return false;
+      return this.matches === undefined || this.matches(record) ? this.print(record) : true;
     };
-    const poll = async (): Promise<void> => {
-      await source.poll(SHORT_POLL_MS, visit);
-      this.flush();
-      await this.#output.catchUp(onTaken);
-    };
-    while (!this.isStopped && this.count < this.#maxRecords && !source.isAtEnd()) await this.unlessStopped(poll());
+    while (!this.isOver && !source.isAtEnd()) await this.output.pump(() => source.poll(SHORT_POLL_MS, visit), onTaken);
   }
 
-  print(record: ShownRecord): void {
-    this.#printer.print(record, this.#output.buffer);
-    this.count++;
+  /** Returns false when the poll must end. */
+  print(record: ShownRecord): boolean {
+    this.#printer.print(record, this.output.buffer);
+    return this.output.endRecord() && this.output.count < this.#maxRecords;
   }
 
   flush(): void {
-    this.#output.buffer.flush();
+    this.output.buffer.flush();
   }
 }

@@ -22,6 +22,8 @@ const DEFAULTS = [
 export interface Plan {
   readonly options: ConsumeOptions;
   readonly properties: Properties;
+  /** The option or file that sets `client.rack`. */
+  readonly rackOrigin: string;
 }
 
 /**
@@ -30,7 +32,10 @@ export interface Plan {
  */
 export function withGroupOfSetting(options: ConsumeOptions, io: ToolIo): ConsumeOptions {
   const group = options.group ?? mergedOptions(io.targetOptions, options).commandProperty?.['group.id']?.trim();
-  return group && contradiction({ ...options, group }) === undefined ? { ...options, group } : options;
+  // Beside --offset, only --group joins: scripts rely on this line leaving the group's offsets alone.
+  return group && options.offset === undefined && contradiction({ ...options, group }) === undefined
+    ? { ...options, group }
+    : options;
 }
 
 /** The option that says where to start. */
@@ -53,25 +58,29 @@ export function planOf(options: ConsumeOptions, { target, settings }: OpenTarget
   overrule('allow.auto.create.topics', 'false', 'on this command, which creates no topic');
   if (options.uncommitted === true) overrule('isolation.level', 'read_uncommitted', 'beside --uncommitted');
   const start = startOption(options);
-  if (start !== undefined) overrule('auto.offset.reset', 'earliest', `beside ${start}`);
+  const startsAtEnd = options.group !== undefined && options.offset?.kind === 'end';
+  if (start !== undefined) overrule('auto.offset.reset', startsAtEnd ? 'latest' : 'earliest', `beside ${start}`);
+  if (options.rack !== undefined) overrule('client.rack', options.rack, 'beside --rack');
+  if (options.replica !== undefined) overrule('client.rack', '', 'beside --replica');
+  const rack = given.get('client.rack');
+  const plan = { options, properties, rackOrigin: rack && options.rack === undefined ? placeOf(rack) : '--rack' };
   if (options.group !== undefined) {
     overrule('group.id', options.group, 'beside --group');
-    return { options, properties };
+    return plan;
   }
   const [group, policy] = [given.get('group.id'), given.get('auto.offset.reset')];
   if (group?.layer.isShared === true) warnOfFile(io, `${placeOf(group)} has no effect; to join a group, add --group`);
-  if (policy === undefined || properties.get('auto.offset.reset')?.trim().toLowerCase() === 'earliest')
-    return { options, properties };
+  if (policy === undefined || properties.get('auto.offset.reset')?.trim().toLowerCase() === 'earliest') return plan;
   properties.set('auto.offset.reset', 'earliest');
   // A file's policy is for groups, as in kcat. Without a group, scripts rely on getting all records.
   const reset = policy.layer.isShared ? 'none' : parseOffsetReset(policy.value.trim());
   if (reset === 'none' || reset === 'earliest') {
     warnOfFile(io, `${placeOf(policy)} has no effect without --group; --offset says where to start`);
-    return { options, properties };
+    return plan;
   }
   const from =
     reset === 'latest'
       ? { offset: { kind: 'end' } as const }
       : { since: momentFromNow(-reset.durationMs, io.clock.nowMs()) };
-  return { options: { ...options, ...from }, properties };
+  return { ...plan, options: { ...options, ...from } };
 }

@@ -1,10 +1,7 @@
 import { ByteSearch, FetchedRecord } from '../../../client/consumer/fetched-record.ts';
-import type { GroupConsumer } from '../../../client/consumer/group/group-consumer.ts';
-import { partitionName } from '../../../client/index.ts';
 import type { ReadRecord } from '../../../client/record-json.ts';
 import type { DecodedRecord } from '../../../registry/index.ts';
 import { hasSchemaAt, mayHaveSchema, SCHEMA_HEADER_ENDING } from '../../../registry/serde/schema-marks.ts';
-import type { OffsetRange } from '../../shared/records/offset-ranges.ts';
 
 const schemaHeaders = new ByteSearch(Buffer.from(SCHEMA_HEADER_ENDING));
 
@@ -65,45 +62,6 @@ export function copyOf(record: ShownRecord): ShownRecord {
     value,
     ...(encoded && { encoded: { key: copyPart(encoded.key), value: copyPart(encoded.value) } }),
   };
-}
-
-/** The partitions that a group assigns to this member. */
-export class GroupSource implements Source {
-  readonly #consumer: GroupConsumer;
-  readonly #ends: ReadonlyMap<string, number> | undefined;
-  readonly #hasJoined: () => boolean;
-  readonly #record = new FetchedRecord();
-  /** The end of the partition that `#record` is in. */
-  #end = Number.POSITIVE_INFINITY;
-
-  /** @param ranges the records to read before the end; undefined means to wait for new records forever */
-  constructor(consumer: GroupConsumer, ranges: readonly OffsetRange[] | undefined, hasJoined: () => boolean) {
-    this.#consumer = consumer;
-    this.#ends =
-      ranges && new Map(ranges.map(({ topic, partition, to }) => [partitionName(topic, partition), to] as const));
-    this.#hasJoined = hasJoined;
-  }
-
-  async poll(timeoutMs: number, visit: VisitReadRecord): Promise<void> {
-    const record = this.#record;
-    await this.#consumer.poll(timeoutMs, (cursor, topic, partition) => {
-      if (this.#ends !== undefined && (partition !== record.partition || topic !== record.topic))
-        this.#end = this.#ends.get(partitionName(topic, partition)) ?? 0;
-      record.at(cursor, topic, partition);
-      if (cursor.offset < this.#end) return visit(record);
-      this.#consumer.stopAt(record);
-      return true;
-    });
-  }
-
-  isAtEnd(): boolean {
-    const ends = this.#ends;
-    if (ends === undefined || !this.#hasJoined()) return false;
-    return this.#consumer.owned.every(({ topic, partition }) => {
-      const position = this.#consumer.position(topic, partition) ?? -1;
-      return position >= (ends.get(partitionName(topic, partition)) ?? 0);
-    });
-  }
 }
 
 /** The limits that each shown record must be within. */

@@ -11,7 +11,6 @@ import type { ConsoleLine } from './settings.ts';
 
 export const EMPTY_TOPIC = 'Topic collection to subscribe to cannot contain null or empty topic';
 const UNKNOWN_ERROR = 'Unknown error when running consumer: ';
-const NOT_COMMITTED = 'The last offsets were not committed: the group will read some records again.\n';
 
 /** An opened consumer, and the way to print its records. */
 export interface ConsoleRun extends Omit<ConsumeOptions, 'maxMessages' | 'logger'> {
@@ -75,8 +74,9 @@ async function consume(line: ConsoleLine, { source, formatter, ...options }: Con
   } catch (error) {
     failure = { error };
   }
-  const isCommitted = await source.close(options.timeoutMs === undefined ? undefined : CLOSE_MS);
-  if (!isCommitted) io.stderr.write(NOT_COMMITTED);
+  const uncommittedCount = await source.close(options.timeoutMs === undefined ? undefined : CLOSE_MS);
+  const warning = loop?.output.warningAtEnd(uncommittedCount);
+  if (warning !== undefined) io.stderr.write(`${io.calledAs}: ${warning}\n`);
   io.stderr.write(`Processed a total of ${loop?.count ?? 0} messages\n`);
   if (failure !== undefined) logError(io, UNKNOWN_ERROR, failure.error, logger);
   if (line.has('enable-systest-events')) io.stdout.write('shutdown_complete\n');

@@ -1,5 +1,4 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
-import { Stop } from '../../../base/waiting/stop.ts';
 import type { RecordCursor } from '../../../client/consumer/fetcher.ts';
 import { exceptionName } from '../../../network/errors.ts';
 import { SerializationError } from '../formatters/deserializers.ts';
@@ -7,7 +6,7 @@ import type { MessageFormatter, RecordOrigin } from '../formatters/formatter.ts'
 import { JavaException, javaMessageOf } from '../java/errors.ts';
 import { logLine } from '../java/log-line.ts';
 import { plainError } from '../plain-error.ts';
-import { PacedOutput } from '../records/paced-output.ts';
+import { RecordOutput } from '../records/record-output.ts';
 import { sayFailure, type ToolIo } from '../tool.ts';
 
 /** Called for each record; the result false stops the poll. Only share groups count deliveries. */
@@ -18,8 +17,8 @@ export interface RecordSource {
   poll(timeoutMs: number, visit: VisitRecord, maxRecords?: number): Promise<number>;
   /** Is called when the output has taken all records so far. */
   confirm?(): void;
-  /** Resolves to true when all offsets that should be committed are committed. */
-  close(timeoutMs?: number): Promise<boolean>;
+  /** Resolves to the number of confirmed records whose commit has failed. */
+  close(timeoutMs?: number): Promise<number>;
 }
 
 export interface ConsumeOptions {
@@ -67,9 +66,7 @@ export class MessageLoop {
   readonly #formatter: MessageFormatter;
   readonly #options: ConsumeOptions;
   readonly #io: ToolIo;
-  readonly #output: PacedOutput;
-  readonly #stop = new Stop();
-  #count = 0;
+  readonly output: RecordOutput;
   #origin: RecordOrigin & { topic: string; partition: number } = NO_ORIGIN;
   /** An error from the formatter; it ends the tool. */
   #formatterError: { readonly error: unknown } | undefined;
@@ -79,65 +76,47 @@ export class MessageLoop {
     this.#formatter = formatter;
     this.#options = options;
     this.#io = io;
-    this.#output = new PacedOutput(io.stdout, options.commits);
+    this.output = new RecordOutput(io, options.commits);
   }
 
   /** The number of records so far, including those that could not be formatted. */
   get count(): number {
-    return this.#count;
+    return this.output.count;
   }
 
-  /** Ends the loop at once. */
+  /** Ends the loop after the write in progress. */
   stop(): void {
-    this.#stop.stop();
+    this.output.stop.stop();
   }
 
   /** Rejects only with an error from the formatter. */
   async run(): Promise<void> {
     const visit: VisitRecord = this.#visit.bind(this);
-    const { clock } = this.#io;
-    let lastMs = clock.monotonicMs();
-    while (this.#count < this.#options.maxMessages && !this.#stop.isStopped) {
-      if (await this.#isOutputGone()) return;
-      const leftMs = this.#leftMs(lastMs);
-      let found: number | undefined;
+    const { output } = this;
+    const { stdout, stderr, terminal } = this.#io;
+    const { maxMessages, timeoutMs = Number.POSITIVE_INFINITY, logger } = this.#options;
+    let leftMs = timeoutMs;
+    const poll = () => this.#source.poll(Math.min(POLL_MS, leftMs + 1), visit, maxMessages - output.count);
+    while (output.count < maxMessages && !output.stop.isStopped && !stdout.closed) {
+      const { count } = output;
       try {
         // A person who set the timeout knows why the tool ends.
-        if (leftMs < 0 && this.#io.terminal.stderr) return;
+        if (leftMs < 0 && terminal.stderr) return;
         if (leftMs < 0) throw new JavaException('org.apache.kafka.common.errors.TimeoutException', '');
-        const left = this.#options.maxMessages - this.#count;
-        found = await this.#stop.unless(
-          this.#source.poll(Math.min(POLL_MS, leftMs + 1), visit, Number.isFinite(left) ? left : undefined),
-        );
+        const pollMs = await output.pump(poll, () => this.#source.confirm?.());
+        leftMs = output.count > count ? timeoutMs : leftMs - pollMs;
       } catch (error) {
-        this.#output.buffer.flush();
-        logError(this.#io, 'Error processing message, terminating consumer process: ', error, this.#options.logger);
+        output.buffer.flush();
+        logError(this.#io, 'Error processing message, terminating consumer process: ', error, logger);
         return;
       }
-      this.#output.buffer.flush();
       if (this.#formatterError !== undefined) throw this.#formatterError.error;
-      if (found !== undefined && found > 0) lastMs = clock.monotonicMs();
     }
-    await this.#isOutputGone();
-  }
-
-  #leftMs(lastMs: number): number {
-    const { timeoutMs } = this.#options;
-    return timeoutMs === undefined ? Number.POSITIVE_INFINITY : lastMs + timeoutMs - this.#io.clock.monotonicMs();
-  }
-
-  // Waits for a reader that is slower than the consumer. No records are fetched during this time.
-  async #isOutputGone(): Promise<boolean> {
-    const { stdout, stderr } = this.#io;
-    await this.#stop.unless(this.#output.catchUp(() => this.#source.confirm?.()));
-    if (!stdout.closed) return false;
-    stderr.write('Unable to write to standard out, closing consumer.\n');
-    return true;
+    if (stdout.closed) stderr.write('Unable to write to standard out, closing consumer.\n');
   }
 
   #visit(cursor: RecordCursor, topic: string, partition: number, deliveryCount?: number): boolean {
-    if (this.#stop.isStopped) return false;
-    this.#count++;
+    if (this.output.stop.isStopped) return false;
     const { timestampType } = cursor;
     const known = this.#origin;
     const isSamePartition = known.partition === partition && known.topic === topic;
@@ -145,16 +124,13 @@ export class MessageLoop {
       this.#origin = { topic, partition, timestampType, deliveryCount };
     }
     try {
-      this.#formatter.writeTo(cursor, this.#origin, this.#output.buffer);
+      this.#formatter.writeTo(cursor, this.#origin, this.output.buffer);
     } catch (error) {
       const { onError, logger } = this.#options;
-      if (onError === undefined) {
-        this.#formatterError = { error };
-        return false;
-      }
-      logError(this.#io, `Error processing message, ${onError} this message: `, error, logger);
+      if (onError === undefined) this.#formatterError = { error };
+      else logError(this.#io, `Error processing message, ${onError} this message: `, error, logger);
     }
-    return !this.#output.isAhead;
+    return this.output.endRecord() && this.#formatterError === undefined;
   }
 }
 

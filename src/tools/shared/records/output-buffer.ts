@@ -137,13 +137,21 @@ export class OutputBuffer {
     return true;
   }
 
-  /** Passes the collected bytes to the sink. */
-  flush(): void {
-    if (this.#end === 0) return;
+  get sizeBytes(): number {
+    return this.#end;
+  }
+
+  /** Removes the collected bytes, and returns them. */
+  take(): Buffer {
     const chunk = this.#bytes.subarray(0, this.#end);
     this.#use(EMPTY_BUFFER);
     this.#end = 0;
-    this.#sink(chunk);
+    return chunk;
+  }
+
+  /** Passes the collected bytes to the sink. */
+  flush(): void {
+    if (this.#end > 0) this.#sink(this.take());
   }
 
   #reserve(count: number): void {

@@ -46,8 +46,8 @@ class ListedSource implements RecordSource {
     return count;
   }
 
-  close(): Promise<boolean> {
-    return Promise.resolve(true);
+  close(): Promise<number> {
+    return Promise.resolve(0);
   }
 }
 

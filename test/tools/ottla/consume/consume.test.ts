@@ -199,7 +199,7 @@ describe('a reader in a group', () => {
     const { code, stderr } = await running;
     expect(code).toBe(130);
     expect(stderr).toContain(
-      '\nottla consume: the last offsets were not committed; the group g will read some records again\n1 record\n',
+      '\nottla consume: the last offsets were not committed; up to 1 record may be consumed again\n1 record\n',
     );
   });
 

@@ -1,6 +1,7 @@
 import type { Assignment } from '../../../../client/consumer/fetch-partition.ts';
 import { FetchedRecord } from '../../../../client/consumer/fetched-record.ts';
 import type { Fetcher } from '../../../../client/consumer/fetcher.ts';
+import { partitionName } from '../../../../client/index.ts';
 import type { Source, VisitReadRecord } from '../sources.ts';
 import type { TopicRange } from './range-source.ts';
 import type { TopicShapes, TopicWatch } from './topic-watch.ts';
@@ -12,14 +13,27 @@ export class FollowingSource implements Source {
   readonly #record = new FetchedRecord();
   /** The topics that the assignment was made for. */
   #shapes: TopicShapes;
+  /** The partitions of the start that have not been added yet. */
+  readonly #waiting: Set<string>;
 
-  /** @param ranges the places to start from, in the topics as they were at the start of the watch */
-  constructor(fetcher: Fetcher, ranges: readonly TopicRange[], watch: TopicWatch) {
+  constructor(fetcher: Fetcher, watch: TopicWatch) {
     this.#fetcher = fetcher;
     this.#watch = watch;
     this.#shapes = watch.first;
-    fetcher.assign(ranges.map((range) => ({ ...range, offset: range.from })));
-    fetcher.resume(ranges);
+    this.#waiting = new Set(
+      [...watch.first].flatMap(([topic, { partitions }]) =>
+        partitions.map((partition) => partitionName(topic, partition)),
+      ),
+    );
+  }
+
+  /** @param ranges the places to start from, in the topics as they were at the start of the watch */
+  add(ranges: readonly TopicRange[]): void {
+    const current = ranges.filter(({ topic, topicId }) => this.#shapes.get(topic)?.topicId === topicId);
+    for (const { topic, partition } of current) this.#waiting.delete(partitionName(topic, partition));
+    this.#assign(this.#shapes);
+    for (const { topic, partition, from } of current) this.#fetcher.seek(topic, partition, from);
+    this.#fetcher.resume(current);
   }
 
   async poll(timeoutMs: number, visit: VisitReadRecord): Promise<void> {
@@ -32,7 +46,11 @@ export class FollowingSource implements Source {
     const assignments = [...shapes].flatMap(([topic, { topicId, partitions }]) => {
       const before = this.#shapes.get(topic);
       const known = new Set(before?.topicId === topicId ? before.partitions : []);
-      return partitions.map(
+      const isOriginal = this.#watch.first.get(topic)?.topicId === topicId;
+      const available = partitions.filter(
+        (partition) => !isOriginal || !this.#waiting.has(partitionName(topic, partition)),
+      );
+      return available.map(
         (partition): Assignment => ({
           topic,
           partition,

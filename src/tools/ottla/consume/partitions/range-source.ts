@@ -4,6 +4,7 @@ import type { Fetcher } from '../../../../client/consumer/fetcher.ts';
 import { partitionName } from '../../../../client/index.ts';
 import type { OffsetRange } from '../../../shared/records/offset-ranges.ts';
 import type { Source, VisitReadRecord } from '../sources.ts';
+import { StallLimit } from './stall-limit.ts';
 
 /** A range in one life of a topic. Its offsets mean nothing in a later topic of the same name. */
 export interface TopicRange extends OffsetRange {
@@ -13,32 +14,49 @@ export interface TopicRange extends OffsetRange {
 /** Partitions that are read without a group, each up to the end of its range. */
 export class RangeSource implements Source {
   readonly #fetcher: Fetcher;
-  readonly #ranges: readonly TopicRange[];
-  readonly #ends: ReadonlyMap<string, number>;
+  readonly #stallLimit: StallLimit;
+  /** The ranges that are not finished. */
+  #ranges: readonly TopicRange[] = [];
+  readonly #ends = new Map<string, number>();
   readonly #record = new FetchedRecord();
   /** The end of the partition that `#record` is in. */
   #end = 0;
 
-  constructor(fetcher: Fetcher, ranges: readonly TopicRange[]) {
+  constructor(fetcher: Fetcher) {
     this.#fetcher = fetcher;
-    this.#ranges = ranges.filter(({ from, to }) => from < to);
-    this.#ends = new Map(ranges.map(({ topic, partition, to }) => [partitionName(topic, partition), to]));
-    fetcher.assign(this.#ranges.map((range) => ({ ...range, offset: range.from, endOffset: range.to })));
+    this.#stallLimit = new StallLimit(fetcher.client, () =>
+      this.#ranges.reduce((sum, { topic, partition }) => sum + (fetcher.position(topic, partition) ?? 0), 0),
+    );
+  }
+
+  add(ranges: readonly TopicRange[]): this {
+    const added = ranges.filter(({ from, to }) => from < to);
+    for (const { topic, partition, to } of added) this.#ends.set(partitionName(topic, partition), to);
+    const assignments = [...this.#ranges, ...added.map((range) => ({ ...range, offset: range.from }))];
+    this.#fetcher.assign(assignments.map((range) => ({ ...range, endOffset: range.to })));
     // A partition that was read before is still paused.
-    fetcher.resume(this.#ranges);
+    this.#fetcher.resume(added);
+    this.#ranges = [...this.#ranges, ...added];
+    return this;
+  }
+
+  get unfinished(): string[] {
+    return this.#ranges.map(({ topic, partition }) => partitionName(topic, partition));
   }
 
   async poll(timeoutMs: number, visit: VisitReadRecord): Promise<void> {
-    if (this.#ranges.length === 0) return;
     const record = this.#record;
-    await this.#fetcher.poll(timeoutMs, (cursor, topic, partition) => {
+    const polling = this.#fetcher.poll(timeoutMs, (cursor, topic, partition) => {
       if (partition !== record.partition || topic !== record.topic)
         this.#end = this.#ends.get(partitionName(topic, partition)) ?? 0;
       record.at(cursor, topic, partition);
       return cursor.offset >= this.#end || visit(record);
     });
+    await this.#stallLimit.during(polling);
+    const done = new Set(this.#ranges.filter((range) => this.#isDone(range)));
     // Pauses finished partitions, so that their later records are not fetched.
-    this.#fetcher.pause(this.#ranges.filter((range) => this.#isDone(range)));
+    this.#fetcher.pause([...done]);
+    if (done.size > 0) this.#ranges = this.#ranges.filter((range) => !done.has(range));
   }
 
   #isDone({ topic, partition, to }: OffsetRange): boolean {
@@ -46,6 +64,6 @@ export class RangeSource implements Source {
   }
 
   isAtEnd(): boolean {
-    return this.#ranges.every((range) => this.#isDone(range));
+    return this.#ranges.length === 0;
   }
 }

@@ -1,11 +1,10 @@
 import { type Uuid, ZERO_UUID } from '../../../../base/uuid.ts';
-import type { KafkaClient } from '../../../../client/index.ts';
+import type { KafkaClient, TopicPartition } from '../../../../client/index.ts';
 import { Pause } from '../../../../client/timers.ts';
 import { errorOf } from '../../../../network/errors.ts';
 import type { TopicChoice } from './topic-choice.ts';
 
-/** An election takes less than this. So a partition that has no leader at two looks in a row holds a reader up. */
-export const LOOK_INTERVAL_MS = 1500;
+const LOOK_INTERVAL_MS = 1500;
 /** A broker may lag. So a topic counts as deleted only when a second look, after this time, misses it too. */
 const SECOND_LOOK_MS = 200;
 /** A broker that lags may still name a deleted topic. If brokers name it for longer, the one that missed it was wrong. */
@@ -24,8 +23,8 @@ export type TopicChange =
 
 export interface WatchListener {
   changed(change: TopicChange): void;
-  /** Called after each look. The watching client has the new metadata. */
-  looked(client: KafkaClient, shapes: TopicShapes): Promise<void>;
+  /** Called after each look. The reader has the new metadata. */
+  looked(): void;
 }
 
 /** Notices when the chosen topics of a reader appear, grow or go. */
@@ -64,6 +63,13 @@ export class TopicWatch {
     return { topicId, partitions: this.#numbers.length === 0 ? all : this.#numbers.filter((it) => it < count) };
   }
 
+  /** The partitions that are read now. */
+  get partitions(): (TopicPartition & { readonly topicId: Uuid })[] {
+    return [...this.shapes].flatMap(([topic, { topicId, partitions }]) =>
+      partitions.map((partition) => ({ topic, partition, topicId })),
+    );
+  }
+
   /** Ends the wait for the next look. */
   lookNow(): void {
     this.#pause.wake();
@@ -76,7 +82,7 @@ export class TopicWatch {
       if (this.#reader.isClosed) return;
       try {
         for (const change of await this.#look(this.#reader.apart)) listener.changed(change);
-        await listener.looked(this.#reader.apart, this.shapes);
+        listener.looked();
       } catch {
         // The reader itself reports a cluster that does not answer.
       }
@@ -86,7 +92,9 @@ export class TopicWatch {
   async #look(client: KafkaClient): Promise<TopicChange[]> {
     const choice = this.#choice;
     const deadlineMs = client.environment.clock.nowMs() + client.config.requestTimeoutMs;
-    const { topics } = await client.fetchMetadata(choice.hasPatterns ? null : choice.names, deadlineMs);
+    const response = await client.fetchMetadata(choice.hasPatterns ? null : choice.names, deadlineMs);
+    const topics = response.topics.filter(({ name }) => name !== null && choice.includes(name));
+    if (response.brokers.length > 0) this.#reader.takeMetadata({ ...response, topics });
     const nowMs = client.environment.clock.monotonicMs();
     for (const [topicId, untilMs] of this.#goneUntilMs) if (untilMs < nowMs) this.#goneUntilMs.delete(topicId);
     const shapes = new Map(this.shapes);
@@ -94,7 +102,7 @@ export class TopicWatch {
     const changes: TopicChange[] = [];
     for (const { name: topic, topicId, errorCode, partitions } of topics) {
       const error = errorOf(errorCode);
-      if (topic === null || error?.errorName === 'UNKNOWN_TOPIC_OR_PARTITION' || !choice.includes(topic)) continue;
+      if (topic === null || error?.errorName === 'UNKNOWN_TOPIC_OR_PARTITION') continue;
       missing.delete(topic);
       if (error !== undefined || this.#goneUntilMs.has(topicId)) continue;
       const shape = this.#shapeOf(topicId, partitions.length);

@@ -1,9 +1,9 @@
-import type { Timer } from '../../../base/clock.ts';
-import { KafkaError } from '../../../base/kafka-error.ts';
-import { safeLine } from '../../../base/text/escape.ts';
-import type { KafkaClient } from '../../../client/index.ts';
-import { withOwnDefaults } from '../../../client/own-defaults.ts';
-import type { ToolIo } from '../../shared/tool.ts';
+import type { Timer } from '../../../../base/clock.ts';
+import { KafkaError } from '../../../../base/kafka-error.ts';
+import { safeLine } from '../../../../base/text/escape.ts';
+import type { KafkaClient } from '../../../../client/index.ts';
+import { withOwnDefaults } from '../../../../client/own-defaults.ts';
+import type { ToolIo } from '../../../shared/tool.ts';
 
 /** The time that a group may take to assign partitions before the user gets an explanation. */
 const PATIENCE_MS = 1500;
@@ -61,7 +61,7 @@ export class GroupWait {
 
   async #explain(timer: Timer): Promise<void> {
     const group = this.#group;
-    const { describeConsumerGroups } = await import('../../../client/admin/groups/describe-groups.ts');
+    const { describeConsumerGroups } = await import('../../../../client/admin/groups/describe-groups.ts');
     // Without an answer there is nothing to explain. A lost broker is reported elsewhere.
     const found = await describeConsumerGroups(this.#client, [group]).catch(() => undefined);
     const description = found?.get(group);

@@ -1,0 +1,121 @@
+import { describeConsumerGroups } from '../../../../client/admin/groups/describe-groups.ts';
+import { listConsumerGroupOffsets } from '../../../../client/admin/groups/group-offsets.ts';
+import { FetchedRecord } from '../../../../client/consumer/fetched-record.ts';
+import type { GroupConsumer } from '../../../../client/consumer/group/group-consumer.ts';
+import { partitionName, type TopicPartition } from '../../../../client/index.ts';
+import { allSucceeded } from '../../../../client/results.ts';
+import type { RangeLookup } from '../partitions/range-lookup.ts';
+import { StallLimit } from '../partitions/stall-limit.ts';
+import type { TopicWatch } from '../partitions/topic-watch.ts';
+import type { Source, VisitReadRecord } from '../sources.ts';
+
+const nameOf = ({ topic, partition }: TopicPartition): string => partitionName(topic, partition);
+
+/** The partitions that a group assigns to this member, without an end. */
+export function followGroup(consumer: GroupConsumer): Source {
+  const record = new FetchedRecord();
+  return {
+    isAtEnd: () => false,
+    async poll(timeoutMs, visit) {
+      await consumer.poll(timeoutMs, (cursor, topic, partition) => visit(record.at(cursor, topic, partition)));
+    },
+  };
+}
+
+/**
+ * Reads in a group up to the end offsets of the start. It ends when every partition is finished, or is held by another member of a
+ * stable group. This member's own assignment cannot tell that: it is empty during a rebalance, and outdated when a member has just left.
+ */
+export class GroupRangeSource implements Source {
+  readonly #consumer: GroupConsumer;
+  readonly #lookup: RangeLookup;
+  readonly #watch: TopicWatch;
+  readonly #stallLimit: StallLimit;
+  readonly #record = new FetchedRecord();
+  /** The partitions that are finished, and those that others held at the last check. */
+  readonly #finished = new Set<string>();
+  #heldByOthers = new Set<string>();
+  #isAtEnd = false;
+  #needsCheck = false;
+
+  constructor(consumer: GroupConsumer, lookup: RangeLookup, watch: TopicWatch) {
+    this.#consumer = consumer;
+    this.#lookup = lookup;
+    this.#watch = watch;
+    // The coordinator limits the time of a rebalance.
+    this.#stallLimit = new StallLimit(consumer.client, () =>
+      consumer.hasCoordinator && this.#isAssignmentFinished()
+        ? Number.NaN
+        : consumer.owned.reduce((sum, owned) => sum + this.#positionOf(owned), 0),
+    );
+  }
+
+  /** The names of the partitions that keep this member from ending. */
+  get unfinished(): string[] {
+    const { ranges, pending } = this.#lookup;
+    return [...ranges, ...pending].flatMap(([name, { topic }]) =>
+      this.#finished.has(name) || this.#heldByOthers.has(name) || !this.#watch.shapes.has(topic) ? [] : name,
+    );
+  }
+
+  isAtEnd(): boolean {
+    return this.#isAtEnd;
+  }
+
+  async poll(timeoutMs: number, visit: VisitReadRecord): Promise<void> {
+    const consumer = this.#consumer;
+    this.#lookup.take();
+    // The check has a turn of its own, so that no record waits for it.
+    if (this.#needsCheck) await this.#checkOthers();
+    else await this.#stallLimit.during(this.#pollRecords(timeoutMs, visit));
+    const isIdle = consumer.isAssigned && this.#isAssignmentFinished();
+    this.#isAtEnd = isIdle && this.unfinished.length === 0;
+    this.#needsCheck = isIdle && !this.#needsCheck;
+    if (!isIdle) this.#heldByOthers.clear();
+  }
+
+  #pollRecords(timeoutMs: number, visit: VisitReadRecord): Promise<number> {
+    const record = this.#record;
+    let end: number | undefined;
+    return this.#consumer.poll(timeoutMs, (cursor, topic, partition) => {
+      if (end === undefined || partition !== record.partition || topic !== record.topic)
+        end = this.#endOf(partitionName(topic, partition));
+      record.at(cursor, topic, partition);
+      if (cursor.offset < end) return visit(record);
+      this.#consumer.stopAt(record);
+      return true;
+    });
+  }
+
+  /** A partition that was added after the start has no records in range. */
+  #endOf(name: string): number {
+    return this.#lookup.pending.has(name) ? Number.POSITIVE_INFINITY : (this.#lookup.ranges.get(name)?.to ?? 0);
+  }
+
+  #positionOf({ topic, partition }: TopicPartition): number {
+    return this.#consumer.position(topic, partition) ?? -1;
+  }
+
+  #isAssignmentFinished(): boolean {
+    const open = this.#consumer.owned.filter((owned) => {
+      const name = nameOf(owned);
+      if (this.#positionOf(owned) >= this.#endOf(name)) this.#finished.add(name);
+      else this.#finished.delete(name);
+      return !this.#finished.has(name);
+    });
+    return open.length === 0;
+  }
+
+  async #checkOthers(): Promise<void> {
+    const { groupId, memberId, client } = this.#consumer;
+    const [descriptions, offsets] = await Promise.all([
+      describeConsumerGroups(client.apart, [groupId]).then(allSucceeded),
+      listConsumerGroupOffsets(client.apart, new Map([[groupId, undefined]])).then(allSucceeded),
+    ]);
+    for (const [name, { committed }] of offsets.get(groupId) ?? [])
+      if (committed !== null && committed.offset >= this.#endOf(name)) this.#finished.add(name);
+    const { state, members = [] } = descriptions.get(groupId) ?? {};
+    const others = state === 'Stable' ? members.filter((member) => member.memberId !== memberId) : [];
+    this.#heldByOthers = new Set(others.flatMap(({ assignment }) => assignment.map(nameOf)));
+  }
+}

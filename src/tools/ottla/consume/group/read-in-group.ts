@@ -1,0 +1,77 @@
+import { safeLine } from '../../../../base/text/escape.ts';
+import { listConsumerGroupOffsets } from '../../../../client/admin/groups/group-offsets.ts';
+import { GroupConsumer } from '../../../../client/consumer/group/group-consumer.ts';
+import type { SubscriptionRequest } from '../../../../client/consumer/group/subscription.ts';
+import { refusal } from '../../../shared/connection/failure.ts';
+import { CLOSE_MS } from '../../../shared/end-request.ts';
+import { rebalanceWarning } from '../../../shared/records/record-output.ts';
+import { ownedText } from '../introduction.ts';
+import { changeText } from '../partitions/remarks.ts';
+import type { ConsumeSession } from '../session.ts';
+import { followGroup, GroupRangeSource } from './group-source.ts';
+import { GroupWait, withGroupDefaults } from './group-wait.ts';
+import { otherKindText } from './other-kind.ts';
+
+type Properties = ReadonlyMap<string, string>;
+
+async function warnOfCommittedOffsets(group: string, { fetcher, watch, warn }: ConsumeSession): Promise<void> {
+  const offsets = (await listConsumerGroupOffsets(fetcher.client, new Map([[group, watch.partitions]]))).get(group);
+  if (offsets instanceof Map && [...offsets.values()].some(({ committed }) => committed !== null))
+    warn(`group ${safeLine(group)} resumes at its committed offsets, not at --offset; "ottla groups reset" moves them`);
+}
+
+/** Prints the records that a group assigns to this member, and commits those that were written. */
+export async function readInGroup(
+  session: ConsumeSession,
+  properties: Properties,
+  topics: SubscriptionRequest,
+): Promise<void> {
+  const { options, fetcher, watch, reading, io } = session;
+  const { group = '' } = options;
+  if (options.offset !== undefined) await reading.unlessStopped(warnOfCommittedOffsets(group, session));
+  const wait = new GroupWait(group, fetcher.client, io);
+  try {
+    await withGroupDefaults(properties, (chosen) => readAsMember(session, chosen, topics, wait));
+  } catch (error) {
+    const [topic = ''] = watch.first.keys();
+    const text = await otherKindText(fetcher.client, error, { group, topic }, io);
+    throw text === undefined ? error : refusal('ottla consume', text);
+  } finally {
+    wait.end();
+  }
+}
+
+async function readAsMember(
+  session: ConsumeSession,
+  properties: Properties,
+  topics: SubscriptionRequest,
+  wait: GroupWait,
+): Promise<void> {
+  const { options, reading, decoding, io, warn } = session;
+  const partitionsAssigned = (): void => {
+    wait.end();
+    if (io.terminal.stderr) io.stderr.write(ownedText(consumer.groupId, consumer.owned));
+  };
+  const consumer = await GroupConsumer.create(properties, topics, {
+    ...session.fetching,
+    needsConfirmation: true,
+    onUncommitted: (recordCount) => warn(rebalanceWarning(recordCount)),
+    onNewTopic: ({ topic, partition }) =>
+      warn(`${changeText({ kind: 'replaced', topic })}; reading starts at the beginning of partition ${partition}`),
+    listener: { partitionsAssigned, partitionsRevoked: () => wait.begin() },
+  });
+  wait.begin();
+  reading.abandon = () => void consumer.close(0);
+  const ranges = options.exit === true ? new GroupRangeSource(consumer, session.lookup, session.watch) : undefined;
+  reading.unfinished = () => ranges?.unfinished ?? [];
+  let isCleanEnd = false;
+  try {
+    await reading.printAll(session.decoded(ranges ?? followGroup(consumer)), () => consumer.confirm(decoding?.waiting));
+    isCleanEnd = !reading.isStopped;
+  } finally {
+    // After a clean end, the last commit may wait for a new coordinator.
+    await consumer.close(isCleanEnd ? undefined : CLOSE_MS);
+    const warning = reading.output.warningAtEnd(consumer.uncommittedCount);
+    if (warning !== undefined) warn(warning);
+  }
+}

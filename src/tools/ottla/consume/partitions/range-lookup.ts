@@ -1,0 +1,98 @@
+import { getOrInsert } from '../../../../base/get-or-insert.ts';
+import { KafkaError } from '../../../../base/kafka-error.ts';
+import { listOffsetsAt, OffsetSpec } from '../../../../client/admin/topics/offsets.ts';
+import type { Fetcher } from '../../../../client/consumer/fetcher.ts';
+import { type KafkaClient, partitionName } from '../../../../client/index.ts';
+import { Pause } from '../../../../client/timers.ts';
+import { isRetriable } from '../../../../network/errors.ts';
+import type { TopicRange } from './range-source.ts';
+
+type Partition = Omit<TopicRange, 'from' | 'to'>;
+
+/** Looks up the start and end offsets of partitions. Each arrives when its leader answers, however long the others take. */
+export class RangeLookup {
+  /** The partitions without a range, by name. */
+  readonly pending: Map<string, Partition>;
+  /** The ranges that were found, by name. */
+  readonly ranges = new Map<string, TopicRange>();
+  /** The last timeout, after which the lookup has started again. */
+  timeout: KafkaError | undefined;
+  readonly startMs: number;
+  readonly #client: KafkaClient;
+  readonly #change: Pause;
+  readonly #untaken: TopicRange[] = [];
+  #failure: { readonly error: unknown } | undefined;
+
+  constructor({ client, config }: Fetcher, partitions: readonly Partition[]) {
+    this.#client = client;
+    this.startMs = client.environment.clock.nowMs();
+    this.#change = new Pause(client.environment.clock);
+    this.pending = new Map(partitions.map((entry) => [partitionName(entry.topic, entry.partition), entry]));
+    this.#run(config.isReadCommitted).catch((error: unknown) => this.#fail(error));
+  }
+
+  #fail(error: unknown): void {
+    this.#failure ??= { error };
+    this.#change.wake();
+  }
+
+  async #run(readCommitted: boolean): Promise<void> {
+    while (this.pending.size > 0 && this.#failure === undefined) {
+      const offsets = new Map<string, { from?: number; to?: number }>();
+      const lookUp = (bound: 'from' | 'to', timestamp: number) =>
+        listOffsetsAt(this.#client, [...this.pending.values()], timestamp, {
+          readCommitted,
+          onResult: (name, result) => {
+            if (!(result instanceof KafkaError))
+              this.#add(
+                name,
+                Object.assign(
+                  getOrInsert(offsets, name, () => ({})),
+                  { [bound]: result.offset },
+                ),
+              );
+            else if (isRetriable(result)) this.timeout = result;
+            else this.#fail(result);
+            this.#change.wake();
+          },
+        });
+      await Promise.all([lookUp('from', OffsetSpec.EARLIEST), lookUp('to', OffsetSpec.LATEST)]);
+      if (this.pending.size > 0) await this.#client.sleep(this.#client.config.retryBackoffMs);
+    }
+  }
+
+  #add(name: string, { from, to }: { from?: number; to?: number }): void {
+    const partition = this.pending.get(name);
+    if (partition === undefined || from === undefined || to === undefined) return;
+    const range = { ...partition, from, to: Math.max(from, to) };
+    this.pending.delete(name);
+    this.ranges.set(name, range);
+    this.#untaken.push(range);
+  }
+
+  /** Waits for all ranges, but only for `graceMs` once there are some, and not beyond a timeout. Returns them in the given order. */
+  async takeFirst(graceMs: number): Promise<TopicRange[]> {
+    const { clock } = this.#client.environment;
+    const names = [...this.pending.keys()];
+    let deadlineMs: number | undefined;
+    while (this.pending.size > 0 && this.#failure === undefined && this.timeout === undefined) {
+      if (this.ranges.size > 0) deadlineMs ??= clock.monotonicMs() + graceMs;
+      const leftMs = deadlineMs === undefined ? graceMs : deadlineMs - clock.monotonicMs();
+      if (leftMs <= 0) break;
+      await this.#change.wait(leftMs);
+    }
+    this.take();
+    return names.flatMap((name) => this.ranges.get(name) ?? []);
+  }
+
+  /** True when {@link take} has something. */
+  get hasNew(): boolean {
+    return this.#untaken.length > 0 || this.#failure !== undefined;
+  }
+
+  /** The ranges that have arrived since the last call. Throws an error that a retry cannot fix. */
+  take(): TopicRange[] {
+    if (this.#failure !== undefined) throw this.#failure.error;
+    return this.#untaken.splice(0);
+  }
+}

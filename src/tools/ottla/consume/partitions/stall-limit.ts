@@ -1,0 +1,34 @@
+import { KafkaError } from '../../../../base/kafka-error.ts';
+import { fullDurationText } from '../../../../base/text/durations.ts';
+import type { KafkaClient } from '../../../../client/index.ts';
+
+const MAX_POLL_MS = 1000;
+
+/** Gives up a read with an end when no partition has advanced for `default.api.timeout.ms`. Only the time in polls counts. */
+export class StallLimit {
+  readonly #client: KafkaClient;
+  readonly #progress: () => number;
+  #lastProgress = Number.NaN;
+  #stalledMs = 0;
+
+  /** @param progress returns a number that changes whenever the read advances; NaN suspends the limit */
+  constructor(client: KafkaClient, progress: () => number) {
+    this.#client = client;
+    this.#progress = progress;
+  }
+
+  /** Awaits a poll, which resolves to its number of records. Rejects when the limit is reached. */
+  async during(poll: Promise<number>): Promise<void> {
+    const { environment, config, waits } = this.#client;
+    const startMs = environment.clock.monotonicMs();
+    // Aborted records and markers advance a partition, although no poll returns them.
+    const progress = (await poll) > 0 ? Number.NaN : this.#progress();
+    // A process that was suspended has not waited for a broker.
+    const pollMs = Math.min(environment.clock.monotonicMs() - startMs, MAX_POLL_MS);
+    this.#stalledMs = progress === this.#lastProgress ? this.#stalledMs + pollMs : 0;
+    this.#lastProgress = progress;
+    if (this.#stalledMs < config.defaultApiTimeoutMs) return;
+    const text = `no progress for ${fullDurationText(config.defaultApiTimeoutMs)} (default.api.timeout.ms)`;
+    throw waits.longest === undefined ? new KafkaError('REQUEST_TIMED_OUT', text) : waits.timeout(waits.longest, text);
+  }
+}

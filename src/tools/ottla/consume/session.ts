@@ -1,0 +1,25 @@
+import type { Fetcher } from '../../../client/consumer/fetcher.ts';
+import type { FetcherOptions } from '../../../client/consumer/fetcher-config.ts';
+import type { ToolIo } from '../../shared/tool.ts';
+import type { SchemaDecoding } from './decoding.ts';
+import type { ConsumeOptions } from './options.ts';
+import type { RangeLookup } from './partitions/range-lookup.ts';
+import type { TopicWatch } from './partitions/topic-watch.ts';
+import type { Reading } from './reading.ts';
+import type { Source } from './sources.ts';
+
+/** A run of `ottla consume` whose partitions are known. */
+export interface ConsumeSession {
+  readonly options: ConsumeOptions;
+  readonly io: ToolIo;
+  readonly reading: Reading;
+  readonly fetcher: Fetcher;
+  /** The options for further fetchers. */
+  readonly fetching: FetcherOptions;
+  readonly watch: TopicWatch;
+  readonly lookup: RangeLookup;
+  readonly decoding: SchemaDecoding | undefined;
+  /** Limits a source to the offsets and times of the options, and decodes its records. */
+  readonly decoded: (source: Source) => Source;
+  readonly warn: (text: string) => void;
+}

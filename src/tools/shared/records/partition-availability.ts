@@ -1,0 +1,70 @@
+/** Tells the user of a consumer once about each partition that cannot be read, and when all are back. */
+import { plural } from '../../../base/text/counts.ts';
+import { type KafkaClient, partitionName, type TopicPartition } from '../../../client/index.ts';
+import type { ToolIo } from '../tool.ts';
+
+const CHECK_MS = 500;
+/** A leader election is over after fewer checks. */
+const CHECKS_BEFORE_WARNING = 3;
+/** An unavailable partition has been reported after this time. */
+export const UNAVAILABLE_AFTER_MS = CHECKS_BEFORE_WARNING * CHECK_MS;
+
+export interface AvailabilityOptions {
+  /** The partitions that the consumer needs now. */
+  readonly partitions: () => readonly TopicPartition[];
+  /** The broker that serves them instead of their leaders. */
+  readonly replicaId?: number | undefined;
+  readonly warn: (text: string) => void;
+}
+
+interface Unavailable {
+  readonly name: string;
+  readonly isLeaderless: boolean;
+  /** The brokers that could serve the partition. */
+  readonly brokerIds: readonly number[];
+}
+
+function unavailableIn(client: KafkaClient, { partitions, replicaId }: AvailabilityOptions): Unavailable[] {
+  const { metadata, network } = client;
+  return partitions().flatMap(({ topic, partition }): Unavailable | [] => {
+    const known = metadata.partition(topic, partition);
+    if (known === undefined) return [];
+    const isLeaderless = !metadata.brokers.has(known.leaderId);
+    const node = metadata.brokers.get(replicaId ?? known.leaderId);
+    if (!isLeaderless && node !== undefined && !network.isUnreachable(node)) return [];
+    const brokerIds = isLeaderless ? known.replicaNodes : [replicaId ?? known.leaderId];
+    return { name: partitionName(topic, partition), isLeaderless, brokerIds };
+  });
+}
+
+async function warningFor({ metadata }: KafkaClient, partitions: readonly Unavailable[], io: ToolIo): Promise<string> {
+  const { stoppedNodeOf } = await import('../local-nodes/absent-nodes.ts');
+  const isLeaderless = partitions.every((partition) => partition.isLeaderless);
+  const state = isLeaderless
+    ? `${plural(partitions.length, 'has', 'have')} no leader; waiting for one`
+    : `${plural(partitions.length, 'is', 'are')} unavailable; retrying`;
+  const causes = [...new Set(partitions.flatMap(({ brokerIds }) => brokerIds))].flatMap((id) => {
+    const node = stoppedNodeOf(metadata.clusterId, id, io.env);
+    if (node !== undefined) return `${node.text}; to start it again: ${node.command}`;
+    if (!metadata.brokers.has(id)) return `broker ${id} is offline`;
+    return isLeaderless ? [] : `broker ${id} is unreachable`;
+  });
+  return [`${partitions.map(({ name }) => name).join(', ')} ${state}`, ...causes].join('\n  ');
+}
+
+/** Watches the metadata and the connections of a consumer's client until it is closed. */
+export async function watchAvailability(client: KafkaClient, options: AvailabilityOptions, io: ToolIo): Promise<void> {
+  let checkCounts = new Map<string, number>();
+  let hasWarned = false;
+  for (; !client.isClosed; await client.sleep(CHECK_MS).catch(() => {})) {
+    // The loss of the whole cluster has its own message, and a rebalance says nothing about partitions.
+    const isConnected = [...client.metadata.brokers.values()].some((node) => !client.network.isUnreachable(node));
+    if (!isConnected || options.partitions().length === 0) continue;
+    const unavailable = unavailableIn(client, options);
+    checkCounts = new Map(unavailable.map(({ name }) => [name, (checkCounts.get(name) ?? 0) + 1]));
+    const due = unavailable.filter(({ name }) => checkCounts.get(name) === CHECKS_BEFORE_WARNING);
+    if (due.length > 0) options.warn(await warningFor(client, due, io));
+    else if (hasWarned && unavailable.length === 0) options.warn('all partitions are available again');
+    hasWarned = due.length > 0 || (hasWarned && unavailable.length > 0);
+  }
+}
