@@ -5,7 +5,7 @@ import { Fetcher } from '../../../client/consumer/fetcher.ts';
 import type { FetcherOptions } from '../../../client/consumer/fetcher-config.ts';
 import type { LogEvent } from '../../../client/environment.ts';
 import { connectionNews } from '../../shared/connection/connection-news.ts';
-import { failWith, refusal } from '../../shared/connection/failure.ts';
+import { failureText, failWith, refusal } from '../../shared/connection/failure.ts';
 import { WaitNews } from '../../shared/connection/wait-news.ts';
 import { EndRequest } from '../../shared/end-request.ts';
 import { UNAVAILABLE_AFTER_MS, watchAvailability } from '../../shared/records/partition-availability.ts';
@@ -18,6 +18,7 @@ import {
 import { openDecoder, reachWithSchemas, type SchemaChoice } from '../../shared/schemas/choice.ts';
 import type { Purpose } from '../../shared/targeting/announce.ts';
 import type { ToolIo } from '../../shared/tool.ts';
+import { ToolExit } from '../../shared/tool.ts';
 import { SchemaDecoding } from './decoding.ts';
 import { filterOf } from './filter.ts';
 import { FormatPrinter } from './format.ts';
@@ -95,12 +96,19 @@ export async function consume(topics: readonly string[], given: ConsumeOptions, 
     reading.flush();
     endRequest.release();
   }
-  const unfinished = (reading.failure ?? endRequest.exitCode) === undefined ? [] : reading.unfinished();
-  if (unfinished.length > 0) io.stderr.write(`${COMMAND}: did not finish ${unfinished.join(', ')}\n`);
-  if (reading.failure !== undefined) await failWith(COMMAND, reading.failure);
+  if ((reading.failure ?? endRequest.exitCode) !== undefined) await reportEarlyEnd(reading, io);
   where?.remarkAtEnd();
   if (io.terminal.stderr) io.stderr.write(`${counted(reading.output.count, 'record', String)}\n`);
   return endRequest.exitCode ?? 0;
+}
+
+/** Names the partitions that a failure or a signal has left unfinished. Rejects after a failure. */
+async function reportEarlyEnd({ failure, unfinished }: Reading, io: ToolIo): Promise<void> {
+  const names = unfinished().join(', ');
+  if (names !== '' && failure !== undefined && !(failure instanceof ToolExit))
+    throw refusal(COMMAND, `did not finish ${names}: ${await failureText(failure)}`);
+  if (names !== '') io.stderr.write(`${COMMAND}: did not finish ${names}\n`);
+  if (failure !== undefined) await failWith(COMMAND, failure);
 }
 
 class Consumption {

@@ -68,7 +68,7 @@ test('--replica needs a replica of every partition, and never falls back to the 
   expect(await ottla('consume t -e --replica 2 -X default.api.timeout.ms=1000')).toEqual({
     code: 1,
     lines: [],
-    stderr: expect.stringContaining('did not finish t-0, t-1\n'),
+    stderr: expect.stringContaining('did not finish t-0, t-1: '),
   });
 });
 
@@ -88,7 +88,7 @@ test('with every start option, a leaderless partition holds up no other, and is 
   expect(await ottla('consume t -e -X default.api.timeout.ms=2000')).toEqual({
     code: 1,
     lines: ['a0', 'a1'],
-    stderr: expect.stringContaining('did not finish t-1\n'),
+    stderr: expect.stringContaining('did not finish t-1: '),
   });
   for (const { line, early, run } of cases) {
     await until(line, () => run.lines().length >= early.length && run.io.stderr.text.includes('t-1 has no leader'));
