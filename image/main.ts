@@ -5,7 +5,7 @@ import { createServer } from 'node:net';
 import { hostname } from 'node:os';
 import { dirname } from 'node:path';
 import { safeLine } from '../src/base/text/escape.ts';
-import { listOf, propertiesText, readPropertiesFile } from '../src/configs/properties.ts';
+import { listOf, propertiesText, propertyOfVariable, readPropertiesFile } from '../src/configs/properties.ts';
 import { checkWritable } from './data-folder.ts';
 import { checkIsBroker, REGISTRY_ADVICE, ZOOKEEPER_ADVICE } from './other-services.ts';
 import { brokerProperties, serveOptions, thisContainer } from './settings.ts';
@@ -32,9 +32,14 @@ function configure(): void {
 async function serve(): Promise<void> {
   if (!existsSync(PROPERTIES_FILE))
     throw new Error(`/etc/confluent/docker/configure has not written ${PROPERTIES_FILE}`);
-  const options = serveOptions(thisContainer(environment), readPropertiesFile(PROPERTIES_FILE, '/'), say);
-  // `ottla serve` would let the raw variables win over the file. KAFKA_OPTS names a JAAS file.
-  for (const name of Object.keys(environment)) if (/^KAFKA_(?!OPTS$)/.test(name)) delete process.env[name];
+  const properties = readPropertiesFile(PROPERTIES_FILE, '/');
+  const options = serveOptions(thisContainer(environment), properties, say);
+  // `ottla serve` would let the raw variables win over the file. Those that agree with it stay, so that an error can name them.
+  // KAFKA_OPTS names a JAAS file.
+  for (const [name, value] of Object.entries(environment)) {
+    const suffix = /^KAFKA_(?!OPTS$)(.*)/s.exec(name)?.[1];
+    if (suffix !== undefined && properties.get(propertyOfVariable(suffix)) !== value) delete process.env[name];
+  }
   process.argv.splice(2, Number.POSITIVE_INFINITY, 'serve', '--config', PROPERTIES_FILE, ...options);
   process.once('exit', (code) => {
     if (code === 0) writeSync(CONTAINER_STDOUT, '{"event":"stopped"}\n');

@@ -205,7 +205,7 @@ describe.skipIf(isSkipped)('compose files', () => {
   test.each([
     [{ ...zookeeper, KAFKA_BROKER_ID: '2' }, /has the id 2, so it seems to be one of several.*KAFKA_PROCESS_ROLES/],
     [{ ...zookeeper, KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: '3' }, /replication.factor above 1, so it seems/],
-    [{ KAFKA_NUM_PARTITIONS: 'many' }, /many.*num\.partitions|num\.partitions.*many/],
+    [{ KAFKA_NUM_PARTITIONS: 'many' }, /many.*num\.partitions comes from the variable KAFKA_NUM_PARTITIONS/],
     [{ KAFKA_ADVERTISED_LISTENERS: 'kafka:9092' }, /kafka:9092 is not of the form NAME:\/\/host:port/],
     [{ KAFKA_SSL_KEYSTORE_CREDENTIALS: 'none' }, /\/etc\/kafka\/secrets\/none does not exist/],
     [{ KAFKA_LOG_DIRS: '/usr/data' }, /\/usr\/data/],
