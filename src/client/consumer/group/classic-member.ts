@@ -1,4 +1,5 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
+import { within } from '../../../base/waiting/deadline.ts';
 import { isRetriable, namedError, withReason } from '../../../network/errors.ts';
 import { ErrorCode } from '../../../protocol/error-codes.ts';
 import {
@@ -243,8 +244,14 @@ export class ClassicMember implements Membership {
       await this.#pause.wait(Math.max(1, nextMs - clock.monotonicMs()));
       if (this.#isLeaving) return;
       const nowMs = clock.monotonicMs();
-      if (nowMs >= this.#refreshedAtMs + refreshMs && (await this.#refresh())) return;
-      if (nowMs < nextHeartbeatMs) continue;
+      if (nowMs >= this.#refreshedAtMs + refreshMs) {
+        const refreshing = this.#refresh().then((isChanged) => {
+          this.#mustRejoin ||= isChanged;
+        });
+        // The request may go to a frozen broker, and must not cost this member its session.
+        await within(clock, heartbeatIntervalMs, refreshing);
+      }
+      if (this.#mustRejoin || nowMs < nextHeartbeatMs) continue;
       nextHeartbeatMs = nowMs + heartbeatIntervalMs;
       await this.#heartbeat();
     }
