@@ -1,10 +1,11 @@
 /**
- * Measures the tools that send and read lines: ottla's, Apache Kafka's and kcat, all against one ottla broker. The input is two
- * million lines of about 100 bytes of JSON, and a topic has three partitions. GNU time reports the processor time and the peak
+ * Measures the tools that send and read lines: ottla's, its last release's, Apache Kafka's and kcat, all against one ottla broker. The
+ * input is two million lines of about 100 bytes of JSON, and a topic has three partitions. GNU time reports the CPU time and the peak
  * memory of each tool, with its start.
  */
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { buildRelease, RELEASES } from '../test/releases/builds.ts';
 import { apacheKafka, isInstalled, repository, run } from '../test/support/processes.ts';
 import { type Broker, hasApacheKafka, median, type Row, startBroker } from './support.ts';
 
@@ -17,7 +18,8 @@ const FORMAT = `-f '%p %o %k %s\\n'`;
 /** One line in a hundred has this text. */
 const RARE = 'refunded';
 
-const TOOLS = ['ottla', 'kcat', 'kafka'] as const;
+const LAST_RELEASE = RELEASES.at(-1) ?? '';
+const TOOLS = ['ottla', 'release', 'kcat', 'kafka'] as const;
 type Tool = (typeof TOOLS)[number];
 type InputName = 'plain' | 'keyed' | 'json';
 
@@ -56,6 +58,7 @@ const KCAT_C = 'kcat -C -b $B -t $T -e -q';
 const READING: readonly Job[] = [
   { name: 'kafka-console-consumer', ottla: CONSUMER, kafka: CONSUMER, kcat: KCAT_C, input: 'keyed' },
   { name: 'ottla consume', ottla: CONSUME, kcat: KCAT_C, input: 'keyed' },
+  { name: 'ottla consume -g', ottla: `${CONSUME} -g group-$$`, kcat: KCAT_C, input: 'keyed' },
   { name: 'ottla consume -f', ottla: `${CONSUME} ${FORMAT}`, kcat: `${KCAT_C} ${FORMAT}`, input: 'keyed' },
   { name: 'ottla consume --output json', ottla: `${CONSUME} --output json`, kcat: `${KCAT_C} -J`, input: 'keyed' },
   {
@@ -132,7 +135,7 @@ class Bench {
     const topic = `lines-${this.#topicCount++}`;
     const file = `'${this.#file(tool === 'kcat' && job.input === 'json' ? 'keyed' : job.input)}' `;
     await this.#bash('kafka-topics --bootstrap-server $B --create --topic $T --partitions 3', topic);
-    const cost = await this.#timed([`cat ${file.repeat(copies)} |`, commandOf(job, tool), ''], topic, 0);
+    const cost = await this.#timed([`cat ${file.repeat(copies)} |`, await commandOf(job, tool), ''], topic, 0);
     const ends = await this.#bash('kafka-get-offsets --bootstrap-server $B --topic $T', topic);
     const count = [...ends.matchAll(/:(\d+)$/gm)].reduce((sum, [, end]) => sum + Number(end), 0);
     if (count !== LINES * copies) throw new Error(`${tool} has stored ${count} records in "${job.name}"`);
@@ -142,7 +145,7 @@ class Bench {
   /** Reads a topic into a pipe, and checks the number of lines. A slow reader of the pipe begins after five seconds. */
   async read(job: Job, tool: Tool, topic: string, copies: number, isSlow = false): Promise<Cost> {
     const reader = isSlow ? '| (sleep 5; wc -l)' : '| wc -l';
-    const cost = await this.#timed(['', commandOf(job, tool), reader], topic, LINES * copies);
+    const cost = await this.#timed(['', await commandOf(job, tool), reader], topic, LINES * copies);
     if (Number(cost.stdout) !== LINES * copies * (job.share ?? 1))
       throw new Error(`${tool} has printed ${cost.stdout.trim()} lines in "${job.name}"`);
     return cost;
@@ -162,7 +165,8 @@ class Bench {
   }
 }
 
-function commandOf(job: Job, tool: Tool): string {
+async function commandOf(job: Job, tool: Tool): Promise<string> {
+  if (tool === 'release') return `'${(await buildRelease(LAST_RELEASE, { hasTypes: false })).root}'/bin/${job.ottla}`;
   return tool === 'kafka' ? `'${apacheKafka}' ${job.kafka}` : job[tool];
 }
 
@@ -185,20 +189,20 @@ async function timeRows(
   const rows: Row[] = [];
   for (const job of jobs) {
     const hasKafka = hasApacheKafka && job.kafka !== undefined;
-    const found: Record<Tool, Cost[]> = { ottla: [], kcat: [], kafka: [] };
+    const found: Record<Tool, Cost[]> = { ottla: [], release: [], kcat: [], kafka: [] };
     for (let round = 0; round < runs; round++)
       for (const tool of TOOLS) if (tool !== 'kafka' || hasKafka) found[tool].push(await measure(job, tool));
     const seconds = (tool: Tool): number => median(found[tool].map((cost) => cost.seconds));
     const peaks = TOOLS.filter((tool) => found[tool].length > 0).map(
       (tool) => `${tool} ${median(found[tool].map((cost) => cost.peakMiB)).toFixed(0)}`,
     );
-    const ratio = (seconds('ottla') / seconds('kcat')).toFixed(2);
+    const ratio = (tool: Tool): string => (seconds('ottla') / seconds(tool)).toFixed(2);
     rows.push({
       name: job.name,
       unit: 'CPU s',
       ottla: seconds('ottla'),
       kafka: hasKafka ? seconds('kafka') : undefined,
-      note: `${ratio} of kcat's ${seconds('kcat').toFixed(2)} s; peak MiB: ${peaks.join(', ')}`,
+      note: `${ratio('release')} of ${LAST_RELEASE}; ${ratio('kcat')} of kcat's ${seconds('kcat').toFixed(2)} s; peak MiB: ${peaks.join(', ')}`,
     });
   }
   return rows;
