@@ -4,6 +4,7 @@ import { counted } from '../../../base/text/counts.ts';
 import { Fetcher } from '../../../client/consumer/fetcher.ts';
 import type { FetcherOptions } from '../../../client/consumer/fetcher-config.ts';
 import type { LogEvent } from '../../../client/environment.ts';
+import type { KafkaClient } from '../../../client/index.ts';
 import { connectionNews } from '../../shared/connection/connection-news.ts';
 import { failureText, failWith, refusal } from '../../shared/connection/failure.ts';
 import { WaitNews } from '../../shared/connection/wait-news.ts';
@@ -94,6 +95,7 @@ export async function consume(topics: readonly string[], given: ConsumeOptions, 
     if (!reading.isStopped) reading.fail(asError(error));
   } finally {
     reading.flush();
+    await reading.unlessStopped(io.stdout.drained());
     endRequest.release();
   }
   if ((reading.failure ?? endRequest.exitCode) !== undefined) await reportEarlyEnd(reading, io);
@@ -104,7 +106,7 @@ export async function consume(topics: readonly string[], given: ConsumeOptions, 
 
 /** Names the partitions that a failure or a signal has left unfinished. Rejects after a failure. */
 async function reportEarlyEnd({ failure, unfinished }: Reading, io: ToolIo): Promise<void> {
-  const names = unfinished().join(', ');
+  const names = unfinished.join(', ');
   if (names !== '' && failure !== undefined && !(failure instanceof ToolExit))
     throw refusal(COMMAND, `did not finish ${names}: ${await failureText(failure)}`);
   if (names !== '') io.stderr.write(`${COMMAND}: did not finish ${names}\n`);
@@ -182,14 +184,31 @@ class Consumption {
     const rackWarning = unknownRackText(client, config.rackId, rackOrigin);
     if (rackWarning !== undefined) warn(rackWarning);
     this.#where?.remarkOn(watch.partitions);
-    void watchAvailability(client, { partitions: () => watch.partitions, replicaId: options.replica, warn }, io);
+    const otherClients: KafkaClient[] = [];
+    void watchAvailability(
+      client,
+      { partitions: () => watch.partitions, otherClients, replicaId: options.replica, warn },
+      io,
+    );
     const lookup = new RangeLookup(fetcher, watch.partitions);
-    if (isEnding(options)) reading.unfinished = () => [...lookup.ranges.keys(), ...lookup.pending.keys()];
+    if (isEnding(options)) reading.track(() => [...lookup.ranges.keys(), ...lookup.pending.keys()]);
     const first = await reading.unlessStopped(lookup.takeFirst(options.tail ? TAIL_GRACE_MS : UNAVAILABLE_AFTER_MS));
     if (first === undefined) return;
     if (first.length === 0 && lookup.timeout !== undefined && isEnding(options)) throw lookup.timeout;
     const decoded = (source: Source): Source => this.#decoded(source);
-    const session = { options, io, reading, fetcher, fetching, watch, lookup, decoding: this.#decoding, decoded, warn };
+    const session = {
+      options,
+      io,
+      reading,
+      fetcher,
+      fetching,
+      otherClients,
+      watch,
+      lookup,
+      decoding: this.#decoding,
+      decoded,
+      warn,
+    };
     await reading.unlessStopped(introduce(session, first));
     if (reading.isStopped) return;
     if (options.group !== undefined) return readInGroup(session, properties, this.#choice.subscription);

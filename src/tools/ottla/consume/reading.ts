@@ -22,8 +22,9 @@ export class Reading {
   readonly #maxRecords: number;
   readonly matches: Filter | undefined;
   readonly output: RecordOutput;
-  /** Names the partitions that a read with an end has not finished. */
-  unfinished: () => readonly string[] = () => [];
+  #unread: () => readonly string[] = () => [];
+  /** The partitions that were unread when stdout had last taken everything. */
+  #unwritten: readonly string[] = [];
   /** Gives up the last commit, when the time after a signal is over. */
   abandon: () => void = () => {};
   failure: Error | undefined;
@@ -49,6 +50,25 @@ export class Reading {
 
   get isStopped(): boolean {
     return this.output.stop.isStopped || this.#io.stdout.closed;
+  }
+
+  /** @param unread names the partitions that a read with an end has not finished */
+  track(unread: () => readonly string[]): void {
+    this.#unread = unread;
+    this.#unwritten = unread();
+  }
+
+  /** The partitions whose records have not all reached stdout. After a failure, stdout still gets all that was read. */
+  get unfinished(): string[] {
+    return [...new Set([...(this.failure === undefined ? this.#unwritten : []), ...this.#unread()])];
+  }
+
+  #noteProgress(): void {
+    const unread = this.#unread();
+    if (unread.length === this.#unwritten.length) return;
+    void this.#io.stdout.drained().then(() => {
+      this.#unwritten = unread;
+    });
   }
 
   get remainingCount(): number {
@@ -77,7 +97,11 @@ export class Reading {
       if (this.output.stop.isStopped) return false;
       return this.matches === undefined || this.matches(record) ? this.print(record) : true;
     };
-    while (!this.isOver && !source.isAtEnd()) await this.output.pump(() => source.poll(SHORT_POLL_MS, visit), onTaken);
+    const confirm = (): void => {
+      onTaken();
+      this.#noteProgress();
+    };
+    while (!this.isOver && !source.isAtEnd()) await this.output.pump(() => source.poll(SHORT_POLL_MS, visit), confirm);
   }
 
   /** Returns false when the poll must end. */

@@ -1,5 +1,6 @@
 import type { Fetcher } from '../../../client/consumer/fetcher.ts';
 import type { FetcherOptions } from '../../../client/consumer/fetcher-config.ts';
+import type { KafkaClient } from '../../../client/index.ts';
 import type { ToolIo } from '../../shared/tool.ts';
 import type { SchemaDecoding } from './decoding.ts';
 import type { ConsumeOptions } from './options.ts';
@@ -16,6 +17,8 @@ export interface ConsumeSession {
   readonly fetcher: Fetcher;
   /** The options for further fetchers. */
   readonly fetching: FetcherOptions;
+  /** The clients that fetch beside that of `fetcher`. */
+  readonly otherClients: KafkaClient[];
   readonly watch: TopicWatch;
   readonly lookup: RangeLookup;
   readonly decoding: SchemaDecoding | undefined;

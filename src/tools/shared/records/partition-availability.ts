@@ -14,6 +14,8 @@ export interface AvailabilityOptions {
   readonly partitions: () => readonly TopicPartition[];
   /** The broker that serves them instead of their leaders. */
   readonly replicaId?: number | undefined;
+  /** Further clients of the consumer, whose connections count too. */
+  readonly otherClients?: readonly KafkaClient[];
   readonly warn: (text: string) => void;
 }
 
@@ -24,14 +26,16 @@ interface Unavailable {
   readonly brokerIds: readonly number[];
 }
 
-function unavailableIn(client: KafkaClient, { partitions, replicaId }: AvailabilityOptions): Unavailable[] {
-  const { metadata, network } = client;
+function unavailableIn(
+  { metadata }: KafkaClient,
+  reachableIds: readonly number[],
+  { partitions, replicaId }: AvailabilityOptions,
+): Unavailable[] {
   return partitions().flatMap(({ topic, partition }): Unavailable | [] => {
     const known = metadata.partition(topic, partition);
     if (known === undefined) return [];
     const isLeaderless = !metadata.brokers.has(known.leaderId);
-    const node = metadata.brokers.get(replicaId ?? known.leaderId);
-    if (!isLeaderless && node !== undefined && !network.isUnreachable(node)) return [];
+    if (!isLeaderless && reachableIds.includes(replicaId ?? known.leaderId)) return [];
     const brokerIds = isLeaderless ? known.replicaNodes : [replicaId ?? known.leaderId];
     return { name: partitionName(topic, partition), isLeaderless, brokerIds };
   });
@@ -57,10 +61,13 @@ export async function watchAvailability(client: KafkaClient, options: Availabili
   let checkCounts = new Map<string, number>();
   let hasWarned = false;
   for (; !client.isClosed; await client.sleep(CHECK_MS).catch(() => {})) {
+    const clients = [client, ...(options.otherClients ?? [])];
+    const reachableIds = [...client.metadata.brokers.values()].flatMap((node) =>
+      clients.some(({ network }) => network.isUnreachable(node)) ? [] : node.id,
+    );
     // The loss of the whole cluster has its own message, and a rebalance says nothing about partitions.
-    const isConnected = [...client.metadata.brokers.values()].some((node) => !client.network.isUnreachable(node));
-    if (!isConnected || options.partitions().length === 0) continue;
-    const unavailable = unavailableIn(client, options);
+    if (reachableIds.length === 0 || options.partitions().length === 0) continue;
+    const unavailable = unavailableIn(client, reachableIds, options);
     checkCounts = new Map(unavailable.map(({ name }) => [name, (checkCounts.get(name) ?? 0) + 1]));
     const due = unavailable.filter(({ name }) => checkCounts.get(name) === CHECKS_BEFORE_WARNING);
     if (due.length > 0) options.warn(await warningFor(client, due, io));

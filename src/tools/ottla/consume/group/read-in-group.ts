@@ -63,7 +63,8 @@ async function readAsMember(
   wait.begin();
   reading.abandon = () => void consumer.close(0);
   const ranges = options.exit === true ? new GroupRangeSource(consumer, session.lookup, session.watch) : undefined;
-  reading.unfinished = () => ranges?.unfinished ?? [];
+  reading.track(() => ranges?.unfinished ?? []);
+  session.otherClients.push(consumer.client);
   let isCleanEnd = false;
   try {
     await reading.printAll(session.decoded(ranges ?? followGroup(consumer)), () => consumer.confirm(decoding?.waiting));

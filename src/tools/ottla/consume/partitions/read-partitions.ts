@@ -62,7 +62,7 @@ export async function readPartitions(
   const ending = isEnding(options) ? new RangeSource(fetcher) : undefined;
   const source = ending ?? new FollowingSource(fetcher, watch);
   const waiting = new Set([...lookup.ranges.keys(), ...lookup.pending.keys()]);
-  if (ending !== undefined) reading.unfinished = () => [...ending.unfinished, ...waiting];
+  if (ending !== undefined) reading.track(() => [...ending.unfinished, ...waiting]);
   const untilChange = session.decoded({
     poll: (timeoutMs, visit) => source.poll(timeoutMs, visit),
     isAtEnd: () => lookup.hasNew || (waiting.size === 0 && source.isAtEnd()),
