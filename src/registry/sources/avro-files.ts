@@ -6,13 +6,11 @@ import { attempt } from '../../base/errors.ts';
 import { JsonError, JsonReader, unquoted } from '../../base/text/json-reader.ts';
 import { type Json, readJson } from '../../base/text/json-values.ts';
 import { decodeToJson } from '../formats/avro/decoder.ts';
-import { DefaultCheck } from '../formats/avro/defaults.ts';
 import { encodeJson } from '../formats/avro/encoder.ts';
 import { AvroParser, UndefinedType } from '../formats/avro/parser.ts';
 import { shapesOf } from '../formats/avro/payload.ts';
 import type { AvroType, NamedType } from '../formats/avro/types.ts';
 import { validateTypes } from '../formats/avro/validation.ts';
-import { blaming } from '../types.ts';
 import { type FileChoice, findTypeName, isFile, Lines, readNeededText, type SchemaText } from './schema-files.ts';
 import type { FileSchema } from './source.ts';
 
@@ -38,7 +36,8 @@ class AvroFiles {
         const parser = new AvroParser((declaration, from) => this.#lines.copy(declaration, from));
         try {
           const root = parser.parseTogether(json, others);
-          checkTypes(parser.defined);
+          // As in the registry, an invalid default only fails a record that needs it.
+          validateTypes(parser.defined, 'usual');
           return { root, defined: parser.defined };
         } catch (error) {
           if (!(error instanceof UndefinedType)) throw error;
@@ -120,14 +119,6 @@ class AvroFiles {
     }
     return container;
   }
-}
-
-/** Applies the rules of Avro's own libraries for names and defaults. */
-function checkTypes(types: readonly NamedType[]): void {
-  validateTypes(types, 'usual');
-  const defaults = new DefaultCheck();
-  for (const field of types.flatMap((type) => (type.kind === 'record' ? type.fields : [])))
-    blaming(field, () => defaults.check(field));
 }
 
 /** Throws Error and TextError. */

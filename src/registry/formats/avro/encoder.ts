@@ -3,6 +3,7 @@ import { pairItems } from '../item-pairs.ts';
 import { parseRecordJson, tryParseJson } from '../json-text.ts';
 import { mismatch, type Place, WHOLE_CHARACTERS } from '../mismatch.ts';
 import { decodeWithBranches } from './decoder.ts';
+import { logicalTypeOf } from './logical-types.ts';
 import { ByteOutput } from './output.ts';
 import { EXACT, type Form, NONE, ROUGH, type ScalarType, writeScalar } from './scalars.ts';
 import { type AvroType, isNamed, type RecordType, type UnionType } from './types.ts';
@@ -14,7 +15,8 @@ const MAX_STEPS = 5_000_000;
 /**
  * Encodes the text that `decodeToJson` returns, a changed one, or the JSON encoding of Avro's specification. A missing field gets its
  * default. A value of a union gets the type that it names, as in `{"int":1}`, or else the type that fits best. When several do, it is
- * that of the example, otherwise the first; but two records are never chosen between. Throws Error when the text does not fit.
+ * that of the example, otherwise the first; but text is a string rather than bytes, and two records are never chosen between.
+ * Throws Error when the text does not fit.
  */
 export function encodeJson(type: AvroType, text: string, example?: Buffer, isAvroJson = false): Buffer {
   const value = parseRecordJson(text);
@@ -166,8 +168,11 @@ class Encoder {
       if (fit > best) [best, found] = [fit, index];
     }
     if (best > NONE) {
-      if (found !== preferred && this.#form !== 'default') this.#refuseGuess(branches, value, best, place);
-      return found;
+      if (found === preferred || this.#form === 'default') return found;
+      this.#refuseGuess(branches, value, best, place);
+      if (!isRawBytes(branches[found])) return found;
+      const text = branches.findIndex((branch) => branch.kind === 'string' && this.#fit(branch, value) === EXACT);
+      return text < 0 ? found : text;
     }
     // When a single type is possible, its error tells more.
     const alike = branches.filter(({ kind }) => kind === shapeOf(value) || (kind === 'record' && value instanceof Map));
@@ -279,6 +284,13 @@ function withoutBranches(type: AvroType, example: Json): Json {
       return [name, memberType ? withoutBranches(memberType, member) : member];
     }),
   );
+}
+
+/** True for a type that takes each character of a string as one byte. */
+function isRawBytes(type: AvroType | undefined): boolean {
+  if (type?.kind !== 'bytes' && type?.kind !== 'fixed') return false;
+  const logicalName = logicalTypeOf(type)?.name;
+  return logicalName !== 'uuid' && logicalName !== 'duration';
 }
 
 function memberOf(example: Json | undefined, name: string): Json | undefined {

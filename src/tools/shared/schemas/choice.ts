@@ -39,6 +39,10 @@ async function readFiles(command: string, options: SchemaOptions, io: ToolIo): P
   if (noFolder !== undefined) throw new Error(`--import-path ${noFolder} is not a folder`);
   const { readSchemaFile } = await import('../../../registry/files.ts');
   const onRemark = (text: string): void => io.stderr.write(`${command}: ${safeLine(text)}\n`);
+  for (const { option, path } of options.replacedFiles ?? [])
+    onRemark(
+      `warning: ${option} ${path} is ignored, because only the last ${option} counts; for imports, use --import-path`,
+    );
   const read = (path: string | undefined, message: string | undefined, messageOption: string) =>
     path === undefined ? undefined : readSchemaFile({ path, message, messageOption, importFolders, cwd, onRemark });
   // One file often has the messages of keys and values.

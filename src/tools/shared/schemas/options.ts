@@ -9,6 +9,8 @@ export interface SchemaOptions {
   readonly message?: string;
   readonly keyMessage?: string;
   readonly importPath?: readonly string[];
+  /** The files that a later use of the same option has replaced. */
+  readonly replacedFiles?: readonly { readonly option: string; readonly path: string }[];
 }
 
 /** The URL is checked later, because commander would quote it with its password. */
@@ -18,9 +20,19 @@ export function withRegistryOption(command: Command): Command {
 }
 
 export function withSchemaOptions(command: Command): Command {
+  const lastFile = (option: string) => (path: string, earlier: string | undefined) => {
+    const { replacedFiles = [] } = command.opts<SchemaOptions>();
+    if (earlier !== undefined && earlier !== path)
+      command.setOptionValue('replacedFiles', [...replacedFiles, { option, path: earlier }]);
+    return notEmpty(path);
+  };
   return withRegistryOption(command)
-    .option('--schema-file <file>', "a .proto or .avsc file for values without a registry's prefix", notEmpty)
-    .option('--key-schema-file <file>', 'the same for keys', notEmpty)
+    .option(
+      '--schema-file <file>',
+      "a .proto or .avsc file for values without a registry's prefix",
+      lastFile('--schema-file'),
+    )
+    .option('--key-schema-file <file>', 'the same for keys', lastFile('--key-schema-file'))
     .option('--message <name>', 'the Protobuf message of the values, such as Order or shop.Order', notEmpty)
     .option('--key-message <name>', 'the Protobuf message of the keys', notEmpty)
     .option(

@@ -64,6 +64,42 @@ beforeAll(async () => {
 });
 afterAll(() => bench.close());
 
+test.each([
+  ['"bytes"', 'bytes', '0008636166e9'],
+  ['{"type":"fixed","name":"Four","size":4}', 'Four', '00636166e9'],
+])('text is a string in a union with %s, and copies and edits keep the branch', async (type, name, bytes) => {
+  write({
+    'event.avsc': record('Event', `{"name":"data","type":[${type},"null","string"]},{"name":"n","type":"int"}`),
+  });
+  const [topic, copy, file] = [await topicWith(), await topicWith(), ['--schema-file', 'event.avsc']];
+  const lines = `{"data":"café","n":1}\n{"data":{"${name}":"café"},"n":1}\n`;
+  expect(await run(produce, [topic, ...file], lines)).toEqual(DONE);
+  const { stdout } = await run(consume, [topic, '-e', '--output', 'json', ...file]);
+  const edited = stdout.replaceAll('"n":1', '"n":2');
+  expect(await run(produce, [copy, '--input', 'json', ...file], stdout + edited)).toEqual(DONE);
+  expect(await bytesIn(copy)).toEqual(['02', '04'].flatMap((n) => [`040a636166c3a9${n}`, bytes + n]));
+});
+
+test.each([
+  ['"string"', 'null', '"x"'],
+  ['"int"', '"0"', '1'],
+  ['["null","long"]', '"null"', '1'],
+  ['{"type":"array","items":"int"}', '{}', '[1]'],
+])('a field of type %s with the default %s only fails a record that omits it', async (type, invalid, value) => {
+  write({ 'default.avsc': record('D', `{"name":"id","type":${type},"default":${invalid}}`) });
+  const [argv, line] = [[await topicWith(), '--schema-file', 'default.avsc'], `{"id":${value}}\n`];
+  expect(await run(produce, argv, line)).toEqual(DONE);
+  expect(await run(produce, argv, '{}')).toMatchObject({ code: 1, stderr: expect.stringMatching(/\bid\b/) });
+  expect(await run(consume, [...argv, '-e'])).toEqual({ ...DONE, stdout: line });
+});
+
+test.each(['--schema-file', '--key-schema-file'])('the last %s counts, with a warning', async (option) => {
+  const argv = [await topicWith(), option, 'two.proto', option, 'union.avsc'];
+  const stderr = expect.stringContaining(`warning: ${option} two.proto is ignored`);
+  expect(await run(produce, [...argv, '-K', ':'], '1:2')).toEqual({ ...DONE, stderr });
+  expect(await run(consume, [...argv, '-e', '-f', '%k:%s'])).toEqual({ code: 0, stdout: '1:2', stderr });
+});
+
 test('values and keys are written and read, and the filters see their JSON', async () => {
   const topic = await topicWith();
   const options = [...PROTO, '--key-message', 'Key'];
@@ -204,7 +240,6 @@ describe('before anything connects', () => {
     ['a.avsc', record('A', '{"name":"a","type":"int"},\n{"name":"b"}'), 'line 4: No field type'],
     ['a.avsc', record('A', '{"name":"a","type":"int"},\n{"name":"a","type":"int"}'), 'line 4: Duplicate field a'],
     ['a.avsc', record('A', '{"name":"a","type":\n["int","int"]}'), 'line 4: Duplicate in union: int'],
-    ['a.avsc', record('A', '\n{"name":"a","type":"int","default":"x"}'), 'line 4: Invalid default for field a'],
     ['a.avsc', record('A', '\n{"name":"a-b","type":"int"}'), 'line 4: Illegal character in: a-b'],
     ['a.avsc', '\n"strng"', 'line 2: The type strng is used'],
   ])('%s with %j is refused: %s', async (name, text, problem) => {
