@@ -5,6 +5,7 @@
  */
 
 import { getOrInsert } from '../base/get-or-insert.ts';
+import type { ExactInt64 } from '../base/java/exact-int64.ts';
 import { byTopic } from '../client/admin/by-topic.ts';
 import type { ProducerState } from '../client/admin/producers.ts';
 import { type KafkaClient, partitionName, type TopicPartition } from '../client/index.ts';
@@ -90,7 +91,7 @@ export function findGaps(
   onGap: (startOffset: number, endOffset: number) => void,
 ): number {
   if (records === null) return offset;
-  const abortedStarts = new Map<number, number[]>();
+  const abortedStarts = new Map<ExactInt64, number[]>();
   for (const { producerId, firstOffset } of (abortedTransactions ?? []).toSorted(
     (a, b) => a.firstOffset - b.firstOffset,
   ))
@@ -100,7 +101,9 @@ export function findGaps(
     if (batch.magic(records, at) !== batch.CURRENT_MAGIC) break;
     const from = Math.max(offset, nextOffset);
     nextOffset = batch.lastOffset(records, at) + 1;
-    const starts = batch.isTransactional(records, at) ? abortedStarts.get(batch.producerId(records, at)) : undefined;
+    const starts = batch.isTransactional(records, at)
+      ? abortedStarts.get(batch.exactProducerId(records, at))
+      : undefined;
     const isAborted = (starts?.[0] ?? nextOffset) < nextOffset;
     // The next marker of a producer ends its aborted transaction.
     if (isAborted && batch.isControl(records, at)) starts?.shift();

@@ -1,4 +1,5 @@
 /** Reads the producers that use transactions, and their open transactions. Brokers that give no answer are left out. */
+import type { ExactInt64 } from '../base/java/exact-int64.ts';
 import { describeProducers, type ProducerState } from '../client/admin/producers.ts';
 import { describeTransactions, listTransactions } from '../client/admin/transactions.ts';
 import { type CallOptions, type KafkaClient, partitionName, type TopicPartition } from '../client/index.ts';
@@ -11,7 +12,7 @@ export type PartitionProducer = TopicPartition & ProducerState;
 
 /** An open transaction in one partition. It holds back consumers with isolation.level=read_committed. */
 export interface OpenTransaction extends TopicPartition {
-  readonly producerId: number;
+  readonly producerId: ExactInt64;
   readonly startOffset: number;
   /** The time of the producer's last record, until {@link withOwners} finds the start of the transaction. */
   readonly startedMs: number;
@@ -63,7 +64,7 @@ export async function withOwners(
   if (open.length === 0) return [];
   const producerIds = [...new Set(open.map(({ producerId }) => producerId))];
   const ids = (await ifAnswered(transactionalIds(client, { ...options, producerIds }))) ?? [];
-  const owners = new Map<number, Pick<OpenTransaction, 'transactionalId' | 'startedMs'>>();
+  const owners = new Map<ExactInt64, Pick<OpenTransaction, 'transactionalId' | 'startedMs'>>();
   for (const [transactionalId, description] of succeeded(await describeTransactions(client, ids, options))) {
     const { producerId, transactionStartTimeMs: startedMs } = description;
     // Without a start, the coordinator knows of no open transaction.

@@ -157,7 +157,7 @@ class Compilation {
         return nullable ? `(r.int8() < 0 ? null : ${decoder}(r))` : `${decoder}(r)`;
       }
       default:
-        return `r.${field.kind}()`;
+        return `r.${primitiveMethod(field)}()`;
     }
   }
 
@@ -312,7 +312,7 @@ return items;
           : `${guard} ${encoder}(w, x);`;
       }
       default:
-        return `w.${field.kind}(x);`;
+        return `w.${primitiveMethod(field)}(x);`;
     }
   }
 
@@ -323,6 +323,10 @@ return items;
     const items = `{ ${writeLength}(x.length); const items = x; for (let i = 0; i < items.length; i++) { const x = items[i]; ${write} } }`;
     return nullable ? `if (x === null) ${writeLength}(-1); else ${items}` : `${guard} ${items}`;
   }
+}
+
+function primitiveMethod(field: Field): string {
+  return field.isExact ? 'exactInt64' : field.kind;
 }
 
 function readUnknownTag(reader: Reader, tag: number, size: number): UnknownTaggedField {

@@ -1,3 +1,5 @@
+import { readExactInt64 } from '../base/bytes.ts';
+import type { ExactInt64 } from '../base/java/exact-int64.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { type Uuid, uuidFromBytes } from '../base/uuid.ts';
 
@@ -84,6 +86,10 @@ export class Reader {
     if (high === -0x80000000 && low === 0) return Number.NEGATIVE_INFINITY;
     const exact = (BigInt(high) << 32n) | BigInt(low);
     throw new KafkaError('INVALID_REQUEST', `an int64 must be within ±(2^53-1) or an extreme, received ${exact}`);
+  }
+
+  exactInt64(): ExactInt64 {
+    return readExactInt64(this.buffer, this.skip(8));
   }
 
   float64(): number {

@@ -14,6 +14,7 @@
  */
 
 import { EMPTY_BUFFER } from '../base/bytes.ts';
+import type { ExactInt64 } from '../base/java/exact-int64.ts';
 import type { Uuid } from '../base/uuid.ts';
 import { compileDecoder, compileEncoder, type Decoder, type Encoder } from './compiler.ts';
 import type { Reader } from './reader.ts';
@@ -50,6 +51,8 @@ export interface Field<out T = unknown, out I = unknown> {
   readonly defaultValue: unknown;
   /** True when encoding ignores a value that the version does not support; otherwise it throws. */
   readonly ignorable: boolean;
+  /** True for an int64 that keeps all its bits. */
+  readonly isExact?: boolean;
   /** The fields of a struct. */
   readonly fields: Fields | undefined;
   /** The element of an array. */
@@ -125,6 +128,10 @@ export const uint16 = primitive<number>('uint16', 0);
 export const int32 = primitive<number>('int32', 0);
 /** A safe integer, or Infinity and -Infinity for the largest and smallest int64. Other values are errors. */
 export const int64 = primitive<number>('int64', 0);
+/** An int64 with any value, for the producer ids that clients get from other brokers. */
+export function exactInt64(versions: string, options: FieldOptions = {}): Field<ExactInt64, ExactInt64> {
+  return { ...int64(versions, options), isExact: true };
+}
 export const float64 = primitive<number>('float64', 0);
 export const string = primitive<string>('string', '');
 export const uuid = primitive<Uuid>('uuid', 'AAAAAAAAAAAAAAAAAAAAAA');

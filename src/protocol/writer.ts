@@ -1,3 +1,4 @@
+import type { ExactInt64 } from '../base/java/exact-int64.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { type Uuid, writeUuid } from '../base/uuid.ts';
 import { MAX_STRING_BYTES } from './reader.ts';
@@ -140,6 +141,13 @@ export class Writer {
     } else {
       throw outOfRange(value, 'int64');
     }
+  }
+
+  exactInt64(value: ExactInt64): void {
+    if (typeof value === 'string') {
+      const at = this.#reserve(8);
+      this.#buffer.writeBigInt64BE(BigInt(value), at);
+    } else this.int64(value);
   }
 
   float64(value: number): void {

@@ -1,4 +1,5 @@
 import { EMPTY_BUFFER } from '../base/bytes.ts';
+import type { ExactInt64 } from '../base/java/exact-int64.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { type CodecName, codecId, compress } from './compression.ts';
 import * as batch from './record-batch.ts';
@@ -18,7 +19,7 @@ export interface BatchOptions {
   readonly codec?: CodecName;
   /** The level of the codec; undefined = the codec's default. */
   readonly level?: number | undefined;
-  readonly producerId?: number;
+  readonly producerId?: ExactInt64;
   readonly producerEpoch?: number;
   readonly baseSequence?: number;
   readonly isTransactional?: boolean;

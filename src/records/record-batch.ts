@@ -1,3 +1,5 @@
+import { readExactInt64 } from '../base/bytes.ts';
+import type { ExactInt64 } from '../base/java/exact-int64.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { crc32c } from './crc32c.ts';
 
@@ -96,6 +98,8 @@ export const lastOffset = (buffer: Buffer, at: number): number => readInt64(buff
 export const baseTimestamp = (buffer: Buffer, at: number): number => readInt64(buffer, at + BASE_TIMESTAMP_AT);
 export const maxTimestamp = (buffer: Buffer, at: number): number => readInt64(buffer, at + MAX_TIMESTAMP_AT);
 export const producerId = (buffer: Buffer, at: number): number => readInt64(buffer, at + PRODUCER_ID_AT);
+/** For clients: other brokers may assign ids beyond the safe integers. */
+export const exactProducerId = (buffer: Buffer, at: number): ExactInt64 => readExactInt64(buffer, at + PRODUCER_ID_AT);
 export const hasProducerId = (buffer: Buffer, at: number): boolean => buffer.readInt32BE(at + PRODUCER_ID_AT) >= 0;
 export const producerEpoch = (buffer: Buffer, at: number): number => buffer.readInt16BE(at + PRODUCER_EPOCH_AT);
 export const baseSequence = (buffer: Buffer, at: number): number => buffer.readInt32BE(at + BASE_SEQUENCE_AT);
@@ -117,8 +121,9 @@ export function setPartitionLeaderEpoch(buffer: Buffer, at: number, value: numbe
   buffer.writeInt32BE(value, at + PARTITION_LEADER_EPOCH_AT);
 }
 /** Sets the producer's id, epoch and first sequence. The CRC is wrong until {@link writeCrc} is called. */
-export function setProducer(buffer: Buffer, at: number, id: number, epoch: number, sequence: number): void {
-  writeInt64(buffer, id, at + PRODUCER_ID_AT);
+export function setProducer(buffer: Buffer, at: number, id: ExactInt64, epoch: number, sequence: number): void {
+  if (typeof id === 'string') buffer.writeBigInt64BE(BigInt(id), at + PRODUCER_ID_AT);
+  else writeInt64(buffer, id, at + PRODUCER_ID_AT);
   buffer.writeInt16BE(epoch, at + PRODUCER_EPOCH_AT);
   buffer.writeInt32BE(sequence, at + BASE_SEQUENCE_AT);
 }
@@ -159,7 +164,7 @@ export interface BatchHeader {
   readonly lastOffsetDelta: number;
   readonly baseTimestamp: number;
   readonly maxTimestamp: number;
-  readonly producerId: number;
+  readonly producerId: ExactInt64;
   readonly producerEpoch: number;
   readonly baseSequence: number;
   readonly recordCount: number;

@@ -98,7 +98,7 @@ async function newProducerId(clients: Clients, connection: KafkaConnection): Pro
   const body = { transactionalId: null, transactionTimeoutMs: 0 };
   while (!clients.isOver()) {
     const answer = await connection.send(initProducerIdRequest, initProducerIdResponse, 4, body);
-    if (!isRefused(clients, 'InitProducerId', answer.errorCode)) return answer.producerId;
+    if (!isRefused(clients, 'InitProducerId', answer.errorCode)) return Number(answer.producerId);
     await pause(5);
   }
   return -1;

@@ -81,7 +81,7 @@ export class Insider {
     const init = () => this.#connection.send(initProducerIdRequest, initProducerIdResponse, 5, body);
     let answer = await init();
     for (let tries = 1; tries < MAX_TRIES && answer.errorCode !== ErrorCode.NONE; tries++) answer = await init();
-    const [producerId, producerEpoch] = [Math.max(answer.producerId, 0), Math.max(answer.producerEpoch, 0)];
+    const [producerId, producerEpoch] = [Math.max(Number(answer.producerId), 0), Math.max(answer.producerEpoch, 0)];
     const batchAt = (baseSequence: number): Buffer =>
       batch({ producerId, producerEpoch, baseSequence, isTransactional: true }, 1);
     if (answer.errorCode === ErrorCode.NONE && (await this.#produce(batchAt(0), transactionalId)))

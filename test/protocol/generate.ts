@@ -36,6 +36,16 @@ const INTEGERS: Readonly<Record<string, readonly number[]>> = {
   float64: [0, 1.5, -1e300, Number.NaN, Number.POSITIVE_INFINITY, 5e-324],
 };
 
+const EXACT_INTEGERS = [
+  0,
+  -1,
+  2 ** 32,
+  Number.MAX_SAFE_INTEGER,
+  '9007199254740993',
+  '9223372036854775807',
+  '-9223372036854775808',
+];
+
 /** Generates a message in one version, with a value for every field of that version. */
 export function generate(schema: MessageSchema, version: number, size: Size, random: Random): Generated {
   return new Generator(version, schema.isFlexible(version), size, random).struct(schema.fields, 0);
@@ -90,7 +100,7 @@ class Generator {
       case 'array':
         return this.#array(field, depth);
       default: {
-        const value = this.#primitive(field.kind);
+        const value = field.isExact ? this.#pick(EXACT_INTEGERS) : this.#primitive(field.kind);
         return { input: value, decoded: value };
       }
     }

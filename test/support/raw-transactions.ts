@@ -1,4 +1,5 @@
 /** A transactional producer and a read_committed reader on the raw protocol. The producer retries nothing by itself. */
+import type { ExactInt64 } from '../../src/base/java/exact-int64.ts';
 import { ErrorCode, errorInfo } from '../../src/protocol/error-codes.ts';
 import type { ProduceResponse } from '../../src/protocol/messages/00-produce.ts';
 import type { FetchResponse } from '../../src/protocol/messages/01-fetch.ts';
@@ -61,9 +62,9 @@ export class RawProducer {
     return { transactionalId: this.transactionalId, producerId: this.producerId, producerEpoch: this.producerEpoch };
   }
 
-  #adopt<R extends { producerId: number; producerEpoch: number }>(response: R): R {
-    if (response.producerId < 0) return response;
-    this.producerId = response.producerId;
+  #adopt<R extends { producerId: ExactInt64; producerEpoch: number }>(response: R): R {
+    if (Number(response.producerId) < 0) return response;
+    this.producerId = Number(response.producerId);
     this.producerEpoch = response.producerEpoch;
     this.#sequences.clear();
     return response;
@@ -166,7 +167,7 @@ export async function readCommitted(leader: string, topic: string, partition = 0
 /** The values that a read_committed consumer takes from the batches of a fetch. */
 export function committedValues(
   records: Buffer,
-  aborted: readonly { producerId: number; firstOffset: number }[],
+  aborted: readonly { producerId: ExactInt64; firstOffset: number }[],
 ): string[] {
   const values: string[] = [];
   const lastMarkers = new Map<number, number>();

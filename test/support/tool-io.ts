@@ -100,6 +100,8 @@ export interface CapturedOptions {
   /** The command as the user typed it; the tool's name by default. */
   readonly calledAs?: string;
   readonly env?: ToolIo['env'];
+  /** By default, every run gets the same random numbers. */
+  readonly random?: Random;
 }
 
 /** Runs a tool in the environment that these options describe. */
@@ -112,6 +114,7 @@ export function runCaptured(tool: Tool, argv: readonly string[], options: Captur
     calledAs,
     env,
     terminal: flags,
+    ...(options.random && { random: options.random }),
   });
   return runTool(tool, argv, io);
 }

@@ -5,6 +5,7 @@
  * v3: a producer can continue after an error (KIP-360). v4: PRODUCER_FENCED.
  */
 
+import { saturated } from '../../base/java/exact-int64.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { initProducerIdRequest, initProducerIdResponse } from '../../protocol/messages/22-init-producer-id.ts';
 import { fencedAs } from '../../transactions/transaction-coordinator.ts';
@@ -37,7 +38,7 @@ export const initProducerId = defineHandler({
       );
       return;
     }
-    const sender = { transactionalId, producerId, producerEpoch };
+    const sender = { transactionalId, producerId: saturated(producerId), producerEpoch };
     const knowsFenced = context.apiVersion >= FIRST_VERSION_WITH_PRODUCER_FENCED;
     services.transactions.coordinator.initProducer(sender, request.transactionTimeoutMs, (answer) =>
       reply({ ...answer, errorCode: fencedAs(answer.errorCode, knowsFenced) }),

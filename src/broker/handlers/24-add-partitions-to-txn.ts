@@ -6,6 +6,7 @@
 
 import { collector } from '../../base/collector.ts';
 import { INTERNAL_TOPICS } from '../../base/internal-topics.ts';
+import { saturated } from '../../base/java/exact-int64.ts';
 import { PartitionSet, type TopicPartitions } from '../../base/partition-set.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import type { AddPartitionsToTxnRequest } from '../../protocol/messages/24-add-partitions-to-txn.ts';
@@ -79,7 +80,7 @@ function addForClient(
   }
   const transaction = {
     transactionalId: request.v3AndBelowTransactionalId,
-    producerId: request.v3AndBelowProducerId,
+    producerId: saturated(request.v3AndBelowProducerId),
     producerEpoch: request.v3AndBelowProducerEpoch,
     verifyOnly: false,
     topics,

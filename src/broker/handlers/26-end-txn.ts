@@ -4,6 +4,7 @@
  * v2: PRODUCER_FENCED. v5: the end raises the epoch, and the response has the id and epoch to continue with (KIP-890).
  */
 
+import { saturated } from '../../base/java/exact-int64.ts';
 import { endTxnRequest, endTxnResponse } from '../../protocol/messages/26-end-txn.ts';
 import { FIRST_LEVEL_WITH_EPOCH_BUMP } from '../../transactions/transaction.ts';
 import { fencedAs } from '../../transactions/transaction-coordinator.ts';
@@ -21,7 +22,8 @@ export const endTxn = defineHandler({
   needs: [onTransactionalId('WRITE')],
   handle({ transactions }, request, { apiVersion }, reply) {
     const transactionVersion = apiVersion >= FIRST_VERSION_WITH_EPOCH_BUMP ? FIRST_LEVEL_WITH_EPOCH_BUMP : 0;
-    transactions.coordinator.end(request, request.committed, transactionVersion, (answer) =>
+    const sender = { ...request, producerId: saturated(request.producerId) };
+    transactions.coordinator.end(sender, request.committed, transactionVersion, (answer) =>
       reply({ ...answer, errorCode: fencedAs(answer.errorCode, apiVersion >= FIRST_VERSION_WITH_PRODUCER_FENCED) }),
     );
   },

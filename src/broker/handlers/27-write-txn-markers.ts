@@ -5,6 +5,7 @@
  * v2: a marker of `transaction.version` 2 must raise the epoch (KIP-1228).
  */
 
+import { saturated } from '../../base/java/exact-int64.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import { writeTxnMarkersRequest, writeTxnMarkersResponse } from '../../protocol/messages/27-write-txn-markers.ts';
@@ -25,8 +26,12 @@ export const writeTxnMarkers = defineHandler({
   handle({ transactions }, request, { access }, reply) {
     // ALTER lets an administrator abort a hanging transaction (KIP-1037).
     if (!access.has('ALTER', 'CLUSTER')) access.require('CLUSTER_ACTION', 'CLUSTER');
-    if (request.markers.some(({ producerId, producerEpoch }) => producerId < 0 || producerEpoch < 0)) {
-      // Kafka's own code fails here, and answers UNKNOWN_SERVER_ERROR.
+    if (
+      request.markers.some(
+        ({ producerId, producerEpoch }) => typeof producerId !== 'number' || producerId < 0 || producerEpoch < 0,
+      )
+    ) {
+      // Kafka's own code fails here, and answers UNKNOWN_SERVER_ERROR. Our logs hold only ids that are safe integers.
       throw new KafkaError('INVALID_REQUEST');
     }
     const errors = new BatchErrors<number>();
@@ -44,9 +49,15 @@ export const writeTxnMarkers = defineHandler({
         coordinatorEpoch,
         transactionVersion,
       } = requested;
-      const marker = { producerId, producerEpoch, isCommit, coordinatorEpoch, transactionVersion };
+      const marker = {
+        producerId: saturated(producerId),
+        producerEpoch,
+        isCommit,
+        coordinatorEpoch,
+        transactionVersion,
+      };
       const report: MarkerReport = (topic, index, errorCode) => {
-        errors.set(producerId, topic, index, errorCode);
+        errors.set(marker.producerId, topic, index, errorCode);
         settle();
       };
       for (const { name, partitionIndexes } of requested.topics) {

@@ -1,4 +1,5 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
+import { saturated } from '../../base/java/exact-int64.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { PartitionSet, type TopicPartitions } from '../../base/partition-set.ts';
 import { ErrorCode, errorCodeOf } from '../../protocol/error-codes.ts';
@@ -105,7 +106,7 @@ export class TransactionMarkers {
       for (const { producerId, topics } of response.markers) {
         for (const { name, partitions } of topics) {
           for (const { partitionIndex, errorCode } of partitions)
-            errors.set(producerId, name, partitionIndex, errorCode);
+            errors.set(saturated(producerId), name, partitionIndex, errorCode);
         }
       }
       done(errors);

@@ -1,3 +1,4 @@
+import type { ExactInt64 } from '../../base/java/exact-int64.ts';
 import { errorOf, finalError, namedError } from '../../network/errors.ts';
 import { describeProducersRequest, describeProducersResponse } from '../../protocol/messages/61-describe-producers.ts';
 import type { KafkaClient } from '../client.ts';
@@ -6,7 +7,7 @@ import { type CallOptions, partitionName, type Results, type TopicPartition } fr
 import { partitionsByTopic } from './by-topic.ts';
 
 export interface ProducerState {
-  readonly producerId: number;
+  readonly producerId: ExactInt64;
   readonly producerEpoch: number;
   readonly lastSequence: number;
   readonly lastTimestamp: number;

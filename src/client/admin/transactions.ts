@@ -1,3 +1,4 @@
+import type { ExactInt64 } from '../../base/java/exact-int64.ts';
 import { errorOf, namedError, throwIfError } from '../../network/errors.ts';
 import { initProducerIdRequest, initProducerIdResponse } from '../../protocol/messages/22-init-producer-id.ts';
 import { writeTxnMarkersRequest, writeTxnMarkersResponse } from '../../protocol/messages/27-write-txn-markers.ts';
@@ -14,13 +15,13 @@ import { askEveryBroker } from './every-broker.ts';
 
 export interface TransactionListing {
   readonly transactionalId: string;
-  readonly producerId: number;
+  readonly producerId: ExactInt64;
   readonly state: string;
 }
 
 interface ListTransactionsOptions extends CallOptions {
   readonly states?: readonly string[];
-  readonly producerIds?: readonly number[];
+  readonly producerIds?: readonly ExactInt64[];
   /** Lists only transactions that have been open for longer than this time, in ms. */
   readonly durationMs?: number | undefined;
   readonly transactionalIdPattern?: string | undefined;
@@ -64,7 +65,7 @@ async function listAt(
 export interface TransactionDescription {
   readonly coordinatorId: number;
   readonly state: string;
-  readonly producerId: number;
+  readonly producerId: ExactInt64;
   readonly producerEpoch: number;
   readonly transactionTimeoutMs: number;
   /** -1 when no transaction is open. */
@@ -108,7 +109,7 @@ export function describeTransactions(
 }
 
 type AbortSpec = TopicPartition & {
-  readonly producerId: number;
+  readonly producerId: ExactInt64;
   readonly producerEpoch: number;
   readonly coordinatorEpoch: number;
 };
@@ -140,7 +141,7 @@ export async function abortTransaction(client: KafkaClient, spec: AbortSpec): Pr
 }
 
 export interface FencedProducer {
-  readonly producerId: number;
+  readonly producerId: ExactInt64;
   readonly producerEpoch: number;
 }
 

@@ -1,8 +1,9 @@
+import type { ExactInt64 } from '../../base/java/exact-int64.ts';
 import * as batch from '../../records/record-batch.ts';
 import { RecordCursor } from '../../records/record-cursor.ts';
 
 export interface AbortedTransaction {
-  readonly producerId: number;
+  readonly producerId: ExactInt64;
   readonly firstOffset: number;
 }
 
@@ -12,7 +13,7 @@ const ABORT_MARKER = 0;
 export class BatchFilter {
   /** Sorted by offset; undefined when aborted records are delivered, too. */
   readonly #aborted: AbortedTransaction[] | undefined;
-  readonly #abortedProducers = new Set<number>();
+  readonly #abortedProducers = new Set<ExactInt64>();
 
   constructor(aborted: readonly AbortedTransaction[] | undefined) {
     this.#aborted = aborted?.toSorted((a, b) => a.firstOffset - b.firstOffset);
@@ -22,7 +23,7 @@ export class BatchFilter {
   hasVisibleRecords(records: Buffer, at: number): boolean {
     const isControl = batch.isControl(records, at);
     if (this.#aborted !== undefined && batch.hasProducerId(records, at)) {
-      const producerId = batch.producerId(records, at);
+      const producerId = batch.exactProducerId(records, at);
       const lastOffset = batch.lastOffset(records, at);
       while ((this.#aborted[0]?.firstOffset ?? Number.POSITIVE_INFINITY) <= lastOffset) {
         this.#abortedProducers.add(this.#aborted.shift()?.producerId ?? -1);

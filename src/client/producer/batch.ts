@@ -1,3 +1,4 @@
+import type { ExactInt64 } from '../../base/java/exact-int64.ts';
 import { BatchBuilder } from '../../records/batch-builder.ts';
 import { incrementSequence, setProducer, writeCrc } from '../../records/record-batch.ts';
 import { RecordCursor } from '../../records/record-cursor.ts';
@@ -6,7 +7,7 @@ import type { ProducerConfig } from './config.ts';
 
 /** The identity of an idempotent producer (KIP-98). */
 export interface ProducerIdentity {
-  readonly producerId: number;
+  readonly producerId: ExactInt64;
   readonly epoch: number;
 }
 
@@ -78,11 +79,11 @@ export class ProducerBatch {
       const baseSequence = identity === undefined ? -1 : this.queue.takeSequence(this.builder.recordCount);
       return this.#encode(config, identity, baseSequence);
     }
-    if (identity !== undefined && identity !== this.identity) {
-      // The epoch changed after a failure, so the sequence numbers start again.
+    if (identity !== this.identity) {
+      // The epoch changed after a failure, so the sequence numbers start again; or idempotence was turned off.
       this.identity = identity;
-      this.baseSequence = this.queue.takeSequence(this.recordCount);
-      setProducer(this.#bytes, 0, identity.producerId, identity.epoch, this.baseSequence);
+      this.baseSequence = identity === undefined ? -1 : this.queue.takeSequence(this.recordCount);
+      setProducer(this.#bytes, 0, identity?.producerId ?? -1, identity?.epoch ?? -1, this.baseSequence);
       writeCrc(this.#bytes, 0);
     }
     return this.#bytes;
@@ -175,6 +176,7 @@ export class PartitionQueue {
   /**
    * True when the first closed batch may be sent. With idempotence a retried batch is sent alone, so that later batches
    * do not arrive out of sequence. So is the very first one, because a broker takes any sequence number from a new producer.
+   * After a fallback from idempotence there is no identity, and every batch is sent alone.
    */
   mayDrain(nowMs: number, isIdempotent: boolean): boolean {
     const head = this.closed[0];

@@ -40,6 +40,8 @@ export interface ProducerConfig {
   readonly compressionLevel: number | undefined;
   readonly deliveryTimeoutMs: number;
   readonly isIdempotent: boolean;
+  /** The user's setting that demands idempotence; undefined when it is off, or only the default. */
+  readonly idempotenceRequiredBy: string | undefined;
   readonly lingerMs: number;
   readonly maxBlockMs: number;
   readonly maxInFlight: number;
@@ -71,6 +73,7 @@ export function producerConfig(values: ConfigValues): ProducerConfig {
     compressionLevel: compressionLevel(values, codec),
     deliveryTimeoutMs: deliveryTimeoutMs(values),
     isIdempotent: isIdempotent(values, acks, retries, maxInFlight),
+    idempotenceRequiredBy: idempotenceRequiredBy(values),
     lingerMs: values.number('linger.ms'),
     maxBlockMs: values.number('max.block.ms'),
     maxInFlight,
@@ -136,6 +139,13 @@ function isIdempotent(values: ConfigValues, acks: number, retries: number, maxIn
     );
   }
   return true;
+}
+
+function idempotenceRequiredBy(values: ConfigValues): string | undefined {
+  if (values.isSet('transactional.id')) return 'transactional.id';
+  return values.isSet('enable.idempotence') && values.boolean('enable.idempotence')
+    ? 'enable.idempotence=true'
+    : undefined;
 }
 
 function deliveryTimeoutMs(values: ConfigValues): number {

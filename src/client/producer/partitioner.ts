@@ -1,4 +1,5 @@
 import type { Random } from '../../base/random.ts';
+import type { ProducerConfig } from './config.ts';
 
 /**
  * Kafka's murmur2 hash of `bytes` from `start` to `end`, as a signed 32-bit number. It decides the partition of a key,
@@ -41,10 +42,12 @@ export class KeylessPartitioner {
   readonly #hasLeader: (partition: number) => boolean;
   #sticky = -1;
   #stickyBytes = 0;
-  #next = 0;
+  #next: number | undefined;
 
-  constructor(batchSizeBytes: number, random: Random, hasLeader: (partition: number) => boolean) {
-    this.#batchSizeBytes = batchSizeBytes;
+  constructor(config: ProducerConfig, random: Random, hasLeader: (partition: number) => boolean) {
+    this.#batchSizeBytes = config.batchSize;
+    // Kafka's RoundRobinPartitioner always starts at the first partition.
+    if (config.isRoundRobin) this.#next = 0;
     this.#random = random;
     this.#hasLeader = hasLeader;
   }
@@ -59,8 +62,9 @@ export class KeylessPartitioner {
     return this.#sticky;
   }
 
-  /** Chooses one partition after another, like Kafka's RoundRobinPartitioner. */
+  /** Chooses one partition after another. The first is random, so that short runs do not all fill the same one. */
   inTurn(partitionCount: number): number {
+    this.#next ??= this.#random.int(partitionCount);
     const partition = this.#firstFrom(this.#next % partitionCount, partitionCount, -1);
     this.#next = partition + 1;
     return partition;

@@ -12,6 +12,7 @@ import { refuseIfReadOnly } from '../read-only.ts';
 import { longestOf, Wait } from '../waits.ts';
 import { BuilderPool, PartitionQueue, ProducerBatch } from './batch.ts';
 import { type ProducerConfig, producerConfig, producerDefinitions } from './config.ts';
+import { IdempotenceFallback } from './idempotence.ts';
 import { KeylessPartitioner, partitionOfKey } from './partitioner.ts';
 import { closedForcefully, type Delivery, ProducerSender } from './sender.ts';
 import { lookUpTopic } from './topic-lookup.ts';
@@ -43,6 +44,8 @@ export interface ProducerOptions {
   readonly keepsBatches?: boolean;
   /** Called once for every batch, in the order of the responses. */
   readonly onBatch?: ((result: BatchResult) => void) | undefined;
+  /** Lets the producer continue without idempotence where that is rejected. Called once for each cause. */
+  readonly onIdempotenceFallback?: (cause: string) => void;
   readonly environment?: Partial<ClientEnvironment>;
   /** The ids of the topics, by name. With them the producer creates no topic, and fails when it finds one replaced. */
   readonly topicIds?: ReadonlyMap<string, string> | undefined;
@@ -137,7 +140,7 @@ export class Producer {
   constructor(
     client: KafkaClient,
     config: ProducerConfig,
-    { onBatch = () => {}, topicIds, keepsBatches }: ProducerOptions,
+    { onBatch = () => {}, topicIds, keepsBatches, onIdempotenceFallback }: ProducerOptions,
   ) {
     this.client = client;
     this.config = config;
@@ -151,6 +154,7 @@ export class Producer {
     const owner = {
       delivered: this.#delivered.bind(this),
       divided: keepsBatches ? undefined : () => void this.#unfinishedBatches++,
+      fallback: onIdempotenceFallback && new IdempotenceFallback(config, onIdempotenceFallback),
     };
     this.#sender = new ProducerSender(client, config, this.transactions, owner, topicIds);
     client.waits.add(() => longestOf(this.#allQueues().map((queue) => queue.wait)));
@@ -188,7 +192,7 @@ export class Producer {
     let topic = this.#topics.get(name);
     if (topic === undefined) {
       const hasLeader = (partition: number): boolean => this.client.metadata.leader(name, partition) !== undefined;
-      const keyless = new KeylessPartitioner(this.config.batchSize, this.client.environment.random, hasLeader);
+      const keyless = new KeylessPartitioner(this.config, this.client.environment.random, hasLeader);
       topic = { name, queues: [], keyless, batchBytes: this.config.batchSize };
       this.#topics.set(name, topic);
     }

@@ -3,15 +3,15 @@ import { getOrInsert } from '../../base/get-or-insert.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { ZERO_UUID } from '../../base/uuid.ts';
 import type { Connection, Node } from '../../network/connection.ts';
-import { errorOf, isRetriable, isStaleMetadata, throwIfError, timeoutError } from '../../network/errors.ts';
+import { errorOf, isRetriable, isStaleMetadata, timeoutError } from '../../network/errors.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import { type ProduceResponse, produceRequest, produceResponse } from '../../protocol/messages/00-produce.ts';
-import { initProducerIdRequest, initProducerIdResponse } from '../../protocol/messages/22-init-producer-id.ts';
 import type { KafkaClient } from '../client.ts';
 import { withDeniedTopic } from '../refusals/denials.ts';
 import type { PartitionQueue, ProducerBatch, ProducerIdentity } from './batch.ts';
 import type { ProducerConfig } from './config.ts';
-import { MAX_INIT_PRODUCER_ID_VERSION, type ProducerTransactions } from './transactions.ts';
+import { type IdempotenceFallback, initProducerId } from './idempotence.ts';
+import type { ProducerTransactions } from './transactions.ts';
 
 type PartitionResponse = ProduceResponse['responses'][number]['partitionResponses'][number];
 
@@ -27,6 +27,8 @@ export interface BatchOwner {
   delivered(batch: ProducerBatch, delivery: Delivery): void;
   /** Hears that one batch has become two. Without it, a batch that is too large fails as a whole. */
   readonly divided: (() => void) | undefined;
+  /** Without it, batches fail where idempotence is not allowed. */
+  readonly fallback: IdempotenceFallback | undefined;
 }
 
 const LAST_VERSION_WITH_NAMES = 12;
@@ -96,7 +98,7 @@ export class ProducerSender {
     if (this.#transactions !== undefined) {
       this.#identity = this.#transactions.identity;
       if (this.#transactions.failure !== undefined) this.#failWaiting(this.#transactions.failure);
-    } else if (this.#config.isIdempotent && this.#identity === undefined) {
+    } else if (this.#config.isIdempotent && this.#identity === undefined && !this.#owner.fallback?.coversCluster) {
       this.#getIdentity();
       return;
     }
@@ -165,7 +167,7 @@ export class ProducerSender {
     const batches: ProducerBatch[] = [];
     let size = 0;
     for (const queue of queues) {
-      queue.adopt(this.#identity);
+      queue.adopt(this.#owner.fallback?.covers(queue) ? undefined : this.#identity);
       const head = queue.closed[0];
       if (head === undefined || !queue.mayDrain(nowMs, this.#config.isIdempotent)) continue;
       if (size > 0 && size + head.sizeBytes > this.#config.maxRequestSize) continue;
@@ -263,12 +265,18 @@ export class ProducerSender {
       this.#active.add(queue);
       return;
     }
+    if (!this.#client.isClosed && this.#owner.fallback?.acceptsBatchError(batch, error)) {
+      queue.putBack(batch);
+      this.#active.add(queue);
+      return;
+    }
     // Later batches are only out of sequence because of the first one.
     if (!SEQUENCE_ERRORS.has(error.errorName) || queue.isFirst(batch)) queue.setbacks = queue.waitOf(batch).note(error);
     if (isStaleMetadata(error) || error.errorName === 'NETWORK_EXCEPTION') this.#refreshMetadata();
     if (!this.#mayRetry(batch, error)) {
       if (isRetriable(error)) this.#client.waits.ended(queue.waitOf(batch), error);
-      this.#giveUp(batch, this.#client.isClosed ? closedForcefully() : error);
+      const explained = this.#owner.fallback?.explain(error, queue.topic) ?? error;
+      this.#giveUp(batch, this.#client.isClosed ? closedForcefully() : explained);
       return;
     }
     const backoffMs = this.#client.retryBackoffMs(batch.attempts - 1);
@@ -306,6 +314,7 @@ export class ProducerSender {
     removeFrom(batch.queue.inFlight, batch);
     batch.queue.setbacks = undefined;
     batch.queue.deliveredAtMs = this.#nowMs();
+    this.#owner.fallback?.onDelivered(batch);
     this.#owner.delivered(batch, { error: undefined, baseOffset, logAppendTimeMs });
   }
 
@@ -386,7 +395,7 @@ export class ProducerSender {
   #getIdentity(): void {
     if (this.#isGettingIdentity) return;
     this.#isGettingIdentity = true;
-    this.#initProducerId().then(
+    initProducerId(this.#client, this.#config.maxBlockMs).then(
       (identity) => {
         this.#isGettingIdentity = false;
         this.#identityFailures = 0;
@@ -396,28 +405,15 @@ export class ProducerSender {
       (error) => {
         this.#isGettingIdentity = false;
         if (!isRetriable(error)) {
-          this.failAll(error instanceof KafkaError ? error : new KafkaError('UNKNOWN_SERVER_ERROR', String(error)));
+          const failure = error instanceof KafkaError ? error : new KafkaError('UNKNOWN_SERVER_ERROR', String(error));
+          if (this.#owner.fallback?.acceptsInitError(failure)) this.pump();
+          else this.failAll(this.#owner.fallback?.explain(failure) ?? failure);
           return;
         }
         for (const queue of this.#active) queue.setbacks = queue.wait?.note(error);
         this.#pumpLater(this.#client.retryBackoffMs(this.#identityFailures++));
       },
     );
-  }
-
-  async #initProducerId(): Promise<ProducerIdentity> {
-    const response = await this.#client.request({
-      name: 'initProducerId',
-      node: 'any',
-      timeoutMs: this.#config.maxBlockMs,
-      maxVersion: MAX_INIT_PRODUCER_ID_VERSION,
-      request: initProducerIdRequest,
-      response: initProducerIdResponse,
-      // Kafka's producer sends the largest int here when it has no transactional id.
-      body: () => ({ transactionalId: null, transactionTimeoutMs: 0x7fffffff }),
-    });
-    throwIfError(response.errorCode);
-    return { producerId: response.producerId, epoch: response.producerEpoch };
   }
 }
 

@@ -211,7 +211,8 @@ export class ProducerTransactions {
     await this.#call(`EndTxn(${committed})`, async () => {
       const response = await this.#coordinator.send(endTxnRequest, endTxnResponse, body, bounds);
       checkCode(response.errorCode);
-      if (response.producerId >= 0) this.identity = { producerId: response.producerId, epoch: response.producerEpoch };
+      if (Number(response.producerId) >= 0)
+        this.identity = { producerId: response.producerId, epoch: response.producerEpoch };
     });
   }
 

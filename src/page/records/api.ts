@@ -1,5 +1,7 @@
 /** The data of the screen Records; see ../api.ts. */
 
+import type { ExactInt64 } from '../../base/java/exact-int64.ts';
+
 /** One line in a list of records. */
 export interface RecordSummary {
   readonly topic: string;
@@ -15,7 +17,7 @@ export interface RecordSummary {
   readonly sizeBytes: number;
   readonly headerCount: number;
   /** null when the record was written without a transaction. */
-  readonly transaction: { readonly producerId: number; readonly state: TransactionState } | null;
+  readonly transaction: { readonly producerId: ExactInt64; readonly state: TransactionState } | null;
 }
 
 /** `unknown`: the page has not found the end of the transaction, or cannot read the partition. */
@@ -23,7 +25,7 @@ export type TransactionState = 'open' | 'committed' | 'aborted' | 'unknown';
 
 /** POST /_/records/transactions with { records: a list of these } answers with their present {@link TransactionState}s. */
 export interface TransactionalRecord extends RecordPlace {
-  readonly producerId: number;
+  readonly producerId: ExactInt64;
 }
 
 /** GET /_/records/TOPIC/PARTITION/OFFSET/transaction; the answer is null for a record without a transaction. */
@@ -119,7 +121,7 @@ export interface RecordDetail {
     readonly sizeBytes: number;
     readonly codec: string;
     /** -1 without idempotence. */
-    readonly producerId: number;
+    readonly producerId: ExactInt64;
     readonly producerEpoch: number;
     /** The sequence number of this record; -1 without idempotence. */
     readonly sequence: number;

@@ -112,7 +112,7 @@ export async function describeRecord(
       recordCount: batch.recordCount(bytes, batchAt),
       sizeBytes: batch.batchSizeBytes(bytes, batchAt),
       codec: codecName(batch.codecId(bytes, batchAt)),
-      producerId: batch.producerId(bytes, batchAt),
+      producerId: batch.exactProducerId(bytes, batchAt),
       producerEpoch: batch.producerEpoch(bytes, batchAt),
       sequence: sequence < 0 ? -1 : batch.incrementSequence(sequence, offset - baseOffset),
       isTransactional: batch.isTransactional(bytes, batchAt),

@@ -155,7 +155,7 @@ class RecordRoutes {
     const { topic, partition, offset } = placeIn(params);
     const { log, bytes, batchAt } = await this.#find(topic, partition, offset);
     if (!batch.isTransactional(bytes, batchAt)) return { json: null };
-    const producerId = batch.producerId(bytes, batchAt);
+    const producerId = batch.exactProducerId(bytes, batchAt);
     const state = (await transactionStates(log, [{ producerId, offset }])).get(offset) ?? 'unknown';
     const filter = { producerIds: [producerId], timeoutMs: COORDINATORS_TIMEOUT_MS };
     const [transactionalId = null] =

@@ -1,4 +1,5 @@
 import { isUtf8 } from 'node:buffer';
+import type { ExactInt64 } from '../../base/java/exact-int64.ts';
 import type { QueriedRecord } from '../../inspect/search/conditions.ts';
 import type { RecordCursor, RecordHeader } from '../../records/record-cursor.ts';
 import type { ContentFormat, RecordSummary, TransactionState } from '../api.ts';
@@ -21,7 +22,7 @@ export class LogRecord implements QueriedRecord {
   readonly headers: readonly RecordHeader[];
   readonly sizeBytes: number;
   /** The producer of a record in a transaction. Lists set it, because only the batch has it. */
-  transactionalProducerId: number | undefined;
+  transactionalProducerId: ExactInt64 | undefined;
   /** The content of a key or value that was written with a schema. */
   decodedKey: DecodedContent | undefined;
   decodedValue: DecodedContent | undefined;

@@ -1,4 +1,5 @@
 import { isInternalTopic } from '../../base/internal-topics.ts';
+import type { ExactInt64 } from '../../base/java/exact-int64.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { BrokerView, ReplicaView } from '../../broker/broker-view.ts';
 import { listOffsetsAt, OffsetSpec } from '../../client/admin/topics/offsets.ts';
@@ -10,7 +11,7 @@ import type { PageContext } from '../context.ts';
 
 /** A record of a transaction in a log. */
 export interface ProducedAt {
-  readonly producerId: number;
+  readonly producerId: ExactInt64;
   readonly offset: number;
 }
 
@@ -68,7 +69,9 @@ class LocalLog implements ReadableLog {
   transactionStates(records: readonly ProducedAt[]): Map<number, TransactionState> {
     const log = this.#log;
     const producers = records.some(({ offset }) => offset >= log.lastStableOffset) ? log.activeProducers() : [];
-    const starts = new Map(producers.map((producer) => [producer.producerId, producer.currentTransactionStartOffset]));
+    const starts = new Map<ExactInt64, number>(
+      producers.map((producer) => [producer.producerId, producer.currentTransactionStartOffset]),
+    );
     const stateOf = ({ producerId, offset }: ProducedAt): TransactionState => {
       const startOffset = starts.get(producerId) ?? -1;
       if (startOffset >= 0 && startOffset <= offset) return 'open';

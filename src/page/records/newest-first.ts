@@ -240,7 +240,7 @@ export class NewestFirst {
         if (decoded !== undefined) await decoded;
         if (!query.matches(record)) continue;
       }
-      if (batch.isTransactional(bytes, start)) record.transactionalProducerId = batch.producerId(bytes, start);
+      if (batch.isTransactional(bytes, start)) record.transactionalProducerId = batch.exactProducerId(bytes, start);
       kept.push(record);
       // One more than needed tells that older ones were dropped.
       if (kept.length > 4 * MAX_KEPT) kept.splice(0, kept.length - MAX_KEPT - 1);

@@ -44,7 +44,7 @@ async function findMarkers(log: ReadableLog, records: readonly ProducedAt[]): Pr
       cursor.open(bytes, start, READ_BYTES);
       if (!cursor.next()) continue;
       const state = controlRecordType(cursor) === CONTROL_RECORD_TYPES.commit ? 'committed' : 'aborted';
-      const markedId = batch.producerId(bytes, start);
+      const markedId = batch.exactProducerId(bytes, start);
       for (const { producerId, offset } of waiting)
         if (producerId === markedId && offset < at) states.set(offset, state);
       waiting = waiting.filter(({ offset }) => !states.has(offset));
@@ -92,5 +92,6 @@ export async function presentStates(
 
 function isTransactionalRecord(value: unknown): value is TransactionalRecord {
   const { topic, partition, offset, producerId } = (value ?? {}) as Record<string, unknown>;
-  return typeof topic === 'string' && [partition, offset, producerId].every(Number.isSafeInteger);
+  const isId = typeof producerId === 'string' ? /^\d{16,19}$/.test(producerId) : Number.isSafeInteger(producerId);
+  return typeof topic === 'string' && isId && [partition, offset].every(Number.isSafeInteger);
 }

@@ -9,6 +9,7 @@
 import {
   array,
   type Decoded,
+  exactInt64,
   type Input,
   int8,
   int16,
@@ -101,7 +102,7 @@ export const fetchResponse = response('Fetch', 1, '4-18', '12+', () => ({
       abortedTransactions: array(
         '4+',
         {
-          producerId: int64('4+'),
+          producerId: exactInt64('4+'),
           firstOffset: int64('4+'),
         },
         { nullable: '4+', ignorable: true },

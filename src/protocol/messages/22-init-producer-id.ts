@@ -4,12 +4,12 @@
  * By version: 3 can continue with an id and epoch (KIP-360); 4 PRODUCER_FENCED; 5 TRANSACTION_ABORTABLE (KIP-890);
  * 6, unstable, two-phase commit (KIP-939).
  */
-import { boolean, type Decoded, int16, int32, int64, request, response, string } from '../schema.ts';
+import { boolean, type Decoded, exactInt64, int16, int32, request, response, string } from '../schema.ts';
 
 export const initProducerIdRequest = request('InitProducerId', 22, '0-6', '2+', () => ({
   transactionalId: string('0+', { nullable: '0+' }),
   transactionTimeoutMs: int32('0+'),
-  producerId: int64('3+', { default: -1 }),
+  producerId: exactInt64('3+', { default: -1 }),
   producerEpoch: int16('3+', { default: -1 }),
   enable2Pc: boolean('6+'),
   keepPreparedTxn: boolean('6+'),
@@ -18,9 +18,9 @@ export const initProducerIdRequest = request('InitProducerId', 22, '0-6', '2+', 
 export const initProducerIdResponse = response('InitProducerId', 22, '0-6', '2+', () => ({
   throttleTimeMs: int32('0+', { ignorable: true }),
   errorCode: int16('0+'),
-  producerId: int64('0+', { default: -1 }),
+  producerId: exactInt64('0+', { default: -1 }),
   producerEpoch: int16('0+'),
-  ongoingTxnProducerId: int64('6+', { default: -1 }),
+  ongoingTxnProducerId: exactInt64('6+', { default: -1 }),
   ongoingTxnProducerEpoch: int16('6+', { default: -1 }),
 }));
 

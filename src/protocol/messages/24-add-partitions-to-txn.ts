@@ -4,7 +4,7 @@
  * By version: 2 PRODUCER_FENCED; 4 several transactions, verification only (KIP-890); 5 TRANSACTION_ABORTABLE
  * (KIP-890).
  */
-import { array, boolean, type Decoded, int16, int32, int64, request, response, string } from '../schema.ts';
+import { array, boolean, type Decoded, exactInt64, int16, int32, int64, request, response, string } from '../schema.ts';
 
 const addPartitionsToTxnTopicFields = () => ({
   name: string('0+'),
@@ -30,7 +30,7 @@ export const addPartitionsToTxnRequest = request('AddPartitionsToTxn', 24, '0-5'
     topics: array('4+', addPartitionsToTxnTopicFields()),
   }),
   v3AndBelowTransactionalId: string('0-3'),
-  v3AndBelowProducerId: int64('0-3'),
+  v3AndBelowProducerId: exactInt64('0-3'),
   v3AndBelowProducerEpoch: int16('0-3'),
   v3AndBelowTopics: array('0-3', addPartitionsToTxnTopicFields()),
 }));

@@ -3,11 +3,11 @@
  * The transaction coordinator tells partition leaders to write commit or abort markers (KIP-98).
  * By version: 2 the transaction's version (KIP-1228).
  */
-import { array, boolean, int8, int16, int32, int64, request, response, string } from '../schema.ts';
+import { array, boolean, exactInt64, int8, int16, int32, request, response, string } from '../schema.ts';
 
 export const writeTxnMarkersRequest = request('WriteTxnMarkers', 27, '1-2', '1+', () => ({
   markers: array('0+', {
-    producerId: int64('0+'),
+    producerId: exactInt64('0+'),
     producerEpoch: int16('0+'),
     transactionResult: boolean('0+'),
     topics: array('0+', {
@@ -21,7 +21,7 @@ export const writeTxnMarkersRequest = request('WriteTxnMarkers', 27, '1-2', '1+'
 
 export const writeTxnMarkersResponse = response('WriteTxnMarkers', 27, '1-2', '1+', () => ({
   markers: array('0+', {
-    producerId: int64('0+'),
+    producerId: exactInt64('0+'),
     topics: array('0+', {
       name: string('0+'),
       partitions: array('0+', {

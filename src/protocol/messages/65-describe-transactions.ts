@@ -2,7 +2,7 @@
  * DescribeTransactions, key 65: version 0, flexible from 0 on.
  * Describes transactions by their ids (KIP-664).
  */
-import { array, type Decoded, int16, int32, int64, request, response, string } from '../schema.ts';
+import { array, type Decoded, exactInt64, int16, int32, int64, request, response, string } from '../schema.ts';
 
 export const describeTransactionsRequest = request('DescribeTransactions', 65, '0', '0+', () => ({
   transactionalIds: array('0+', string('0+')),
@@ -16,7 +16,7 @@ export const describeTransactionsResponse = response('DescribeTransactions', 65,
     transactionState: string('0+'),
     transactionTimeoutMs: int32('0+'),
     transactionStartTimeMs: int64('0+'),
-    producerId: int64('0+'),
+    producerId: exactInt64('0+'),
     producerEpoch: int16('0+'),
     topics: array('0+', {
       topic: string('0+'),

@@ -3,11 +3,11 @@
  * Lists the transactions that a broker coordinates (KIP-664).
  * By version: 1 filter by duration (KIP-994); 2 filter by a pattern for the ids (KIP-1152).
  */
-import { array, type Decoded, int16, int32, int64, request, response, string } from '../schema.ts';
+import { array, type Decoded, exactInt64, int16, int32, int64, request, response, string } from '../schema.ts';
 
 export const listTransactionsRequest = request('ListTransactions', 66, '0-2', '0+', () => ({
   stateFilters: array('0+', string('0+')),
-  producerIdFilters: array('0+', int64('0+')),
+  producerIdFilters: array('0+', exactInt64('0+')),
   durationFilter: int64('1+', { default: -1 }),
   transactionalIdPattern: string('2+', { nullable: '2+', default: null }),
 }));
@@ -18,7 +18,7 @@ export const listTransactionsResponse = response('ListTransactions', 66, '0-2', 
   unknownStateFilters: array('0+', string('0+')),
   transactionStates: array('0+', {
     transactionalId: string('0+'),
-    producerId: int64('0+'),
+    producerId: exactInt64('0+'),
     transactionState: string('0+'),
   }),
 }));

@@ -191,7 +191,8 @@ describe('batches', () => {
     for (let i = 0; i < 9; i++) producer.send('t', record(`${i}`, key));
     await producer.flush();
     const values = taken.toSorted((a, b) => a.partition - b.partition).map((one) => one.values);
-    expect(values).toEqual([
+    // Only Kafka's partitioner has a fixed first partition.
+    expect(isPartitioner ? values : values.toSorted()).toEqual([
       ['0', '3', '6'],
       ['1', '4', '7'],
       ['2', '5', '8'],

@@ -135,7 +135,7 @@ describe('three nodes with both roles', () => {
         transactionTimeoutMs: 1000,
       });
       expect(errorNameOf(errorCode)).toBe('NONE');
-      ids.add(producerId);
+      ids.add(Number(producerId));
     }
     expect(ids.size).toBe(3);
   });

@@ -98,7 +98,7 @@ export class Producer {
           client.clock.schedule(RETRY_MS, () => this.#initProducerId());
           return;
         }
-        this.#producerId = response.producerId;
+        this.#producerId = Number(response.producerId);
         this.#producerEpoch = response.producerEpoch;
         this.#produce();
       },

@@ -1,3 +1,4 @@
+import type { ExactInt64 } from '../../../src/base/java/exact-int64.ts';
 import { CONTROL_RECORD_TYPES, controlRecordType } from '../../../src/records/control-record.ts';
 import * as batch from '../../../src/records/record-batch.ts';
 import { forEachRecord } from '../../../src/records/record-cursor.ts';
@@ -5,7 +6,7 @@ import { wholeBatches } from '../clients/simulated-record.ts';
 import type { Outcome } from './ledger.ts';
 
 export interface AbortedTransaction {
-  readonly producerId: number;
+  readonly producerId: ExactInt64;
   readonly firstOffset: number;
 }
 
@@ -22,7 +23,7 @@ export function markerOutcome(bytes: Buffer): Outcome | undefined {
 /** Yields the batches of transactions, each with the outcome that a read_committed consumer concludes (KIP-98). */
 export function* readCommitted(records: Buffer, aborted: readonly AbortedTransaction[]): Generator<[Buffer, Outcome]> {
   const ahead = new Set(aborted);
-  const abortingProducers = new Set<number>();
+  const abortingProducers = new Set<ExactInt64>();
   for (const bytes of wholeBatches(records)) {
     if (!batch.isTransactional(bytes, 0)) continue;
     for (const transaction of ahead) {

@@ -77,9 +77,12 @@ export class TransactionRequests {
     this.#groupCoordinator = new Coordinator(client, 'group', transactionalId);
   }
 
-  init(former: ProducerIdAndEpoch | undefined): Promise<ProducerIdAndEpoch | undefined> {
+  async init(former: ProducerIdAndEpoch | undefined): Promise<ProducerIdAndEpoch | undefined> {
     const body = { ...former, transactionalId: this.#transactionalId, transactionTimeoutMs: TRANSACTION_TIMEOUT_MS };
-    return this.#retry('init', () => this.#coordinator.request(initProducerIdRequest, initProducerIdResponse, body));
+    const answer = await this.#retry('init', () =>
+      this.#coordinator.request(initProducerIdRequest, initProducerIdResponse, body),
+    );
+    return answer && { ...answer, producerId: Number(answer.producerId) };
   }
 
   addPartition({ producerId, producerEpoch }: Identity, partition: number): Promise<object | undefined> {
@@ -133,12 +136,13 @@ export class TransactionRequests {
     });
   }
 
-  end(identity: Identity, committed: boolean): Promise<ProducerIdAndEpoch | undefined> {
+  async end(identity: Identity, committed: boolean): Promise<ProducerIdAndEpoch | undefined> {
     const request = identity.isOldProtocol ? OLD_PROTOCOL.end : endTxnRequest;
     const body = { ...identity, transactionalId: this.#transactionalId, committed };
-    return this.#retry(`${committed ? 'commit' : 'abort'} in epoch ${identity.producerEpoch}`, () =>
+    const answer = await this.#retry(`${committed ? 'commit' : 'abort'} in epoch ${identity.producerEpoch}`, () =>
       this.#coordinator.request(request, endTxnResponse, body),
     );
+    return answer && { ...answer, producerId: Number(answer.producerId) };
   }
 
   async #retry<T extends { readonly errorCode: number }>(

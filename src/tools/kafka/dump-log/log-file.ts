@@ -40,7 +40,7 @@ function batchLine(bytes: Buffer, position: number): string {
   return (
     `baseOffset: ${batch.baseOffset(bytes, 0)} lastOffset: ${batch.lastOffset(bytes, 0)} ` +
     `count: ${batch.recordCount(bytes, 0)} baseSequence: ${batch.baseSequence(bytes, 0)} ` +
-    `lastSequence: ${batch.lastSequence(bytes, 0)} producerId: ${batch.producerId(bytes, 0)} ` +
+    `lastSequence: ${batch.lastSequence(bytes, 0)} producerId: ${batch.exactProducerId(bytes, 0)} ` +
     `producerEpoch: ${batch.producerEpoch(bytes, 0)} partitionLeaderEpoch: ${batch.partitionLeaderEpoch(bytes, 0)} ` +
     `isTransactional: ${batch.isTransactional(bytes, 0)} isControl: ${batch.isControl(bytes, 0)} ` +
     `deleteHorizonMs: ${horizon === undefined ? 'OptionalLong.empty' : `OptionalLong[${horizon}]`} ` +

@@ -1,3 +1,4 @@
+import { readExactInt64 } from '../../../base/bytes.ts';
 import { decodeProducerSnapshot } from '../../../log/producers/producer-snapshot.ts';
 import { crc32c, readInt64 } from '../../../records/record-batch.ts';
 import type { ToolIo } from '../../shared/tool.ts';
@@ -60,7 +61,7 @@ export function dumpTransactionIndex(file: string, io: ToolIo): void {
   const bytes = readWhole(file, io.cwd);
   for (let at = 0; at + TRANSACTION_ENTRY_BYTES <= bytes.length; at += TRANSACTION_ENTRY_BYTES) {
     io.stdout.write(
-      `version: ${bytes.readInt16BE(at)} producerId: ${readInt64(bytes, at + 2)} ` +
+      `version: ${bytes.readInt16BE(at)} producerId: ${readExactInt64(bytes, at + 2)} ` +
         `firstOffset: ${readInt64(bytes, at + 10)} lastOffset: ${readInt64(bytes, at + 18)} ` +
         `lastStableOffset: ${readInt64(bytes, at + 26)}\n`,
     );

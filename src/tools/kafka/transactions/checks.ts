@@ -1,5 +1,6 @@
 /** Checks for a person at a terminal. Kafka's tool makes none of them, so a script gets none. */
 
+import type { ExactInt64 } from '../../../base/java/exact-int64.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { describeTransactions, listTransactions } from '../../../client/admin/transactions.ts';
@@ -43,7 +44,11 @@ export async function stateOfExistingId(run: SubcommandRun, id: string): Promise
  * The transactional id under which a coordinator knows a producer's transaction in a partition; undefined when the transaction
  * hangs. Rejects when a coordinator that may know it does not answer.
  */
-async function coordinatedId(admin: KafkaClient, at: TopicPartition, producerId: number): Promise<string | undefined> {
+async function coordinatedId(
+  admin: KafkaClient,
+  at: TopicPartition,
+  producerId: ExactInt64,
+): Promise<string | undefined> {
   const results = [...(await listTransactions(admin, { ...LOOKUP, producerIds: [producerId] })).values()];
   const [listing] = results.flatMap((result) => (result instanceof KafkaError ? [] : result));
   if (listing === undefined) {
@@ -59,7 +64,11 @@ async function coordinatedId(admin: KafkaClient, at: TopicPartition, producerId:
   return isKnown === true ? id : undefined;
 }
 
-async function abortWarning(run: SubcommandRun, at: TopicPartition, producerId: number): Promise<string | undefined> {
+async function abortWarning(
+  run: SubcommandRun,
+  at: TopicPartition,
+  producerId: ExactInt64,
+): Promise<string | undefined> {
   const danger = `its producer can still commit it, but its records in ${partitionName(at.topic, at.partition)} are lost`;
   try {
     const id = await coordinatedId(run.admin, at, producerId);
@@ -75,7 +84,7 @@ async function abortWarning(run: SubcommandRun, at: TopicPartition, producerId: 
 }
 
 /** Warns and asks before the abort of a transaction that may not hang. The answer no ends the tool. */
-export async function askBeforeAbort(run: SubcommandRun, at: TopicPartition, producerId: number): Promise<void> {
+export async function askBeforeAbort(run: SubcommandRun, at: TopicPartition, producerId: ExactInt64): Promise<void> {
   const { io } = run;
   const warning = io.terminal.stderr ? await abortWarning(run, at, producerId) : undefined;
   if (warning === undefined) return;

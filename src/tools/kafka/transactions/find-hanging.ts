@@ -1,3 +1,4 @@
+import type { ExactInt64 } from '../../../base/java/exact-int64.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { describeProducers, type ProducerState } from '../../../client/admin/producers.ts';
 import { describeTopics } from '../../../client/admin/topics/describe-topics.ts';
@@ -87,14 +88,14 @@ async function findOverdue(run: SubcommandRun, partitions: readonly TopicPartiti
 /** Returns the transactions by producer id. A producer that no coordinator knows is missing. */
 async function transactionsOf(
   { admin }: SubcommandRun,
-  producerIds: readonly number[],
-): Promise<Map<number, TransactionDescription>> {
+  producerIds: readonly ExactInt64[],
+): Promise<Map<ExactInt64, TransactionDescription>> {
   const what = `Failed to list transactions for ${producerIds.length} producers`;
-  const ids = new Map<string, number>();
+  const ids = new Map<string, ExactInt64>();
   for (const result of (await listTransactions(admin, { producerIds })).values()) {
     for (const { transactionalId, producerId } of valueOrFailure(what, result)) ids.set(transactionalId, producerId);
   }
-  const described = new Map<number, TransactionDescription>();
+  const described = new Map<ExactInt64, TransactionDescription>();
   if (ids.size === 0) return described;
   for (const [id, result] of await describeTransactions(admin, [...ids.keys()])) {
     if (result instanceof KafkaError && result.errorName === 'TRANSACTIONAL_ID_NOT_FOUND') continue;
@@ -119,7 +120,8 @@ export async function findHanging(
   }
   const open = await findOverdue(run, await partitionsToSearch(run));
   const producerIds = [...new Set(open.map(({ producer }) => producer.producerId))];
-  const known = open.length === 0 ? new Map<number, TransactionDescription>() : await transactionsOf(run, producerIds);
+  const known =
+    open.length === 0 ? new Map<ExactInt64, TransactionDescription>() : await transactionsOf(run, producerIds);
   const hanging = open.filter(({ topic, partition, producer }) => {
     const partitions = known.get(producer.producerId)?.topicPartitions ?? [];
     return !partitions.some((other) => other.topic === topic && other.partition === partition);

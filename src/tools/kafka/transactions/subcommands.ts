@@ -1,3 +1,4 @@
+import { type ExactInt64, toExactInt64 } from '../../../base/java/exact-int64.ts';
 import { inHashOrder, topicPartitionHash } from '../../../base/java/hash.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { describeProducers } from '../../../client/admin/producers.ts';
@@ -157,7 +158,7 @@ async function describeProducersOf(run: SubcommandRun): Promise<void> {
 }
 
 interface AbortTarget {
-  readonly producerId: number;
+  readonly producerId: ExactInt64;
   readonly producerEpoch: number;
   readonly coordinatorEpoch: number;
 }
@@ -181,7 +182,7 @@ async function openTransactionAt(
   return { ...producer, coordinatorEpoch: Math.max(0, producer.coordinatorEpoch) };
 }
 
-function givenTransaction({ parsed }: SubcommandRun, producerId: number): AbortTarget {
+function givenTransaction({ parsed }: SubcommandRun, producerId: ExactInt64): AbortTarget {
   const producerEpoch = parsed.numberOf('producer-epoch');
   if (producerEpoch === undefined) throw terse('Missing required argument --producer-epoch');
   const coordinatorEpoch = parsed.numberOf('coordinator-epoch');
@@ -196,10 +197,10 @@ async function abort(run: SubcommandRun): Promise<void> {
   const topic = parsed.valueOf('topic') ?? '';
   const partition = parsed.numberOf('partition') ?? 0;
   const startOffset = parsed.numberOf('start-offset');
-  const producerId = parsed.numberOf('producer-id');
+  const producerId = parsed.valueOf('producer-id');
   let target: AbortTarget;
   if (startOffset !== undefined) target = await openTransactionAt(run, topic, partition, startOffset);
-  else if (producerId !== undefined) target = givenTransaction(run, producerId);
+  else if (producerId !== undefined) target = givenTransaction(run, toExactInt64(BigInt(producerId)));
   else {
     throw terse(
       'The transaction to abort must be identified either with --start-offset (for brokers on 3.0 or above) or with ' +

@@ -111,7 +111,7 @@ async function run(argv: readonly string[], io: ToolIo): Promise<number> {
     .option('--create [partitions]', 'create the topic if it is not there', partitionCount);
   withTargetOptions(withSchemaOptions(program)).addHelpText(
     'after',
-    '\nRecords without a key go to the partitions in turn, those with a key to the\npartition of the key. With --input json, "value": null is a tombstone.\n',
+    '\nRecords without a key go to the partitions in turn, from a random one.\nThose with a key go to the partition of the key.\nWith --input json, "value": null is a tombstone.\n',
   );
   return runAction(
     program,

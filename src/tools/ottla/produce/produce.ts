@@ -55,6 +55,10 @@ function doubts({ input, keySeparator, tombstone, header, schemaFile, schemaRegi
   return found;
 }
 
+function fallbackWarning(cause: string): string {
+  return `warning: writing without idempotence, because ${cause}. A retry may duplicate records; -X enable.idempotence=false hides this warning`;
+}
+
 /** Sends the lines of the input to a topic, or each record to the topic that it names. Returns the exit code. */
 export async function produce(given: string | undefined, options: ProduceOptions, io: ToolIo): Promise<number> {
   const problem = contradiction(given, options);
@@ -94,6 +98,7 @@ export async function produce(given: string | undefined, options: ProduceOptions
   try {
     producer = await Producer.create(producerSettings(opened, io), {
       environment: { ...waitNews.environment, logger },
+      onIdempotenceFallback: (cause) => sending?.remark(fallbackWarning(cause)),
       onBatch: (result) => {
         deliveries.take(result);
         progress.advanceTo(deliveries.delivered);

@@ -3,6 +3,7 @@ import { counted } from '../../../base/text/counts.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { hasOddDigits, unitDoubt } from '../../../base/text/time-units.ts';
 import { within } from '../../../base/waiting/deadline.ts';
+import { withIdempotenceCause } from '../../../client/producer/idempotence.ts';
 import type { Producer } from '../../../client/producer/producer.ts';
 import { RecordFormatError, type RecordFromJson } from '../../../client/record-json.ts';
 import { mayHaveSchema } from '../../../registry/serde/schema-marks.ts';
@@ -137,7 +138,9 @@ export class Sending {
   /** Sends the whole input. With a transaction, it commits unless a record is lost or it was stopped. */
   async all(send: (to: Sending) => Promise<void>): Promise<void> {
     const { transactions } = this.producer;
-    await transactions?.init();
+    await transactions?.init().catch((error: unknown) => {
+      throw error instanceof KafkaError ? withIdempotenceCause(error, this.producer.config) : error;
+    });
     transactions?.begin();
     this.#isUncommitted = transactions !== undefined;
     await send(this);

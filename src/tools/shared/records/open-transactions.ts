@@ -1,3 +1,4 @@
+import type { ExactInt64 } from '../../../base/java/exact-int64.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { type KafkaClient, partitionName, type TopicPartition } from '../../../client/index.ts';
 import {
@@ -49,7 +50,7 @@ export async function watchOpenTransactions(
   io: ToolIo,
 ): Promise<void> {
   const placeOf = (open: OpenTransaction) => `${open.topic} ${open.partition} ${open.startOffset}`;
-  const told = new Set<number>();
+  const told = new Set<ExactInt64>();
   let before = new Set<string>();
   while (!client.isClosed) {
     try {

@@ -167,7 +167,7 @@ async function beginTransactions(side: Side): Promise<void> {
   for (const transactionalId of TRANSACTIONS) {
     const init: Case = [22, 5, { transactionalId, transactionTimeoutMs: 900_000 }];
     const { producerId, producerEpoch } = await side.askUntil<InitProducerIdResponse>(ADMIN, init);
-    side.producers.set(transactionalId, { producerId, producerEpoch });
+    side.producers.set(transactionalId, { producerId: Number(producerId), producerEpoch });
     const records = batchOf(['open'], { producerId, producerEpoch, baseSequence: 0, isTransactional: true });
     await side.askUntil(ADMIN, [0, 12, produceBody(TOPICS, records, transactionalId)]);
   }

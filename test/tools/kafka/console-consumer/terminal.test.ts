@@ -22,7 +22,9 @@ test('typed lines can be edited and are spread over the partitions', async () =>
   expect(typed).toMatchObject({ code: 0, stderr: '' });
   const print = ['--formatter-property', 'print.partition=true', '--max-messages', '3'];
   const { stdout } = await bench.run(consumer, ['--topic', 'orders', '--from-beginning', ...print]);
-  expect(stdout.split('\n').toSorted()).toEqual(['', 'Partition:0\taXbc', 'Partition:1\t2', 'Partition:2\t3']);
+  const first = Number(/(\d)\taXbc/.exec(stdout)?.[1]);
+  const inTurn = ['aXbc', '2', '3'].map((value, step) => `Partition:${(first + step) % 3}\t${value}`);
+  expect(stdout.split('\n').toSorted()).toEqual(['', ...inTurn.toSorted()]);
 });
 
 test('at a terminal, a timeout after the last record is not an error', async () => {

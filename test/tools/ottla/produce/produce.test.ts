@@ -2,7 +2,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { seededRandom } from '../../../../src/base/random.ts';
 import { batchesIn, batchSizeBytes } from '../../../../src/records/record-batch.ts';
+import { tool as consoleProducer } from '../../../../src/tools/kafka/console-producer/command.ts';
 import { tool as consumeTool } from '../../../../src/tools/ottla/consume/command.ts';
 import { tool } from '../../../../src/tools/ottla/produce/command.ts';
 import { ToolBench } from '../../../support/tool-bench.ts';
@@ -41,11 +43,31 @@ describe('lines', () => {
     const records = await sent('1\n2\n3\n4\n5\n6\n7');
     const valuesOf = (partition: number) =>
       records.filter((one) => one.partition === partition).map((one) => one.value);
-    expect([0, 1, 2].map(valuesOf)).toEqual([
+    const first = records.find(({ value }) => value === '1')?.partition ?? 0;
+    expect([0, 1, 2].map((step) => valuesOf((first + step) % 3))).toEqual([
       ['1', '4', '7'],
       ['2', '5'],
       ['3', '6'],
     ]);
+  });
+
+  test.each([
+    ['piped', tool, [], false],
+    ['typed', tool, [], true],
+    ['JSON', tool, ['--input', 'json'], false],
+    ['a file', tool, ['--file', '-'], false],
+    ['piped to kafka-console-producer', consoleProducer, [], false],
+    ['typed in kafka-console-producer', consoleProducer, [], true],
+  ])('without a key spread over the partitions in separate runs: %s', async (_, producer, argv, terminal) => {
+    const name = `t${topics++}`;
+    await bench.broker.createTopic({ name, partitions: 3 });
+    const random = seededRandom(1);
+    const used = new Set<number>();
+    for (let runs = 0; runs < 20 && used.size < 3; runs++) {
+      await bench.run(producer, ['--topic', name, ...argv], { stdin: '{"value":"a"}\n', terminal, random });
+      for (const { partition } of await bench.broker.records(name)) used.add(partition);
+    }
+    expect(used.size).toBe(3);
   });
 
   test('with the same key go to one partition, and may have headers', async () => {

@@ -219,7 +219,7 @@ function batchText({ batch }: RecordDetail): string {
     recordCount === 1 ? 'Alone in its batch' : `In a batch of ${count(recordCount)} records`,
     `${sizeText(sizeBytes)}, ${codec === 'none' ? 'not compressed' : `compressed with ${codec}`}`,
   ];
-  if (producerId >= 0) texts.push(`producer id ${producerId}, epoch ${producerEpoch}, sequence ${sequence}`);
+  if (Number(producerId) >= 0) texts.push(`producer id ${producerId}, epoch ${producerEpoch}, sequence ${sequence}`);
   if (isTransactional) texts.push('part of a transaction');
   return `${texts.join(', ')}, leader epoch ${leaderEpoch}.`;
 }
