@@ -41,7 +41,9 @@ test.skipIf(IS_WINDOWS)(
     for (const [i, name] of names.entries()) {
       symlinkSync(join(repository, 'bin', name), join(cwd, name));
       const byShell = await run(i % 2 === 0 ? 'sh' : 'bash', [name, '--help'], { cwd });
-      expect(byShell.stdout + byShell.stderr, name).toMatch(/^(?:usage|option|examples|invalid number of arguments)\b/im);
+      expect(byShell.stdout + byShell.stderr, name).toMatch(
+        /^(?:usage|option|examples|invalid number of arguments)\b/im,
+      );
     }
     expect((await run('sh', ['ottla', 'a  $b *'], { cwd })).stderr).toContain('"a  $b *"');
   },
