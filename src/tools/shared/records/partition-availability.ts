@@ -59,7 +59,7 @@ async function warningFor({ metadata }: KafkaClient, partitions: readonly Unavai
 /** Watches the metadata and the connections of a consumer's client until it is closed. */
 export async function watchAvailability(client: KafkaClient, options: AvailabilityOptions, io: ToolIo): Promise<void> {
   let checkCounts = new Map<string, number>();
-  let hasWarned = false;
+  const named = new Set<string>();
   for (; !client.isClosed; await client.sleep(CHECK_MS).catch(() => {})) {
     const clients = [client, ...(options.otherClients ?? [])];
     const reachableIds = [...client.metadata.brokers.values()].flatMap((node) =>
@@ -69,9 +69,18 @@ export async function watchAvailability(client: KafkaClient, options: Availabili
     if (reachableIds.length === 0 || options.partitions().length === 0) continue;
     const unavailable = unavailableIn(client, reachableIds, options);
     checkCounts = new Map(unavailable.map(({ name }) => [name, (checkCounts.get(name) ?? 0) + 1]));
-    const due = unavailable.filter(({ name }) => checkCounts.get(name) === CHECKS_BEFORE_WARNING);
+    const due = unavailable.filter(({ name }) => checkCounts.get(name) === CHECKS_BEFORE_WARNING && !named.has(name));
+    for (const { name } of due) named.add(name);
     if (due.length > 0) options.warn(await warningFor(client, due, io));
-    else if (hasWarned && unavailable.length === 0) options.warn('all partitions are available again');
-    hasWarned = due.length > 0 || (hasWarned && unavailable.length > 0);
+    // Failures also cease when nothing tries to connect, so only a connection proves that a partition is back.
+    const isBack = ({ topic, partition }: TopicPartition): boolean => {
+      const { metadata } = client;
+      const node = metadata.brokers.get(options.replicaId ?? metadata.partition(topic, partition)?.leaderId ?? -1);
+      const isConnected = node !== undefined && clients.some(({ network }) => network.ready(node) !== undefined);
+      return isConnected || !named.has(partitionName(topic, partition));
+    };
+    if (named.size === 0 || unavailable.length > 0 || !options.partitions().every(isBack)) continue;
+    named.clear();
+    options.warn('all partitions are available again');
   }
 }

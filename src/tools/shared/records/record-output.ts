@@ -2,9 +2,9 @@ import { BufferPool } from '../../../base/buffer-pool.ts';
 import { sleep } from '../../../base/clock.ts';
 import { counted } from '../../../base/text/counts.ts';
 import { within } from '../../../base/waiting/deadline.ts';
-import { Stop } from '../../../base/waiting/stop.ts';
 import type { ToolIo } from '../tool.ts';
 import { OutputBuffer } from './output-buffer.ts';
+import { Stop } from './stop.ts';
 
 /** The limits of one write in a group. The smaller one leaves room for a record within PIPE_BUF, up to which a write is atomic. */
 const MIN_GROUP_WRITE_BYTES = 2 * 1024;
