@@ -9,7 +9,7 @@ import { withTemporaryFolder } from '../support/system.ts';
 const PRODUCT_VARIABLE = /^(?:(?:OTTLA|KAFKA|KAFKAJS|KCAT|COMPOSE|SCHEMA_REGISTRY)_|(?:LOG_DIR|CLUSTER_ID)$)/i;
 /** Those among them that configure the tests themselves. */
 const TEST_VARIABLES = [
-  /^OTTLA_[A-Z]+_(?:SEEDS?|ROUNDS|RUNS|FRAMES|FILES|SECONDS)$/,
+  /^OTTLA_[A-Z]+_(?:BUILD|SEEDS?|ROUNDS|RUNS|FRAMES|FILES|SECONDS)$/,
   /^OTTLA_(?:CONFORMANCE|HAS_LINT|INTEROP|KAFKA|ORDERS|PYTHON|WHOLE)$/,
   /^KAFKA_(?:JAVA|REFERENCE_HOME)$/,
 ];
