@@ -1,8 +1,8 @@
-import { COORDINATOR_CONFIGS } from './broker-configs-coordinator.ts';
-import { LOG_CONFIGS } from './broker-configs-log.ts';
-import { NODE_CONFIGS } from './broker-configs-node.ts';
-import { REMOTE_CONFIGS } from './broker-configs-remote.ts';
-import { SECURITY_CONFIGS } from './broker-configs-security.ts';
+import { COORDINATOR_CONFIGS } from './broker/coordinator.ts';
+import { LOG_CONFIGS } from './broker/log.ts';
+import { NODE_CONFIGS } from './broker/node.ts';
+import { REMOTE_CONFIGS } from './broker/remote.ts';
+import { SECURITY_CONFIGS } from './broker/security.ts';
 import { CLIENT_METRICS_CONFIGS } from './client-metrics-configs.ts';
 import { type ConfigTable, configTable } from './config-definition.ts';
 import { GROUP_CONFIGS, IN_MEMORY_DESCRIPTION_PLUGIN } from './group-configs.ts';

@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { isIPv4 } from 'node:net';
 import { endianness } from 'node:os';
-import { addressBytes } from '../host-address.ts';
+import { addressBytes } from '../java/host-address.ts';
 
 export const MAY_HAVE_BRIDGES = process.platform === 'linux';
 

@@ -4,7 +4,7 @@
  * that response.
  */
 
-import { addressText } from '../../base/host-address.ts';
+import { addressText } from '../../base/java/host-address.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { envelopeRequest, envelopeResponse } from '../../protocol/messages/58-envelope.ts';
 import { decodePrincipal } from '../peers/forwarder.ts';

@@ -1,5 +1,5 @@
 import type { Clock, Timer } from '../../base/clock.ts';
-import { addressBytes, addressText } from '../../base/host-address.ts';
+import { addressBytes, addressText } from '../../base/java/host-address.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { BrokerConfig } from '../../metadata/configs/broker-config.ts';
 import type { ClientQuotas } from '../../security/quotas/client-quotas.ts';

@@ -1,5 +1,5 @@
 import type { Callback } from '../../base/callback.ts';
-import { addressBytes } from '../../base/host-address.ts';
+import { addressBytes } from '../../base/java/host-address.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { ControllerApi } from '../../metadata/controller/controller-api.ts';
 import type { NodeLink } from '../../network/node-network.ts';

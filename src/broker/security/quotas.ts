@@ -1,5 +1,5 @@
 import { isIP } from 'node:net';
-import { addressBytes, addressText } from '../../base/host-address.ts';
+import { addressBytes, addressText } from '../../base/java/host-address.ts';
 import type { ClientQuotas } from '../../security/quotas/client-quotas.ts';
 import type { EntityName, Quota } from '../../security/quotas/quota-table.ts';
 import type { FromNode } from '../config/node-context.ts';

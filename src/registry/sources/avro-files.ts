@@ -36,7 +36,7 @@ class AvroFiles {
         const parser = new AvroParser((declaration, from) => this.#lines.copy(declaration, from));
         try {
           const root = parser.parseTogether(json, others);
-          // As in the registry, an invalid default only fails a record that needs it.
+          // An invalid default only fails a record that needs it, as in the registry.
           validateTypes(parser.defined, 'usual');
           return { root, defined: parser.defined };
         } catch (error) {

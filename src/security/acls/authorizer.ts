@@ -1,7 +1,7 @@
 /** The rules of Kafka's StandardAuthorizer (KIP-801): who may do what, by the ACLs in the metadata log. */
 
 import { getOrInsert } from '../../base/get-or-insert.ts';
-import { addressBytes, addressText, isInRange, parseAddressRange } from '../../base/host-address.ts';
+import { addressBytes, addressText, isInRange, parseAddressRange } from '../../base/java/host-address.ts';
 import {
   type Acl,
   AclOperation,

@@ -1,6 +1,6 @@
 import { createHash, createPrivateKey, generateKeyPairSync, type KeyObject, sign, X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
-import { addressBytes } from '../../base/host-address.ts';
+import { addressBytes } from '../../base/java/host-address.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Random } from '../../base/random.ts';
 import { Der } from '../key-stores/der-reader.ts';

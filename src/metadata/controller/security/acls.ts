@@ -1,4 +1,4 @@
-import { readAddressRange } from '../../../base/host-address.ts';
+import { readAddressRange } from '../../../base/java/host-address.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { randomUuid } from '../../../base/random.ts';
 import { AclOperation, AclPattern, AclPermission, AclResource, aclName, CLUSTER_NAME } from '../../../protocol/acls.ts';

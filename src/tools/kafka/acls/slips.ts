@@ -1,6 +1,6 @@
 /** Finds the parts of new ACLs that Kafka accepts, but that do not do what a person expects. */
 import { isIP } from 'node:net';
-import { addressBytes, addressText, parseAddressRange } from '../../../base/host-address.ts';
+import { addressBytes, addressText, parseAddressRange } from '../../../base/java/host-address.ts';
 import { AclResource } from '../../../client/admin/security/acls.ts';
 import type { ResourceEntries } from './requested-acls.ts';
 

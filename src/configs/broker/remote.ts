@@ -5,8 +5,8 @@ import {
   intConfig,
   longConfig,
   stringConfig,
-} from './config-definition.ts';
-import { atLeast, between, nonEmptyString } from './validators.ts';
+} from '../config-definition.ts';
+import { atLeast, between, nonEmptyString } from '../validators.ts';
 
 /** Broker configs of tiered storage. */
 export const REMOTE_CONFIGS: readonly ConfigDefinition[] = [

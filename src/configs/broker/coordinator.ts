@@ -7,8 +7,8 @@ import {
   longConfig,
   shortConfig,
   stringConfig,
-} from './config-definition.ts';
-import { anyList, atLeast, between, nonEmptyList, nonEmptyListOf, oneOfIgnoringCase } from './validators.ts';
+} from '../config-definition.ts';
+import { anyList, atLeast, between, nonEmptyList, nonEmptyListOf, oneOfIgnoringCase } from '../validators.ts';
 
 /** Broker configs of the group, transaction and share coordinators. */
 export const COORDINATOR_CONFIGS: readonly ConfigDefinition[] = [

@@ -10,8 +10,8 @@ import {
   passwordConfig,
   shortConfig,
   stringConfig,
-} from './config-definition.ts';
-import { anyList, atLeast, between, nonNull, oneOfIgnoringCase } from './validators.ts';
+} from '../config-definition.ts';
+import { anyList, atLeast, between, nonNull, oneOfIgnoringCase } from '../validators.ts';
 
 /** Broker configs of TLS, SASL, authorisation and delegation tokens. */
 export const SECURITY_CONFIGS: readonly ConfigDefinition[] = [

@@ -7,8 +7,8 @@ import {
   longConfig,
   oneOf,
   stringConfig,
-} from './config-definition.ts';
-import { anyList, atLeast, between, gzipLevel, listOf, nonEmptyList } from './validators.ts';
+} from '../config-definition.ts';
+import { anyList, atLeast, between, gzipLevel, listOf, nonEmptyList } from '../validators.ts';
 
 /** Broker configs of the log: retention, segments, cleaner, compression. */
 export const LOG_CONFIGS: readonly ConfigDefinition[] = [

@@ -7,8 +7,8 @@ import {
   longConfig,
   REQUIRED,
   stringConfig,
-} from './config-definition.ts';
-import { anyList, atLeast, nonEmptyList, nonEmptyListOf, nonNullList } from './validators.ts';
+} from '../config-definition.ts';
+import { anyList, atLeast, nonEmptyList, nonEmptyListOf, nonNullList } from '../validators.ts';
 
 /** Broker configs of the node: listeners, threads, replication, controller, quorum, quotas. */
 export const NODE_CONFIGS: readonly ConfigDefinition[] = [
