@@ -146,9 +146,9 @@ export class KafkaClient {
   }
 
   /** A new client with the same settings that tells nobody about its work. The caller closes it. */
-  another(): KafkaClient {
+  another(bootstrap = this.#bootstrap): KafkaClient {
     const environment = { ...this.environment, logger: silentLogger, onClient: undefined };
-    return new KafkaClient(this.config, this.#bootstrap, environment);
+    return new KafkaClient(this.config, bootstrap, environment);
   }
 
   /** The brokers that the cluster has named, and the bootstrap addresses. */

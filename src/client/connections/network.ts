@@ -79,6 +79,12 @@ export class Network {
     return Math.max(0, link.retryAtMs - this.#environment.clock.monotonicMs());
   }
 
+  /** Closes the connections to all brokers but these. Their requests fail with a retriable error. */
+  disconnectOthers(brokers: readonly Node[]): void {
+    for (const { node, connection } of this.#links.values())
+      if (node.id >= 0 && !brokers.some((broker) => isSamePlace(broker, node))) connection?.close();
+  }
+
   /** True while attempts to connect to the node are being made, and fail or hang. */
   isUnreachable(node: Node): boolean {
     const link = this.#links.get(node.id);

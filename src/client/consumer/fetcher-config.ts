@@ -14,6 +14,10 @@ export interface FetcherOptions {
   readonly onNewTopic?: (partition: TopicPartition) => void;
   /** Nothing is fetched while this many fetched bytes wait for a poll. */
   readonly maxUnreadBytes?: number;
+  /** Gives a time at which a partition without an offset starts, in place of `auto.offset.reset`. */
+  readonly startTimeOf?: (partitionName: string) => number | undefined;
+  /** True to stop waiting for a frozen broker as soon as the cluster has fenced it. */
+  readonly dropsFencedBrokers?: boolean;
   /** The only broker to take records from, whether it is the leader or a follower. */
   readonly replicaId?: number | undefined;
   /** Called when a broker begins to serve partitions, or to serve them in another role. */

@@ -9,6 +9,7 @@ import { ErrorCode } from '../../protocol/error-codes.ts';
 import { type FetchResponse, fetchRequest, fetchResponse } from '../../protocol/messages/01-fetch.ts';
 import { KafkaClient } from '../client.ts';
 import type { TopicPartition } from '../types.ts';
+import { dropFencedBrokers } from './fenced-brokers.ts';
 import {
   type Assignment,
   BusyBrokers,
@@ -69,7 +70,8 @@ export class Fetcher {
     this.config = fetcherConfig(client.config.values);
     this.#options = options;
     client.waits.add(() => this.#busy.longestWait);
-    this.#positions = new PositionLookup(client, this.config, options.onJump, (error) => {
+    if (options.dropsFencedBrokers) dropFencedBrokers(client, () => this.#busy.longestWait);
+    this.#positions = new PositionLookup(client, this.config, options, (error) => {
       if (error !== undefined) this.#fail(error);
       this.#fetch();
     });

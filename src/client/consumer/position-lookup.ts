@@ -17,22 +17,17 @@ interface Query {
 export class PositionLookup {
   readonly #client: KafkaClient;
   readonly #config: FetcherConfig;
-  readonly #onJump: FetcherOptions['onJump'];
+  readonly #options: FetcherOptions;
   readonly #done: (error?: unknown) => void;
   /** The generation of each partition whose lookup is running. */
   readonly #running = new Map<FetchPartition, number>();
   #isNotifying = false;
 
   /** @param done called when there are new positions, and with the error of a lookup that cannot succeed */
-  constructor(
-    client: KafkaClient,
-    config: FetcherConfig,
-    onJump: FetcherOptions['onJump'],
-    done: (error?: unknown) => void,
-  ) {
+  constructor(client: KafkaClient, config: FetcherConfig, options: FetcherOptions, done: (error?: unknown) => void) {
     this.#client = client;
     this.#config = config;
-    this.#onJump = onJump;
+    this.#options = options;
     this.#done = done;
   }
 
@@ -104,11 +99,14 @@ export class PositionLookup {
     else {
       fetched.seek(found);
       fetched.wasCutBack = found < lostOffset;
-      this.#onJump?.({ topic, partition, from: lostOffset, to: found });
+      this.#options.onJump?.({ topic, partition, from: lostOffset, to: found });
     }
   }
 
   #timestampOf(partition: FetchPartition): number | undefined {
+    const isFirst = partition.resetTo === 'policy' && partition.lostOffset === undefined;
+    const startMs = isFirst ? this.#options.startTimeOf?.(partition.name) : undefined;
+    if (startMs !== undefined) return startMs;
     const to = partition.resetTo === 'policy' ? this.#config.offsetReset : partition.resetTo;
     if (to === 'earliest' || to === 'nearest') return OffsetSpec.EARLIEST;
     if (to === 'latest') return OffsetSpec.LATEST;

@@ -253,7 +253,12 @@ export class ClassicMember implements Membership {
       }
       if (this.#mustRejoin || nowMs < nextHeartbeatMs) continue;
       nextHeartbeatMs = nowMs + heartbeatIntervalMs;
-      await this.#heartbeat();
+      // The next coordinator knows this generation. A new join would give up the partitions, and with them uncommitted positions.
+      await this.#heartbeat().catch((error: unknown) => {
+        if (!isRetriable(error)) throw error;
+        this.#coordinator.forget();
+        nextHeartbeatMs = clock.monotonicMs() + this.#client.config.retryBackoffMs;
+      });
     }
   }
 

@@ -50,7 +50,7 @@ async function openSource(settings: ConsumerSettings, io: ToolIo): Promise<Recor
   const { properties, topic, include, partition, offset } = settings;
   const isForPerson = io.terminal.stderr;
   const explainsWaits = isForPerson && properties.get('isolation.level') === 'read_committed';
-  const environment = { ...clientEnvironment(io), pool: new BufferPool() };
+  const fetching = { environment: { ...clientEnvironment(io), pool: new BufferPool() }, dropsFencedBrokers: true };
   const warn = (text: string): void => io.stderr.write(`${io.calledAs}: ${text}\n`);
   const watch = (client: KafkaClient, partitions: () => readonly TopicPartition[]): void => {
     void watchAvailability(client, { partitions, warn }, io);
@@ -67,7 +67,7 @@ async function openSource(settings: ConsumerSettings, io: ToolIo): Promise<Recor
     };
   };
   if (partition !== undefined && topic !== undefined) {
-    const fetcher = await Fetcher.create(properties, { environment });
+    const fetcher = await Fetcher.create(properties, fetching);
     if (topic === '') throw illegalArgument('Topic partitions to assign to cannot have null or empty topic');
     fetcher.assign([{ topic, partition, offset }]);
     return withoutGroup(fetcher);
@@ -85,11 +85,11 @@ async function openSource(settings: ConsumerSettings, io: ToolIo): Promise<Recor
   if (isForPerson && topic !== undefined) void noteMissingTopic(topic, properties, io, true);
   const request = topic === undefined ? { pattern: javaRegex(include ?? ''), excludeInternal } : { topics: [topic] };
   if (!properties.has('group.id')) {
-    const fetcher = await Fetcher.create(properties, { environment });
+    const fetcher = await Fetcher.create(properties, fetching);
     return withoutGroup(fetcher, new LoneConsumer(fetcher, request));
   }
   const source = await GroupConsumer.create(properties, request, {
-    environment,
+    ...fetching,
     onUncommitted: (recordCount) => warn(rebalanceWarning(recordCount)),
     needsConfirmation: true,
   });

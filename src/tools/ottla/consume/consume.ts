@@ -29,7 +29,7 @@ import { type ConsumeOptions, contradiction, firstOffsetOf, isEnding } from './o
 import { RangeLookup } from './partitions/range-lookup.ts';
 import { readPartitions } from './partitions/read-partitions.ts';
 import { changeText, jumpText } from './partitions/remarks.ts';
-import { missingReplicaText, servedText, unknownRackText } from './partitions/replicas.ts';
+import { missingReplicaText, rackWarningText, servedText } from './partitions/replicas.ts';
 import { TopicChoice } from './partitions/topic-choice.ts';
 import { type TopicChange, TopicWatch } from './partitions/topic-watch.ts';
 import { JsonPrinter, type RecordPrinter, valuePrinter } from './printers.ts';
@@ -148,6 +148,7 @@ class Consumption {
       environment: { ...environment, pool: new BufferPool() },
       onJump,
       maxUnreadBytes: MAX_UNREAD_BYTES,
+      dropsFencedBrokers: true,
       replicaId: options.replica,
       onServed: (brokerId, partitions) => {
         const hasChoice = fetcher.client.metadata.brokers.size > 1 || (options.replica ?? options.rack) !== undefined;
@@ -181,7 +182,7 @@ class Consumption {
     const { client, config } = fetcher;
     const watch = await reading.unlessStopped(this.#watchTopics(fetcher));
     if (watch === undefined || reading.isStopped) return;
-    const rackWarning = unknownRackText(client, config.rackId, rackOrigin);
+    const rackWarning = rackWarningText(client, watch.partitions, config.rackId, rackOrigin);
     if (rackWarning !== undefined) warn(rackWarning);
     this.#where?.remarkOn(watch.partitions);
     const otherClients: KafkaClient[] = [];

@@ -62,8 +62,9 @@ export class WaitNews {
     const text = reason?.text ?? (wait.subject.isLongWork === true ? undefined : stillWaiting?.lastNews);
     // A logger that hears of connections has told of the lost ones.
     const hearsOfLosses = client.environment.logger.nodeNews !== undefined;
-    const isTold =
-      reason?.kind === 'no broker' ? hearsOfLosses : reason?.kind !== undefined && reason.kind === this.#toldElsewhere;
+    const isElection = reason === undefined && stillWaiting?.refusal?.errorName === 'LEADER_NOT_AVAILABLE';
+    const kind = isElection ? 'no leader' : reason?.kind;
+    const isTold = kind === 'no broker' ? hearsOfLosses : kind !== undefined && kind === this.#toldElsewhere;
     if (stillWaiting !== undefined && text !== undefined) this.#tell(text, isTold);
     this.#checkLater(client, pauseMs, Math.min(2 * pauseMs, LONGEST_PAUSE_MS));
   }

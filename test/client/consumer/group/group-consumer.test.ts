@@ -205,6 +205,17 @@ describe('a member of a classic group', () => {
     expect(await read(consumer, 1)).toEqual(['c']);
   });
 
+  test('keeps its partitions and positions when the coordinator moves', async () => {
+    const group = await FakeGroup.start();
+    const consumer = await group.consumer({ 'enable.auto.commit': 'false' });
+    expect(await read(consumer, 2)).toEqual(['a', 'b']);
+    const laterCount = group.heartbeatCount + 2;
+    group.heartbeatError = ErrorCode.NOT_COORDINATOR;
+    await untilTrue(() => group.heartbeatCount > laterCount);
+    expect(group.events).toEqual(['join range,cooperative-sticky', 'assigned 0,1']);
+    expect(await read(consumer, 1)).toEqual(['c']);
+  });
+
   test('commits in the background, but only new positions', async () => {
     const group = await FakeGroup.start();
     const consumer = await group.consumer({ 'auto.commit.interval.ms': '5' });

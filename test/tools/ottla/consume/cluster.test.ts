@@ -74,6 +74,9 @@ test('--replica needs a replica of every partition, and never falls back to the 
 
 test('with every start option, a leaderless partition holds up no other, and is read when it returns', async () => {
   const { ottla, start, first, second } = await startCluster('1,2');
+  await ottla('topics --create --topic late --replica-assignment 1,2');
+  await settle([first, second]);
+  await ottla('produce late -p 1', { input: 'old\n' });
   await second.close();
   await settle([first]);
   const cases = [
@@ -84,7 +87,7 @@ test('with every start option, a leaderless partition holds up no other, and is 
     { line: 'consume t -e --tail 1', early: ['a1'], all: ['a1', 'b1'] },
     { line: 'console-consumer --topic t --from-beginning --max-messages 4', early: ['a0', 'a1'], all: ALL },
   ].map((one) => ({ ...one, run: ottla(one.line) }));
-  const followers = ['--tail 0', '-o end'].map((option) => ottla(`consume t -n 1 ${option}`));
+  const followers = ['--tail 0', '-o end', '-o end -g new'].map((option) => ottla(`consume late -n 1 ${option}`));
   expect(await ottla('consume t -e -X default.api.timeout.ms=2000')).toEqual({
     code: 1,
     lines: ['a0', 'a1'],
@@ -94,12 +97,14 @@ test('with every start option, a leaderless partition holds up no other, and is 
     await until(line, () => run.lines().length >= early.length && run.io.stderr.text.includes('t-1 has no leader'));
     expect(run.lines(), line).toEqual(early);
   }
+  // This record arrives as soon as the partition is back, perhaps before the followers have looked up its end.
+  const produced = ottla('produce late -p 1', { input: 'new\n' });
   await start(2);
   for (const { line, all, run } of cases) {
     const { code, lines, stderr } = await run;
     expect([code, lines, stderr.match(/\bt-1\b/g)], `${line}: ${stderr}`).toEqual([0, all, ['t-1']]);
   }
-  await ottla('produce t -p 1', { input: 'new\n' });
+  await produced;
   for (const follower of followers) expect((await follower).lines).toEqual(['new']);
 }, 120_000);
 
@@ -109,4 +114,10 @@ test('-o end starts a new group at the end, and leaves the offsets of an existin
   await ottla('produce t', { input: 'new\n' });
   const stderr = expect.stringContaining('group g resumes at its committed offsets');
   expect(await ottla('consume t -e -g g -o end')).toEqual({ code: 0, lines: ['new'], stderr });
+});
+
+test('a rack without a replica gets a warning', async () => {
+  const { ottla } = await startCluster('1,2');
+  const stderr = expect.stringContaining('rack "rack-2" has no replica of t-0;');
+  expect(await ottla('consume t -e --rack rack-2')).toEqual({ code: 0, lines: ALL, stderr });
 });

@@ -17,7 +17,7 @@ type Properties = ReadonlyMap<string, string>;
 async function warnOfCommittedOffsets(group: string, { fetcher, watch, warn }: ConsumeSession): Promise<void> {
   const offsets = (await listConsumerGroupOffsets(fetcher.client, new Map([[group, watch.partitions]]))).get(group);
   if (offsets instanceof Map && [...offsets.values()].some(({ committed }) => committed !== null))
-    warn(`group ${safeLine(group)} resumes at its committed offsets, not at --offset; "ottla groups reset" moves them`);
+    warn(`group ${safeLine(group)} resumes at its committed offsets; --offset applies only to partitions without one`);
 }
 
 /** Prints the records that a group assigns to this member, and commits those that were written. */
@@ -47,7 +47,7 @@ async function readAsMember(
   topics: SubscriptionRequest,
   wait: GroupWait,
 ): Promise<void> {
-  const { options, reading, decoding, io, warn } = session;
+  const { options, reading, decoding, lookup, io, warn } = session;
   const partitionsAssigned = (): void => {
     wait.end();
     if (io.terminal.stderr) io.stderr.write(ownedText(consumer.groupId, consumer.owned));
@@ -55,6 +55,8 @@ async function readAsMember(
   const consumer = await GroupConsumer.create(properties, topics, {
     ...session.fetching,
     needsConfirmation: true,
+    // Records may reach a partition that was unavailable before its end is looked up.
+    startTimeOf: (name) => (options.offset?.kind === 'end' && lookup.late.has(name) ? lookup.startMs : undefined),
     onUncommitted: (recordCount) => warn(rebalanceWarning(recordCount)),
     onNewTopic: ({ topic, partition }) =>
       warn(`${changeText({ kind: 'replaced', topic })}; reading starts at the beginning of partition ${partition}`),
@@ -62,7 +64,7 @@ async function readAsMember(
   });
   wait.begin();
   reading.abandon = () => void consumer.close(0);
-  const ranges = options.exit === true ? new GroupRangeSource(consumer, session.lookup, session.watch) : undefined;
+  const ranges = options.exit === true ? new GroupRangeSource(consumer, lookup, session.watch) : undefined;
   reading.track(() => ranges?.unfinished ?? []);
   session.otherClients.push(consumer.client);
   let isCleanEnd = false;

@@ -17,6 +17,8 @@ export class RangeLookup {
   readonly ranges = new Map<string, TopicRange>();
   /** The last timeout, after which the lookup has started again. */
   timeout: KafkaError | undefined;
+  /** The partitions that {@link takeFirst} has left out. */
+  late: ReadonlySet<string> = new Set();
   readonly startMs: number;
   readonly #client: KafkaClient;
   readonly #change: Pause;
@@ -82,6 +84,7 @@ export class RangeLookup {
       await this.#change.wait(leftMs);
     }
     this.take();
+    this.late = new Set(this.pending.keys());
     return names.flatMap((name) => this.ranges.get(name) ?? []);
   }
 

@@ -26,10 +26,23 @@ export function missingReplicaText(
   return `--replica: broker ${brokerId} has no replica of ${shortList(missing)}${hint}`;
 }
 
-/** The warning for a rack that no live broker is in. `origin` names the option or file. */
-export function unknownRackText({ metadata }: KafkaClient, rack: string, origin: string): string | undefined {
+/** The warning for a rack without a live broker, or without a replica of some partitions. `origin` names the option or file. */
+export function rackWarningText(
+  { metadata }: KafkaClient,
+  partitions: readonly TopicPartition[],
+  rack: string,
+  origin: string,
+): string | undefined {
+  if (rack === '') return undefined;
   const racks = [...new Set([...metadata.brokers.values()].flatMap((broker) => broker.rack ?? []))].sort();
-  if (rack === '' || racks.includes(rack)) return undefined;
+  if (racks.includes(rack)) {
+    const isInRack = (id: number): boolean => metadata.brokers.get(id)?.rack === rack;
+    const missing = partitions.flatMap(({ topic, partition }) =>
+      metadata.partition(topic, partition)?.replicaNodes.some(isInRack) ? [] : partitionName(topic, partition),
+    );
+    const text = `${origin}: rack ${JSON.stringify(rack)} has no replica of ${shortList(missing)}; reading from the leader`;
+    return missing.length === 0 ? undefined : safeLine(text);
+  }
   const known = racks.length === 0 ? 'no broker has a broker.rack' : `racks: ${racks.join(', ')}`;
   return safeLine(`${origin}: no live broker is in rack ${JSON.stringify(rack)} (${known}); reading from the leaders`);
 }
