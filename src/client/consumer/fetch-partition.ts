@@ -7,7 +7,6 @@ import * as batch from '../../records/record-batch.ts';
 import { RecordCursor } from '../../records/record-cursor.ts';
 import type { ClusterMetadata } from '../metadata.ts';
 import { partitionName, type TopicPartition } from '../types.ts';
-import { longestOf, Wait } from '../waits.ts';
 import { type AbortedTransaction, BatchFilter } from './batch-filter.ts';
 
 /** Called for each record; the result false stops the delivery. */
@@ -316,30 +315,4 @@ export function checkBatch(name: string, records: Buffer, at: number, checkCrcs:
     'CORRUPT_MESSAGE',
     `Record batch for partition ${name} at offset ${offset} is invalid, cause: Record is corrupt (stored crc = ${stored}, computed crc = ${batch.computeCrc(records, at)})`,
   );
-}
-
-/** The brokers for which a fetcher has a pending request, or a pending attempt to connect. */
-export class BusyBrokers {
-  readonly #waits = new Map<number, Wait | undefined>();
-
-  has(node: number): boolean {
-    return this.#waits.has(node);
-  }
-
-  /**
-   * @param fetched a partition of the request
-   * @param dueMs the wall time by which a broker answers even without records; the wait begins only then
-   */
-  add(node: number, fetched?: FetchPartition, dueMs = 0): void {
-    const subject = fetched && { node, topic: fetched.topic, partition: fetched.partition, isLongWork: true };
-    this.#waits.set(node, subject && new Wait(subject, dueMs));
-  }
-
-  delete(node: number): void {
-    this.#waits.delete(node);
-  }
-
-  get longestWait(): Wait | undefined {
-    return longestOf([...this.#waits.values()]);
-  }
 }

@@ -9,10 +9,9 @@ import { ErrorCode } from '../../protocol/error-codes.ts';
 import { type FetchResponse, fetchRequest, fetchResponse } from '../../protocol/messages/01-fetch.ts';
 import { KafkaClient } from '../client.ts';
 import type { TopicPartition } from '../types.ts';
-import { dropFencedBrokers } from './fenced-brokers.ts';
+import { BusyBrokers, dropFencedBrokers } from './busy-brokers.ts';
 import {
   type Assignment,
-  BusyBrokers,
   FetchChunk,
   FetchPartition,
   type RecordVisitor,
@@ -70,7 +69,7 @@ export class Fetcher {
     this.config = fetcherConfig(client.config.values);
     this.#options = options;
     client.waits.add(() => this.#busy.longestWait);
-    if (options.dropsFencedBrokers) dropFencedBrokers(client, () => this.#busy.longestWait);
+    if (options.dropsFencedBrokers) dropFencedBrokers(client, this.#busy);
     this.#positions = new PositionLookup(client, this.config, options, (error) => {
       if (error !== undefined) this.#fail(error);
       this.#fetch();

@@ -1,19 +1,46 @@
 import type { KafkaClient } from '../client.ts';
-import type { Wait } from '../waits.ts';
+import type { TopicPartition } from '../types.ts';
+import { longestOf, Wait } from '../waits.ts';
 
 /** The time between two checks, and by which a fetch must be overdue. */
 const CHECK_MS = 2000;
+
+/** The brokers for which a fetcher has a pending request, or a pending attempt to connect. */
+export class BusyBrokers {
+  readonly #waits = new Map<number, Wait | undefined>();
+
+  has(node: number): boolean {
+    return this.#waits.has(node);
+  }
+
+  /**
+   * @param fetched a partition of the request
+   * @param dueMs the wall time by which a broker answers even without records; the wait begins only then
+   */
+  add(node: number, fetched?: TopicPartition, dueMs = 0): void {
+    const subject = fetched && { node, topic: fetched.topic, partition: fetched.partition, isLongWork: true };
+    this.#waits.set(node, subject && new Wait(subject, dueMs));
+  }
+
+  delete(node: number): void {
+    this.#waits.delete(node);
+  }
+
+  get longestWait(): Wait | undefined {
+    return longestOf([...this.#waits.values()]);
+  }
+}
 
 /**
  * A frozen broker keeps its connections open. So while a fetch is overdue, this asks the cluster for its live brokers, and drops the
  * connections to the others. Their partitions would otherwise stall for `request.timeout.ms`, although they have new leaders.
  */
-export function dropFencedBrokers(client: KafkaClient, longestFetch: () => Wait | undefined): void {
+export function dropFencedBrokers(client: KafkaClient, busy: BusyBrokers): void {
   const { clock } = client.environment;
   const check = async (): Promise<void> => {
     if (client.isClosed) return;
     const nowMs = clock.nowMs();
-    if (nowMs - (longestFetch()?.sinceMs ?? nowMs) > CHECK_MS) {
+    if (nowMs - (busy.longestWait?.sinceMs ?? nowMs) > CHECK_MS) {
       // The client's own connections may lead to the frozen broker, and so may its only bootstrap address.
       const probe = client.another(client.knownNodes);
       await probe.fetchMetadata([], nowMs + 2 * CHECK_MS).catch(() => {});
