@@ -18,8 +18,7 @@ import {
 } from '../../shared/records/topic-client.ts';
 import { openDecoder, reachWithSchemas, type SchemaChoice } from '../../shared/schemas/choice.ts';
 import type { Purpose } from '../../shared/targeting/announce.ts';
-import type { ToolIo } from '../../shared/tool.ts';
-import { ToolExit } from '../../shared/tool.ts';
+import { ToolExit, type ToolIo } from '../../shared/tool.ts';
 import { SchemaDecoding } from './decoding.ts';
 import { filterOf } from './filter.ts';
 import { FormatPrinter } from './format.ts';
