@@ -63,11 +63,14 @@ test("Kafka's tools say so, too", async () => {
 
 test('ottla consume says that its broker is gone and that a partition has no leader, also at its start', async () => {
   const way = 'node 1 of your cluster is stopped; to start it again: ottla cluster start 1\n';
-  const noLeader = `ottla consume: lonely-0 has no leader; waiting for one\n  ${way}`;
+  // A partition is named once, which may be before the cluster has fenced its leader.
+  const noLeader = new RegExp(
+    `ottla consume: lonely-0 (?:has no leader; waiting for one|is unavailable; retrying)\n  ${way}`,
+  );
   const script = Object.assign(new TestIo(), { env });
   const ended = runNamed('ottla', ['consume', 'lonely', '--exit', '-b', `${addresses[1]}`], script);
-  await until('both say so', () => [reader.io, script].every(({ stderr }) => stderr.text.includes(noLeader))).finally(
-    () => script.interrupt('SIGINT'),
+  await until('both say so', () => [reader.io, script].every(({ stderr }) => noLeader.test(stderr.text))).finally(() =>
+    script.interrupt('SIGINT'),
   );
   await ended;
   expect(script.stdout.text).toBe('');
