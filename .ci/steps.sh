@@ -10,7 +10,7 @@ step_count=0
 lanes=1
 most_lanes=1
 # Steps that hang cannot put off the last line beyond this time.
-last_second=4800
+last_second=5300
 
 # Sets `idle_ticks` and `all_ticks` to the sums of all processors since the start of the machine.
 read_ticks() {
