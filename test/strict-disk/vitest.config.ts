@@ -1,7 +1,7 @@
 import { defineConfig } from 'vitest/config';
 import { compiledSources } from '../runner/compiled-sources.ts';
 import { OF_FILES, OF_RUN, ROOT } from '../runner/settings.ts';
-import { IS_WHOLE } from '../support/whole.ts';
+import { IS_FULL_RUN } from '../support/full-run.ts';
 
 // Tests on a disk with the rules of Windows and macOS (strict-disk.cjs). Each file gets a process, and so a disk, of its own.
 export default defineConfig({
@@ -12,7 +12,7 @@ export default defineConfig({
     include: [
       'test/{log,processes/strict-disk}/*.test.ts',
       'test/**/*.{disk,disk.isolated,strict}.test.ts',
-      ...(IS_WHOLE ? ['test/{,processes/}cluster/**/*.test.ts'] : []),
+      ...(IS_FULL_RUN ? ['test/{,processes/}cluster/**/*.test.ts'] : []),
     ],
     setupFiles: ['test/strict-disk/setup.ts', ...OF_FILES.setupFiles],
     // The tests of clusters mostly wait.

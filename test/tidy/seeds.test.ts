@@ -65,6 +65,6 @@ test("the fresh seed moves the fixed ones, and a test's own variable wins", () =
 
 test('only the long CI run sets the fresh seed', () => {
   expect(read('.ci/run').match(/^.*OTTLA_FRESH_SEED=.*$/gm)).toEqual([
-    expect.stringMatching(/OTTLA_WHOLE.* == 1 \]\] && export OTTLA_FRESH_SEED=\$seed\b/),
+    expect.stringMatching(/OTTLA_FULL.* == 1 \]\] && export OTTLA_FRESH_SEED=\$seed\b/),
   ]);
 });

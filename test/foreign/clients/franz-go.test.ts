@@ -2,15 +2,15 @@
  * Goal: franz-go's own integration tests pass on one broker and on a cluster with three replicas. They test ordered
  * produce; consume by name, partition and pattern; deleted topics; and a chain of groups whose members join and leave,
  * with every balancer, with KIP-848 and in transactions. Share groups have a chain of their own. The chains run on the
- * cluster and the other tests on one broker; OTTLA_WHOLE=1 runs all on both.
+ * cluster and the other tests on one broker; OTTLA_FULL=1 runs all on both.
  */
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { TestCluster } from '../../support/clusters.ts';
+import { IS_FULL_RUN } from '../../support/full-run.ts';
 import { isMissing, repository, run, type ServedBroker, serve } from '../../support/processes.ts';
 import { untilSettled } from '../../support/settled.ts';
 import { untilAnswered } from '../../support/side-by-side.ts';
-import { IS_WHOLE } from '../../support/whole.ts';
 
 /** The Go module that pins the version of franz-go. */
 const module = join(repository, 'test/foreign/clients/franz-go');
@@ -34,8 +34,8 @@ interface Choice {
 }
 
 const ALL: Choice = { flags: [`-test.run=${PATTERN}`], names: [...CHAIN_NAMES, ...OTHER_NAMES] };
-const ON_ONE_BROKER: Choice = IS_WHOLE ? ALL : { flags: [...ALL.flags, `-test.skip=${CHAINS}`], names: OTHER_NAMES };
-const ON_CLUSTER: Choice = IS_WHOLE ? ALL : { flags: [`-test.run=${CHAINS}`], names: CHAIN_NAMES };
+const ON_ONE_BROKER: Choice = IS_FULL_RUN ? ALL : { flags: [...ALL.flags, `-test.skip=${CHAINS}`], names: OTHER_NAMES };
+const ON_CLUSTER: Choice = IS_FULL_RUN ? ALL : { flags: [`-test.run=${CHAINS}`], names: CHAIN_NAMES };
 
 describe.skipIf(isMissing('go'))('franz-go', () => {
   beforeAll(async () => {

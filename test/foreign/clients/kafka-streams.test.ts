@@ -10,6 +10,7 @@ import { getOrInsert } from '../../../src/base/get-or-insert.ts';
 import type { FlowEvent } from '../../../src/page/flow/api.ts';
 import { EventReader } from '../../page/event-reader.ts';
 import { TestCluster } from '../../support/clusters.ts';
+import { IS_FULL_RUN } from '../../support/full-run.ts';
 import {
   BackgroundProcess,
   isMissing,
@@ -21,12 +22,11 @@ import {
 } from '../../support/processes.ts';
 import { untilInSync, untilSettled } from '../../support/settled.ts';
 import { until } from '../../support/wait.ts';
-import { IS_WHOLE } from '../../support/whole.ts';
 
 const program = join(repository, 'test/foreign/clients/kafka-streams');
 const jars = join(repository, 'node_modules/.cache/ottla-kafka-streams-4.4.0');
 const PROTOCOLS = ['classic', 'streams'];
-const ROUNDS = IS_WHOLE ? 5 : 1;
+const ROUNDS = IS_FULL_RUN ? 5 : 1;
 const WAIT_MS = 120_000;
 const CONFIG = [
   'broker.session.timeout.ms=3000',

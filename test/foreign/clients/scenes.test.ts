@@ -5,13 +5,13 @@ import { playLive } from '../../scenes/fronts.ts';
 import { on, TOPIC } from '../../scenes/scene.ts';
 import { Stage } from '../../scenes/stage.ts';
 import { SCENES, sceneNamed } from '../../scenes/table.ts';
+import { IS_FULL_RUN } from '../../support/full-run.ts';
 import { isMissing } from '../../support/processes.ts';
 import { PATIENT } from '../../support/wait.ts';
-import { IS_WHOLE } from '../../support/whole.ts';
 
 /** These have the three libraries, both protocols, and one broker and three. */
 const FEW_SCENES = ['hangs-kafkajs', 'crashes-and-closes', 'killed-java', 'short-lived-admin-clients'];
-const ROUNDS = IS_WHOLE ? 10 : 3;
+const ROUNDS = IS_FULL_RUN ? 10 : 3;
 const CLIENTS: [Library, Protocol][] = [
   ['java', 'consumer'],
   ['java', 'classic'],
@@ -21,7 +21,7 @@ const CLIENTS: [Library, Protocol][] = [
 ];
 
 describe.skipIf(isMissing(...NEEDED_PROGRAMS)).concurrent('real applications', { timeout: 400_000 }, () => {
-  test.for(IS_WHOLE ? SCENES : FEW_SCENES.map(sceneNamed))(
+  test.for(IS_FULL_RUN ? SCENES : FEW_SCENES.map(sceneNamed))(
     'every front is right about $name',
     async (scene, { expect }) => {
       expect(await playLive(scene)).toEqual([]);

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { checkWorld } from '../../crash/check.ts';
 import { runCrashes } from '../../crash/run.ts';
+import { IS_FULL_RUN } from '../../support/full-run.ts';
 import {
   apacheKafka,
   BackgroundProcess,
@@ -19,9 +20,8 @@ import {
 } from '../../support/processes.ts';
 import { connectTo } from '../../support/raw-client.ts';
 import { until } from '../../support/wait.ts';
-import { IS_WHOLE } from '../../support/whole.ts';
 
-const DEATHS = IS_WHOLE ? 25 : 12;
+const DEATHS = IS_FULL_RUN ? 25 : 12;
 
 describe.skipIf(isMissing(apacheKafka, 'java'))('after many crashes', () => {
   const folder = temporaryFolder();

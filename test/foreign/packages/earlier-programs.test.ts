@@ -1,6 +1,6 @@
 /**
  * Goal: a program that was written for a release still runs with today's package, and nothing of the release's public surface is gone.
- * With OTTLA_WHOLE=1 each program also runs with its own release, which proves that it is a program of that release.
+ * With OTTLA_FULL=1 each program also runs with its own release, which proves that it is a program of that release.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,8 +9,8 @@ import { type Build, buildRelease, RELEASES, releaseFolder } from '../../release
 import { runCommands, runLibraryProgram, surfaceOf } from '../../releases/programs.ts';
 import { Surface } from '../../releases/surface.ts';
 import { installToday } from '../../releases/today.ts';
+import { IS_FULL_RUN } from '../../support/full-run.ts';
 import { removeFolder, temporaryFolder } from '../../support/processes.ts';
-import { IS_WHOLE } from '../../support/whole.ts';
 
 /** The entries that a later release has replaced. CHANGELOG.md has the upgrade step of each. */
 const CONTRADICTIONS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
@@ -45,7 +45,7 @@ describe.each(RELEASES)('%s', (version) => {
     expect(await runLibraryProgram(version, today)).toBe('done\n');
   });
 
-  if (!IS_WHOLE) return;
+  if (!IS_FULL_RUN) return;
 
   test.concurrent('runs its command lines, and each of them is recorded', SLOW, async () => {
     const seen = await runCommands(version, await buildRelease(version));

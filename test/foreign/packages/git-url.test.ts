@@ -5,8 +5,8 @@
 import { cpSync, existsSync, lstatSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { IS_FULL_RUN } from '../../support/full-run.ts';
 import { BackgroundProcess, forRegistry, removeFolder, repository, temporaryFolder } from '../../support/processes.ts';
-import { IS_WHOLE } from '../../support/whole.ts';
 import {
   cleanMainJob,
   copySources,
@@ -77,7 +77,7 @@ async function install(words: readonly string[], cwd: string, env: NodeJS.Proces
 
 const terminalWith = async (npm: string): Promise<NodeJS.ProcessEnv> => (npm === 'newest' ? withNewestNpm() : {});
 // Each installation from git takes most of a minute. For a project and for npx, both versions of npm run the same scripts.
-const NPMS = IS_WHOLE ? ['newest', 'own'] : ['newest'];
+const NPMS = IS_FULL_RUN ? ['newest', 'own'] : ['newest'];
 
 test.each(NPMS)('npm install, with the %s npm', async (npm) => {
   const project = projectOfTest();
@@ -99,7 +99,7 @@ test.each(['newest', 'own'])(
     );
     const command = [join(prefix, 'bin/ottla')];
     expect(await succeed([...command, '--version'], { cwd: project })).toMatch(/^ottla \d/);
-    if (npm === 'own' || IS_WHOLE) await cleanMainJob(project, { command, args: ['--package', installed] });
+    if (npm === 'own' || IS_FULL_RUN) await cleanMainJob(project, { command, args: ['--package', installed] });
   },
 );
 
@@ -115,7 +115,7 @@ test.each(NPMS)('npx, with the %s npm', async (npm) => {
   expect(installed).toMatch(/_npx\/\w+\/node_modules\/ottla$/);
   try {
     const args = ['--package', installed, '--tool-command', JSON.stringify([launcher])];
-    if (IS_WHOLE) await cleanMainJob(project, { command: [...npx, url], args, env });
+    if (IS_FULL_RUN) await cleanMainJob(project, { command: [...npx, url], args, env });
   } finally {
     removeFolder(join(installed, '../..'));
   }

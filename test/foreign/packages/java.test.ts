@@ -1,6 +1,6 @@
 /**
  * Goal: a Java project adds the built jar, and has a broker with plain `mvn test`: with JUnit 5 in parallel forks and without Node in
- * PATH, and with JUnit 6 and Spring Boot. The samples run in a random order, which OTTLA_JAVA_SEED repeats. OTTLA_WHOLE=1 also runs the
+ * PATH, and with JUnit 6 and Spring Boot. The samples run in a random order, which OTTLA_JAVA_SEED repeats. OTTLA_FULL=1 also runs the
  * sample with Gradle, Boot 3 and Spring Cloud Stream. Tests that were written for @EmbeddedKafka pass with @Ottla.
  * The jar unpacks its files safely, names a missing Node, and leaves nothing after a kill.
  */
@@ -17,6 +17,7 @@ import {
 import { delimiter, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { startBroker } from '../../../src/index.ts';
+import { IS_FULL_RUN } from '../../support/full-run.ts';
 import { FAST_JVM } from '../../support/java.ts';
 import {
   BackgroundProcess,
@@ -30,7 +31,6 @@ import {
 } from '../../support/processes.ts';
 import { seedOf } from '../../support/seeds.ts';
 import { until } from '../../support/wait.ts';
-import { IS_WHOLE } from '../../support/whole.ts';
 
 const WAIT_MS = 600_000;
 const PLATFORM = `${process.platform === 'darwin' ? 'macos' : process.platform}-${process.arch}`;
@@ -138,7 +138,7 @@ describe.skipIf(isMissing('javac', 'mvn'))('the jar for Java', { timeout: WAIT_M
   });
 
   // Each version of Spring starts Apache Kafka twice.
-  test.each(['4.2.0', ...(IS_WHOLE ? ['3.2.12', '3.5.6'] : [])])(
+  test.each(['4.2.0', ...(IS_FULL_RUN ? ['3.2.12', '3.5.6'] : [])])(
     'passes the same tests as @EmbeddedKafka, with the libraries of Spring Boot %s',
     async (version) => {
       expect(await mavenTest('moved', [`-Dboot.version=${version}`])).toEqual([
@@ -160,7 +160,7 @@ describe.skipIf(isMissing('javac', 'mvn'))('the jar for Java', { timeout: WAIT_M
   });
 
   // Gradle and its own copies of the libraries take minutes to download.
-  if (IS_WHOLE) {
+  if (IS_FULL_RUN) {
     test('serves Gradle, with Spring Boot 3 and the binders of Spring Cloud Stream', async () => {
       const GRADLE_USER_HOME = join(repository, 'node_modules/.cache/ottla-gradle');
       const output = await succeed(

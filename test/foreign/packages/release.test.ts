@@ -18,9 +18,9 @@ import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { IS_FULL_RUN } from '../../support/full-run.ts';
 import { FAST_JVM } from '../../support/java.ts';
 import { isMissing, removeFolder, repository, temporaryFolder } from '../../support/processes.ts';
-import { IS_WHOLE } from '../../support/whole.ts';
 import {
   INSTALL_MS,
   mainJob,
@@ -60,7 +60,7 @@ const JARS = ['', '-sources', '-javadoc'].map((kind) => `${NAME}${kind}.jar`);
 const FOR_MAVEN = [...JARS, `${NAME}.pom`];
 const OF_LIBRARY: readonly Step[] = ['library', 'tls'];
 /** Other tests run clusters without the native packages, and from the jar. */
-const SHORT: readonly Step[] = IS_WHOLE ? OF_LIBRARY : [...OF_LIBRARY, 'cluster'];
+const SHORT: readonly Step[] = IS_FULL_RUN ? OF_LIBRARY : [...OF_LIBRARY, 'cluster'];
 
 describe.skipIf(isMissing('mvn', 'gpg', 'unzip', PYTHON))('a release', () => {
   let released: string;

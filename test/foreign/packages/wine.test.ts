@@ -3,9 +3,9 @@ import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFi
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { IS_FULL_RUN } from '../../support/full-run.ts';
 import { freePort, isMissing, repository, run } from '../../support/processes.ts';
 import { until } from '../../support/wait.ts';
-import { IS_WHOLE } from '../../support/whole.ts';
 import { tarball } from './installs.ts';
 import { WINE_PROGRAMS, type WindowsOptions, type WindowsProcess, Wine } from './wine-harness.ts';
 
@@ -58,8 +58,8 @@ describe.skipIf(isMissing(...WINE_PROGRAMS))('under Wine', () => {
   test('a clone builds and runs', { timeout: SLOW_MS }, async () => {
     const cwd = await wine.clone();
     // TypeScript needs half a minute under Wine.
-    await outputOf(wine.node(['scripts/build.mjs', ...(IS_WHOLE ? ['--types'] : [])], { cwd }));
-    if (IS_WHOLE) expect(readFileSync(join(cwd, 'dist/index.d.ts'), 'utf8')).toContain('startBroker');
+    await outputOf(wine.node(['scripts/build.mjs', ...(IS_FULL_RUN ? ['--types'] : [])], { cwd }));
+    if (IS_FULL_RUN) expect(readFileSync(join(cwd, 'dist/index.d.ts'), 'utf8')).toContain('startBroker');
     const create = ['node', 'bin/ottla', 'topics', '--create', '--topic', 'built'];
     expect(await outputOf(wine.node(['bin/ottla', 'exec', '--', ...create], { cwd }))).toContain(
       'Created topic built.',

@@ -4,15 +4,15 @@
  */
 import { expect, test } from 'vitest';
 import { seededRandom } from '../../../src/base/random.ts';
+import { IS_FULL_RUN } from '../../support/full-run.ts';
 import { freePort } from '../../support/processes.ts';
 import { hasChosenSeeds, hasFreshSeeds, seedsOf } from '../../support/seeds.ts';
-import { IS_WHOLE } from '../../support/whole.ts';
 import { Machine } from './machine.ts';
 import { Model } from './model.ts';
 import { STEPS } from './steps.ts';
 
 const STEP_COUNT = 60;
-const SEEDS = seedsOf(8, IS_WHOLE ? 20 : 2, 'OTTLA_LIFECYCLE_SEEDS');
+const SEEDS = seedsOf(8, IS_FULL_RUN ? 20 : 2, 'OTTLA_LIFECYCLE_SEEDS');
 const triedCases = new Set<string>();
 
 async function expectMatch(model: Model, machine: Machine): Promise<void> {

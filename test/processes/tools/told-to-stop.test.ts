@@ -1,7 +1,7 @@
 /**
  * Goal: whatever a broker does or fails to do, each tool that talks to it ends soon after a signal and when its own
  * time limit expires. The tests run real processes of the built package, several at a time. Each tool meets each state
- * of the broker, and each state meets each signal. OTTLA_WHOLE=1 runs every combination.
+ * of the broker, and each state meets each signal. OTTLA_FULL=1 runs every combination.
  */
 
 import { writeFileSync } from 'node:fs';
@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { createServer as createTlsServer } from 'node:tls';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { testCertificate, testKey } from '../../client/certificate.ts';
+import { IS_FULL_RUN } from '../../support/full-run.ts';
 import {
   BackgroundProcess,
   freePort,
@@ -21,7 +22,6 @@ import {
   temporaryFolder,
 } from '../../support/processes.ts';
 import { until } from '../../support/wait.ts';
-import { IS_WHOLE } from '../../support/whole.ts';
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 const ENDINGS = [...SIGNALS, 'its own limit'] as const;
@@ -229,7 +229,7 @@ async function end({ name, process, fromMs: beganMs, limitMs }: Run, ending: End
 }
 
 /** Over all rounds, each tool is ended in every way; within a round, neighbouring tools end in different ways. */
-const ROUNDS = IS_WHOLE ? ENDINGS.map((_, round) => round) : [0];
+const ROUNDS = IS_FULL_RUN ? ENDINGS.map((_, round) => round) : [0];
 
 function endingOf(one: Case, index: number, round: number): Ending {
   const ending = ENDINGS[(index + round) % ENDINGS.length] ?? 'SIGINT';

@@ -6,6 +6,7 @@ import type { ListOffsetsResponse } from '../../../../src/protocol/messages/02-l
 import type { InitProducerIdResponse } from '../../../../src/protocol/messages/22-init-producer-id.ts';
 import { AcknowledgeType } from '../../../../src/share/partition/acknowledgement.ts';
 import { batchOf } from '../../../support/batches.ts';
+import { IS_FULL_RUN } from '../../../support/full-run.ts';
 import { seedsOf } from '../../../support/seeds.ts';
 import { type Acknowledged, ShareQueue } from '../../../support/share-queue.ts';
 import {
@@ -17,13 +18,12 @@ import {
   untilAnswered,
 } from '../../../support/side-by-side.ts';
 import { until } from '../../../support/wait.ts';
-import { IS_WHOLE } from '../../../support/whole.ts';
 
 const { gap, accept, release, reject, renew } = AcknowledgeType;
 const UNKNOWN_ID = 'kEkOrYngTSyEGigPJ1IRkg';
 const BRIEFLY = { maxWaitMs: 20 };
 const RENEWAL = { isRenewAck: true, maxWaitMs: 0, minBytes: 0, maxBytes: 0, maxRecords: 0 };
-const SEED_COUNT = IS_WHOLE ? 30 : 2;
+const SEED_COUNT = IS_FULL_RUN ? 30 : 2;
 
 type Script = (queue: ShareQueue, note: Note) => Promise<void>;
 

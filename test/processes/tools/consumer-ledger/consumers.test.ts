@@ -4,10 +4,10 @@
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { buildRelease, RELEASES } from '../../../releases/builds.ts';
+import { IS_FULL_RUN } from '../../../support/full-run.ts';
 import { repository } from '../../../support/processes.ts';
 import { hasChosenSeeds, seedsOf } from '../../../support/seeds.ts';
 import { IS_WINDOWS } from '../../../support/system.ts';
-import { IS_WHOLE } from '../../../support/whole.ts';
 import { LedgerCluster } from './ledger-cluster.ts';
 import { type Scenario, scenarioOf } from './scenario.ts';
 import { runScenarios } from './scenario-run.ts';
@@ -36,7 +36,7 @@ const OTHER_SEEDS = [3, 10, 11, 12, 22, 44, 46, 47, 49, 67, 75, 88, 92, 102, 113
 
 function seeds(): number[] {
   const fixed = [...BUGS_OF_0_5_0.map(({ seed }) => seed), ...OTHER_SEEDS];
-  const generated = seedsOf(1, IS_WHOLE ? 200 : 0, 'OTTLA_CONSUMER_SEEDS');
+  const generated = seedsOf(1, IS_FULL_RUN ? 200 : 0, 'OTTLA_CONSUMER_SEEDS');
   return hasChosenSeeds('OTTLA_CONSUMER_SEEDS') ? generated : [...new Set([...fixed, ...generated])];
 }
 
@@ -67,7 +67,7 @@ describe.skipIf(IS_WINDOWS)('consumers in a pipe', { timeout: 600_000 }, () => {
     });
   }
 
-  for (const { seed, bug, violation } of IS_WHOLE ? BUGS_OF_0_5_0 : []) {
+  for (const { seed, bug, violation } of IS_FULL_RUN ? BUGS_OF_0_5_0 : []) {
     test(`seed ${seed} finds that in 0.5.0 ${bug}`, async () => {
       const reports = await runScenarios(cluster, await rootOf('0.5.0'), [scenarioOf(seed)]);
       expect(reports.get(seed) ?? 'no violation').toMatch(violation);
