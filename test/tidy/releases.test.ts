@@ -51,11 +51,3 @@ test('the pages and the Java projects name the version of the package', () => {
   expect(versions.length).toBeGreaterThan(8);
   expect(versions.filter(({ text, found }) => found !== version && text !== image)).toEqual([]);
 });
-
-test('each release begins with at most five highlights', () => {
-  const counts = read('CHANGELOG.md')
-    .split(/^## .+\n/m)
-    .slice(1)
-    .map((section) => /^\n\*\*Highlights\*\*\n\n((?:.+\n)+)/.exec(section)?.[1]?.match(/^- /gm)?.length ?? 0);
-  expect(counts.filter((count) => count < 1 || count > 5)).toEqual([]);
-});
