@@ -1,6 +1,6 @@
-/** Options that make a kafkajs client independent of the machine. */
+/** Creates the kafkajs clients of all tests. */
 import { connect } from 'node:net';
-import type { KafkaConfig } from 'kafkajs';
+import { type Consumer, type ConsumerConfig, Kafka, type KafkaConfig, logLevel } from 'kafkajs';
 
 /** For a test that checks the client's address. A broker advertises `localhost`, which is ::1 first on many machines. No TLS. */
 export const OVER_IPV4 = {
@@ -9,3 +9,25 @@ export const OVER_IPV4 = {
 
 /** For a client without retries. By default, kafkajs allows one second for the connection and for its first response. */
 export const PATIENT_CONNECT = { connectionTimeout: 60_000, authenticationTimeout: 60_000 };
+
+/** `disconnect()` waits for the pending fetch, which kafkajs lets the broker hold for 5 s by default. */
+class ShortFetchKafka extends Kafka {
+  override consumer(config: ConsumerConfig): Consumer {
+    return super.consumer({ maxWaitTimeInMs: 100, ...config });
+  }
+}
+
+export interface KafkajsOptions extends Partial<KafkaConfig> {
+  /** Keeps kafkajs's own timeouts and fetch wait, for a test of those. */
+  readonly keepDefaults?: boolean;
+}
+
+/**
+ * A kafkajs client that logs nothing, connects on a busy machine, and whose consumers default to `maxWaitTimeInMs: 100`.
+ * @param target comma-separated bootstrap servers, or a config such as `broker.clientOptions().kafkajs`
+ */
+export function createKafka(target: string | KafkaConfig, { keepDefaults, ...options }: KafkajsOptions = {}): Kafka {
+  const connection = typeof target === 'string' ? { brokers: target.split(',') } : target;
+  const config = { logLevel: logLevel.NOTHING, ...connection, ...options };
+  return keepDefaults ? new Kafka(config) : new ShortFetchKafka({ ...PATIENT_CONNECT, ...config });
+}
