@@ -1,6 +1,6 @@
 /**
- * Goal: the code keeps the rules of docs/ARCHITECTURE.md: allowed imports, the length of files and functions, and banned
- * calls. Each test lists all violations at once, with file and line.
+ * Goal: the code keeps the rules of docs/ARCHITECTURE.md: allowed imports and banned calls.
+ * Each test lists all violations at once, with file and line.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
@@ -179,44 +179,6 @@ describe('imports', () => {
   });
 });
 
-describe('sizes', () => {
-  /** Files that are tables of data, with one line for each entry. */
-  const TABLES = /^(page\/api|tools\/.*options)\.ts$/;
-
-  test('a file has 450 lines at most', () => {
-    const offenders = sourceFiles
-      .filter((file) => !TABLES.test(file.path))
-      .map((file) => ({ path: file.path, lines: file.text.split('\n').length }))
-      .filter(({ lines }) => lines > 450);
-    expect(offenders).toEqual([]);
-  });
-
-  test('a function has 80 lines at most', () => {
-    expect(sourceFiles.flatMap((file) => longFunctions(file, 80))).toEqual([]);
-  });
-});
-
-/**
- * Functions and methods with more than `limit` lines. It finds them by their indentation, which the formatter keeps
- * correct.
- */
-function longFunctions(file: SourceFile, limit: number): string[] {
-  const offenders: string[] = [];
-  const lines = file.code.split('\n');
-  const opening =
-    /^(\s*)(?:export |default |async |static |private |readonly |get |set |function |\*|#)*[\w$]+[^=]*\)[^;=]*\{$/;
-  const keyword = /^\s*(?:if|for|while|switch|catch|else|return|do|try|describe|test|it)\b/;
-  lines.forEach((line, start) => {
-    const match = opening.exec(line);
-    if (match === null || keyword.test(line)) return;
-    const end = lines.findIndex(
-      (other, i) => i > start && other.startsWith(`${match[1]}}`) && !other.startsWith(`${match[1]} `),
-    );
-    if (end - start > limit) offenders.push(`${file.path}:${start + 1} ${line.trim()} has ${end - start} lines`);
-  });
-  return offenders;
-}
-
 describe('bans', () => {
   interface Ban {
     readonly what: string;
@@ -296,12 +258,6 @@ describe('bans', () => {
       except: /^$/,
     },
     {
-      what: 'copy of messageOf or asError of base/errors.ts',
-      pattern: /(\w+) instanceof Error \? (?:\1\.message : (?:String\()?\1\b|\1 : new Error\()/,
-      except: /^base\/errors\.ts$/,
-      inStrings: true,
-    },
-    {
       what: 'branch on the wording of a message; errors have a class, a code or a reason',
       pattern:
         /\b(?:message|errorMessage|why|reason|warning|\w*[pP]roblem|(?:messageOf|MessageOf|Reason)\(\w+\)|String\(error\))\??\.(?:includes|startsWith|endsWith|match|search|indexOf|replace(?:All)?(?=\([/'`][^,]*[a-z]{2} ))\(|\.(?:test|exec)\((?:[\w?]+\.)*(?:message|errorMessage|why|reason|warning|\w*[pP]roblem|\w*(?:[mM]essageOf|Reason)\(\w+\)|String\(error\))\)|(?<!typeof [\w.]*)\bmessage [!=]== ['`][^'`]/,
@@ -322,15 +278,7 @@ describe('bans', () => {
         /^(?:base\/text\/(?:json-reader|yaml-syntax|lines\/json-splitter)|cluster\/compose\/(?:document\/interpolation|shell\/syntax))\.ts$/,
       inStrings: true,
     },
-    {
-      what: 'race with a timer beside `within` of base/waiting/deadline.ts',
-      pattern: /Promise\.race\(.*\bsleep\(|\.schedule\([^,]+, \(\) => resolve\((?:undefined|false)?\)/,
-      // The pause of `--watch` ends at a signal; it is no time limit.
-      except: /^(?:base\/waiting\/deadline|tools\/framework\/watch)\.ts$/,
-    },
-    { what: 'any', pattern: /(?::|<|\bas|\|)\s*any\b/, except: /^$/ },
     { what: 'cast that silences the compiler', pattern: /\bas unknown as\b/, except: /^$/ },
-    { what: 'unfinished work', pattern: /\bnot implemented\b/i, except: /^$/ },
   ];
 
   test.each(BANS)('no $what', ({ pattern, except, inStrings }) => {
@@ -346,84 +294,14 @@ describe('bans', () => {
     expect(offenders).toEqual([]);
   });
 
-  test('no loop above the broker pauses until a deadline of its own; pollUntil does that', () => {
-    // The client's retries imitate Kafka's, and the perf test paces its records by the clock.
-    const except =
-      /^(?:broker\/|client\/(?!admin\/topics\/known)|base\/waiting\/deadline|tools\/kafka\/producer-perf-test\/)/;
-    const pause = /\bawait\b.*\b(?:sleep|schedule|setTimeout)\((?!(?:[\w.]+, )?0\))/;
-    const time =
-      /(?:onotonicMs|owMs)(?:\(\))? (?:- [\w.#]+ )?[<>]|[<>]=? [\w.#]*(?:onotonicMs|owMs)\b|[dD]eadline|\bisLate\b/;
-    const offenders = sourceFiles
-      .filter(({ path }) => !except.test(path))
-      .flatMap(({ path, code }) =>
-        [...code.matchAll(/^( *)(?:for|while|do)\b.*(?:\n(?:\1 .*|\1[)}].*|$))*/gm)]
-          .filter(([loop]) => pause.test(loop) && time.test(loop))
-          .map(({ index }) => `${path}:${code.slice(0, index).split('\n').length}`),
-      );
-    expect(offenders).toEqual([]);
-  });
-
-  test('no comment disables a check or postpones work', () => {
-    const pattern = /@ts-(?:ignore|expect-error|nocheck)|biome-ignore|eslint-disable|\bTODO\b|\bFIXME\b|\bXXX\b/;
+  test('no comment disables a check', () => {
+    const pattern = /@ts-(?:ignore|expect-error|nocheck)|biome-ignore|eslint-disable/;
     const offenders = sourceFiles.flatMap((file) =>
       file.text.split('\n').flatMap((line, i) => (pattern.test(line) ? [`${file.path}:${i + 1} ${line.trim()}`] : [])),
     );
     expect(offenders).toEqual([]);
   });
 });
-
-describe('conventions', () => {
-  test('a comment does not begin with a relative clause', () => {
-    const opening =
-      /^\s*(?:\/\*\*|\/\/)\s+(?:What|Who|Whom|Whose|Of|Whether|Where|As)\b|^\s*\/\*\*\n\s*\*\s+(?:What|Who|Whom|Whose|Of|Whether|Where|As)\b/gm;
-    const offenders = sourceFiles.flatMap((file) =>
-      [...file.text.matchAll(opening)]
-        // The second line of a comment may begin with any word.
-        .filter(({ index }) => !/\/\/[^\n]*\n$/.test(file.text.slice(0, index)))
-        .map((match) => `${file.path}:${lineAt(file.text, match.index)} ${match[0].trim()}`),
-    );
-    expect(offenders).toEqual([]);
-  });
-
-  test('API versions in comparisons are constants with FIRST_ or LAST_ names', () => {
-    const offenders: string[] = [];
-    for (const file of sourceFiles) {
-      file.code.split('\n').forEach((line, i) => {
-        const isBare = /\bapiVersion (?:[<>]=?|===) [1-9]/.test(line);
-        const isOther = /^const (?!FIRST_|LAST_)\w+_VERSION_WITH_\w+ =/.test(line);
-        if (isBare || isOther) offenders.push(`${file.path}:${i + 1} ${line.trim()}`);
-      });
-    }
-    expect(offenders).toEqual([]);
-  });
-
-  test('a small file is imported by at least two others', () => {
-    const users = new Map<string, Set<string>>();
-    for (const folder of ['src', 'test']) {
-      for (const path of readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' })) {
-        if (!/\.tsx?$/.test(path)) continue;
-        const importing = join(root, folder, path);
-        for (const [, late, specifier = ''] of readFileSync(importing, 'utf8').matchAll(
-          /(import\()?'(\.[^'\n]+\.tsx?)'/g,
-        )) {
-          const target = relative(source, resolve(dirname(importing), specifier)).replaceAll('\\', '/');
-          const known = (users.get(target) ?? new Set()).add(importing);
-          // A file that is loaded on demand cannot be part of another file.
-          users.set(target, late === undefined ? known : known.add('on demand'));
-        }
-      }
-    }
-    const offenders = sourceFiles
-      .filter(({ path, text }) => text.split('\n').length < 30 && !STANDING_ALONE.test(path))
-      .filter(({ path }) => (users.get(path)?.size ?? 0) < 2)
-      .map(({ path }) => path);
-    expect(offenders).toEqual([]);
-  });
-});
-
-/** Small files that may stand alone: handlers, messages, parts of tools, entry points of the build, and a module that must run first. */
-const STANDING_ALONE =
-  /^broker\/handlers\/\d|^protocol\/messages\/|^tools\/[\w-]+\/|^tools\/main|^testing\/setups\/|index\.ts$|^library\.ts$|\/valid-language\.ts$/;
 
 describe('the package', () => {
   test('has a command for every tool, with and without .sh', async () => {

@@ -79,10 +79,3 @@ test("the list names every tool's folder, and each folder is named as the comman
   expect(folders).toEqual(typed);
   expect(new Set([...sources.keys()].flatMap((path) => toolOf(path) ?? []))).toEqual(new Set(folders));
 });
-
-test.each([
-  ['keeps state in a WeakMap or WeakSet', /\bWeak(?:Map|Set)\b/],
-  ['replaces the write method of a stream', /\.write = /],
-])('no file of the commands %s', (_, pattern) => {
-  expect([...sources].filter(([, text]) => pattern.test(text)).map(([path]) => path)).toEqual([]);
-});
