@@ -47,7 +47,7 @@ export function ottla(line: CommandLine, options: OttlaOptions = {}): RunningCom
   const io = createIo(options);
   const result: Promise<ToolResult> = runNamed(name, [...words, ...bootstrap, ...(options.args ?? [])], io)
     .then((code) => ({ code, stdout: io.stdout.text, stderr: io.stderr.text }))
-    .finally(() => Object.assign(result, { hasEnded: true }));
+    .finally(() => void Object.assign(result, { hasEnded: true }));
   return Object.assign(result, { io, hasEnded: false });
 }
 
