@@ -4,7 +4,7 @@
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import type { Clock } from '../../src/base/clock.ts';
 import { COMMANDS } from '../../src/tools/commands.ts';
 import type { CommandDeclaration } from '../../src/tools/framework/declaration.ts';
@@ -19,7 +19,6 @@ import { until } from '../support/wait.ts';
 
 const directory = temporaryFolder();
 afterAll(() => removeFolder(directory));
-afterEach(() => vi.restoreAllMocks());
 const NOBODY = `127.0.0.1:${await freePort()}`;
 
 const all = await ownCommands();
@@ -99,11 +98,12 @@ describe("ottla's own commands", () => {
 
   test.each(cases(visible))('the examples of %s parse, and one of them runs it', async (path, parser) => {
     const reached: string[] = [];
-    for (const other of all.filter((it) => declared(it).run !== undefined))
-      vi.spyOn(declared(other) as Required<CommandDeclaration>, 'run').mockImplementation(async () => {
-        reached.push(other.path);
-        return undefined;
-      });
+    // vitest keeps every spy, and visits all of them before each later test of the worker. These would be thousands.
+    const actions = all.flatMap((other) => (declared(other).run ? { other, run: declared(other).run } : []));
+    onTestFinished(() => {
+      for (const { other, run } of actions) Object.assign(declared(other), { run });
+    });
+    for (const { other } of actions) Object.assign(declared(other), { run: async () => void reached.push(other.path) });
     for (const words of ownExamples(parser)) {
       const isWatch = words.includes('-w') || words.includes('--watch');
       const { code, stderr } = await run(words);
