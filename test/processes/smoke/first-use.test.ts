@@ -1,9 +1,28 @@
-/** Goal: the built package does what people do first. This is the only test with processes that `npm test` runs. */
+/** Goal: the built package serves the four main uses, with its own tools and with kafkajs. `npm test` starts no other processes. */
 import { join } from 'node:path';
+import { Partitioners } from 'kafkajs';
 import { expect, onTestFinished, test } from 'vitest';
 import { TestCluster } from '../../support/clusters.ts';
-import { BackgroundProcess, ottla, repository, serve } from '../../support/processes.ts';
+import { createKafka } from '../../support/kafkajs.ts';
+import { BackgroundProcess, freePort, ottla, repository, serve } from '../../support/processes.ts';
 import { untilSettled } from '../../support/settled.ts';
+
+/** Appends a record with kafkajs, and reads the topic in a group. */
+async function useKafkajs(bootstrap: string): Promise<void> {
+  const kafka = createKafka(bootstrap);
+  const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner });
+  const consumer = kafka.consumer({ groupId: 'shipping' });
+  const values: string[] = [];
+  try {
+    await producer.connect();
+    await producer.send({ topic: 'orders', messages: [{ value: 'lemon' }] });
+    await consumer.subscribe({ topic: 'orders', fromBeginning: true });
+    await consumer.run({ eachMessage: async ({ message }) => void values.push(String(message.value)) });
+    await expect.poll(() => values).toEqual(['tea', 'milk', 'sugar', 'lemon']);
+  } finally {
+    await Promise.all([producer.disconnect(), consumer.disconnect()]);
+  }
+}
 
 /** Creates a topic, lists it, and sends lines to a consumer that runs in a group. Returns the description of the topic. */
 async function useBrokers(bootstrap: string): Promise<string> {
@@ -26,6 +45,8 @@ async function useBrokers(bootstrap: string): Promise<string> {
   await consumer.untilPrinted(/sugar\n/);
   expect(consumer.stdout).toBe('tea\nmilk\nsugar\n');
   expect(await succeed('kafka-consumer-groups', '--list')).toBe('billing\n');
+  await useKafkajs(bootstrap);
+  await consumer.untilPrinted(/lemon\n/);
   await consumer.stop('SIGKILL');
   return succeed('kafka-topics', '--describe --topic orders');
 }
@@ -37,8 +58,24 @@ test('ottla serve: create, list, pipe in, and tail in a group', async () => {
   expect(await broker.stop()).toMatchObject({ code: 0 });
 });
 
-test('ottla cluster: the same with three brokers, which all have the topic', async () => {
+test('ottla start: a daemon keeps its records over a stop', async () => {
+  const succeed = async (line: string, input = ''): Promise<string> => {
+    const { code, stdout, stderr } = await ottla('ottla', line.split(' '), { input });
+    expect(code, `${line}: ${stderr}`).toBe(0);
+    return stdout;
+  };
+  const port = await freePort();
+  onTestFinished(async () => void (await ottla('ottla', ['purge', '--yes'])));
+  await succeed(`start --port ${port}`);
+  await succeed(`topics create orders -b 127.0.0.1:${port}`);
+  await succeed(`produce orders -b 127.0.0.1:${port}`, 'tea\n');
+  await succeed('stop');
+  await succeed('start');
+  expect(await succeed(`consume orders --exit -b 127.0.0.1:${port}`)).toBe('tea\n');
+});
+
+test('ottla cluster: the same uses with a leader and two followers', async () => {
   const cluster = await TestCluster.start();
   onTestFinished(() => cluster.purge());
-  expect(await useBrokers(cluster.bootstrap)).toMatch(/\tReplicas: \d,\d,\d\t/);
+  expect(await useBrokers(cluster.bootstrap)).toMatch(/\tLeader: \d\tReplicas: \d,\d,\d\t/);
 });
