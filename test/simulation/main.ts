@@ -8,6 +8,7 @@
  */
 import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
+import { REPEAT_PREFIX } from '../support/repeat.ts';
 import { type Coverage, describeCoverage, sumOf } from './coverage.ts';
 import { limitRuns, watchForEndlessRuns } from './endless-runs.ts';
 import { type PoolResult, runPool, type SeedReport, serveSeeds } from './pool.ts';
@@ -110,8 +111,12 @@ async function runAll(from: number, count: number): Promise<PoolResult> {
     args,
     workers,
     seeds: numbers(from, count, () => failedCount >= stopAfter || performance.now() >= untilMs),
-    onReport: ({ failures }, done) => {
-      if (failures.length > 0 && ++failedCount <= MAX_SHOWN) process.stdout.write(`${failures.join('\n')}\n`);
+    onReport: ({ seed, failures }, done) => {
+      if (failures.length > 0) {
+        if (++failedCount <= MAX_SHOWN) process.stdout.write(`FAILED: ${failures.join('\n')}\n`);
+        const options = [...args, '--from', seed, '--seeds 1 --trace'];
+        process.stdout.write(`${REPEAT_PREFIX}npm run simulate -- ${options.join(' ')}\n`);
+      }
       if (performance.now() < shownAtMs + PROGRESS_MS) return;
       shownAtMs = performance.now();
       process.stderr.write(`${done} of ${count} seeds, ${failedCount} failed\n`);
@@ -140,9 +145,6 @@ async function main(): Promise<void> {
       ? `${JSON.stringify({ seeds, failedSeeds, coverage })}\n`
       : `${describeCoverage(coverage, seeds)}\n`,
   );
-  for (const seed of failedSeeds) {
-    process.stdout.write(`FAILED: npm run simulate -- ${[...loadArgs, '--from', seed].join(' ')} --seeds 1 --trace\n`);
-  }
   process.stdout.write(
     `${seeds} seeds from ${from}: ${failed.length} failed, ${seconds.toFixed(0)} s, ${(seeds / seconds).toFixed(1)} seeds/s, ${(cpuMs / seeds).toFixed(0)} ms of processor time per seed\n`,
   );

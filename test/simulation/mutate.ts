@@ -65,7 +65,7 @@ async function simulationFinds(mutation: Mutation): Promise<boolean> {
   });
   rmSync(outfile);
   const lines = stdout.split('\n');
-  const failure = lines.find((line) => line.startsWith('seed ')) ?? '';
+  const failure = lines.find((line) => line.startsWith('FAILED: ')) ?? '';
   const summary = lines.find((line) => / seeds from /.test(line)) ?? '';
   const failed = / seeds from \d+: (\d+) failed/.exec(summary)?.[1];
   // When the bundle does not run at all, the simulation has not found the mistake.
