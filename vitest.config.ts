@@ -1,38 +1,45 @@
-// The path of a test file says its tier. docs/internals/development.md describes the tiers.
+// test/README.md says which command runs which tests.
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config';
 import type { ProjectConfig } from 'vitest/node';
 import { compiledSources } from './test/runner/compiled-sources.ts';
+import ProgressReporter from './test/runner/reporter.ts';
 import { OF_FILES, OF_RUN, ROOT, WORKERS } from './test/runner/settings.ts';
+import { filesOfTier } from './test/runner/tiers.ts';
 
 /** Gives each file new modules of the tests. Those of the compiled sources last as long as the worker. */
 const NEW_MODULES = { poolOptions: { forks: { isolate: true } } };
+const IN_PROCESS = {
+  setupFiles: [...OF_FILES.setupFiles, 'test/runner/one-process.ts'],
+  poolOptions: { forks: { isolate: false } },
+};
+const SLOW = filesOfTier('ci');
+
+const allBelow = (directory: string): string[] => [`${directory}/**/*.test.ts`, `${directory}/**/*.isolated.test.ts`];
 
 export default defineConfig(() => {
   // Coverage counts only code that vitest has compiled.
   const plugins = process.argv.includes('--coverage') ? [] : [compiledSources(ROOT)];
 
-  /** The test files below a folder. vitest itself compiles the source for `*.isolated.test.ts`, so these can replace modules. */
-  const tier = (name: string, folder: string, settings: ProjectConfig): TestProjectInlineConfiguration[] => {
+  /** vitest itself compiles the source for `*.isolated.test.ts`, so these can replace modules. */
+  const projectsOf = (name: string, include: string[], settings: ProjectConfig): TestProjectInlineConfiguration[] => {
     const { exclude = [] } = settings;
-    const isolated = `${folder}/**/*.isolated.test.ts`;
+    const isolated = include.filter((pattern) => pattern.endsWith('.isolated.test.ts'));
     const test = { ...OF_FILES, ...settings };
     return [
-      { plugins, test: { ...test, name, include: [`${folder}/**/*.test.ts`], exclude: [...exclude, isolated] } },
-      { test: { ...test, pool: 'threads', name: `${name}:isolated`, include: [isolated] } },
+      { plugins, test: { ...test, name, include, exclude: [...exclude, ...isolated] } },
+      { test: { ...test, pool: 'threads', name: `${name}:isolated`, include: isolated } },
     ];
   };
 
   return {
     test: {
       ...OF_RUN,
+      reporters: [new ProgressReporter()],
       projects: [
-        ...tier('one-process', 'test', {
-          exclude: ['test/processes/**', 'test/foreign/**'],
-          setupFiles: [...OF_FILES.setupFiles, 'test/runner/one-process.ts'],
-          poolOptions: { forks: { isolate: false } },
-        }),
+        ...projectsOf('quick', allBelow('test'), { ...IN_PROCESS, exclude: ['test/{processes,foreign}/**', ...SLOW] }),
+        ...projectsOf('slow', SLOW, IN_PROCESS),
         { plugins, test: { ...OF_FILES, name: 'smoke', pool: 'threads', include: ['test/processes/smoke/*.test.ts'] } },
-        ...tier('processes', 'test/processes', {
+        ...projectsOf('processes', allBelow('test/processes'), {
           ...NEW_MODULES,
           exclude: ['test/processes/smoke/**', 'test/processes/strict-disk/**'],
         }),
@@ -44,8 +51,7 @@ export default defineConfig(() => {
             include: ['test/foreign/**/*.test.ts'],
             // This leaves XDG_CACHE_HOME as it is, because Go and pip have their caches there.
             env: { QUICK_KAFKA: '1' },
-            // Many of these files need more than one core, so they run one after another.
-            poolOptions: { forks: { isolate: true, singleFork: true } },
+            ...NEW_MODULES,
           },
         },
       ],

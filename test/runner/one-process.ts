@@ -1,4 +1,4 @@
-/** Runs before each file of the first tier, and fails a file that starts a process. */
+/** Runs before each in-process test file, and fails a file that starts a process. */
 import childProcess from 'node:child_process';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { syncBuiltinESMExports } from 'node:module';

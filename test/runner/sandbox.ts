@@ -2,15 +2,16 @@
 import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import os from 'node:os';
-import { join } from 'node:path';
+import { delimiter, join } from 'node:path';
 import { withTemporaryFolder } from '../support/system.ts';
+import { ROOT } from './settings.ts';
 
 /** The variables that ottla, Kafka's scripts and the tests' clients read. Windows ignores the case of their names. */
 const PRODUCT_VARIABLE = /^(?:(?:OTTLA|KAFKA|KAFKAJS|KCAT|COMPOSE|SCHEMA_REGISTRY)_|(?:LOG_DIR|CLUSTER_ID)$)/i;
 /** Those among them that configure the tests themselves. */
 const TEST_VARIABLES = [
   /^OTTLA_[A-Z]+_(?:BUILD|SEEDS?|ROUNDS|RUNS|FRAMES|FILES|SECONDS)$/,
-  /^OTTLA_(?:CONFORMANCE|FULL|HAS_LINT|INTEROP|KAFKA|ORDERS|PYTHON)$/,
+  /^OTTLA_(?:FULL|INTEROP|KAFKA|ORDERS|PYTHON)$/,
   /^KAFKA_(?:JAVA|REFERENCE_HOME)$/,
 ];
 
@@ -29,6 +30,8 @@ export function useHome(home: string): void {
 export default function setUp(): void {
   for (const name of Object.keys(process.env))
     if (PRODUCT_VARIABLE.test(name) && !TEST_VARIABLES.some((pattern) => pattern.test(name))) delete process.env[name];
+  // .ci/install puts programs here.
+  process.env['PATH'] = [join(ROOT, 'node_modules/.cache/bin'), process.env['PATH']].join(delimiter);
 
   // Brokers of earlier releases are found through the temporary directory. The name is short, because the path of a Unix socket is limited.
   const temporary = mkdtempSync(join(os.tmpdir(), 'tests-'));

@@ -1,28 +1,20 @@
 /** The settings that all tiers and the strict disk share. */
-import { availableParallelism } from 'node:os';
+import { availableParallelism, totalmem } from 'node:os';
 import { fileURLToPath } from 'node:url';
-import { BaseSequencer, type TestSpecification } from 'vitest/node';
-import { readCosts, secondsOf } from '../../.ci/costs.mjs';
 
 export const ROOT = fileURLToPath(new URL('../..', import.meta.url)).replace(/[\\/]$/, '');
 
-/** Most tests wait for timers, the disk or other processes much of their time. */
-export const WORKERS = Math.min(2 * availableParallelism(), 10);
+/** About what a worker needs. vitest itself and the brokers of the smoke test need as much as two more. */
+const WORKER_BYTES = 450 * 2 ** 20;
+const memoryBytes = Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY);
 
-/** Starts the longest files first, so that no run ends with one busy worker. */
-class LongestFirst extends BaseSequencer {
-  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const costs = readCosts();
-    const costOf = ({ moduleId }: TestSpecification): number => secondsOf(costs, moduleId.slice(ROOT.length + 1));
-    return files.toSorted((a, b) => costOf(b) - costOf(a));
-  }
-}
+/** Tests also wait for timers and the disk, so there is one worker more than cores. Each must load the broker, so many gain little. */
+export const WORKERS = Math.max(1, Math.min(availableParallelism() + 1, Math.floor(memoryBytes / WORKER_BYTES) - 2, 8));
 
 /** The settings that vitest takes only for a whole run. */
 export const OF_RUN = {
   root: ROOT,
   globalSetup: ['test/runner/sandbox.ts', 'test/runner/crashes.ts', 'test/runner/refresh.ts'],
-  sequence: { sequencer: LongestFirst },
 };
 
 export const OF_FILES = {

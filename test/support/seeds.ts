@@ -1,5 +1,5 @@
 /**
- * The seeds of all generated tests. They are fixed, unless OTTLA_FRESH_SEED is set, as it is in the long CI run. That number is added to
+ * The seeds of all generated tests. They are fixed, unless OTTLA_FRESH_SEED is set, as it is in the soak. That number is added to
  * each fixed seed, so generators that had different seeds still have. A test's own variable wins over both.
  */
 
@@ -28,7 +28,7 @@ export function seedsOf(fixedFirst: number, fixedCount: number, variable?: SeedV
   return Array.from({ length: variable && hasChosenSeeds(variable) ? count : fixedCount }, (_, i) => first + i);
 }
 
-/** True in the long run. A fixed seed is known to exercise its test; a rare fresh one may do little. */
+/** True in the soak. A fixed seed is known to exercise its test; a rare fresh one may do little. */
 export function hasFreshSeeds(): boolean {
   return numbersIn('OTTLA_FRESH_SEED').length > 0;
 }

@@ -1,4 +1,4 @@
-/** Goal: every generated test takes its seeds from test/support/seeds.ts, so that the long CI run gives it fresh ones. */
+/** Goal: every generated test takes its seeds from test/support/seeds.ts, so that the soak gives it fresh ones. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
@@ -11,8 +11,8 @@ const read = (path: string): string => readFileSync(join(repository, path), 'utf
 /** The files that choose seeds in another way, with the reasons. */
 const EXCEPTIONS: Readonly<Record<string, string>> = {
   'test/log/folders.test.ts': 'the seed only drives a simulated disk, and makes ids',
-  'test/processes/simulation/cluster.test.ts': 'the CI step "simulation" runs the fresh seeds',
-  'test/simulation/main.ts': 'CI passes the fresh seed as --from',
+  'test/processes/simulation/cluster.test.ts': 'the soak runs the simulation itself',
+  'test/simulation/main.ts': 'the soak passes the fresh seed as --from',
   'test/tools/ottla/produce/produce.test.ts': 'the seed only drives the partitioner',
 };
 
@@ -61,10 +61,4 @@ test("the fresh seed moves the fixed ones, and a test's own variable wins", () =
   expect(chosen()).toEqual([3, [0, 1, 2]]);
   vi.stubEnv('OTTLA_NEW_SEEDS', '1-3');
   expect(chosen).toThrow('OTTLA_NEW_SEEDS must be SEED or FIRST,COUNT');
-});
-
-test('only the long CI run sets the fresh seed', () => {
-  expect(read('.ci/run').match(/^.*OTTLA_FRESH_SEED=.*$/gm)).toEqual([
-    expect.stringMatching(/OTTLA_FULL.* == 1 \]\] && export OTTLA_FRESH_SEED=\$seed\b/),
-  ]);
 });

@@ -1,7 +1,8 @@
-/** Goal: the path of each test file tells the truth about what it needs. test/runner/one-process.ts also watches the first tier. */
+/** Goal: the path of each test file tells the truth about what it needs. test/runner/one-process.ts also watches the in-process tests. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { filesOfTier } from '../runner/tiers.ts';
 import { repository } from '../support/processes.ts';
 import { projectFiles } from '../support/project-files.ts';
 
@@ -9,13 +10,22 @@ const FILES = projectFiles().filter((path) => /^test\/.*\.test\.ts$/.test(path))
 const having = (pattern: RegExp): string[] =>
   FILES.filter((path) => pattern.test(readFileSync(join(repository, path), 'utf8')));
 
-test('no file of the first tier needs another program', () => {
+test('the lists of the tiers name only test files that they can defer', () => {
+  const inProcess = FILES.filter((path) => !/^test\/(?:processes|foreign)\//.test(path));
+  const others = FILES.filter(
+    (path) => !inProcess.includes(path) && !/\/(?:smoke|strict-disk)\/|\.strict\./.test(path),
+  );
+  expect(filesOfTier('ci').filter((path) => !inProcess.includes(path))).toEqual([]);
+  expect(filesOfTier('full').filter((path) => !others.includes(path))).toEqual([]);
+});
+
+test('no in-process test needs another program', () => {
   const needing = having(/\bisMissing\(/);
   expect(needing.length).toBeGreaterThan(0);
   expect(needing.filter((path) => !/^test\/(?:processes|foreign)\//.test(path))).toEqual([]);
 });
 
-test('only the third tier runs Apache Kafka or a browser', () => {
+test('only test/foreign runs Apache Kafka or a browser', () => {
   const foreign = having(/\b(?:apacheKafk[a]|KafkaNod[e]|runJav[a]|startBrowse[r])\b/);
   expect(foreign.length).toBeGreaterThan(0);
   expect(foreign.filter((path) => !/^test\/foreign\/\w+\//.test(path))).toEqual([]);

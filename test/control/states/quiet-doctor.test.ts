@@ -4,13 +4,12 @@ import { expect, onTestFinished, test } from 'vitest';
 import { type Random, seededRandom } from '../../../src/base/random.ts';
 import type { Broker } from '../../../src/index.ts';
 import { setOffsets } from '../../../src/operations/reset-group.ts';
-import { IS_FULL_RUN } from '../../support/full-run.ts';
 import { seedsOf } from '../../support/seeds.ts';
 import { PATIENT } from '../../support/wait.ts';
 import { withAdmin } from '../seeds/harness.ts';
 import { brokerWith, consumerOf, kafkaOf } from './harness.ts';
 
-const SEEDS = seedsOf(1, IS_FULL_RUN ? 100 : 2);
+const SEEDS = seedsOf(1, 2);
 const ROUNDS = 5;
 const STEPS = 7;
 const TOPICS = ['orders', 'audit'];

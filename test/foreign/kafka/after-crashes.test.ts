@@ -19,6 +19,7 @@ import {
   temporaryFolder,
 } from '../../support/processes.ts';
 import { connectTo } from '../../support/raw-client.ts';
+import { seedOf } from '../../support/seeds.ts';
 import { until } from '../../support/wait.ts';
 
 const DEATHS = IS_FULL_RUN ? 25 : 12;
@@ -36,7 +37,7 @@ describe.skipIf(isMissing(apacheKafka, 'java'))('after many crashes', () => {
 
   test('Apache Kafka recovers everything that ottla acknowledged', async () => {
     const goesOn = ({ kills, checks }: { kills: number; checks: number }) => kills < DEATHS || checks < DEATHS / 2;
-    const { failed, world } = await runCrashes({ seed: 2, folder, faults: ['kill'], goesOn });
+    const { failed, world } = await runCrashes({ seed: seedOf(2), folder, faults: ['kill'], goesOn });
     expect(failed, folder).toBeUndefined();
 
     const port = await freePort();

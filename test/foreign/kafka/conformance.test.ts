@@ -1,14 +1,13 @@
 /**
- * Goal: sessions of the kafka-* tools look the same with ottla's or Kafka's tools and ottla's or Kafka's broker. Our
- * tools run the whole kit against one ottla broker, one half of each file against three, and the other half against Apache
- * Kafka's broker. Apache Kafka's tools run a few cases against ottla, because each step starts a JVM.
- * OTTLA_CONFORMANCE=whole runs everything everywhere, even cases known to fail, and reports those that pass now.
+ * Goal: sessions of the kafka-* tools look the same with ottla's or Kafka's tools and ottla's or Kafka's broker.
+ * CI runs all cases with our tools on one ottla broker. The full run has all four pairings.
  */
 
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { TestCluster } from '../../support/clusters.ts';
 import { caseNames, casesForSeveralBrokers, type KitRun, runKit } from '../../support/conformance.ts';
+import { IS_FULL_RUN } from '../../support/full-run.ts';
 import {
   apacheKafka,
   BackgroundProcess,
@@ -21,8 +20,6 @@ import {
   temporaryFolder,
 } from '../../support/processes.ts';
 import { until } from '../../support/wait.ts';
-
-const isWhole = process.env['OTTLA_CONFORMANCE'] === 'whole';
 
 /** Cases that fail, each with its reason. */
 type Known = Readonly<Record<string, string>>;
@@ -52,39 +49,15 @@ const ONE_BROKER: Known = {
 /** Cases that do not depend on the number of brokers, and so pass on three as on one. */
 const WITHOUT_BROKERS = /^(?:help|storage|dump-log|perf)\//;
 
-/** A few cases of each tool, for Apache Kafka's tools, which start a JVM for every step. */
-const CHOICE = [
-  'topics/create-partitions',
-  'topics/create-configs',
-  'produce-consume/hello',
-  'produce-consume/keys',
-  'groups/two-members',
-  'configs/topic',
-  'transactions/committed',
-  'share-consumers/perf',
-  'streams/running',
-];
-
-/** Cases that need no broker, and so pass with Apache Kafka's as with ottla's. */
-const OFFLINE = /^(?:help|storage)\//;
-
-/** Every second case of each file, from the first or from the second on. The whole run takes all. */
-function halfOf(names: readonly string[], first: 0 | 1): readonly string[] {
-  if (isWhole) return names;
-  const positionOf = (name: string): number => names.filter((other) => dirname(other) === dirname(name)).indexOf(name);
-  return names.filter((name) => positionOf(name) % 2 === first);
-}
-
-/** Runs the cases, which must pass at the first try. Cases known to fail run only with OTTLA_CONFORMANCE=whole. */
+/** Runs the cases. The known ones must fail, and all others must pass. */
 async function expectPasses(kit: Omit<KitRun, 'only'>, names: readonly string[], known: Known = {}): Promise<void> {
   const good = names.filter((name) => known[name] === undefined);
-  const { failed, passed, reports, output } = await runKit({ ...kit, only: isWhole ? names : good });
+  const { failed, passed, reports, output } = await runKit({ ...kit, only: names });
   const unexpected = failed.filter((name) => known[name] === undefined);
   expect(unexpected, unexpected.map((name) => reports.get(name)).join('\n')).toEqual([]);
   expect(passed, output).toBeGreaterThanOrEqual(good.length);
-  if (!isWhole) return;
-  const mended = names.filter((name) => known[name] !== undefined && !failed.includes(name));
-  expect(mended, 'these pass now').toEqual([]);
+  const fixed = names.filter((name) => known[name] !== undefined && !failed.includes(name));
+  expect(fixed, 'these pass now').toEqual([]);
 }
 
 const HOUR_MS = 3_600_000;
@@ -125,6 +98,8 @@ describe.skipIf(isMissing('python3'))('the conformance kit', () => {
     HOUR_MS,
   );
 
+  if (!IS_FULL_RUN) return;
+
   test(
     'our tools on three ottla brokers',
     async () => {
@@ -133,7 +108,7 @@ describe.skipIf(isMissing('python3'))('the conformance kit', () => {
       stops.push(() => cluster.purge());
       const kit = { tools: ourTools, bootstrap: `localhost:${port}`, cases: casesForSeveralBrokers(newFolder()) };
       const meant = names.filter((name) => !WITHOUT_BROKERS.test(name));
-      await expectPasses({ ...kit, lateBrokers: cluster.bootstrap }, halfOf(meant, 0), ONE_BROKER);
+      await expectPasses({ ...kit, lateBrokers: cluster.bootstrap }, meant, ONE_BROKER);
     },
     HOUR_MS,
   );
@@ -143,8 +118,7 @@ describe.skipIf(isMissing('python3'))('the conformance kit', () => {
     async () => {
       const { broker, dataDir } = await ourBroker();
       const kit = { tools: apacheKafka, bootstrap: broker.bootstrap, dataDir, slow: 2 };
-      const meant = isWhole ? names : CHOICE;
-      await expectPasses(kit, meant);
+      await expectPasses(kit, names);
     },
     HOUR_MS,
   );
@@ -159,8 +133,7 @@ describe.skipIf(isMissing('python3'))('the conformance kit', () => {
       stops.push(() => broker.stop('SIGKILL'));
       await until('Apache Kafka has started', () => broker.stderr.includes('Kafka Server started'), 120_000);
       const kit = { tools: ourTools, bootstrap: `localhost:${port}`, dataDir: join(folder, 'data') };
-      const meant = names.filter((name) => isWhole || !OFFLINE.test(name));
-      await expectPasses({ ...kit, lateBrokers: kit.bootstrap }, halfOf(meant, 1));
+      await expectPasses({ ...kit, lateBrokers: kit.bootstrap }, names);
     },
     HOUR_MS,
   );

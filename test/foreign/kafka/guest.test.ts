@@ -19,7 +19,6 @@ import { createPartitions } from '../../../src/client/admin/topics/topic-changes
 import type { KafkaClient } from '../../../src/client/index.ts';
 import { type StartBrokerOptions, startBroker } from '../../../src/index.ts';
 import { committed, folderWith, valuesOf } from '../../control/seeds/harness.ts';
-import { IS_FULL_RUN } from '../../support/full-run.ts';
 import {
   apacheKafka,
   BackgroundProcess,
@@ -39,7 +38,7 @@ const NAMES = ['test-orders', 'test-users', 'test-audit'];
 const GROUPS = ['billing', 'shipping'];
 const HIDDEN = 'payments';
 const COMPACT = { 'cleanup.policy': 'compact' };
-const SEEDS = seedsOf(1, IS_FULL_RUN ? 100 : 3, 'OTTLA_GUEST_SEEDS');
+const SEEDS = seedsOf(1, 3, 'OTTLA_GUEST_SEEDS');
 
 describe.skipIf(isMissing(apacheKafka))('Apache Kafka with ACLs', () => {
   const kafka = { bootstrapServers: '' };

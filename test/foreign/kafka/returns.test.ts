@@ -5,7 +5,6 @@
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { startBroker, startCluster } from '../../../src/index.ts';
-import { IS_FULL_RUN } from '../../support/full-run.ts';
 import { WITH_KAFKA_LIBRARIES } from '../../support/java.ts';
 import { apacheKafka, isMissing, run } from '../../support/processes.ts';
 import { seedsOf } from '../../support/seeds.ts';
@@ -25,10 +24,10 @@ test.skipIf(isMissing(apacheKafka)).each([
     seeds: 8,
     start: () => startCluster({ ...SECURED, controllers: 1, config }),
   },
-])('$where', { timeout: IS_FULL_RUN ? 3_600_000 : 600_000 }, async ({ seeds, start }) => {
+])('$where', { timeout: 600_000 }, async ({ seeds, start }) => {
   const steered = await start();
   onTestFinished(() => steered.close());
-  const chosen = seedsOf(1, IS_FULL_RUN ? 25 * seeds : seeds, 'OTTLA_RETURN_SEEDS');
+  const chosen = seedsOf(1, seeds, 'OTTLA_RETURN_SEEDS');
   const [first, count] = [String(chosen[0]), String(chosen.length)];
   const program = join(import.meta.dirname, 'returns/Changes.java');
   const args = [join(steered.dataDir, 'client.properties'), steered.url, 'admin:secret', first, count];

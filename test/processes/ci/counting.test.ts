@@ -33,7 +33,7 @@ async function expectFailure(code: string, steps: string, failure: string, last:
 
 describe.skipIf(isMissing('bash', 'timeout'))('the counting of CI', () => {
   test('passes when every step and every test passes', async () => {
-    const { code, lines } = await runCi('', `step other 10 true; lanes=2; ${VITEST}; ${VITEST}`);
+    const { code, lines } = await runCi('', `step other 10 true; ${VITEST} & ${VITEST}`);
     expect([code, lines.at(-1)]).toEqual([0, '2 passed, 0 failed']);
   });
 
@@ -85,7 +85,7 @@ describe.skipIf(isMissing('bash', 'timeout'))('the counting of CI', () => {
 
   test.each([
     ['a step that ends with 3', "step other 10 sh -c 'exit 3'", 'other ended with 3'],
-    ['a step that fails in a second lane', 'lanes=2; step other 10 false', 'other ended with 1'],
+    ['a step that fails in the background', '{ step other 10 false & }', 'other ended with 1'],
     ['a step that hangs', 'step other 1 sleep 100', 'other ended with its time limit'],
     ['a missing program', 'step other 10 ./missing', 'other ended with 127'],
     ['tests without a report', 'tests other 10 true', 'other ran no test'],
@@ -96,31 +96,14 @@ describe.skipIf(isMissing('bash', 'timeout'))('the counting of CI', () => {
 });
 
 describe.skipIf(isMissing('bash', 'timeout'))('the steps of CI', () => {
-  test('each prints its processor time and its wall time', async () => {
-    const { lines } = await runCi('', `step other 10 echo done; ${VITEST}`);
-    expect(lines.slice(0, 2)).toEqual([
-      expect.stringMatching(/^== other \(processor \d+ s, wall \d+ s, from \d+ s\)$/),
-      'done',
-    ]);
-  });
-
-  const withTicks = (idle: number): string =>
-    `most_lanes=2 idle_ticks=0 all_ticks=0; read_ticks() { ((all_ticks += 100, idle_ticks += ${idle}, 1)); touch asked-$all_ticks; }`;
-  const waitFor = (file: string): string => `until test -e ${file}; do sleep 0.1; done`;
-
-  test('a step shares the lane of one that leaves the processor idle', async () => {
-    const steps = `${withTicks(60)}; step first 60 sh -c '${waitFor('second')}'; step second 60 touch second; wait`;
-    expect((await runCi('', `${steps}; ${VITEST}`)).lines.at(-1)).toBe('1 passed, 0 failed');
-  });
-
-  test('a step waits for one that keeps the processor busy', async () => {
-    const steps = `${withTicks(40)}; step first 60 sh -c '${waitFor('asked-400')}; touch first'; step second 60 test -e first; wait`;
-    expect((await runCi('', `${steps}; ${VITEST}`)).lines.at(-1)).toBe('1 passed, 0 failed');
+  test('each prints its output and its times', async () => {
+    const { lines } = await runCi('', 'step other 10 echo done');
+    expect(lines.slice(0, 3)).toEqual(['== other', 'done', expect.stringMatching(/^== other took \d+ s \(CPU: \d+ s/)]);
   });
 
   test('an unknown part is refused before any work, with the names of all parts', async () => {
     const { code, stdout, stderr } = await run(join(repository, '.ci/run'), ['interop']);
     expect([code, stdout]).toEqual([2, '']);
-    expect(stderr).toMatch(/the parts are: test processes strict-disk seeds .*\bkafka\b.* lint\n$/);
+    expect(stderr).toMatch(/the parts are: test in-process lint strict-disk processes .*\bkafka\b.*\n$/);
   });
 });

@@ -4,7 +4,6 @@
  */
 import { expect, test } from 'vitest';
 import { seededRandom } from '../../../src/base/random.ts';
-import { IS_FULL_RUN } from '../../support/full-run.ts';
 import { freePort } from '../../support/processes.ts';
 import { hasChosenSeeds, hasFreshSeeds, seedsOf } from '../../support/seeds.ts';
 import { Machine } from './machine.ts';
@@ -12,7 +11,7 @@ import { Model } from './model.ts';
 import { STEPS } from './steps.ts';
 
 const STEP_COUNT = 60;
-const SEEDS = seedsOf(8, IS_FULL_RUN ? 20 : 2, 'OTTLA_LIFECYCLE_SEEDS');
+const SEEDS = seedsOf(8, 2, 'OTTLA_LIFECYCLE_SEEDS');
 const triedCases = new Set<string>();
 
 async function expectMatch(model: Model, machine: Machine): Promise<void> {
@@ -48,12 +47,20 @@ test.each(SEEDS)('ps and the clusters match the model (seed %i)', { timeout: 900
   }
 });
 
-test.skipIf(hasFreshSeeds() || hasChosenSeeds('OTTLA_LIFECYCLE_SEEDS'))('the fixed seeds reach the hard cases', () => {
-  expect([...triedCases]).toEqual(
-    expect.arrayContaining([
-      ...['create a cluster', 'reuse a port', 'create on a busy port', 'start on a busy port', 'kill', 'clean TMPDIR'],
-      ...['start without the directory', 'the directory returns', 'change one whose port is taken', 'purge'],
-      ...['delete without a name', 'stop while another is selected', 'purge while another is selected'],
-    ]),
-  );
-});
+if (!hasFreshSeeds() && !hasChosenSeeds('OTTLA_LIFECYCLE_SEEDS'))
+  test('the fixed seeds reach the hard cases', () => {
+    expect([...triedCases]).toEqual(
+      expect.arrayContaining([
+        ...[
+          'create a cluster',
+          'reuse a port',
+          'create on a busy port',
+          'start on a busy port',
+          'kill',
+          'clean TMPDIR',
+        ],
+        ...['start without the directory', 'the directory returns', 'change one whose port is taken', 'purge'],
+        ...['delete without a name', 'stop while another is selected', 'purge while another is selected'],
+      ]),
+    );
+  });

@@ -65,7 +65,8 @@ function projectWithRunner() {
   const { root, write } = smallProject();
   for (const path of [
     'vitest.config.ts',
-    '.ci/costs.mjs',
+    'test/tiers',
+    'test/support/repeat.ts',
     'test/runner',
     'test/support/own-time.ts',
     'test/support/system.ts',

@@ -6,7 +6,6 @@ import type { ListOffsetsResponse } from '../../../../src/protocol/messages/02-l
 import type { InitProducerIdResponse } from '../../../../src/protocol/messages/22-init-producer-id.ts';
 import { AcknowledgeType } from '../../../../src/share/partition/acknowledgement.ts';
 import { batchOf } from '../../../support/batches.ts';
-import { IS_FULL_RUN } from '../../../support/full-run.ts';
 import { seedsOf } from '../../../support/seeds.ts';
 import { type Acknowledged, ShareQueue } from '../../../support/share-queue.ts';
 import {
@@ -23,7 +22,7 @@ const { gap, accept, release, reject, renew } = AcknowledgeType;
 const UNKNOWN_ID = 'kEkOrYngTSyEGigPJ1IRkg';
 const BRIEFLY = { maxWaitMs: 20 };
 const RENEWAL = { isRenewAck: true, maxWaitMs: 0, minBytes: 0, maxBytes: 0, maxRecords: 0 };
-const SEED_COUNT = IS_FULL_RUN ? 30 : 2;
+const SEED_COUNT = 2;
 
 type Script = (queue: ShareQueue, note: Note) => Promise<void>;
 

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { buildRelease, RELEASES } from '../../../releases/builds.ts';
 import { IS_FULL_RUN } from '../../../support/full-run.ts';
 import { repository } from '../../../support/processes.ts';
-import { hasChosenSeeds, seedsOf } from '../../../support/seeds.ts';
+import { hasChosenSeeds, hasFreshSeeds, seedsOf } from '../../../support/seeds.ts';
 import { IS_WINDOWS } from '../../../support/system.ts';
 import { LedgerCluster } from './ledger-cluster.ts';
 import { type Scenario, scenarioOf } from './scenario.ts';
@@ -36,8 +36,8 @@ const OTHER_SEEDS = [3, 10, 11, 12, 22, 44, 46, 47, 49, 67, 75, 88, 92, 102, 113
 
 function seeds(): number[] {
   const fixed = [...BUGS_OF_0_5_0.map(({ seed }) => seed), ...OTHER_SEEDS];
-  const generated = seedsOf(1, IS_FULL_RUN ? 200 : 0, 'OTTLA_CONSUMER_SEEDS');
-  return hasChosenSeeds('OTTLA_CONSUMER_SEEDS') ? generated : [...new Set([...fixed, ...generated])];
+  const isSearch = hasFreshSeeds() || hasChosenSeeds('OTTLA_CONSUMER_SEEDS');
+  return isSearch ? seedsOf(1, CONCURRENT_SCENARIOS, 'OTTLA_CONSUMER_SEEDS') : fixed;
 }
 
 function* batchesOf(scenarios: readonly Scenario[]): Generator<Scenario[]> {
