@@ -21,31 +21,10 @@ jobs:
   test-image:
     uses: ./.github/workflows/image.yml
 
-  # This job builds the same files with a throwaway key, so that the judges never see the real one.
-  judge:
-    runs-on: ubuntu-latest
-    timeout-minutes: 30
-    steps:
-      - uses: actions/checkout@v5
-        with:
-          persist-credentials: false
-      - uses: actions/setup-node@v5
-        with:
-          node-version: '24'
-          package-manager-cache: false
-      - uses: actions/setup-java@v5
-        with:
-          distribution: temurin
-          java-version: '17'
-      - uses: actions/setup-python@v6
-        with:
-          python-version: '3.11'
-      - run: npm ci
-      - run: python -m venv node_modules/.cache/ottla-python
-      - run: node_modules/.cache/ottla-python/bin/pip install -r .ci/requirements.txt
-      - run: npx vitest run test/foreign/packages/release test/foreign/packages/tarball
-        env:
-          OTTLA_INTEROP: required
+  # The full run includes the data and programs of all earlier releases. It builds the release's files with a throwaway key, so that no
+  # test sees the real one.
+  full:
+    uses: ./.github/workflows/full.yml
 
   build:
     runs-on: ubuntu-latest
@@ -87,7 +66,7 @@ jobs:
           if-no-files-found: error
 
   npm:
-    needs: [test, test-image, judge, build]
+    needs: [test, test-image, full, build]
     runs-on: ubuntu-latest
     environment: release
     permissions:

@@ -11,6 +11,7 @@ interface Job {
   readonly environment?: string;
   readonly uses?: string;
   readonly with?: { readonly publish?: boolean };
+  readonly strategy?: { readonly matrix: { readonly parts: readonly string[] } };
   readonly steps?: readonly { readonly uses?: string; readonly run?: string }[];
 }
 
@@ -19,7 +20,7 @@ const jobsOf = (path: string): Record<string, Job> => parse(readFileSync(join(re
 const release = jobsOf(`${FOLDER}/release.yml`);
 const image = jobsOf(`${FOLDER}/image.yml`);
 /** Every other job of the release counts as one that publishes. */
-const CHECKS = ['test', 'test-image', 'judge', 'build'];
+const CHECKS = ['test', 'test-image', 'full', 'build'];
 
 function jobsBefore(name: string): string[] {
   return [release[name]?.needs ?? []].flat().flatMap((needed) => [needed, ...jobsBefore(needed)]);
@@ -41,6 +42,17 @@ test("the release's first call of the image's workflow runs all its tests, and p
     expect(job.if, name).toMatch(name === 'publish' ? /^inputs\.publish$/ : /^\S+ !inputs\.publish \S+$/);
 });
 
+test('a release waits for every part of the full run', () => {
+  expect(release['full']).toEqual({ uses: `./${FOLDER}/full.yml` });
+  const [, named = ''] =
+    /all_parts < <\(printf \S+ (.*) &&/.exec(readFileSync(join(repository, '.ci/run'), 'utf8')) ?? [];
+  const foreign = readdirSync(join(repository, 'test/foreign'), { withFileTypes: true }).filter((it) =>
+    it.isDirectory(),
+  );
+  const parts = jobsOf(`${FOLDER}/full.yml`)['full']?.strategy?.matrix.parts.flatMap((job) => job.split(' '));
+  expect(parts?.sort()).toEqual([...named.split(' '), ...foreign.map(({ name }) => name)].sort());
+});
+
 test('npm gets a staged version, because it refuses a direct one from tokens and new trusted publishers', () => {
   const commands = release['npm']?.steps?.map(({ run }) => run).join('\n');
   expect(commands?.match(/npm (?:stage )?publish/g)).toEqual(['npm stage publish']);
@@ -58,6 +70,7 @@ const FIRST_VERSIONS: Record<string, number> = {
   'actions/upload-artifact': 6,
   'docker/setup-buildx-action': 4,
   'docker/setup-qemu-action': 4,
+  'mamba-org/setup-micromamba': 3,
   'pypa/gh-action-pypi-publish': 0,
   'spring-io/central-publish-action': 0,
 };

@@ -1,0 +1,32 @@
+# Searches fresh seeds each night. The end of the log has the command that repeats each failure.
+name: soak
+
+on:
+  schedule:
+    - cron: '17 0 * * *'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  soak:
+    runs-on: ubuntu-latest
+    container:
+      image: node:20-bookworm
+      options: --init
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v3
+      - run: chown -R root:root . "$HOME" && npm ci && .ci/install
+      - run: npm run soak -- --minutes 60
+        env:
+          OTTLA_INTEROP: required
+      - if: failure()
+        uses: actions/upload-artifact@v6
+        with:
+          name: soak-logs
+          path: /tmp/soak-*/output.log
