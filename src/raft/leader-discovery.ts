@@ -1,4 +1,5 @@
 import { METADATA_TOPIC } from '../base/internal-topics.ts';
+import { isPort } from '../base/system/listen.ts';
 import { ErrorCode } from '../protocol/error-codes.ts';
 import type { RaftCore } from './raft-core.ts';
 import type { RaftNodeOptions } from './raft-options.ts';
@@ -73,7 +74,8 @@ export function hasValidClusterId(core: RaftCore, clusterId: string | null): boo
 function responseEndpoints(core: RaftCore, response: ResponseLeader): readonly RaftEndpoint[] {
   const { leaderId, nodeEndpoints } = response;
   if (leaderId < 0) return [];
-  const endpoint = nodeEndpoints.find((node) => node.nodeId === leaderId);
+  // Fetch and UpdateRaftVoter responses have an int32 port. This node passes it on in responses that have a uint16.
+  const endpoint = nodeEndpoints.find(({ nodeId, port }) => nodeId === leaderId && isPort(port));
   if (endpoint === undefined) return core.control.voters.endpoints(leaderId);
   return [{ name: core.options.listenerName, host: endpoint.host, port: endpoint.port }];
 }

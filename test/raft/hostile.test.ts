@@ -19,6 +19,9 @@ import { hasFreshSeeds, seedsOf } from '../support/seeds.ts';
 import { CLUSTER_ID, Quorum } from './harness.ts';
 import { deliverOverWire, throughWire, type WireApis } from './wire.ts';
 
+/** A response gives the leader the port -1, which the node must not pass on. */
+const SEEDS_WITH_INVALID_PORT = [777010, 190726239];
+
 const INTS = [-1, 0, 1, 2, 3, 4, 5, 9, 100, 0x7fffffff];
 const STRINGS = ['', '__cluster_metadata', CLUSTER_ID, 'CONTROLLER', 'localhost', 'kraft.version'];
 
@@ -137,7 +140,7 @@ describe('nodes survive random values', () => {
 
   test('in responses', { timeout: 120_000 }, () => {
     let lies = 0;
-    for (const seed of seedsOf(1, 12)) {
+    for (const seed of seedsOf(1, 12).concat(SEEDS_WITH_INVALID_PORT)) {
       const quorum = new Quorum({ seed, voters: 3 });
       const maker = makerFor(quorum, seed);
       const random = seededRandom(seed);

@@ -24,7 +24,7 @@ interface Address {
   readonly port: number;
 }
 
-function isPort(port: number): boolean {
+export function isPort(port: number): boolean {
   return port === (port & 0xffff);
 }
 
