@@ -10,7 +10,8 @@ import { ConfigResourceType } from '../../src/client/admin/configs.ts';
 import { pageServers } from '../page/page-server.ts';
 import { ownTimeClock } from '../support/own-time.ts';
 import { seedOf } from '../support/seeds.ts';
-import { type Case, type Change, generateCase, isOfGroups, pick, SCENARIOS, type Scenario } from './cases.ts';
+import { until } from '../support/wait.ts';
+import { BROKERS, type Case, type Change, generateCase, isOfGroups, pick, SCENARIOS, type Scenario } from './cases.ts';
 import { type TestCluster, testClusters } from './harness.ts';
 import { CLIENT_ID, type Connection, INTERFACES, type Interface, USER_INTERFACES } from './interfaces.ts';
 import { type Move, movesOf, predict } from './model.ts';
@@ -207,6 +208,13 @@ function ruleOf(random: Random, trial: Trial): FaultRule {
   return { ...selector, ...action, skip: names.length > 1 ? random.int(2) : 0 };
 }
 
+/** The other brokers can carry most changes through a fault, but not this one. */
+const NEEDS_EVERY_BROKER: Scenario = {
+  name: 'empty a topic with replication factor 1',
+  change: () => ({ operation: 'empty' }),
+  item: () => ({ replicas: 1 }),
+};
+
 describe('each outcome is true', () => {
   test('with error responses for single items, and responses that are lost before or after the effect', async () => {
     const [cluster, random] = [await startCluster(), seededRandom(SEED)];
@@ -233,17 +241,29 @@ describe('each outcome is true', () => {
     }
   });
 
-  test.each<[string, (cluster: TestCluster) => unknown]>([
-    ['a dead broker', (cluster) => cluster.kill(2)],
-    ['no quorum', (cluster) => cluster.kill(2, 3)],
-    ['a full disk', (cluster) => cluster.disk.fail('ENOSPC', 'write')],
-  ])('with %s', async (name, injectFault) => {
-    const cluster = await startCluster();
-    const trials = trialsUnderFaults(seededRandom(SEED + name.length), 2);
+  const fillDisk = (cluster: TestCluster): void => cluster.disk.fail('ENOSPC', 'write');
+  test.each<[string, number, (cluster: TestCluster) => unknown]>([
+    ['a dead broker', SEED, (cluster) => cluster.kill(2)],
+    ['no quorum', SEED, (cluster) => cluster.kill(2, 3)],
+    ['a full disk', SEED, fillDisk],
+    // None of the generated changes of this seed needs the broker with that disk.
+    ['a full disk', 777_001, fillDisk],
+  ])('with %s (seed %i)', async (name, seed, injectFault) => {
+    const [cluster, random] = [await startCluster(), seededRandom(seed + name.length)];
+    const generated = trialsUnderFaults(random, 2);
+    const last = generateTrial(random, NEEDS_EVERY_BROKER, pick(random, USER_INTERFACES), 1);
+    const trials = [...generated, last];
     const connectionOf = await connectAll(cluster, SHORT_TIMEOUTS);
+    const isLeaderless = (topic: string) =>
+      cluster.nodes
+        .get(1)
+        ?.view.metadata.topic(topic)
+        ?.partitions.some(({ leader }) => leader < 0);
     const run = async (): Promise<Result[][]> => {
       await injectFault(cluster);
-      return runUnderFaults(trials, connectionOf);
+      const results = await runUnderFaults(generated, connectionOf);
+      await until('a broker is down or fenced', () => cluster.nodes.size < BROKERS || namesOf(last).some(isLeaderless));
+      return [...results, ...(await runUnderFaults([last], connectionOf))];
     };
     const observations = (await observe(cluster, trials, run)).flat();
     expect(violationsAmong(observations)).toEqual([]);
