@@ -1,7 +1,7 @@
 /** Goal: a complete client works with the broker. kafkajs uses only versions from before the flexible encodings. */
 
-import { Kafka, logLevel } from 'kafkajs';
 import { expect, test } from 'vitest';
+import { createKafka } from '../support/kafkajs.ts';
 import { untilTrue } from '../support/wait.ts';
 import { brokers } from './harness.ts';
 
@@ -9,7 +9,7 @@ const { start } = brokers();
 
 test('kafkajs creates, produces, consumes in a group, commits, and continues at the committed offset', async () => {
   const broker = await start();
-  const kafka = new Kafka({ brokers: [broker.bootstrapServers], logLevel: logLevel.NOTHING });
+  const kafka = createKafka(broker.bootstrapServers);
   const admin = kafka.admin();
   await admin.connect();
   await admin.createTopics({ topics: [{ topic: 'orders', numPartitions: 2 }] });

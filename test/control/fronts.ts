@@ -7,9 +7,8 @@ import { waitUntilTopicsKnown } from '../../src/client/admin/topics/known-topics
 import type { Call } from '../../src/control/call.ts';
 import { CALLS, type CallName } from '../../src/control/calls.ts';
 import type { Broker, Fault, RunningCluster } from '../../src/index.ts';
-import { loadTool } from '../support/commands.ts';
+import { ottla } from '../support/ottla.ts';
 import { clientOf } from '../support/secured-http.ts';
-import { runCaptured } from '../support/tool-io.ts';
 import { call } from './harness.ts';
 
 /** The fields of a scenario are JSON of any shape. */
@@ -130,24 +129,23 @@ function lineOf(record: Fields): string {
 /** Its errors have no `errorName`, because a command has only a text and an exit code. */
 export function commandLine(steered: Steered, folder: string): Front {
   const env = { OTTLA_BOOTSTRAP_SERVERS: steered.bootstrapServers };
-  const ottla = async ([name = '', ...args]: unknown[], stdin = ''): Promise<string> => {
-    const { tool } = (await loadTool(String(name))) ?? expect.fail(`there is no tool ${name}`);
-    const { code, stdout, stderr } = await runCaptured(tool, args.map(String), { env, stdin });
+  const outputOf = async (words: unknown[], stdin = ''): Promise<string> => {
+    const { code, stdout, stderr } = await ottla(words.map(String), { env, stdin, cwd: process.cwd() });
     if (code !== 0) throw new Error(stderr);
     return stdout;
   };
   const json = async (words: unknown[], fields: Fields = {}) =>
-    JSON.parse(await ottla([...words, ...optionsOf(fields), '--output', 'json']));
+    JSON.parse(await outputOf([...words, ...optionsOf(fields), '--output', 'json']));
   const { dataDir } = steered;
   const calls: Record<string, (input: Fields) => unknown> = {
     async createTopic({ name, partitions, configs = {} }) {
       const settings = Object.entries(configs).flatMap((pair) => ['--config', pair.join('=')]);
-      await ottla(['topics', '--create', '--topic', name, '--partitions', partitions, ...settings]);
+      await outputOf(['topics', '--create', '--topic', name, '--partitions', partitions, ...settings]);
       // Kafka's own tool does not wait for the brokers.
       const client = await clientOf(steered.bootstrapServers, {});
       await waitUntilTopicsKnown(client, [name]).finally(() => client.close());
     },
-    produce: ({ topic, records }) => ottla(['produce', topic, '--input', 'json'], records.map(lineOf).join('\n')),
+    produce: ({ topic, records }) => outputOf(['produce', topic, '--input', 'json'], records.map(lineOf).join('\n')),
     records: (fields) => json(['wait'], { count: 0, ...fields }),
     waitForGroup: (fields) => json(['wait'], fields),
     clear: (fields) => json(['clear'], fields),

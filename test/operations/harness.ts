@@ -1,6 +1,6 @@
 /** A cluster of three in this process, in which the items of cases are set up, and from which kafkajs reads their state. */
 import { join } from 'node:path';
-import kafkajs, { type Admin, Kafka, logLevel } from 'kafkajs';
+import kafkajs, { type Admin, type Kafka } from 'kafkajs';
 import { onTestFinished } from 'vitest';
 import type { BrokerServer } from '../../src/broker/broker-server.ts';
 import { alterConsumerGroupOffsets } from '../../src/client/admin/groups/group-offsets.ts';
@@ -11,9 +11,10 @@ import { findCoordinatorRequest, findCoordinatorResponse } from '../../src/proto
 import { clusters, settle, type TestNode } from '../broker/cluster-harness.ts';
 import { type FailingDisk, failingDisk } from '../support/failing-disk.ts';
 import { joinAlone } from '../support/joined-group.ts';
+import { createKafka } from '../support/kafkajs.ts';
 import { removeFolder, temporaryFolder } from '../support/processes.ts';
 import { connectTo } from '../support/raw-client.ts';
-import { until } from '../support/wait.ts';
+import { PATIENT, until } from '../support/wait.ts';
 import {
   type Case,
   CONSUMED_TOPIC,
@@ -27,7 +28,6 @@ import {
 import type { State } from './model.ts';
 
 const LAG_MS = 20;
-const PATIENT = { timeoutMs: 60_000 };
 
 /** Delays all that a node gets from its peers, so that it learns each change after the others. */
 const lateConnector: Connector = (host, port) => {
@@ -75,11 +75,7 @@ export class TestCluster {
   }
 
   #kafka(): Kafka {
-    return new Kafka({
-      brokers: [this.address],
-      logLevel: logLevel.NOTHING,
-      retry: { initialRetryTime: 20, retries: 12 },
-    });
+    return createKafka(this.address, { retry: { initialRetryTime: 20, retries: 12 } });
   }
 
   async setUp(cases: readonly Case[]): Promise<void> {

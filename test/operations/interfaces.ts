@@ -12,9 +12,8 @@ import { planEmptying } from '../../src/operations/empty-topics.ts';
 import type { Report, Site } from '../../src/operations/outcome.ts';
 import { applyReset } from '../../src/operations/reset-group.ts';
 import { planReset, type ResetPlace, readGroup } from '../../src/operations/reset-plan.ts';
-import { runNamed } from '../../src/tools/main.ts';
+import { ottla } from '../support/ottla.ts';
 import { ownTimeClock } from '../support/own-time.ts';
-import { TestIo } from '../support/tool-io.ts';
 import { type Alter, type Change, isOfGroups, type Position, type Reset } from './cases.ts';
 import type { Move } from './model.ts';
 import type { Outcome, Result } from './oracle.ts';
@@ -87,14 +86,13 @@ const cli: Interface = {
   errorKindOf: (errorName) => errorName,
   connect({ address, settings }) {
     const given = Object.entries(settings).flatMap((pair) => ['-X', pair.join('=')]);
-    const ottla = async (words: readonly string[]) => {
-      const io = new TestIo();
-      const code = await runNamed('ottla', [...words, '-b', address, ...given, '--output', 'json'], io);
-      return { code, json: JSON.parse(io.stdout.text) };
+    const runJson = async (words: readonly string[]) => {
+      const { code, stdout } = await ottla(words, { address, args: [...given, '--output', 'json'] });
+      return { code, json: JSON.parse(stdout) };
     };
     return {
       async run(change, names) {
-        const { code, json } = await ottla([
+        const { code, json } = await runJson([
           isOfGroups(change) ? 'groups' : 'topics',
           ...subcommandWords(change),
           ...names,
@@ -105,7 +103,7 @@ const cli: Interface = {
         return results;
       },
       async preview(reset, group) {
-        const { json } = await ottla(['groups', 'reset', group, '--dry-run', ...resetWords(reset)]);
+        const { json } = await runJson(['groups', 'reset', group, '--dry-run', ...resetWords(reset)]);
         return json.partitions?.map((move: Record<string, number>) =>
           ['partition', 'oldOffset', 'newOffset'].map((field) => move[field]),
         );

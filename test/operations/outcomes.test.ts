@@ -2,10 +2,10 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { isSameTopicConfig } from '../../src/configs/topic-configs.ts';
 import { errorIn } from '../../src/control/remote.ts';
-import { runNamed } from '../../src/tools/main.ts';
 import { command as groups } from '../../src/tools/ottla/groups/command.ts';
 import { command as topics } from '../../src/tools/ottla/topics/command.ts';
 import { GuardedBroker } from '../support/guarded-broker.ts';
+import { ottla } from '../support/ottla.ts';
 import { ToolBench } from '../support/tool-bench.ts';
 import { TestIo } from '../support/tool-io.ts';
 
@@ -15,10 +15,10 @@ beforeAll(async () => {
 });
 afterAll(() => bench.close());
 
-async function ottla(line: string, io = new TestIo()) {
+async function runJson(line: string, io = new TestIo()) {
   const target = ['-b', bench.broker.bootstrapServers, '-X', 'client.id=operator'];
-  const code = await runNamed('ottla', [...line.split(' '), ...target, '--output', 'json'], io);
-  return { code, answer: [JSON.parse(io.stdout.text)].flat()[0], stderr: io.stderr.text };
+  const { code, stdout, stderr } = await ottla(line, { io, args: [...target, '--output', 'json'] });
+  return { code, answer: [JSON.parse(stdout)].flat()[0], stderr };
 }
 
 let count = 0;
@@ -48,17 +48,17 @@ const CHANGES = [
 test.each(CHANGES)('%s is done although its response is lost', async (template, api, fields) => {
   const [line, name] = await withItem(template);
   await bench.broker.fault({ api, when: 'after', disconnect: true, times: 1 });
-  expect(await ottla(line)).toMatchObject({ code: 0, answer: { ...fields, outcome: 'done' } });
+  expect(await runJson(line)).toMatchObject({ code: 0, answer: { ...fields, outcome: 'done' } });
   if (api === 'OffsetCommit')
-    expect((await ottla(`groups ${name}`)).answer.partitions).toMatchObject([{ committed: 5 }]);
-  if (api === 'CreatePartitions') expect((await ottla(`topics describe ${name}`)).answer.partitions).toHaveLength(3);
+    expect((await runJson(`groups ${name}`)).answer.partitions).toMatchObject([{ committed: 5 }]);
+  if (api === 'CreatePartitions') expect((await runJson(`topics describe ${name}`)).answer.partitions).toHaveLength(3);
 });
 
 test.each(CHANGES)('%s is unknown after Ctrl-C, and claims nothing', async (template, api) => {
   const [line, name] = await withItem(template);
   const fault = await bench.broker.fault({ api, when: 'after', silence: true, times: 1 });
   const io = new TestIo();
-  const running = ottla(line, io);
+  const running = runJson(line, io);
   await fault.waitForHits(1, { timeoutMs: 60_000 });
   io.interrupt('SIGINT');
   const { code, answer, stderr } = await running;
@@ -71,7 +71,7 @@ test.each(CHANGES)('%s is unknown after Ctrl-C, and claims nothing', async (temp
 test('a missing group is not called deleted after a lost response', async () => {
   const [line] = await withItem('groups delete nobody NAME --if-exists');
   await bench.broker.fault({ api: 'DeleteGroups', when: 'after', disconnect: true, times: 1 });
-  expect(await ottla(line)).toMatchObject({ code: 0, answer: { group: 'nobody', deleted: false, outcome: 'done' } });
+  expect(await runJson(line)).toMatchObject({ code: 0, answer: { group: 'nobody', deleted: false, outcome: 'done' } });
 });
 
 test('a topic can be created again with configs that the broker writes in another way', async () => {
@@ -113,7 +113,7 @@ describe('a missing permission for the second item', () => {
     broker = await GuardedBroker.start();
     await broker.run(topics, 'admin', 'create mine theirs');
     for (const name of ['mine', 'theirs']) {
-      await runNamed('ottla', ['produce', name, '-b', broker.address('PLAINTEXT')], new TestIo('a\nb\n'));
+      await ottla(['produce', name], { address: broker.address('PLAINTEXT'), stdin: 'a\nb\n' });
       await broker.run(groups, 'admin', `reset ${name} --create -t mine,theirs --to start -y`);
     }
     await broker.allow('alice', '--operation All --topic mine --group mine --resource-pattern-type prefixed');

@@ -1,5 +1,4 @@
 /** Goal: the page shows who is connected and what they say, without secrets; wrong bytes harm nobody; nothing runs when nobody looks. */
-import { Kafka, logLevel } from 'kafkajs';
 import { afterEach, describe, expect, test } from 'vitest';
 import { systemClock } from '../../src/base/clock.ts';
 import type { ConnectionInfo } from '../../src/broker/listeners/connection-info.ts';
@@ -18,6 +17,7 @@ import { alterUserScramCredentialsRequest } from '../../src/protocol/messages/51
 import type { Fields, InputFields, MessageSchema } from '../../src/protocol/schema.ts';
 import { ANONYMOUS } from '../../src/security/principal.ts';
 import { brokers } from '../broker/harness.ts';
+import { createKafka } from '../support/kafkajs.ts';
 import { type KafkaConnection, produceBatch, readAll } from '../support/raw-client.ts';
 import { EventReader } from './event-reader.ts';
 
@@ -62,8 +62,8 @@ async function watch(broker: Broker, connection: KafkaConnection) {
 test('the list has the topics, the group and the software of clients, and sets connections of the page apart', async () => {
   const broker = await start({ page: true, topics: ['orders'] });
   const list = await open(broker, '/live');
-  const kafka = new Kafka({ clientId: 'billing', brokers: [broker.bootstrapServers], logLevel: logLevel.NOTHING });
-  const consumer = kafka.consumer({ groupId: 'invoices', maxWaitTimeInMs: 100 });
+  const kafka = createKafka(broker.bootstrapServers, { clientId: 'billing' });
+  const consumer = kafka.consumer({ groupId: 'invoices' });
   cleanUp.push(() => consumer.disconnect());
   await consumer.connect();
   await consumer.subscribe({ topic: 'orders' });

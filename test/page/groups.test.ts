@@ -1,6 +1,6 @@
 /** Goal: the page shows groups as they live: members, lag, events with reasons; it moves offsets, but not under active members. */
 
-import { type Consumer, Kafka, logLevel } from 'kafkajs';
+import type { Consumer } from 'kafkajs';
 import { afterEach, expect, onTestFinished, test } from 'vitest';
 import { count } from '../../src/base/text/counts.ts';
 import type { Broker } from '../../src/index.ts';
@@ -8,7 +8,7 @@ import type { GroupDetail, GroupsEvent, OffsetChange, TimelineEvent } from '../.
 import { joinGroupRequest, joinGroupResponse } from '../../src/protocol/messages/11-join-group.ts';
 import { syncGroupRequest, syncGroupResponse } from '../../src/protocol/messages/14-sync-group.ts';
 import { brokers } from '../broker/harness.ts';
-import { OVER_IPV4 } from '../support/kafkajs.ts';
+import { createKafka, OVER_IPV4 } from '../support/kafkajs.ts';
 import { produceBatch } from '../support/raw-client.ts';
 import { EventReader } from './event-reader.ts';
 
@@ -35,13 +35,8 @@ async function eventWith<T>(stream: EventReader, name: string, fits: (event: T) 
 }
 
 async function consume(broker: Broker, groupId: string, topic: string): Promise<Consumer> {
-  const kafka = new Kafka({
-    ...OVER_IPV4,
-    clientId: 'billing',
-    brokers: [broker.bootstrapServers],
-    logLevel: logLevel.NOTHING,
-  });
-  const consumer = kafka.consumer({ groupId, maxWaitTimeInMs: 100 });
+  const kafka = createKafka(broker.bootstrapServers, { ...OVER_IPV4, clientId: 'billing' });
+  const consumer = kafka.consumer({ groupId });
   consumers.push(consumer);
   await consumer.connect();
   await consumer.subscribe({ topic, fromBeginning: true });

@@ -9,10 +9,9 @@ import { KafkaClient } from '../../src/client/index.ts';
 import { allSucceeded } from '../../src/client/results.ts';
 import { type Broker, startBroker } from '../../src/index.ts';
 import { readAllTopics } from '../../src/inspect/topics.ts';
-import { runNamed } from '../../src/tools/main.ts';
 import { tableOf } from '../tidy/harness.ts';
+import { ottla } from './ottla.ts';
 import { type Finished, removeFolder, temporaryFolder } from './processes.ts';
-import { TestIo } from './tool-io.ts';
 import { until } from './wait.ts';
 
 const COLUMNS = ['job', 'ottla', "Kafka's tools", 'rpk', 'kcat'] as const;
@@ -28,11 +27,8 @@ export function linesOf(tool: (typeof COLUMNS)[number]): [job: string, line: str
 
 export type Runner = (words: readonly string[], input: string, address: string, cwd: string) => Promise<Finished>;
 
-export const inThisProcess: Runner = async ([name = '', ...words], input, address, cwd) => {
-  const io = Object.assign(new TestIo(input), { cwd, env: { OTTLA_BOOTSTRAP_SERVERS: address } });
-  const code = await runNamed(name, words, io);
-  return { code, stdout: io.stdout.text, stderr: io.stderr.text };
-};
+export const inThisProcess: Runner = (words, stdin, defaultAddress, cwd) =>
+  ottla(words, { stdin, defaultAddress, cwd });
 
 const OLD = Date.UTC(2024, 5, 1);
 const NEW = Date.UTC(2025, 5, 1);

@@ -8,7 +8,7 @@ import { afterAll, beforeAll } from 'vitest';
 import { runtimeDirectories } from '../../src/base/system/files/runtime-directory.ts';
 import { registerNode } from '../../src/instances/running-nodes.ts';
 import { startBroker } from '../../src/testing/start-broker.ts';
-import { runNamed } from '../../src/tools/main.ts';
+import { ottla } from './ottla.ts';
 import { removeFolder, temporaryFolder } from './processes.ts';
 import { withOwnInstances } from './system.ts';
 import { TestIo, type ToolResult } from './tool-io.ts';
@@ -100,15 +100,17 @@ export function twoBrokers() {
     const { env = machine(), isWatched = false, stdin = '', program = 'ottla', mayBeEndless = false } = call;
     const terminal = { stdin: false, stdout: false, stderr: isWatched };
     const calledAs = program === 'ottla' ? `ottla ${argv[0]}` : program;
-    const io = Object.assign(new TestIo(stdin), { env, terminal, calledAs, cwd: folder });
+    const io = new TestIo(stdin);
     const sockets: Connected[] = [];
     const interruptWhenHeard = (): void => {
       if (io.isInterruptible && sockets.some(({ socket }) => socket.bytesWritten > 0)) io.interrupt('SIGINT');
     };
     const timer = mayBeEndless ? setInterval(interruptWhenHeard, 2) : undefined;
-    const code = await socketsOfRun.run(sockets, () => runNamed(program, argv, io)).finally(() => clearInterval(timer));
+    const result = await socketsOfRun
+      .run(sockets, () => ottla([program, ...argv], { io, env, terminal, calledAs, cwd: folder }))
+      .finally(() => clearInterval(timer));
     const reached = SIDES.filter((side) => sockets.some(({ port }) => addressOf(side).endsWith(`:${port}`)));
-    return { code, stdout: io.stdout.text, stderr: io.stderr.text, reached };
+    return { ...result, reached };
   }
 
   return { addressOf, machine, file, run };

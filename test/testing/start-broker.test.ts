@@ -1,12 +1,11 @@
 /** Goal: startBroker does what the authors of a test suite expect. */
 import { existsSync } from 'node:fs';
-import { Kafka, logLevel } from 'kafkajs';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { type Broker, type StartBrokerOptions, startBroker } from '../../src/index.ts';
 import { optionsTakenBy } from '../../src/node/options/table.ts';
 import { fetchRequest, fetchResponse } from '../../src/protocol/messages/01-fetch.ts';
 import { readOptions } from '../../src/testing/options.ts';
-import { PATIENT_CONNECT } from '../support/kafkajs.ts';
+import { createKafka } from '../support/kafkajs.ts';
 import { removeFolder, temporaryFolder } from '../support/processes.ts';
 import { connectTo } from '../support/raw-client.ts';
 import { NEVER_MS, PATIENT } from '../support/wait.ts';
@@ -22,8 +21,7 @@ afterEach(async () => {
   for (const broker of started.splice(0)) await broker.close();
 });
 
-const kafkaOf = (broker: Broker) =>
-  new Kafka({ ...PATIENT_CONNECT, brokers: [broker.bootstrapServers], logLevel: logLevel.NOTHING });
+const kafkaOf = (broker: Broker) => createKafka(broker.bootstrapServers);
 
 /** Starts a kafkajs consumer and collects the values that it reads. */
 async function consume(broker: Broker, topic: string, groupId = 'readers') {

@@ -2,15 +2,8 @@
 import { describe, expect, test } from 'vitest';
 import { COMMANDS } from '../../src/tools/commands.ts';
 import { examplesText } from '../../src/tools/framework/options/examples.ts';
-import { runNamed } from '../../src/tools/main.ts';
 import { loadTool } from '../support/commands.ts';
-import { TestIo } from '../support/tool-io.ts';
-
-async function ottla(...argv: string[]) {
-  const io = new TestIo();
-  const code = await runNamed('ottla', argv, io);
-  return { code, stdout: io.stdout.text, stderr: io.stderr.text };
-}
+import { ottla } from '../support/ottla.ts';
 
 describe('the list of commands', () => {
   test('names only tools that load, each under its name', async () => {
@@ -18,7 +11,7 @@ describe('the list of commands', () => {
   });
 
   test('is grouped, with examples first', async () => {
-    const { code, stdout, stderr } = await ottla('help', '--all');
+    const { code, stdout, stderr } = await ottla('help --all');
     expect([code, stderr]).toEqual([0, '']);
     expect(stdout).toMatch(/^Examples:\n {2}# .*\n {2}ottla exec .*\n[\s\S]*\nLocal brokers:\n {2}serve +Run a /);
     expect(stdout).toMatch(/\n {2}topics +[A-Z].*topics/);
@@ -26,9 +19,8 @@ describe('the list of commands', () => {
   });
 
   test('fits the window', async () => {
-    const io = Object.assign(new TestIo(), { columns: 60 });
-    await runNamed('ottla', ['help', '--all'], io);
-    const table = io.stdout.text.split('Local brokers:')[1]?.split("Kafka's tools are")[0] ?? '';
+    const { stdout } = await ottla('help --all', { columns: 60 });
+    const table = stdout.split('Local brokers:')[1]?.split("Kafka's tools are")[0] ?? '';
     expect(table.split('\n').filter((line) => line.length > 60)).toEqual([]);
   });
 });
@@ -47,16 +39,16 @@ describe('the first help', () => {
   );
 
   test('goes to stderr, with exit code 1, when no command is given', async () => {
-    expect(await ottla()).toEqual({ code: 1, stdout: '', stderr: (await ottla('--help')).stdout });
+    expect(await ottla([])).toEqual({ code: 1, stdout: '', stderr: (await ottla('--help')).stdout });
   });
 });
 
 test('`ottla help serve` and `ottla serve --help` print the same', async () => {
-  const own = await ottla('serve', '--help');
+  const own = await ottla('serve --help');
   expect(own.stdout).toMatch(/^Examples:\n[\s\S]*ottla serve --port 0[\s\S]*Usage: ottla serve /);
   expect(own.stdout).toMatch(/\(default:\s+9092\)/);
   expect(own.stdout).not.toMatch(/\(default: (\{\}|\[\])\)/);
-  expect(await ottla('help', 'serve')).toEqual(own);
+  expect(await ottla('help serve')).toEqual(own);
 });
 
 test('an unknown command is reported with the nearest name', async () => {
@@ -96,7 +88,7 @@ test.each([
   ['consume --from-follower', '--from-beginning'],
   ['produce --rack', '--raw'],
 ])('ottla %s does not suggest %s', async (line, wrong) => {
-  const { code, stderr } = await ottla(...line.split(' '));
+  const { code, stderr } = await ottla(line);
   expect([code, stderr]).toEqual([1, expect.stringMatching(/: unknown (?:command|option) /)]);
   expect(stderr).not.toContain(wrong);
 });
@@ -119,14 +111,14 @@ test.each([
   ['cluster config set log.retention.ms 1000', 'ottla configs set NAME=VALUE --broker default'],
   ['topics create x --partitons 3', 'Did you mean --partitions?'],
 ])("the guess ottla %s is answered with today's command", async (line, answer) => {
-  expect((await ottla(...line.split(' '))).stderr).toContain(answer);
+  expect((await ottla(line)).stderr).toContain(answer);
 });
 
 test('help runs nothing', async () => {
   for (const line of ['help exec nothing', 'help exec -- nothing'])
-    expect(await ottla(...line.split(' '))).toEqual(await ottla('help', 'exec'));
+    expect(await ottla(line)).toEqual(await ottla('help exec'));
   for (const line of ['help compose exec kafka nothing', 'help cluster purge --yes'])
-    expect(await ottla(...line.split(' '))).toMatchObject({ code: 0, stdout: expect.stringMatching(/^Examples:/) });
+    expect(await ottla(line)).toMatchObject({ code: 0, stdout: expect.stringMatching(/^Examples:/) });
 });
 
 test('a long example continues before an option, and never inside quotes', () => {
@@ -137,7 +129,7 @@ test('a long example continues before an option, and never inside quotes', () =>
 });
 
 test('an invalid value is reported as JSON, although the option for JSON comes later', async () => {
-  const { code, stdout } = await ottla('topics', 'create', 'x', '-p', 'many', '--format', 'json');
+  const { code, stdout } = await ottla('topics create x -p many --format json');
   const message = 'invalid value "many" for --partitions';
   expect([code, JSON.parse(stdout)]).toMatchObject([1, { code: 'USAGE_ERROR', message, outcome: 'refused' }]);
 });
@@ -152,6 +144,6 @@ test.each([
   ['cluster status --data-dir /no/such --json', 'NOT_FOUND'],
   ['cluster partition 1 --data-dir /no/such --json', 'USAGE_ERROR'],
 ])('ottla %s fails with the code %s', async (line, code) => {
-  const result = await ottla(...line.split(' '));
+  const result = await ottla(line);
   expect([result.code, JSON.parse(result.stdout)]).toMatchObject([1, { code }]);
 });

@@ -5,10 +5,9 @@ import { BrokerServer } from '../../src/broker/broker-server.ts';
 import { ALL_HANDLERS } from '../../src/broker/handlers/all-handlers.ts';
 import { ConfigResourceType, describeConfigs } from '../../src/client/admin/configs.ts';
 import { KafkaClient } from '../../src/client/index.ts';
-import { runNamed } from '../../src/tools/main.ts';
+import { ottla } from '../support/ottla.ts';
 import { removeFolder, temporaryFolder } from '../support/processes.ts';
 import { withOwnInstances } from '../support/system.ts';
-import { runCaptured } from '../support/tool-io.ts';
 
 /** The highest versions of Kafka 2.1 by API key. -1: not for clients. */
 const NEWEST = [
@@ -42,16 +41,8 @@ afterAll(async () => {
 function run(line: string, stdin = '') {
   const [name = '', ...words] = line.split(' ');
   const address = ['--bootstrap-server', broker.bootstrapServers];
-  const tool = {
-    name,
-    summary: '',
-    examples: {},
-    run: (argv: readonly string[], io: Parameters<typeof runNamed>[2]) => runNamed(name, argv, io),
-  };
-  return runCaptured(tool, name === 'ottla' ? [...words, ...address] : [...address, ...words], {
-    stdin,
-    env: withOwnInstances(folder),
-  });
+  const argv = name === 'ottla' ? [...words, ...address] : [...address, ...words];
+  return ottla([name, ...argv], { stdin, calledAs: name, env: withOwnInstances(folder) });
 }
 
 test.each([

@@ -1,6 +1,6 @@
 /** Goal: with a read-only profile, every command that would change something ends with one sentence, and all others work. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { runNamed } from '../../src/tools/main.ts';
+import { ottla } from '../support/ottla.ts';
 import { ToolBench } from '../support/tool-bench.ts';
 import { TestIo, type ToolResult, TypingIo } from '../support/tool-io.ts';
 import { until } from '../support/wait.ts';
@@ -10,7 +10,7 @@ let readOnly: string;
 beforeAll(async () => {
   bench = await ToolBench.start([{ name: 'orders', partitions: 2 }], true);
   await bench.produce('orders', 1, 3);
-  await ottla('consume orders -g billing -n 2', new TestIo(), bench.file('plain.properties', ''));
+  await run('consume orders -g billing -n 2', new TestIo(), bench.file('plain.properties', ''));
   readOnly = bench.file('read-only.properties', 'ottla.read.only=staging\n');
   const place = { topic: 'orders', partition: 1 };
   bench.file('ends.json', JSON.stringify({ version: 1, partitions: [{ ...place, offset: 1 }] }));
@@ -20,13 +20,11 @@ beforeAll(async () => {
 afterAll(() => bench.close());
 
 /** `@` stands for the options that name the cluster; without it they come last. */
-async function ottla(line: string, io = new TestIo(), file = readOnly): Promise<ToolResult> {
+function run(line: string, io = new TestIo(), file = readOnly): Promise<ToolResult> {
   const cluster = ['--bootstrap-server', bench.broker.bootstrapServers, '--command-config', file];
   const words = (line.includes('@') ? line : `${line} @`).split(' ').flatMap((word) => (word === '@' ? cluster : word));
-  const [name = '', ...argv] = words[0]?.startsWith('kafka-') ? words : ['ottla', ...words];
-  Object.assign(io, { cwd: bench.folder, calledAs: name });
-  const code = await runNamed(name, argv, io);
-  return { code, stdout: io.stdout.text, stderr: io.stderr.text };
+  const calledAs = words[0]?.startsWith('kafka-') ? words[0] : 'ottla';
+  return ottla(words, { io, cwd: bench.folder, calledAs });
 }
 
 const CHANGES = [
@@ -104,14 +102,14 @@ const SENTENCE = /^[\w -]+: the profile "staging" is read-only, so ottla does no
 /** The state of the topics and groups, with Kafka's own topics. */
 async function everything(): Promise<string[]> {
   const lines = ['kafka-topics --describe', 'kafka-get-offsets', 'kafka-consumer-groups --describe --all-groups'];
-  return Promise.all(lines.map(async (line) => (await ottla(line)).stdout));
+  return Promise.all(lines.map(async (line) => (await run(line)).stdout));
 }
 
 test.each(CHANGES)('%s is refused', async (line) => {
   const before = await everything();
   // Nobody types at this terminal, so a command that waits for its input would hang.
   for (const io of [new TestIo(), new TypingIo()]) {
-    const { code, stdout, stderr } = await ottla(line, io);
+    const { code, stdout, stderr } = await run(line, io);
     expect(stderr.trimEnd().split('\n').at(-1)).toMatch(SENTENCE);
     expect((stdout + stderr).match(/read-only|Exception/g)).toEqual(['read-only']);
     expect(code).toBe(1);
@@ -120,14 +118,14 @@ test.each(CHANGES)('%s is refused', async (line) => {
 });
 
 test.each(READINGS)('%s works', async (line) => {
-  const { code, stdout, stderr } = await ottla(line);
+  const { code, stdout, stderr } = await run(line);
   expect(stdout + stderr).not.toMatch(/read-only,|Error/);
   expect(code).toBe(0);
 });
 
 test('the refusal is the error of the JSON answer', async () => {
   for (const line of ['topics delete orders', 'kafka-topics --delete --topic orders']) {
-    const { stdout } = await ottla(`${line} --output json`);
+    const { stdout } = await run(`${line} --output json`);
     const outcome = line.startsWith('topics') && { outcome: 'refused' };
     expect(JSON.parse(stdout)).toMatchObject({
       error: expect.stringContaining('"staging" is read-only'),
@@ -140,17 +138,17 @@ test('the refusal is the error of the JSON answer', async () => {
 test('kafka-console-consumer reads without a group, and creates no topic', async () => {
   const before = await everything();
   for (const source of ['--topic orders', '--include ord.*'])
-    expect((await ottla(`kafka-console-consumer ${source} --from-beginning --max-messages 3`)).stdout).toBe(
+    expect((await run(`kafka-console-consumer ${source} --from-beginning --max-messages 3`)).stdout).toBe(
       'v0\nv1\nv2\n',
     );
-  await ottla('kafka-console-consumer --topic missing --timeout-ms 50');
-  await ottla('kafka-console-consumer --topic missing --partition 0 --timeout-ms 50');
+  await run('kafka-console-consumer --topic missing --timeout-ms 50');
+  await run('kafka-console-consumer --topic missing --partition 0 --timeout-ms 50');
   expect(await everything()).toEqual(before);
 });
 
 test("kafka-console-consumer does not join the group of a profile's settings, and says so", async () => {
   const file = bench.file('with-group.properties', 'ottla.read.only=staging\ngroup.id=billing\n');
-  const { stdout, stderr } = await ottla(
+  const { stdout, stderr } = await run(
     'kafka-console-consumer --topic orders --from-beginning --max-messages 1',
     new TestIo(),
     file,
@@ -160,7 +158,7 @@ test("kafka-console-consumer does not join the group of a profile's settings, an
 
 test('kafka-console-consumer waits for a topic', async () => {
   const io = new TestIo();
-  const reading = ottla('kafka-console-consumer --topic later --from-beginning --max-messages 1', io);
+  const reading = run('kafka-console-consumer --topic later --from-beginning --max-messages 1', io);
   await until('the topic is missed', () => io.stderr.text.includes('UNKNOWN_TOPIC'));
   await bench.produce('later', 0, 1);
   expect((await reading).stdout).toBe('v0\n');
@@ -169,7 +167,7 @@ test('kafka-console-consumer waits for a topic', async () => {
 test('the server of ottla ui refuses every change, and tells its page', async () => {
   const before = await everything();
   const io = new TestIo();
-  const serving = ottla('ui --port 0', io);
+  const serving = run('ui --port 0', io);
   await until('the page is served', () => io.isInterruptible);
   const url = /http:\S+/.exec(io.stdout.text)?.[0];
   const send = (method: string, path: string, body: object = {}) =>

@@ -2,8 +2,8 @@
 
 import { expect, test } from 'vitest';
 import { watch } from '../../src/tools/framework/watch.ts';
-import { runNamed } from '../../src/tools/main.ts';
 import { ManualClock } from '../support/clock.ts';
+import { ottla } from '../support/ottla.ts';
 import { TestIo } from '../support/tool-io.ts';
 import { until } from '../support/wait.ts';
 
@@ -55,13 +55,13 @@ test('an old output is marked while the command gets no answer', async () => {
 });
 
 test('without a terminal, --watch is refused with an explanation', async () => {
-  const io = new TestIo();
-  expect(await runNamed('ottla', ['topics', '--watch'], io)).toBe(1);
-  expect(io.stderr.text).toBe('ottla topics: --watch needs a terminal as its output. Leave it out.\n');
+  const { code, stderr } = await ottla('topics --watch');
+  expect(code).toBe(1);
+  expect(stderr).toBe('ottla topics: --watch needs a terminal as its output. Leave it out.\n');
 });
 
 test('--watch is left to the commands that have their own use for their words', async () => {
-  const io = new TestIo();
-  expect(await runNamed('ottla', ['exec', '--help', '--', 'vitest', '--watch'], io)).toBe(0);
-  expect(io.stdout.text).toContain('ottla exec');
+  const { code, stdout } = await ottla('exec --help -- vitest --watch');
+  expect(code).toBe(0);
+  expect(stdout).toContain('ottla exec');
 });

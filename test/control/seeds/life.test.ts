@@ -1,7 +1,6 @@
 /** Goal: a folder gets the seed of its start once, whatever happens to it, and a reseed brings the state back. */
 import { existsSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Kafka, logLevel } from 'kafkajs';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { AlterConfigOpType } from '../../../src/client/admin/configs.ts';
 import { deleteRecords } from '../../../src/client/admin/topics/offsets.ts';
@@ -10,6 +9,7 @@ import { alterEverywhere, deleteEverywhere } from '../../../src/control/changes.
 import { findTopics } from '../../../src/control/seeds/writing/topics.ts';
 import { type Broker, KafkaError, type StartBrokerOptions, startBroker } from '../../../src/index.ts';
 import { joinAlone } from '../../support/joined-group.ts';
+import { createKafka } from '../../support/kafkajs.ts';
 import { connectTo } from '../../support/raw-client.ts';
 import { until } from '../../support/wait.ts';
 import { committed, folderWith, seedFile, valuesOf, withAdmin } from './harness.ts';
@@ -193,7 +193,7 @@ test('a reseed with schemas: true registers the schemas again', async () => {
 
 test('a connected consumer gets the records of each reseed', async () => {
   const broker = await started({ seed: { topics: [{ name: 'orders', records: ['a', 'b'] }] } });
-  const kafka = new Kafka({ ...broker.clientOptions().kafkajs, logLevel: logLevel.NOTHING });
+  const kafka = createKafka(broker.clientOptions().kafkajs);
   const consumer = kafka.consumer({ groupId: 'live' });
   onTestFinished(() => consumer.disconnect());
   const seen: string[] = [];

@@ -1,7 +1,8 @@
 /** Parts that the tests of states share. */
-import { type Consumer, type EachMessageHandler, Kafka, logLevel, Partitioners } from 'kafkajs';
+import { type Consumer, type EachMessageHandler, type Kafka, Partitioners } from 'kafkajs';
 import { onTestFinished } from 'vitest';
 import { type Broker, type StartBrokerOptions, startBroker } from '../../../src/index.ts';
+import { createKafka } from '../../support/kafkajs.ts';
 
 export async function brokerWith(options: StartBrokerOptions = {}): Promise<Broker> {
   const broker = await startBroker(options);
@@ -11,7 +12,7 @@ export async function brokerWith(options: StartBrokerOptions = {}): Promise<Brok
 
 export function kafkaOf({ bootstrapServers }: { readonly bootstrapServers: string }, clientId = 'app'): Kafka {
   const retry = { retries: 100, initialRetryTime: 20, maxRetryTime: 500 };
-  return new Kafka({ clientId, logLevel: logLevel.NOTHING, brokers: bootstrapServers.split(','), retry });
+  return createKafka(bootstrapServers, { clientId, retry });
 }
 
 /** A consumer that has joined, reads from the beginning, and commits after each record. */

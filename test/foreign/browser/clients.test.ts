@@ -1,9 +1,9 @@
 /** Goal: a person sees in the browser who is connected, and what a client asks and gets, with its errors. */
-import { Kafka, logLevel } from 'kafkajs';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type Broker, startBroker } from '../../../src/index.ts';
 import { findChromium, openPage, startBrowser } from '../../support/browser.ts';
+import { createKafka } from '../../support/kafkajs.ts';
 import { connectTo, produceBatch } from '../../support/raw-client.ts';
 
 const PATIENCE_MS = 60_000;
@@ -27,7 +27,7 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
       page.setDefaultTimeout(PATIENCE_MS);
       await page.getByText('No clients connected').waitFor();
 
-      const kafka = new Kafka({ clientId: 'shop', brokers: [broker.bootstrapServers], logLevel: logLevel.NOTHING });
+      const kafka = createKafka(broker.bootstrapServers, { clientId: 'shop' });
       const producer = kafka.producer({ retry: { retries: 0 } });
       await producer.connect();
       await producer.send({ topic: 'orders', messages: [{ value: 'tea' }] });

@@ -1,11 +1,11 @@
 /** Goal: a person kills a broker of a real cluster by a button, sees the leader move, and looks back at the time before. */
-import { Kafka, logLevel } from 'kafkajs';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { STEP_MS, stepOf } from '../../../src/base/recent-values.ts';
 import type { ChartData } from '../../../src/page/charts/api.ts';
 import { findChromium, openPage, startBrowser, untilSummary } from '../../support/browser.ts';
 import { TestCluster } from '../../support/clusters.ts';
+import { createKafka } from '../../support/kafkajs.ts';
 import { untilSettled } from '../../support/settled.ts';
 import { until } from '../../support/wait.ts';
 
@@ -42,7 +42,7 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
     /** Writes five records to orders, in a step of the charts that all brokers know from its beginning. */
     async function writeOrders(): Promise<void> {
       await until('the next step begins', () => stepOf(Date.now()) > startStep);
-      const producer = new Kafka({ brokers: cluster.bootstrap.split(','), logLevel: logLevel.NOTHING }).producer();
+      const producer = createKafka(cluster.bootstrap).producer();
       await producer.connect();
       await producer.send({ topic: 'orders', messages: Array.from({ length: 5 }, () => ({ value: 'tea' })) });
       await producer.disconnect();

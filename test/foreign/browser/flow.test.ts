@@ -1,12 +1,12 @@
 /** Goal: in the browser, foreign clients of a cluster show as a chain of applications, and 200 topics stay readable. */
 import { join } from 'node:path';
-import { Kafka, logLevel } from 'kafkajs';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { startBroker } from '../../../src/index.ts';
 import { findChromium, openPage, startBrowser } from '../../support/browser.ts';
 import { TestCluster } from '../../support/clusters.ts';
 import { linesOf, WITH_KAFKA_LIBRARIES } from '../../support/java.ts';
+import { createKafka } from '../../support/kafkajs.ts';
 import { apacheKafka, BackgroundProcess, isMissing } from '../../support/processes.ts';
 import { untilSettled } from '../../support/settled.ts';
 import { untilAnswered } from '../../support/side-by-side.ts';
@@ -92,11 +92,7 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
       await page.getByText('No producers or consumers yet').waitFor();
       await page.getByRole('button', { name: 'Show all 200 topics' }).waitFor();
 
-      const kafka = new Kafka({
-        clientId: '<b>gate</b>',
-        brokers: [broker.bootstrapServers],
-        logLevel: logLevel.NOTHING,
-      });
+      const kafka = createKafka(broker.bootstrapServers, { clientId: '<b>gate</b>' });
       const producer = kafka.producer();
       onTestFinished(() => producer.disconnect());
       const messages = [{ value: 'a' }, { value: 'b' }];

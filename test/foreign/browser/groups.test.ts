@@ -1,12 +1,13 @@
 /** Goal: a person watches a group in the browser: members join, read and leave; then moves its offsets and deletes it. */
 
-import { type Consumer, Kafka, logLevel } from 'kafkajs';
+import type { Consumer } from 'kafkajs';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type Broker, startBroker } from '../../../src/index.ts';
 import { leaveGroupRequest, leaveGroupResponse } from '../../../src/protocol/messages/13-leave-group.ts';
 import { disabledReason, findChromium, openPage, startBrowser, untilSummary } from '../../support/browser.ts';
 import { joinAlone } from '../../support/joined-group.ts';
+import { createKafka } from '../../support/kafkajs.ts';
 import { connectTo } from '../../support/raw-client.ts';
 import { busyQueue } from '../../support/share-queue.ts';
 
@@ -30,8 +31,8 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
 
     /** Joins the group `invoices`. The consumer handles records only after `isOpen` was resolved. */
     async function join(clientId: string, isOpen: Promise<void>): Promise<{ consumer: Consumer; memberId: string }> {
-      const kafka = new Kafka({ clientId, brokers: [broker.bootstrapServers], logLevel: logLevel.NOTHING });
-      const consumer = kafka.consumer({ groupId: 'invoices', maxWaitTimeInMs: 100, heartbeatInterval: 500 });
+      const kafka = createKafka(broker.bootstrapServers, { clientId });
+      const consumer = kafka.consumer({ groupId: 'invoices', heartbeatInterval: 500 });
       consumers.push(consumer);
       const joined = new Promise<string>((resolve) => {
         consumer.on(consumer.events.GROUP_JOIN, ({ payload }) => resolve(payload.memberId));

@@ -4,11 +4,11 @@
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Kafka, logLevel } from 'kafkajs';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { type Broker, startBroker } from '../../../src/index.ts';
 import { findChromium, openPage, startBrowser } from '../../support/browser.ts';
+import { createKafka } from '../../support/kafkajs.ts';
 import { freePort, ottla, removeFolder, temporaryFolder } from '../../support/processes.ts';
 import { withOwnInstances } from '../../support/system.ts';
 
@@ -52,7 +52,7 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
       startBroker({ page: true, topics, config: { 'group.initial.rebalance.delay.ms': 0 } }),
     ]);
     for (const name of NAMES) {
-      const kafka = new Kafka({ clientId: name, brokers: [broker.bootstrapServers], logLevel: logLevel.NOTHING });
+      const kafka = createKafka(broker.bootstrapServers, { clientId: name });
       const consumer = kafka.consumer({ groupId: name, maxWaitTimeInMs: 200 });
       clients.push(consumer);
       await broker.produce(name, [{ key: 'customer-1', value: '{"id":1}' }]);

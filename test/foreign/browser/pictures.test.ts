@@ -3,7 +3,7 @@
  * are accessible.
  */
 
-import { type Consumer, Kafka, logLevel } from 'kafkajs';
+import type { Consumer, Kafka } from 'kafkajs';
 import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { STEP_MS } from '../../../src/base/recent-values.ts';
@@ -16,6 +16,7 @@ import type { ChartData, SeriesName } from '../../../src/page/charts/api.ts';
 import { EventReader } from '../../page/event-reader.ts';
 import { pageServers } from '../../page/page-server.ts';
 import { accessibilityFindings, disabledReason, findChromium, openPage, startBrowser } from '../../support/browser.ts';
+import { createKafka } from '../../support/kafkajs.ts';
 
 const PATIENCE = { timeout: 60_000, interval: 250 };
 /** A member that hangs must stay in its group for the whole test. */
@@ -41,8 +42,7 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
     await broker?.close();
   });
 
-  const kafka = (clientId: string): Kafka =>
-    new Kafka({ clientId, brokers: [broker.bootstrapServers], logLevel: logLevel.NOTHING, retry: { retries: 10 } });
+  const kafka = (clientId: string): Kafka => createKafka(broker.bootstrapServers, { clientId, retry: { retries: 10 } });
 
   /** Writes ten records to each of the last two partitions. The group has six left in the first of them. */
   async function fill(topic: string, groupId: string, numPartitions = 2): Promise<void> {
@@ -86,7 +86,6 @@ describe.skipIf(findChromium() === undefined && process.env['OTTLA_INTEROP'] !==
   async function join(clientId: string): Promise<void> {
     const consumer = kafka(clientId).consumer({
       groupId: 'invoices',
-      maxWaitTimeInMs: 100,
       heartbeatInterval: 500,
       sessionTimeout: MEMBER_TIMEOUT_MS,
       rebalanceTimeout: MEMBER_TIMEOUT_MS,

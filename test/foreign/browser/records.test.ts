@@ -2,11 +2,11 @@
  * Goal: in a browser, a person sees records arrive, finds them, opens them, and sends them again with changes. What records
  * contain is shown exactly and never runs.
  */
-import { Kafka, logLevel } from 'kafkajs';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { type Broker, startBroker } from '../../../src/index.ts';
 import { findChromium, openPage, startBrowser } from '../../support/browser.ts';
+import { createKafka } from '../../support/kafkajs.ts';
 import { RawProducer } from '../../support/raw-transactions.ts';
 import { PATIENT } from '../../support/wait.ts';
 
@@ -207,7 +207,7 @@ describe.skipIf(findChromium() === undefined && !isRequired)('the screen Records
   });
 
   test('a record leads to the client that wrote it, the groups that read it, and its topic', async () => {
-    const kafka = new Kafka({ clientId: 'shop', brokers: [broker.bootstrapServers], logLevel: logLevel.NOTHING });
+    const kafka = createKafka(broker.bootstrapServers, { clientId: 'shop' });
     const producer = kafka.producer();
     await producer.connect();
     const [place] = await producer.send({ topic: 'orders', messages: [{ value: 'tea', partition: 0 }] });

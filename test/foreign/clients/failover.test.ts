@@ -5,9 +5,10 @@
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Kafka, Kafka as KafkaClass, logLevel, type Producer } from 'kafkajs';
+import type { Kafka, Producer } from 'kafkajs';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { TestCluster, valuesOf } from '../../support/clusters.ts';
+import { createKafka } from '../../support/kafkajs.ts';
 import { apacheKafka, BackgroundProcess, isMissing, ottla, run } from '../../support/processes.ts';
 import { untilInSync, untilSettled } from '../../support/settled.ts';
 import { until } from '../../support/wait.ts';
@@ -149,9 +150,7 @@ describe('a cluster of three', () => {
   }
 
   test('kill -9, a freeze, a network cut and restarts neither lose, duplicate nor reorder acknowledged records', async () => {
-    const kafka = new KafkaClass({
-      brokers: cluster.bootstrap.split(','),
-      logLevel: logLevel.NOTHING,
+    const kafka = createKafka(cluster.bootstrap, {
       // A frozen broker keeps its connections open; the client must not wait 30 s for each response.
       requestTimeout: 4000,
       retry: { retries: 100, maxRetryTime: 1000 },

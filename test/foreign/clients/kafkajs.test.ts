@@ -1,7 +1,8 @@
 /** Goal: kafkajs works unchanged: produce, groups that rebalance on join, leave and crash, and its admin calls. */
 
-import { type Consumer, Kafka, logLevel, type Producer } from 'kafkajs';
+import type { Consumer, Kafka, Producer } from 'kafkajs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { createKafka } from '../../support/kafkajs.ts';
 import { BackgroundProcess, repository, type ServedBroker, serve } from '../../support/processes.ts';
 import { until } from '../../support/wait.ts';
 
@@ -13,7 +14,7 @@ describe('kafkajs', () => {
 
   beforeAll(async () => {
     broker = await serve();
-    kafka = new Kafka({ brokers: [broker.bootstrap], logLevel: logLevel.NOTHING });
+    kafka = createKafka(broker.bootstrap);
     producer = kafka.producer();
     await producer.connect();
   });

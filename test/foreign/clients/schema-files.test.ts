@@ -46,7 +46,7 @@ test.skipIf(isMissing(python, 'protoc'))('ottla agrees with protoc and fastavro'
     const part = index % 3 === 0 ? 'key' : 'value';
     const prefix = part === 'key' ? '--key-' : '--';
     const options = [`${prefix}schema-file`, file, ...(message === null ? [] : [`${prefix}message`, message])];
-    const ottla = async (tool: Runnable, argv: readonly string[], stdin = ''): Promise<string[]> => {
+    const linesOf = async (tool: Runnable, argv: readonly string[], stdin = ''): Promise<string[]> => {
       const { code, stdout, stderr } = await bench.run(tool, [name, ...argv, ...options], { stdin });
       expect({ code, stderr }, name).toEqual({ code: 0, stderr: '' });
       return stdout.split('\n').slice(0, -1);
@@ -56,11 +56,11 @@ test.skipIf(isMissing(python, 'protoc'))('ottla agrees with protoc and fastavro'
       name,
       payloads.map((payload) => ({ value: null, [part]: Buffer.from(payload, 'base64') })),
     );
-    const lines = await ottla(consume, ['--exit', '--output', 'json']);
+    const lines = await linesOf(consume, ['--exit', '--output', 'json']);
     const field = `,"decoded${part === 'key' ? 'Key' : 'Value'}":`;
     const shown = lines.map((line) => line.slice(line.indexOf(field) + field.length, -1));
     const fresh = texts.map((text) => (part === 'key' ? `{"key":${text},"value":null}` : `{"value":${text}}`));
-    await ottla(produce, ['--input', 'json', '--avro-json'], [...lines, ...fresh].join('\n'));
+    await linesOf(produce, ['--input', 'json', '--avro-json'], [...lines, ...fresh].join('\n'));
     const stored = (await bench.broker.records(name)).map((record) => record[`${part}Bytes`]?.toString('base64'));
     expect(stored.slice(lines.length, 2 * lines.length), name).toEqual(payloads);
     results.push({ shown, written: stored.slice(2 * lines.length) });

@@ -4,12 +4,13 @@
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Kafka, logLevel, Partitioners, type SASLOptions } from 'kafkajs';
+import { Partitioners, type SASLOptions } from 'kafkajs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { OAUTH_BEARER_MODULE } from '../../../src/security/sasl/jaas.ts';
 import { MECHANISMS } from '../../../src/security/sasl/mechanism.ts';
 import { unsecuredToken } from '../../../src/security/sasl/unsecured-tokens.ts';
 import { linesOf, runJava } from '../../support/java.ts';
+import { createKafka } from '../../support/kafkajs.ts';
 import {
   apacheKafka,
   BackgroundProcess,
@@ -174,11 +175,8 @@ async function useKafkaJs({ name, address, ca, keyStore, mechanism, user, passwo
   const own = keyStore === undefined ? undefined : readFileSync(keyStore);
   const oauthBearerProvider = () => Promise.resolve({ value: token });
   const sasl = { mechanism: mechanism?.toLowerCase(), username: user, password, oauthBearerProvider } as SASLOptions;
-  const kafka = new Kafka({
-    brokers: [address],
-    logLevel: logLevel.NOTHING,
+  const kafka = createKafka(address, {
     retry: { retries: 0 },
-    connectionTimeout: 10_000,
     ssl: ca === undefined ? false : { ca: readFileSync(ca), key: own, cert: own },
     ...(mechanism === undefined ? {} : { sasl }),
   });

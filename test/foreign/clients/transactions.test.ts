@@ -5,10 +5,11 @@
  */
 
 import { join } from 'node:path';
-import { Kafka, logLevel, type Producer } from 'kafkajs';
+import type { Producer } from 'kafkajs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { TestCluster } from '../../support/clusters.ts';
 import { linesOf, runJava } from '../../support/java.ts';
+import { createKafka } from '../../support/kafkajs.ts';
 import { apacheKafka, isMissing, repository, serve } from '../../support/processes.ts';
 import { stableOffset } from '../../support/raw-transactions.ts';
 import { untilSettled } from '../../support/settled.ts';
@@ -25,9 +26,9 @@ const withJava: Story = (...args) => runJava(join(programs, 'Transactions.java')
 const withPython: Story = (...args) => linesOf(python, [join(programs, 'python.py'), ...args]);
 
 const withKafkajs: Story = async (bootstrap, topic) => {
-  const kafka = new Kafka({ brokers: bootstrap.split(','), logLevel: logLevel.NOTHING });
+  const kafka = createKafka(bootstrap);
   const [first, second] = [kafka.producer({ transactionalId: topic }), kafka.producer({ transactionalId: topic })];
-  const consumer = kafka.consumer({ groupId: topic, maxWaitTimeInMs: 100 });
+  const consumer = kafka.consumer({ groupId: topic });
   const begin = async (producer: Producer, value: string) => {
     const transaction = await producer.transaction();
     await transaction.send({ topic, messages: [0, 1, 2].map((partition) => ({ partition, value })) });

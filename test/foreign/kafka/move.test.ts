@@ -6,12 +6,13 @@
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Kafka, logLevel } from 'kafkajs';
+import type { Kafka } from 'kafkajs';
 import { afterEach, describe, expect, test } from 'vitest';
 import { identifyProcess } from '../../../src/base/system/processes/process-identity.ts';
 import { TestCluster, valuesOf } from '../../support/clusters.ts';
 import { GroupMember, type Read } from '../../support/group-member.ts';
 import { KafkaNode } from '../../support/kafka-node.ts';
+import { createKafka } from '../../support/kafkajs.ts';
 import { apacheKafka, freePort, isMissing, ottla, removeFolder, temporaryFolder } from '../../support/processes.ts';
 import { untilSettled } from '../../support/settled.ts';
 import { until } from '../../support/wait.ts';
@@ -51,12 +52,7 @@ function kafkaProperties(id: number, port: number, controllerPort: number, contr
 }
 
 function client(bootstrap: string): Kafka {
-  return new Kafka({
-    brokers: bootstrap.split(','),
-    logLevel: logLevel.NOTHING,
-    requestTimeout: 10_000,
-    retry: { retries: 100, maxRetryTime: 1000 },
-  });
+  return createKafka(bootstrap, { requestTimeout: 10_000, retry: { retries: 100, maxRetryTime: 1000 } });
 }
 
 /** Writes 0, 1, 2, … to each partition until it is stopped; remembers the acknowledged offset of each record. */

@@ -6,8 +6,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { apiNames } from '../../../src/protocol/api-keys.ts';
-import { runNamed } from '../../../src/tools/main.ts';
 import { KafkaNode } from '../../support/kafka-node.ts';
+import { ottla } from '../../support/ottla.ts';
 import { apacheKafka, freePort, isMissing, removeFolder, run, temporaryFolder } from '../../support/processes.ts';
 import { isReadingApi } from '../../support/reading-apis.ts';
 import { TestIo, type ToolResult } from '../../support/tool-io.ts';
@@ -84,14 +84,8 @@ async function readWithKcat(topic: string, count: number): Promise<string> {
 }
 
 function start(line: string, io: TestIo): Promise<ToolResult> {
-  const words = line.split(' ');
-  const [name = '', ...argv] = line.startsWith('kafka-') ? words : ['ottla', ...words];
-  Object.assign(io, {
-    cwd: folder,
-    calledAs: name,
-    env: { XDG_CONFIG_HOME: file('config'), XDG_DATA_HOME: file('data') },
-  });
-  return runNamed(name, argv, io).then((code) => ({ code, stdout: io.stdout.text, stderr: io.stderr.text }));
+  const env = { XDG_CONFIG_HOME: file('config'), XDG_DATA_HOME: file('data') };
+  return ottla(line, { io, env, cwd: folder, calledAs: /^kafka-\S+/.exec(line)?.[0] ?? 'ottla' });
 }
 
 /** The output of a command that must succeed. */
@@ -199,44 +193,44 @@ describe.skipIf(isMissing(apacheKafka, 'kcat'))(
 
     test.each(['java', 'kcat'])('the daily commands work through the profile from a %s file', async (profile) => {
       const [topic, group] = [`${profile}.orders`, `${profile}-billing`];
-      const ottla = (line: string, input?: string) => output(`${line} --profile ${profile}`, input);
-      const json = async (line: string): Promise<unknown> => JSON.parse(await ottla(`${line} --output json`));
+      const withProfile = (line: string, input?: string) => output(`${line} --profile ${profile}`, input);
+      const json = async (line: string): Promise<unknown> => JSON.parse(await withProfile(`${line} --output json`));
       const sorted = (text: string): string[] => text.trim().split('\n').sort();
-      await ottla('ready');
+      await withProfile('ready');
       expect(await json(`topics create ${topic} -p 3 -r 3`)).toMatchObject([{ partitions: 3, replicationFactor: 3 }]);
-      await ottla(`produce ${topic}`, 'a\nb\nc\n');
-      await ottla(`kafka-console-producer --topic ${topic}`, 'd\n');
+      await withProfile(`produce ${topic}`, 'a\nb\nc\n');
+      await withProfile(`kafka-console-producer --topic ${topic}`, 'd\n');
       const all = ['a', 'b', 'c', 'd'];
-      expect(sorted(await ottla(`consume ${topic} -n 4`))).toEqual(all);
-      expect(sorted(await ottla(`kafka-console-consumer --topic ${topic} --from-beginning --max-messages 4`))).toEqual(
-        all,
-      );
+      expect(sorted(await withProfile(`consume ${topic} -n 4`))).toEqual(all);
+      expect(
+        sorted(await withProfile(`kafka-console-consumer --topic ${topic} --from-beginning --max-messages 4`)),
+      ).toEqual(all);
       expect(sorted(await readWithKcat(topic, 4))).toEqual(all);
       expect(await json(`topics ${profile}.*`)).toMatchObject([{ topic, records: 4 }]);
 
-      expect(sorted(await ottla(`consume ${topic} -g ${group} -n 4`))).toEqual(all);
-      await ottla(`wait --group ${group} --lag 0`);
+      expect(sorted(await withProfile(`consume ${topic} -g ${group} -n 4`))).toEqual(all);
+      await withProfile(`wait --group ${group} --lag 0`);
       expect(await json('groups')).toContainEqual(expect.objectContaining({ group, lag: 0 }));
-      await ottla(`groups reset ${group} --to start -y`);
+      await withProfile(`groups reset ${group} --to start -y`);
       expect(await json(`groups describe ${group}`)).toMatchObject([{ lag: 4, members: [] }]);
-      expect(await ottla(`kafka-consumer-groups --describe --group ${group}`)).toContain(topic);
+      expect(await withProfile(`kafka-consumer-groups --describe --group ${group}`)).toContain(topic);
       await withPage(profile, async (ask) => {
         expect(await (await ask('GET', '/_/topics')).json()).toContain(topic);
         expect((await ask('PUT', `/_/topics/${topic}/configs`, { 'flush.ms': '5' })).ok).toBe(true);
       });
-      await ottla(`groups delete ${group}`);
+      await withProfile(`groups delete ${group}`);
       expect(await json('doctor')).toMatchObject({
         findings: expect.not.arrayContaining([expect.objectContaining({ severity: 'problem' })]),
       });
 
       expect(await json(`topics empty ${topic}`)).toEqual([{ topic, deleted: 4, outcome: 'done' }]);
-      await ottla(`topics alter ${topic} -p 4 -c retention.ms=1d`);
+      await withProfile(`topics alter ${topic} -p 4 -c retention.ms=1d`);
       const altered = [
         { records: 0, partitions: [{}, {}, {}, {}], configs: { 'retention.ms': '86400000', 'flush.ms': '5' } },
       ];
       await expect.poll(() => json(`topics describe ${topic}`), { timeout: 60_000 }).toMatchObject(altered);
-      await ottla(`topics delete ${topic}`);
-      await expect.poll(() => ottla('kafka-topics --list'), { timeout: 60_000 }).not.toContain(topic);
+      await withProfile(`topics delete ${topic}`);
+      await expect.poll(() => withProfile('kafka-topics --list'), { timeout: 60_000 }).not.toContain(topic);
     });
 
     test("topics elect-leaders moves a leader to its preferred replica, as Apache's tool confirms", async () => {

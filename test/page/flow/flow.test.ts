@@ -1,10 +1,10 @@
 /** Goal: the flow has each writer and reader with its rate and lag, and tells what is stuck and what a fault can hit. */
-import { Kafka, logLevel } from 'kafkajs';
 import { expect, onTestFinished, test } from 'vitest';
 import { type Clock, systemClock } from '../../../src/base/clock.ts';
 import type { ConnectionsAnswer } from '../../../src/page/clients/api.ts';
 import type { FlowEvent } from '../../../src/page/flow/api.ts';
 import { brokers } from '../../broker/harness.ts';
+import { createKafka } from '../../support/kafkajs.ts';
 import { produceBatch, readAll } from '../../support/raw-client.ts';
 import { busyQueue } from '../../support/share-queue.ts';
 import { PATIENT } from '../../support/wait.ts';
@@ -92,9 +92,8 @@ test('for another Kafka there are groups and no writers; a group is stuck withou
     'orders',
     ['a', 'b', 'c'].map((value) => ({ value, partition: 0, timestamp: Date.now() - 100_000 })),
   );
-  const consumer = new Kafka({ brokers: [broker.bootstrapServers], logLevel: logLevel.NOTHING }).consumer({
+  const consumer = createKafka(broker.bootstrapServers).consumer({
     groupId: 'billing',
-    maxWaitTimeInMs: 100,
   });
   onTestFinished(() => consumer.disconnect());
   await consumer.subscribe({ topic: 'orders' });

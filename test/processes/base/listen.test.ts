@@ -5,10 +5,9 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { type BoundPort, bindServer, bindUnused, listenOn } from '../../../src/base/system/listen.ts';
 import { claimPorts, isFree } from '../../../src/cluster/spec/ports.ts';
 import { startBroker, startCluster } from '../../../src/index.ts';
-import { runNamed } from '../../../src/tools/main.ts';
+import { ottla } from '../../support/ottla.ts';
 import { BackgroundProcess } from '../../support/processes.ts';
 import { IS_WINDOWS } from '../../support/system.ts';
-import { TestIo } from '../../support/tool-io.ts';
 
 const IN_USE = { code: 'EADDRINUSE' };
 const HAS_IPV6 = await bindServer(createServer(), { host: '::1', port: 0 }).then(
@@ -123,9 +122,8 @@ testWithIpv6('brokers, clusters and commands refuse the port of a program on ::1
     `serve --ephemeral --port 0 --containers-port ${port}`,
     `ui --bootstrap-server ${broker.bootstrapServers} --port ${port}`,
   ]) {
-    const io = new TestIo();
-    const code = await runNamed('ottla', line.split(' '), io);
-    expect([line, code, io.stderr.text]).toEqual([line, 1, expect.stringContaining('is in use')]);
+    const { code, stderr } = await ottla(line);
+    expect([line, code, stderr]).toEqual([line, 1, expect.stringContaining('is in use')]);
   }
 });
 
@@ -150,18 +148,20 @@ describe('a port that Windows has reserved', () => {
     ['win32', /the port is reserved by Windows.*--port 0 for any free port/],
     ['linux', /this user may not bind the port\n$/],
   ] as const)('gives EACCES, which ottla serve explains on %s', async (platform, message) => {
-    const [port, io] = [await lastingPort(), new TestIo()];
+    const port = await lastingPort();
     refuseBinds(platform);
-    expect(await runNamed('serve', ['--ephemeral', '--port', String(port)], io)).toBe(1);
-    expect(io.stderr.text).toMatch(message);
+    const { code, stderr } = await ottla(['serve', '--ephemeral', '--port', String(port)]);
+    expect(code).toBe(1);
+    expect(stderr).toMatch(message);
   });
 
   test('is passed over by ottla ui', async () => {
     await using broker = await startBroker();
-    const [ports, io] = [refuseBinds('win32'), new TestIo()];
-    expect(await runNamed('ui', ['--bootstrap-server', broker.bootstrapServers], io)).toBe(1);
+    const ports = refuseBinds('win32');
+    const { code, stderr } = await ottla(['ui', '--bootstrap-server', broker.bootstrapServers]);
+    expect(code).toBe(1);
     expect(new Set(ports).size).toBeGreaterThan(1);
-    expect(io.stderr.text).toContain('the port is reserved by Windows');
+    expect(stderr).toContain('the port is reserved by Windows');
   });
 });
 

@@ -3,7 +3,7 @@
  * test/foreign/kafka/answers/leniencies.ts compares the first answers with Apache Kafka's.
  */
 
-import { Kafka, logLevel, Partitioners } from 'kafkajs';
+import { type Kafka, Partitioners } from 'kafkajs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Diagnosis } from '../../../src/doctor/types.ts';
 import { type Broker, type StartBrokerOptions, startBroker } from '../../../src/index.ts';
@@ -16,6 +16,7 @@ import {
 import { endTxnRequest, endTxnResponse } from '../../../src/protocol/messages/26-end-txn.ts';
 import type { DescribeConfigsResponse } from '../../../src/protocol/messages/32-describe-configs.ts';
 import type { ShareGroupHeartbeatResponse } from '../../../src/protocol/messages/76-share-group-heartbeat.ts';
+import { createKafka } from '../../support/kafkajs.ts';
 import { freePort, ottla } from '../../support/processes.ts';
 import { connectTo } from '../../support/raw-client.ts';
 import { coordinatorOf, RawProducer, readCommitted, stableOffset } from '../../support/raw-transactions.ts';
@@ -43,7 +44,7 @@ async function configsOf({ bootstrapServers }: Broker, resourceType: number, con
 const metadata = (name: string, version = 12): Case => [3, version, { topics: [{ name }] }];
 
 function kafkajs({ bootstrapServers }: Broker, clientId: string): Kafka {
-  return new Kafka({ brokers: [bootstrapServers], clientId, logLevel: logLevel.NOTHING });
+  return createKafka(bootstrapServers, { clientId });
 }
 
 async function subscribe(broker: Broker, clientId: string, topic: string): Promise<void> {

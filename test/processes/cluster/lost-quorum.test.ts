@@ -7,9 +7,9 @@ import { systemRandom } from '../../../src/base/random.ts';
 import { nodeFileSystem } from '../../../src/base/system/files/file-system.ts';
 import { Cluster, type ClusterEnvironment } from '../../../src/cluster/cluster.ts';
 import { ottlaCommand } from '../../../src/cluster/processes/ottla-command.ts';
-import { runNamed } from '../../../src/tools/main.ts';
 import { superviseInForeground } from '../../../src/tools/ottla/cluster/live-status.ts';
 import type { ClusterContext } from '../../../src/tools/ottla/cluster/subcommand.ts';
+import { ottla } from '../../support/ottla.ts';
 import { removeFolder, temporaryFolder } from '../../support/processes.ts';
 import { TestIo } from '../../support/tool-io.ts';
 import { until } from '../../support/wait.ts';
@@ -58,7 +58,7 @@ afterEach(async () => {
 });
 
 const status = (...words: string[]): Promise<number> =>
-  runNamed('ottla', ['cluster', 'status', '--data-dir', context.directory, ...words], io);
+  ottla(['cluster', 'status', '--data-dir', context.directory, ...words], { io }).then(({ code }) => code);
 
 /** Resolves when a view is being built that will wait for an election. */
 async function untilViewWaits(): Promise<void> {
@@ -90,10 +90,9 @@ test('Ctrl-C ends a repeated status while it waits; the status and a change name
   await running;
   expect(exitCode).toBe(0);
   expect(io.stdout.text).toContain('active controller: its only controller does not answer');
-  const piped = new TestIo();
   const limits = ['-X', 'default.api.timeout.ms=1500', '-X', 'request.timeout.ms=1500'];
-  await runNamed('ottla', ['topics', 'create', 'more', '-b', cluster.bootstrapServers, ...limits], piped);
-  expect(piped.stderr.text).toContain('has no active controller: its only controller');
+  const piped = await ottla(['topics', 'create', 'more', '-b', cluster.bootstrapServers, ...limits]);
+  expect(piped.stderr).toContain('has no active controller: its only controller');
 });
 
 test('a single status does not handle Ctrl-C itself, so the signal ends the process', async () => {

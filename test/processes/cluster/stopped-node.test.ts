@@ -6,11 +6,17 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { systemClock } from '../../../src/base/clock.ts';
 import { nodeOnPort } from '../../../src/instances/running-nodes.ts';
 import { protocolAt } from '../../../src/tools/connection/port-protocol.ts';
-import { runNamed } from '../../../src/tools/main.ts';
 import type { StartedCluster } from '../../support/clusters.ts';
-import { BackgroundProcess, ottla, removeFolder, repository, serve, temporaryFolder } from '../../support/processes.ts';
+import { ottla } from '../../support/ottla.ts';
+import {
+  BackgroundProcess,
+  removeFolder,
+  repository,
+  serve,
+  ottla as spawnOttla,
+  temporaryFolder,
+} from '../../support/processes.ts';
 import { withOwnInstances } from '../../support/system.ts';
-import { TestIo } from '../../support/tool-io.ts';
 import { until } from '../../support/wait.ts';
 
 const folder = temporaryFolder();
@@ -19,7 +25,7 @@ let addresses: string[];
 /** Reads a topic whose only replica is on node 1, from before the death of that node. */
 let reader: ReturnType<typeof start>;
 
-const cluster = (...args: string[]) => ottla('ottla', ['cluster', ...args], { env, timeoutMs: 120_000 });
+const cluster = (...args: string[]) => spawnOttla('ottla', ['cluster', ...args], { env, timeoutMs: 120_000 });
 
 beforeAll(async () => {
   const { stdout } = await cluster('start', '--detach', '--port', '0', '--output', 'json');
@@ -39,9 +45,8 @@ afterAll(async () => {
 
 function start(line: string, variables: Record<string, string> = env, isStdoutShown = true) {
   const terminal = { stdin: false, stdout: isStdoutShown, stderr: true };
-  const io = Object.assign(new TestIo(), { env: variables, terminal, calledAs: 'ottla' });
-  const ended = runNamed('ottla', line.split(' '), io).then(() => io.stdout.text + io.stderr.text);
-  return { io, ended };
+  const command = ottla(`ottla ${line}`, { env: variables, terminal, calledAs: 'ottla' });
+  return { io: command.io, ended: command.then(({ stdout, stderr }) => stdout + stderr) };
 }
 
 const portOf = (index: number): number => Number(addresses[index]?.split(':')[1]);
@@ -70,8 +75,8 @@ test('ottla consume says that its broker is gone and that a partition has no lea
   const noLeader = new RegExp(
     `ottla consume: lonely-0 (?:has no leader; waiting for one|is unavailable; retrying)\n  ${way}`,
   );
-  const script = Object.assign(new TestIo(), { env });
-  const ended = runNamed('ottla', ['consume', 'lonely', '--exit', '-b', `${addresses[1]}`], script);
+  const ended = ottla(`consume lonely --exit -b ${addresses[1]}`, { env });
+  const script = ended.io;
   await until('both say so', () => [reader.io, script].every(({ stderr }) => noLeader.test(stderr.text))).finally(() =>
     script.interrupt('SIGINT'),
   );

@@ -1,9 +1,10 @@
 /** Goal: the library, HTTP and the command line pass the same scenarios, on one broker and on three. */
 import { readFileSync } from 'node:fs';
-import { type Consumer, Kafka, logLevel, Partitioners } from 'kafkajs';
+import { type Consumer, Partitioners } from 'kafkajs';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { startBroker, startCluster } from '../../../src/index.ts';
 import { commandLine, type Fields, type Front, http, library, type Steered } from '../../control/fronts.ts';
+import { createKafka } from '../../support/kafkajs.ts';
 import { removeFolder, temporaryFolder } from '../../support/processes.ts';
 
 const { scenarios }: { scenarios: { name: string; brokers?: number; steps: Fields[] }[] } = JSON.parse(
@@ -16,8 +17,7 @@ let runCount = 0;
 /** The steps of a Kafka client. */
 function clientSteps({ bootstrapServers }: Steered): (step: Fields) => Promise<void> {
   const retry = { retries: 100, initialRetryTime: 20, maxRetryTime: 500 };
-  const settings = { clientId: 'app', logLevel: logLevel.NOTHING, connectionTimeout: 30_000, retry };
-  const kafka = new Kafka({ ...settings, brokers: bootstrapServers.split(',') });
+  const kafka = createKafka(bootstrapServers, { clientId: 'app', retry });
   let consumer: Consumer | undefined;
   onTestFinished(() => consumer?.disconnect());
   return async ({ client: action, topic, value, group, transactionalId, fails = false }) => {

@@ -1,5 +1,4 @@
 /** Goal: a wait for a group never succeeds because something went wrong, and a member that asks for nothing does not fail it. */
-import { Kafka, logLevel } from 'kafkajs';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { alterConsumerGroupOffsets } from '../../../src/client/admin/groups/group-offsets.ts';
 import { Fetcher } from '../../../src/client/consumer/fetcher.ts';
@@ -8,18 +7,17 @@ import type { Broker } from '../../../src/index.ts';
 import type { FlowEvent } from '../../../src/page/flow/api.ts';
 import { brokers } from '../../broker/harness.ts';
 import { EventReader } from '../../page/event-reader.ts';
-import { PATIENT_CONNECT } from '../../support/kafkajs.ts';
+import { createKafka } from '../../support/kafkajs.ts';
 import { ottla } from '../../support/processes.ts';
 import { answer } from '../../support/side-by-side.ts';
-import { until } from '../../support/wait.ts';
+import { PATIENT, until } from '../../support/wait.ts';
 
 const { start } = brokers();
-const PATIENT = { timeoutMs: 60_000 };
 const SHORT = { timeoutMs: 300 };
 
 /** Starts a consumer that begins at the end, unless `poison` is given: then it reads from the start and ends at that value. */
 async function consume({ bootstrapServers }: Broker, groupId: string, poison?: string): Promise<string[]> {
-  const kafka = new Kafka({ ...PATIENT_CONNECT, brokers: [bootstrapServers], logLevel: logLevel.NOTHING });
+  const kafka = createKafka(bootstrapServers);
   const retry = { retries: 0, restartOnFailure: async () => false };
   const consumer = kafka.consumer({ groupId, maxWaitTimeInMs: 50, retry });
   onTestFinished(() => consumer.disconnect());

@@ -1,13 +1,12 @@
 /** Goal: a replaced password stays replaced, a login goes only to its own broker, and the broker says whom it refuses. */
 import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Kafka, logLevel } from 'kafkajs';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { alterUserScramCredentials } from '../../../src/client/admin/security/scram.ts';
 import { readPropertiesFile } from '../../../src/configs/properties.ts';
 import { produceRequest, produceResponse } from '../../../src/protocol/messages/00-produce.ts';
 import { batchOf } from '../../support/batches.ts';
-import { PATIENT_CONNECT } from '../../support/kafkajs.ts';
+import { createKafka } from '../../support/kafkajs.ts';
 import { login, mechanismsOf, topicsSeen, withClient } from '../../support/logins.ts';
 import { BackgroundProcess, ottla, removeFolder, repository, serve, temporaryFolder } from '../../support/processes.ts';
 import { until } from '../../support/wait.ts';
@@ -170,13 +169,7 @@ test.skipIf(process.platform === 'win32')('--user makes a new folder private, an
 test('each refusal is logged once without --verbose, and made-up names do not flood the log', async () => {
   const broker = await served([...USERS, '--acls']);
   const sasl = { mechanism: 'plain', username: 'billing', password: 'old' } as const;
-  const admin = new Kafka({
-    ...PATIENT_CONNECT,
-    brokers: [broker.bootstrap],
-    sasl,
-    logLevel: logLevel.NOTHING,
-    retry: { retries: 0 },
-  }).admin();
+  const admin = createKafka(broker.bootstrap, { sasl, retry: { retries: 0 } }).admin();
   onTestFinished(() => admin.disconnect());
   await admin.connect();
   await expect(admin.describeGroups(['invoices'])).rejects.toThrow();

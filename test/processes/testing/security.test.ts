@@ -1,11 +1,11 @@
 /** Goal: `users`, `tls` and `acls` protect the brokers of a test suite, whose helpers and clients get in without more work. */
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Kafka, logLevel } from 'kafkajs';
 import { expect, onTestFinished, test } from 'vitest';
 import { alterUserScramCredentials } from '../../../src/client/admin/security/scram.ts';
 import { type StartBrokerOptions, type SuiteHelpers, startBroker, startCluster } from '../../../src/index.ts';
 import * as suite from '../../../src/testing/setups/suite.ts';
+import { createKafka } from '../../support/kafkajs.ts';
 import { login, MECHANISMS, mechanismsOf, topicsSeen, withClient } from '../../support/logins.ts';
 import { removeFolder, temporaryFolder } from '../../support/processes.ts';
 import { IS_WINDOWS } from '../../support/system.ts';
@@ -27,7 +27,7 @@ function newFolder(): string {
 test('kafkajs and the helpers get in with every protection, and a user without ACLs sees nothing', async () => {
   const users = { alice: 'secret', 'bob@example.com': ODD_PASSWORD };
   const broker = await started({ users, tls: true, acls: true, topics: [{ name: 'orders', records: ['one'] }] });
-  const producer = new Kafka({ ...broker.clientOptions().kafkajs, logLevel: logLevel.NOTHING }).producer();
+  const producer = createKafka(broker.clientOptions().kafkajs).producer();
   await producer.connect();
   await producer.send({ topic: 'orders', messages: [{ value: 'two' }] });
   await producer.disconnect();
@@ -61,7 +61,7 @@ test('the rules of acls are in force when the start resolves', async () => {
 /** Lets bob ask for a topic that he may not see, and log in with a wrong password. */
 async function getRefused({ clientOptions }: SuiteHelpers): Promise<void> {
   const { kafkajs, properties } = clientOptions('bob');
-  const producer = new Kafka({ ...kafkajs, clientId: 'shop', logLevel: logLevel.NOTHING }).producer();
+  const producer = createKafka(kafkajs, { clientId: 'shop' }).producer();
   await producer.connect();
   await expect(producer.send({ topic: 'audit', messages: [{ value: 'x' }] })).rejects.toThrow(/authoriz/);
   await producer.disconnect();

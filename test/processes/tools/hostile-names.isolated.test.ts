@@ -26,11 +26,11 @@ import {
   streamsGroupHeartbeatResponse,
 } from '../../../src/protocol/messages/88-streams-group-heartbeat.ts';
 import { BufferedOutput } from '../../../src/tools/framework/process-io.ts';
-import { runNamed } from '../../../src/tools/main.ts';
 import { EventReader } from '../../page/event-reader.ts';
 import { toolNames } from '../../support/commands.ts';
 import { GUARDED, loginSettings } from '../../support/guarded-broker.ts';
 import { joinAlone } from '../../support/joined-group.ts';
+import { ottla } from '../../support/ottla.ts';
 import {
   BackgroundProcess,
   freePort,
@@ -79,7 +79,7 @@ async function shown(tool: string, words: readonly string[], { isTTY = true, std
   const calledAs = tool.startsWith('kafka-') ? tool : `ottla ${tool}`;
   const io = Object.assign(new TestIo(stdin), { stdout, stderr, terminal, calledAs, columns: 2000 });
   const hasAddress = words.includes('--bootstrap-server') || tool === 'kafka-dump-log';
-  await runNamed(tool, [...(hasAddress ? [] : ['--bootstrap-server', broker.bootstrap]), ...words], io);
+  await ottla([tool, ...(hasAddress ? [] : ['--bootstrap-server', broker.bootstrap]), ...words], { io });
   await Promise.all([io.stdout.drained(), io.stderr.drained()]);
   return text;
 }

@@ -6,12 +6,11 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { readJaasFile } from '../../../src/network/login/jaas-file.ts';
-import { runNamed } from '../../../src/tools/main.ts';
 import { joinAlone } from '../../support/joined-group.ts';
+import { ottlaWith } from '../../support/ottla.ts';
 import { isInstalled, repository, run } from '../../support/processes.ts';
 import { connectTo } from '../../support/raw-client.ts';
 import { ToolBench } from '../../support/tool-bench.ts';
-import { TestIo } from '../../support/tool-io.ts';
 import { until } from '../../support/wait.ts';
 
 let bench: ToolBench;
@@ -24,13 +23,13 @@ afterAll(() => bench.close());
 
 const utf16 = (text: string): Buffer => Buffer.from(`\ufeff${text.replaceAll('\n', '\r\n')}`, 'utf16le');
 const write = (content: string | Buffer, name = 'f'): void => writeFileSync(join(bench.folder, name), content);
-const newIo = (env = {}) => Object.assign(new TestIo(), { cwd: bench.folder, env });
+const ottla = ottlaWith(() => ({ cwd: bench.folder }));
 
 async function tool(line: string): Promise<string> {
   const [name = '', ...words] = line.split(' ');
-  const io = newIo();
-  await runNamed(name, name === 'exec' ? words : ['--bootstrap-server', bench.broker.bootstrapServers, ...words], io);
-  return io.stderr.text + io.stdout.text;
+  const bootstrap = name === 'exec' ? [] : ['--bootstrap-server', bench.broker.bootstrapServers];
+  const { stdout, stderr } = await ottla([name, ...bootstrap, ...words]);
+  return stderr + stdout;
 }
 
 describe('a broker', () => {
@@ -42,14 +41,12 @@ describe('a broker', () => {
 
   /** Starts a broker and stops it again. Returns the exit code and the messages. */
   async function start(config: string, jaas: string): Promise<[number, string]> {
-    const io = newIo({ KAFKA_OPTS: jaasOption(jaas), XDG_RUNTIME_DIR: bench.folder });
-    let hasEnded = false;
-    const served = runNamed('serve', ['--ephemeral', '--no-page', '--config', config], io).finally(() => {
-      hasEnded = true;
-    });
-    await until('it is ready or has ended', () => hasEnded || io.stdout.text.includes('ready'));
-    io.interrupt('SIGINT');
-    return [await served, io.stderr.text];
+    const env = { KAFKA_OPTS: jaasOption(jaas), XDG_RUNTIME_DIR: bench.folder };
+    const serving = ottla(['serve', '--ephemeral', '--no-page', '--config', config], { env });
+    await until('it is ready or has ended', () => serving.hasEnded || serving.io.stdout.text.includes('ready'));
+    serving.io.interrupt('SIGINT');
+    const { code, stderr } = await serving;
+    return [code, stderr];
   }
 
   test.each([

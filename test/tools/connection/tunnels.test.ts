@@ -17,7 +17,7 @@ const { addressOf, machine, run } = twoBrokers();
 const [ADVERTISED, OTHER] = ['127.0.0.1:1', '127.0.0.1:2'];
 let broker: Awaited<ReturnType<typeof startBroker>>;
 let local = '';
-const ottla = (line: string, env = machine()) => run(line.split(' '), { env, stdin: 'a\n' });
+const runLine = (line: string, env = machine()) => run(line.split(' '), { env, stdin: 'a\n' });
 
 beforeAll(async () => {
   broker = await startBroker({ topics: ['orders'], config: { 'advertised.listeners': `PLAINTEXT://${ADVERTISED}` } });
@@ -35,7 +35,7 @@ describe('the option', () => {
   ])('rejects %s', async (text, reason) => {
     expect(parseTunnels(text)).toContain(reason);
     for (const command of ['topics', 'kafka-topics --list', 'profile add p -b a:1']) {
-      const { code, stderr } = await ottla(`${command} --connect-to ${text}`);
+      const { code, stderr } = await runLine(`${command} --connect-to ${text}`);
       expect([code, stderr.replaceAll('\n', ' ')]).toEqual([1, expect.stringContaining(reason)]);
     }
   });
@@ -52,11 +52,11 @@ describe('the option', () => {
 describe('with a tunnel', () => {
   test('records go in and out, and the bootstrap name is not looked up', async () => {
     const options = `-b kafka.invalid:9092 --connect-to kafka.invalid:9092=${local} --connect-to ${ADVERTISED}=${local}`;
-    expect((await ottla(`produce orders ${options}`)).code).toBe(0);
-    expect(await ottla(`${options} consume orders -e`)).toMatchObject({ code: 0, stdout: 'a\n', stderr: '' });
-    expect(await ottla(`kafka-get-offsets --topic orders ${options}`)).toMatchObject({ stdout: 'orders:0:1\n' });
-    expect(await ottla(`ready ${options}`)).toMatchObject({ code: 0, stderr: '' });
-    expect((await ottla(`doctor --json ${options}`)).stdout).not.toContain('broker-silent');
+    expect((await runLine(`produce orders ${options}`)).code).toBe(0);
+    expect(await runLine(`${options} consume orders -e`)).toMatchObject({ code: 0, stdout: 'a\n', stderr: '' });
+    expect(await runLine(`kafka-get-offsets --topic orders ${options}`)).toMatchObject({ stdout: 'orders:0:1\n' });
+    expect(await runLine(`ready ${options}`)).toMatchObject({ code: 0, stderr: '' });
+    expect((await runLine(`doctor --json ${options}`)).stdout).not.toContain('broker-silent');
   });
 
   test('the doctor reaches the HTTP side of a broker that does not know its advertised name', async () => {
@@ -67,19 +67,21 @@ describe('with a tunnel', () => {
 
   test('a profile keeps it, stays writable, and the option wins over it', async () => {
     const env = machine();
-    await ottla(`profile add far -b ${local} --connect-to ${ADVERTISED}=${local}`, env);
-    expect((await ottla('profile list', env)).stdout).toContain(`${ADVERTISED}=${local}`);
-    await ottla('profile use far', env);
-    expect((await ottla('topics create kept', env)).code).toBe(0);
-    expect((await ottla('consume kept -e', env)).code).toBe(0);
-    const { code, stderr } = await ottla(`consume kept -e --connect-to ${ADVERTISED}=${OTHER}`, env);
+    await runLine(`profile add far -b ${local} --connect-to ${ADVERTISED}=${local}`, env);
+    expect((await runLine('profile list', env)).stdout).toContain(`${ADVERTISED}=${local}`);
+    await runLine('profile use far', env);
+    expect((await runLine('topics create kept', env)).code).toBe(0);
+    expect((await runLine('consume kept -e', env)).code).toBe(0);
+    const { code, stderr } = await runLine(`consume kept -e --connect-to ${ADVERTISED}=${OTHER}`, env);
     expect([code, stderr]).toEqual([1, expect.stringContaining(`connection refused at ${OTHER}). Start the tunnels`)]);
   });
 
   test('to another cluster, nothing is written', async () => {
-    const { code, stderr } = await ottla(`produce orders -b ${local} --connect-to ${ADVERTISED}=${addressOf('left')}`);
+    const { code, stderr } = await runLine(
+      `produce orders -b ${local} --connect-to ${ADVERTISED}=${addressOf('left')}`,
+    );
     expect([code, stderr]).toEqual([1, expect.stringMatching(/belongs to cluster .* --connect-to 127.0.0.1:1=/)]);
-    expect((await ottla(`consume orders -e -b ${addressOf('left')}`)).stdout).toBe('');
+    expect((await runLine(`consume orders -e -b ${addressOf('left')}`)).stdout).toBe('');
   });
 
   test('the schema registry gets its own name as the host', async () => {
@@ -91,7 +93,7 @@ describe('with a tunnel', () => {
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     onTestFinished(() => void server.close());
     const tunnel = `registry.invalid:80=127.0.0.1:${(server.address() as AddressInfo).port}`;
-    await ottla(
+    await runLine(
       `schemas list -b ${addressOf('left')} --schema-registry http://registry.invalid --connect-to ${tunnel}`,
     );
     expect([...hosts]).toEqual(['registry.invalid']);
@@ -112,13 +114,13 @@ describe('TLS through a tunnel', () => {
   };
 
   test('verifies the advertised name, which the local address does not have', async () => {
-    expect(await ottla(line('produce orders --create', 'kafka.test'))).toMatchObject({ code: 0, stderr: '' });
+    expect(await runLine(line('produce orders --create', 'kafka.test'))).toMatchObject({ code: 0, stderr: '' });
     const local = line('consume orders -e', 'kafka.test').replace('-b kafka.test:9093', `-b ${secured.address('SSL')}`);
-    expect(await ottla(local)).toMatchObject({ code: 0, stdout: 'a\n' });
+    expect(await runLine(local)).toMatchObject({ code: 0, stdout: 'a\n' });
   });
 
   test.each(['topics', 'produce orders', 'consume orders', 'ready'])('%s names a wrong host', async (command) => {
-    const { code, stderr } = await ottla(line(command, 'wrong.test'));
+    const { code, stderr } = await runLine(line(command, 'wrong.test'));
     const cause = 'the certificate is for kafka.test, other.test, not for wrong.test';
     expect([code, stderr]).toEqual([1, expect.stringContaining(cause)]);
   });
@@ -128,15 +130,15 @@ describe('without a tunnel', () => {
   test.each(['produce orders', 'consume orders -e', 'consume orders -e -g g', 'ready', 'doctor'])(
     '%s fails, and suggests one',
     async (command) => {
-      const { code, stderr } = await ottla(`${command} -b ${local}`);
+      const { code, stderr } = await runLine(`${command} -b ${local}`);
       expect([code, stderr]).toEqual([1, expect.stringContaining(`add: --connect-to ${ADVERTISED}=${local}\n`)]);
       expect(stderr).not.toContain('trying again');
     },
   );
 
   test('a call that any broker serves still works', async () => {
-    expect((await ottla(`topics create direct -b ${local}`)).code).toBe(0);
-    const { code, stdout } = await ottla(`kafka-topics --list --bootstrap-server ${local}`);
+    expect((await runLine(`topics create direct -b ${local}`)).code).toBe(0);
+    const { code, stdout } = await runLine(`kafka-topics --list --bootstrap-server ${local}`);
     expect([code, stdout]).toEqual([0, expect.stringContaining('direct\n')]);
   });
 
@@ -153,7 +155,7 @@ describe('without a tunnel', () => {
     }));
     for (const fake of cluster.brokers)
       fake.on(metadataRequest, metadataResponse, () => ({ ...cluster.metadata([]), brokers }));
-    const { code, stderr } = await ottla(`ready -b ${cluster.broker(1).address}`);
+    const { code, stderr } = await runLine(`ready -b ${cluster.broker(1).address}`);
     const options = `--connect-to ${ADVERTISED}=localhost:PORT1 --connect-to ${OTHER}=localhost:PORT2`;
     expect([code, stderr]).toEqual(isOneAlive ? [0, ''] : [1, expect.stringContaining(options)]);
   });
@@ -163,7 +165,7 @@ describe('without a tunnel', () => {
 test.each(['topics', 'topics create t', 'produce t', 'consume t', 'groups', 'ready', 'doctor'])(
   "%s ends at its client's refused connection",
   async (command) => {
-    const { stdout, stderr } = await ottla(`${command} -b LOCALHOST:1 --json -X default.api.timeout.ms=600000`);
+    const { stdout, stderr } = await runLine(`${command} -b LOCALHOST:1 --json -X default.api.timeout.ms=600000`);
     expect(stdout + stderr).toContain('"BROKER_UNREACHABLE"');
   },
 );

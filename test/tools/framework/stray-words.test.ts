@@ -1,10 +1,10 @@
 /** Goal: a command line with a word that was not read as meant acts on no default broker or folder, and a person learns which word. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type Broker, startBroker } from '../../../src/index.ts';
-import { runNamed } from '../../../src/tools/main.ts';
 import { loadTool, toolNames } from '../../support/commands.ts';
+import { ottla } from '../../support/ottla.ts';
 import { removeFolder, temporaryFolder } from '../../support/processes.ts';
-import { TestIo, type ToolResult } from '../../support/tool-io.ts';
+import type { ToolResult } from '../../support/tool-io.ts';
 
 const home = temporaryFolder();
 let usual: Broker;
@@ -19,17 +19,16 @@ afterAll(async () => {
 });
 
 /** Splits the line at plain spaces, as a shell does; `␣` is a space in quotes. `NAMED` is the address of the other broker. */
-async function run(line: string, { isTerminal = false, hasDefault = true } = {}): Promise<ToolResult> {
+function run(line: string, { isTerminal = false, hasDefault = true } = {}): Promise<ToolResult> {
   const [name = '', ...words] = line.replace('NAMED', named.bootstrapServers).split(' ');
   const defaults = { OTTLA_BOOTSTRAP_SERVERS: usual.bootstrapServers, OTTLA_URL: usual.url };
-  const io = Object.assign(new TestIo('coffee\n'), {
+  return ottla([name, ...words.map((word) => word.replaceAll('␣', ' '))], {
+    stdin: 'coffee\n',
     cwd: home,
     calledAs: name,
     env: { HOME: home, TMPDIR: home, XDG_DATA_HOME: home, ...(hasDefault && defaults) },
     terminal: { stdin: false, stdout: isTerminal, stderr: isTerminal },
   });
-  const argv = words.map((word) => word.replaceAll('␣', ' '));
-  return { code: await runNamed(name, argv, io), stdout: io.stdout.text, stderr: io.stderr.text };
 }
 
 /** Ways to name a broker that no parser understands, each with a part of the sentence about it. */

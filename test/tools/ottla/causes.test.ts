@@ -8,9 +8,8 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { startBroker } from '../../../src/testing/start-broker.ts';
 import { COMMANDS } from '../../../src/tools/commands.ts';
-import { runNamed } from '../../../src/tools/main.ts';
+import { ottla } from '../../support/ottla.ts';
 import { removeFolder, temporaryFolder } from '../../support/processes.ts';
-import { TestIo } from '../../support/tool-io.ts';
 import { until } from '../../support/wait.ts';
 
 const KAFKA_TEXTS = /Call\(callName=|node assignment|Expiring \d+ record|not present in metadata|Timeout expired after/;
@@ -52,10 +51,9 @@ function start(address: string, line: string, { isWatched = false, file = 'clien
   const argv = [...line.trim().split(' '), '--bootstrap-server', address, '--command-config', file];
   const terminal = { stdin: false, stdout: isWatched, stderr: isWatched };
   const env = { TMPDIR: folder, XDG_DATA_HOME: folder, XDG_CONFIG_HOME: folder };
-  const io = Object.assign(new TestIo('a\n'), { env, terminal, cwd: folder, calledAs: `ottla ${argv[0]}` });
-  const run = { line, io, isOver: false, text: () => io.stdout.text + io.stderr.text };
-  const code = runNamed('ottla', argv, io).finally(() => Object.assign(run, { isOver: true }));
-  return Object.assign(run, { code });
+  const command = ottla(['ottla', ...argv], { stdin: 'a\n', env, terminal, cwd: folder, calledAs: `ottla ${argv[0]}` });
+  const text = () => command.io.stdout.text + command.io.stderr.text;
+  return Object.assign(command, { line, text, code: command.then(({ code }) => code) });
 }
 
 function startAll(address: string, names: readonly string[]) {
@@ -66,9 +64,8 @@ test('every command of the table that connects has a line here', async () => {
   const own = [...COMMANDS.keys()].filter((name) => !/^(?:kafka|zookeeper)-/.test(name));
   const connecting: string[] = [];
   for (const name of own) {
-    const io = new TestIo();
-    await runNamed('ottla', [name, '--help'], io);
-    if (/^ +(?:-b, )?--bootstrap-server /m.test(io.stdout.text)) connecting.push(name);
+    const { stdout } = await ottla([name, '--help']);
+    if (/^ +(?:-b, )?--bootstrap-server /m.test(stdout)) connecting.push(name);
   }
   expect(connecting.sort()).toEqual(Object.keys(LINES).sort());
 });
@@ -80,7 +77,7 @@ test.concurrent('a frozen broker is named, and so is its death during a call by 
   const runs = startAll(`127.0.0.1:${(server.address() as AddressInfo).port}`, Object.keys(LINES));
   const byHttp = runs.filter(({ line }) => /^(?:seed|clear|force|fault|requests) /.test(line));
   await until('all have ended or said why they wait', () =>
-    runs.every((run) => run.isOver || (byHttp.includes(run) && run.text().includes('waiting, because'))),
+    runs.every((run) => run.hasEnded || (byHttp.includes(run) && run.text().includes('waiting, because'))),
   );
   server.close();
   for (const socket of sockets) socket.destroy();

@@ -3,9 +3,8 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { alterConsumerGroupOffsets } from '../../../src/client/admin/groups/group-offsets.ts';
 import { KafkaClient } from '../../../src/client/index.ts';
 import { type Broker, startBroker } from '../../../src/index.ts';
-import { runNamed } from '../../../src/tools/main.ts';
 import { DelayingProxy, KAFKA_2_8, type Traffic } from '../../support/delaying-proxy.ts';
-import { TestIo } from '../../support/tool-io.ts';
+import { ottla } from '../../support/ottla.ts';
 
 const GROUP_COUNT = 60;
 const TOPICS = ['a', 'b', 'c'];
@@ -27,12 +26,11 @@ afterAll(async () => {
   await broker.close();
 });
 
-async function ottla(line: string, kafka = 'new'): Promise<Traffic & { stdout: string }> {
+async function trafficOf(line: string, kafka = 'new'): Promise<Traffic & { stdout: string }> {
   const proxy = proxies.get(kafka) ?? expect.unreachable();
-  const io = new TestIo();
   proxy.takeTraffic();
-  await runNamed('ottla', [...line.split(' '), '-b', proxy.bootstrap, '-X', 'default.api.timeout.ms=60000'], io);
-  return { ...proxy.takeTraffic(), stdout: io.stdout.text };
+  const { stdout } = await ottla(`${line} -X default.api.timeout.ms=60000`, { address: proxy.bootstrap });
+  return { ...proxy.takeTraffic(), stdout };
 }
 
 // ListOffsets: the start, the end, the last stable offset, and one round of the search for the age of the lag.
@@ -43,7 +41,7 @@ test.each([
   ['topics', { ...OF_GROUPS, DescribeCluster: 1, DescribeConfigs: 2, DescribeLogDirs: 1 }],
   ['topics describe a', { ...OF_GROUPS, DescribeCluster: 1, DescribeConfigs: 2, DescribeLogDirs: 1 }],
 ])('ottla %s sends these requests', async (line, expected) => {
-  const { requests, stdout } = await ottla(`${line} --json`);
+  const { requests, stdout } = await trafficOf(`${line} --json`);
   // A slow ListGroups is accompanied by Metadata requests, which watch for a broker that leaves.
   const { Metadata: _, ApiVersions: __, ...rest } = requests;
   expect(rest).toEqual(expected);
@@ -51,11 +49,11 @@ test.each([
 });
 
 test.each(['topics', 'groups', 'users list'])('ottla %s opens no connection beside its own', async (line) => {
-  expect((await ottla(line)).trace).not.toContain('probe');
+  expect((await trafficOf(line)).trace).not.toContain('probe');
 });
 
 test('the doctor asks for all groups at once', async () => {
-  const { requests } = await ottla('doctor');
+  const { requests } = await trafficOf('doctor');
   expect(requests).toMatchObject({
     ListGroups: 1,
     DescribeGroups: 1,
@@ -68,7 +66,7 @@ test('the doctor asks for all groups at once', async () => {
 });
 
 test('Kafka 2.8 gets the requests for all groups without a wait in between', async () => {
-  const { requests, roundTrips, stdout } = await ottla('groups --json', 'old');
+  const { requests, roundTrips, stdout } = await trafficOf('groups --json', 'old');
   expect(JSON.parse(stdout).map(({ lag }: { lag: number }) => lag)).toEqual(Array(GROUP_COUNT).fill(3));
   expect(requests.FindCoordinator).toBeUndefined();
   expect(roundTrips).toBeLessThan(GROUP_COUNT / 2);
@@ -76,7 +74,7 @@ test('Kafka 2.8 gets the requests for all groups without a wait in between', asy
 
 test("Kafka's tool pipelines its FindCoordinator requests on Kafka 2.8", async () => {
   const groups = Array.from({ length: GROUP_COUNT }, (_, at) => `--group g${at}`).join(' ');
-  const { requests, roundTrips } = await ottla(`consumer-groups --describe --state ${groups}`, 'old');
+  const { requests, roundTrips } = await trafficOf(`consumer-groups --describe --state ${groups}`, 'old');
   expect(requests.FindCoordinator).toBeGreaterThanOrEqual(GROUP_COUNT);
   expect(roundTrips).toBeLessThan(GROUP_COUNT / 2);
 });

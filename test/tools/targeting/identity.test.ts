@@ -6,7 +6,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { runtimeDirectories } from '../../../src/base/system/files/runtime-directory.ts';
 import { registerNode } from '../../../src/instances/running-nodes.ts';
 import { startBroker } from '../../../src/testing/start-broker.ts';
-import { runNamed } from '../../../src/tools/main.ts';
+import { ottla } from '../../support/ottla.ts';
 import { answerPrompts } from '../../support/prompts.ts';
 import { IS_WINDOWS } from '../../support/system.ts';
 import { TypingIo } from '../../support/tool-io.ts';
@@ -16,7 +16,7 @@ import { until } from '../../support/wait.ts';
 const { addressOf, machine, file, run } = twoBrokers();
 const words = (line: string): string[] =>
   line.replaceAll(/LEFT|RIGHT/g, (side) => addressOf(side === 'LEFT' ? 'left' : 'right')).split(' ');
-const ottla = (line: string, env: Variables = machine()) => run(words(line), { env, stdin: 'a\n' });
+const runLine = (line: string, env: Variables = machine()) => run(words(line), { env, stdin: 'a\n' });
 const portOf = (address: string): number => Number(address.split(':').at(-1));
 
 /** Registers a running node, and returns the path of its entry. */
@@ -63,11 +63,11 @@ describe('the cluster of an instance', () => {
     const env = machine();
     register(env, 'shop', { bootstrapServers: addressOf('right'), clusterId: 'id-of-shop' });
     for (const more of [' --profile shop', ...(line.startsWith('kafka-') ? [] : [''])]) {
-      const { stderr } = await ottla(line + more, env);
+      const { stderr } = await runLine(line + more, env);
       expect(stderr).toMatch(/belongs to cluster [\w-]{22}, but .* cluster id-of-shop \(the local broker shop\)/);
     }
-    expect((await ottla('topics --list -b RIGHT')).stdout).toBe('orders\nright\n');
-    expect((await ottla('consume right -e -b RIGHT')).stdout).toBe('');
+    expect((await runLine('topics --list -b RIGHT')).stdout).toBe('orders\nright\n');
+    expect((await runLine('consume right -e -b RIGHT')).stdout).toBe('');
   });
 
   test('keeps a running producer, whose credentials do not go to the next broker on the port', async () => {
@@ -79,8 +79,12 @@ describe('the cluster of an instance', () => {
     const settings = Object.entries(first.clientOptions('alice').properties).map((entry) => entry.join('='));
     const commandConfig = file(settings.join('\n'));
     const entry = register(env, 'one', { bootstrapServers, clusterId, dataDir: dirname(commandConfig) });
-    const io = Object.assign(new TypingIo(), { env, terminal: { stdin: false, stdout: false, stderr: false } });
-    const producing = runNamed('ottla', ['produce', 't', '--profile', 'one', '--command-config', commandConfig], io);
+    const io = new TypingIo();
+    const producing = ottla(['produce', 't', '--profile', 'one', '--command-config', commandConfig], {
+      io,
+      env,
+      terminal: false,
+    });
     io.stdin.write('first\n');
     await until('the record has arrived', async () => (await first.records('t')).length === 1);
     await first.close();
@@ -89,7 +93,7 @@ describe('the cluster of an instance', () => {
     onTestFinished(() => second.close());
     register(env, 'two', { bootstrapServers, clusterId: second.clusterId });
     io.stdin.end('second\n');
-    expect(await producing).toBe(1);
+    expect((await producing).code).toBe(1);
     expect(io.stderr.text).toMatch(/\(the local broker two\).*\(the local broker one\)/);
     // The wrong password would have been rejected.
     expect(io.stderr.text).not.toMatch(/authenticat|password/i);
@@ -101,8 +105,8 @@ describe('the selected read-only profile', () => {
   const READ_ONLY = { code: 1, stderr: expect.stringContaining('"live" is read-only') };
   async function selected(address: string): Promise<Variables> {
     const env = machine('left');
-    await ottla(`profile add live -b ${address} --read-only`, env);
-    await ottla('profile use live', env);
+    await runLine(`profile add live -b ${address} --read-only`, env);
+    await runLine('profile use live', env);
     return env;
   }
 
@@ -114,26 +118,26 @@ describe('the selected read-only profile', () => {
     ] as const) {
       const env = await selected(own);
       for (const line of ['topics delete right', 'kafka-topics --delete --topic right', 'produce right', 'clear'])
-        expect(await ottla(`${line} -b ${other}`, env), line).toMatchObject(READ_ONLY);
+        expect(await runLine(`${line} -b ${other}`, env), line).toMatchObject(READ_ONLY);
       const variable = { ...env, OTTLA_BOOTSTRAP_SERVERS: words(other)[0] };
-      expect(await ottla('topics delete right', variable)).toMatchObject(READ_ONLY);
-      expect((await ottla(`topics -b ${other}`, env)).stdout).toContain('right');
-      expect((await ottla('topics empty left -b LEFT', env)).code).toBe(0);
+      expect(await runLine('topics delete right', variable)).toMatchObject(READ_ONLY);
+      expect((await runLine(`topics -b ${other}`, env)).stdout).toContain('right');
+      expect((await runLine('topics empty left -b LEFT', env)).code).toBe(0);
     }
   });
 
   test('knows its cluster while its own address is down', async () => {
     const tunnel = await relay(addressOf('right'));
     const env = await selected(tunnel.address);
-    expect((await ottla('topics', env)).code).toBe(0);
+    expect((await runLine('topics', env)).code).toBe(0);
     tunnel.close();
-    expect(await ottla('topics delete right -b RIGHT', env)).toMatchObject(READ_ONLY);
+    expect(await runLine('topics delete right -b RIGHT', env)).toMatchObject(READ_ONLY);
   });
 
   test('leaves local brokers writable while its cluster does not answer', async () => {
     const env = await selected((await relay()).address);
-    expect((await ottla('topics empty left -b LEFT', env)).code).toBe(0);
-    expect((await ottla('topics empty right', { ...env, OTTLA_BOOTSTRAP_SERVERS: addressOf('right') })).code).toBe(0);
+    expect((await runLine('topics empty left -b LEFT', env)).code).toBe(0);
+    expect((await runLine('topics empty right', { ...env, OTTLA_BOOTSTRAP_SERVERS: addressOf('right') })).code).toBe(0);
   });
 
   test.skipIf(IS_WINDOWS).each<[string, (path: string) => void]>([
@@ -146,16 +150,16 @@ describe('the selected read-only profile', () => {
   ])('holds with a file %s, and after its repair', async (_, damage) => {
     const env = await selected('RIGHT');
     damage(pathOf(env));
-    const rejected = await ottla('kafka-topics --bootstrap-server RIGHT --delete --topic right', env);
+    const rejected = await runLine('kafka-topics --bootstrap-server RIGHT --delete --topic right', env);
     expect(rejected).toMatchObject(READ_ONLY);
     expect(rejected.stderr).toContain(pathOf(env));
-    expect((await ottla('topics -b RIGHT', env)).stdout).toContain('right');
-    expect((await ottla('profile add live -b RIGHT --replace', env)).stdout).toContain('the read-only profile');
+    expect((await runLine('topics -b RIGHT', env)).stdout).toContain('right');
+    expect((await runLine('profile add live -b RIGHT --replace', env)).stdout).toContain('the read-only profile');
   });
 
   test('is not made by ottla.read.only=false', async () => {
     const settings = file(`bootstrap.servers=${addressOf('right')}\nottla.read.only=false`);
-    expect((await ottla(`topics empty right --command-config ${settings}`)).code).toBe(0);
+    expect((await runLine(`topics empty right --command-config ${settings}`)).code).toBe(0);
   });
 });
 
@@ -165,21 +169,20 @@ describe('a deletion', () => {
   test.each(['topics delete doomed', 'topics --delete --topic doomed'])(
     '%s asks a terminal which instance',
     async (line) => {
-      for (const side of ['LEFT', 'RIGHT']) await ottla(`topics create doomed --if-not-exists -b ${side}`);
-      const io = Object.assign(new TypingIo(), { env: machine('left', 'right') });
-      expect(await runNamed('ottla', words(line), io)).toBe(0);
-      expect((await ottla('topics --list -b LEFT')).stdout).not.toContain('doomed');
-      expect((await ottla('topics delete doomed -b RIGHT')).code).toBe(0);
+      for (const side of ['LEFT', 'RIGHT']) await runLine(`topics create doomed --if-not-exists -b ${side}`);
+      expect((await ottla(line, { io: new TypingIo(), env: machine('left', 'right') })).code).toBe(0);
+      expect((await runLine('topics --list -b LEFT')).stdout).not.toContain('doomed');
+      expect((await runLine('topics delete doomed -b RIGHT')).code).toBe(0);
     },
   );
 
   test('names its target in a script when another instance exists, also a stopped one', async () => {
     const env = machine('left');
     const lines = ['topics empty left', 'groups delete none', 'topics --delete --topic none --if-exists'];
-    for (const line of lines) expect((await ottla(line, env)).stderr).not.toContain('Using');
+    for (const line of lines) expect((await runLine(line, env)).stderr).not.toContain('Using');
     const stopped = await startBroker({ dataDir: join(env['XDG_DATA_HOME'] ?? '', 'ottla', 'broker') });
     await stopped.close();
-    for (const line of lines) expect((await ottla(line, env)).stderr, line).toContain('Using "local-left"');
-    expect((await ottla('produce left', env)).stderr).toBe('');
+    for (const line of lines) expect((await runLine(line, env)).stderr, line).toContain('Using "local-left"');
+    expect((await runLine('produce left', env)).stderr).toBe('');
   });
 });

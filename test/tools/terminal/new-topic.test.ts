@@ -1,10 +1,10 @@
 /** Goal: pressing Enter at the prompts for a new topic gives the cluster's defaults, and never an unreplicated topic. */
 import { expect, onTestFinished, test } from 'vitest';
 import { startBroker } from '../../../src/index.ts';
-import { runNamed } from '../../../src/tools/main.ts';
 import { clusters, THREE_COMBINED } from '../../broker/cluster-harness.ts';
+import { ottla } from '../../support/ottla.ts';
 import { answerPrompts } from '../../support/prompts.ts';
-import { TestIo, TypingIo } from '../../support/tool-io.ts';
+import { TypingIo } from '../../support/tool-io.ts';
 
 const { startAll } = clusters();
 let topic = '';
@@ -19,10 +19,9 @@ answerPrompts((question: { readonly default?: string; readonly validate: (text: 
 
 async function createWithEnter(line: string, address: string, name: string): Promise<unknown> {
   [topic, offered] = [name, []];
-  expect(await runNamed('ottla', [...line.split(' '), '--bootstrap-server', address], new TypingIo())).toBe(0);
-  const io = new TestIo();
-  await runNamed('ottla', ['topics', name, '--json', '-b', address], io);
-  return { offered, ...JSON.parse(io.stdout.text)[0] };
+  expect((await ottla(line, { address, io: new TypingIo() })).code).toBe(0);
+  const { stdout } = await ottla(['topics', name, '--json'], { address });
+  return { offered, ...JSON.parse(stdout)[0] };
 }
 
 test("Enter takes the cluster's defaults", async () => {

@@ -7,12 +7,12 @@ import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type Random, seededRandom } from '../../../../src/base/random.ts';
 import { type Broker, startBroker } from '../../../../src/index.ts';
-import { command as tool } from '../../../../src/tools/ottla/consume/command.ts';
 import { parseFormat } from '../../../../src/tools/ottla/consume/format.ts';
 import { type OffsetRange, wholeRanges } from '../../../../src/tools/records/offset-ranges.ts';
+import { ottla } from '../../../support/ottla.ts';
 import { isMissing } from '../../../support/processes.ts';
 import { seedOf } from '../../../support/seeds.ts';
-import { runTool, TestIo } from '../../../support/tool-io.ts';
+import { TestIo } from '../../../support/tool-io.ts';
 import { fillTopic, formatOf, KINDS, PARTITIONS, pick } from './cases.ts';
 
 const SEED = seedOf(1, 'OTTLA_KCAT_SEED');
@@ -30,9 +30,9 @@ async function kcat(topic: string, args: readonly string[]): Promise<string> {
   return (await promisify(execFile)('kcat', all, { encoding: 'latin1', timeout: 60_000 })).stdout;
 }
 
-async function ottla(topic: string, args: readonly string[]): Promise<{ stdout: string; stderr: string }> {
+async function ottlaConsume(topic: string, args: readonly string[]): Promise<{ stdout: string; stderr: string }> {
   const io = new TestIo();
-  const { code, stderr } = await runTool(tool, [topic, '-b', broker.bootstrapServers, '-e', ...args], io);
+  const { code, stderr } = await ottla(['consume', topic, '-b', broker.bootstrapServers, '-e', ...args], { io });
   expect(code, stderr).toBe(0);
   return { stdout: Buffer.concat(io.stdout.chunks).toString('latin1'), stderr };
 }
@@ -99,7 +99,7 @@ async function compare(random: Random, { topic, logs, committed, times }: Filled
     ...(isUncommitted ? ['--uncommitted'] : []),
     ...['-f', format],
   ];
-  const { stdout, stderr } = await ottla(topic, args);
+  const { stdout, stderr } = await ottlaConsume(topic, args);
   const printed = recordsOf(stdout);
   const context = `${topic} ${JSON.stringify(args)}`;
   let available = 0;
@@ -147,7 +147,7 @@ describe.skipIf(isMissing('kcat'))('ottla consume and kcat', () => {
       expect(compared).toBeGreaterThan(0);
       for (const { partition } of logs) {
         const [count, args] = [1 + random.int(6), ['-p', `${partition}`, '-f', `${MARK}%o %s`]];
-        const newest = recordsOf((await ottla(topic, [...args, '--tail', `${count}`])).stdout);
+        const newest = recordsOf((await ottlaConsume(topic, [...args, '--tail', `${count}`])).stdout);
         expect(newest).toEqual(recordsOf(await kcat(topic, args)).slice(-count));
       }
       await producer.close(0);
@@ -161,12 +161,12 @@ describe.skipIf(isMissing('kcat'))('ottla consume and kcat', () => {
     await broker.createTopic({ name: 'formats', records });
     for (let i = 0; i < FORMATS; i++) {
       const args = ['-f', commonFormat(random)];
-      expect((await ottla('formats', args)).stdout, args[1]).toBe(await kcat('formats', args));
+      expect((await ottlaConsume('formats', args)).stdout, args[1]).toBe(await kcat('formats', args));
     }
   }, 120_000);
 
   test('without a format', async () => {
     await broker.createTopic({ name: 'plain', records: ['a', '', 'two\nlines', { value: Buffer.of(0xff, 0, 13) }] });
-    expect((await ottla('plain', [])).stdout).toBe(await kcat('plain', []));
+    expect((await ottlaConsume('plain', [])).stdout).toBe(await kcat('plain', []));
   });
 });

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { expect } from 'vitest';
 import { systemRandom } from '../../../../src/base/random.ts';
 import { makeAuthority, makeCertificate } from '../../../../src/security/certificates/certificates.ts';
-import { runNamed } from '../../../../src/tools/main.ts';
+import { ottla } from '../../../support/ottla.ts';
 import { freePort, removeFolder, run, temporaryFolder } from '../../../support/processes.ts';
-import { TestIo, type ToolResult } from '../../../support/tool-io.ts';
+import type { ToolResult } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';
 import {
   jaasConfig,
@@ -164,11 +164,9 @@ export class SharedCluster {
   }
 
   /** Runs a command of ottla, which may fail. */
-  async attempt(line: string, input = ''): Promise<ToolResult> {
+  attempt(line: string, input = ''): Promise<ToolResult> {
     const env = { XDG_CONFIG_HOME: join(this.directory, 'config'), XDG_DATA_HOME: join(this.directory, 'instances') };
-    const io = Object.assign(new TestIo(input), { cwd: this.directory, calledAs: 'ottla', columns: 200, env });
-    const code = await runNamed('ottla', line.split(' '), io);
-    return { code, stdout: io.stdout.text, stderr: io.stderr.text };
+    return ottla(`ottla ${line}`, { stdin: input, cwd: this.directory, calledAs: 'ottla', columns: 200, env });
   }
 
   /** Returns the output of a command of ottla, which must succeed. */

@@ -13,10 +13,9 @@ import {
   incrementalAlterConfigsResponse,
 } from '../../../../src/protocol/messages/44-incremental-alter-configs.ts';
 import { OPEN_ACCESS } from '../../../../src/security/setup/client-settings.ts';
-import { runNamed } from '../../../../src/tools/main.ts';
+import { ottla } from '../../../support/ottla.ts';
 import { removeFolder, temporaryFolder } from '../../../support/processes.ts';
 import { connectTo, type KafkaConnection, produceBatch, readAll } from '../../../support/raw-client.ts';
-import { TestIo } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';
 
 const TOTAL_BYTES = 4_000_000;
@@ -134,17 +133,16 @@ test('a test call and ottla produce name the full disk, and not their timeout', 
     clientProperties: () => Object.entries({ 'bootstrap.servers': bootstrapServers, 'default.api.timeout.ms': '1500' }),
     brokers: () => [],
   });
-  const io = new TestIo('refused\n');
   const limits = ['-X', 'delivery.timeout.ms=1500', '-X', 'request.timeout.ms=1400'];
-  const [error] = await Promise.all([
+  const [error, { stderr }] = await Promise.all([
     produce(session, 'small', [{ key: null, value: Buffer.from('refused'), headers: [], needsSchema: false }]).catch(
       (thrown: unknown) => thrown,
     ),
-    runNamed('ottla', ['produce', 'small', '-b', bootstrapServers, ...limits], io),
+    ottla(['produce', 'small', '-b', bootstrapServers, ...limits], { stdin: 'refused\n' }),
   ]);
   const cause = `the disk of broker 1 is full (${folder})`;
   expect(error).toMatchObject({ errorName: 'KAFKA_STORAGE_ERROR', message: cause });
-  expect(io.stderr.text).toContain(`not delivered: ${cause}`);
+  expect(stderr).toContain(`not delivered: ${cause}`);
 });
 
 test('a broker starts on a disk that became full while it was stopped, and once more', async () => {

@@ -1,9 +1,9 @@
 /** Goal: in a cluster a rule is one rule, it spares the nodes, and it outlives each of them; the commands work as documented. */
-import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type RunningCluster, startCluster } from '../../../../src/index.ts';
 import { beat } from '../../../control/faults/harness.ts';
+import { ottla } from '../../../support/processes.ts';
 import { connectTo } from '../../../support/raw-client.ts';
 
 const error = 'FENCED_INSTANCE_ID';
@@ -64,11 +64,7 @@ describe('three brokers', () => {
 
 const OTTLA = join(import.meta.dirname, '../../../../bin/ottla');
 
-function ottla(...args: string[]) {
-  return spawnSync(process.execPath, [OTTLA, ...args], { encoding: 'utf8', env: { ...process.env, OTTLA } });
-}
-
-test('--fault is in force for the first client, and the commands add, await, list and remove rules', () => {
+test('--fault is in force for the first client, and the commands add, await, list and remove rules', async () => {
   const script = `set -e; ottla() { "${process.execPath}" "$OTTLA" "$@"; }
     ottla fault add --api Produce --disconnect --when after --times 1
     echo tea | ottla produce orders
@@ -77,8 +73,9 @@ test('--fault is in force for the first client, and the commands add, await, lis
     ottla fault remove 1
     ottla fault list`;
   const rule = '{"topic":"orders","api":"Produce","error":"NOT_ENOUGH_REPLICAS","times":1}';
-  const { stdout, stderr, status } = ottla('exec', '--topic', 'orders', '--fault', rule, '--', 'sh', '-c', script);
-  expect(status, stderr).toBe(0);
+  const args = ['exec', '--topic', 'orders', '--fault', rule, '--', 'sh', '-c', script];
+  const { stdout, stderr, code } = await ottla('ottla', args, { env: { OTTLA }, timeoutMs: 170_000 });
+  expect(code, stderr).toBe(0);
   expect(stdout.replaceAll(/^\S+Z (.*) v\d+/gm, '$1').split('\n')).toEqual([
     'fault 2 closes the connection of Produce requests, after processing them, 1 time',
     'fault 2 has 1 hit',
@@ -95,6 +92,6 @@ test.each([
   [['serve', '--ephemeral', '--port', '0', '--fault', '{api:1}'], 'it must be JSON'],
   [['serve', '--ephemeral', '--port', '0', '--fault', '{"node":2}'], 'a fault names the node 2, and this is node 1'],
   [['exec', '--fault', '{"node":2}', '--', 'true'], 'there is no broker 2; the brokers are 1'],
-])('%j is refused', (args, message) => {
-  expect(ottla(...args)).toMatchObject({ status: 1, stderr: expect.stringContaining(message) });
+])('%j is refused', async (args, message) => {
+  expect(await ottla('ottla', args)).toMatchObject({ code: 1, stderr: expect.stringContaining(message) });
 });

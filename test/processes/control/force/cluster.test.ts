@@ -1,8 +1,9 @@
 /** Goal: in a cluster with logins and without leniencies, a forced action finds its broker, and has its effect on all of them. */
 import { join } from 'node:path';
-import { Kafka, logLevel, Partitioners } from 'kafkajs';
+import { type Kafka, Partitioners } from 'kafkajs';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { type RunningCluster, startCluster } from '../../../../src/index.ts';
+import { createKafka } from '../../../support/kafkajs.ts';
 import { ottla, repository, serve } from '../../../support/processes.ts';
 import { PATIENT, until } from '../../../support/wait.ts';
 
@@ -21,7 +22,7 @@ beforeAll(async () => {
     },
     topics: [{ name: 'both', partitions: 3, configs: { 'cleanup.policy': 'compact,delete' } }, 'pay'],
   });
-  kafka = new Kafka({ ...cluster.clientOptions().kafkajs, logLevel: logLevel.NOTHING, retry: { retries: 20 } });
+  kafka = createKafka(cluster.clientOptions().kafkajs, { retry: { retries: 20 } });
 });
 afterAll(() => cluster?.close());
 
@@ -75,7 +76,6 @@ test('a consumer joins again after a rebalance, and as a new member after its ex
     groupId: 'billing',
     heartbeatInterval: 100,
     sessionTimeout: 120_000,
-    maxWaitTimeInMs: 100,
   });
   onTestFinished(() => consumer.disconnect());
   const joins: string[] = [];

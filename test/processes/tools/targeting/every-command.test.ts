@@ -7,10 +7,9 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import { seededRandom } from '../../../../src/base/random.ts';
 import { commandsOf } from '../../../../src/cluster/compose/shell/shell.ts';
 import { COMMANDS } from '../../../../src/tools/commands.ts';
-import { runNamed } from '../../../../src/tools/main.ts';
+import { ottla } from '../../../support/ottla.ts';
 import { seedOf } from '../../../support/seeds.ts';
 import { withOwnInstances } from '../../../support/system.ts';
-import { TestIo } from '../../../support/tool-io.ts';
 import { SIDES, type Side, twoBrokers, type Variables } from '../../../support/two-brokers.ts';
 
 const SEED = seedOf(1, 'OTTLA_TARGET_SEED');
@@ -89,9 +88,9 @@ beforeAll(async () => {
 });
 
 async function helpOf(name: string): Promise<string> {
-  const io = Object.assign(new TestIo(), { terminal: { stdin: false, stdout: true, stderr: true }, columns: 1000 });
-  await runNamed('ottla', [name, '--help'], Object.assign(io, { calledAs: name }));
-  return io.stdout.text.replaceAll(/\\\n +/g, '');
+  const terminal = { stdout: true, stderr: true };
+  const { stdout } = await ottla(['ottla', name, '--help'], { terminal, columns: 1000, calledAs: name });
+  return stdout.replaceAll(/\\\n +/g, '');
 }
 
 const NAMES = [...COMMANDS.keys()];

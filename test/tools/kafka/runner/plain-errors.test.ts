@@ -10,8 +10,8 @@ import { tool as features } from '../../../../src/tools/kafka/features/command.t
 import { runKafkaTool } from '../../../../src/tools/kafka/runner/run-tool.ts';
 import type { Tool } from '../../../../src/tools/kafka/runner/tool.ts';
 import { tool as topics } from '../../../../src/tools/kafka/topics/command.ts';
-import { runNamed } from '../../../../src/tools/main.ts';
 import { command as consume } from '../../../../src/tools/ottla/consume/command.ts';
+import { ottla } from '../../../support/ottla.ts';
 import { ToolBench } from '../../../support/tool-bench.ts';
 import { runCaptured, runTool, TestIo } from '../../../support/tool-io.ts';
 
@@ -151,9 +151,7 @@ test.each([
 });
 
 test.each(['stop', 'restart', 'status', 'logs', 'purge'])('ottla %s --name says where the name goes', async (name) => {
-  const io = new TestIo();
-  await runNamed('ottla', [name, '--name', 'shop'], io);
-  expect(io.stderr.text).toBe(
+  expect((await ottla([name, '--name', 'shop'])).stderr).toBe(
     `ottla ${name}: unknown option --name. Give the name as an argument: ottla ${name} NAME\n`,
   );
 });

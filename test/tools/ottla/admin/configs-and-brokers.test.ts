@@ -1,11 +1,11 @@
 /** Goal: `ottla configs` shows where each value comes from and catches typos, and `ottla brokers` shows the cluster as it is. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { createContext } from '../../../../src/tools/framework/context.ts';
-import { runNamed } from '../../../../src/tools/main.ts';
 import { candidatesFor } from '../../../../src/tools/ottla/completion/candidates.ts';
 import { testClusters } from '../../../operations/harness.ts';
+import { type OttlaOptions, ottlaWith } from '../../../support/ottla.ts';
 import { ToolBench } from '../../../support/tool-bench.ts';
-import { TestIo, type ToolResult } from '../../../support/tool-io.ts';
+import { TestIo } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';
 
 const startCluster = testClusters();
@@ -15,16 +15,10 @@ beforeAll(async () => {
 });
 afterAll(() => bench.close());
 
-const ioAt = (address = bench.broker.bootstrapServers): TestIo =>
-  Object.assign(new TestIo(), { env: { OTTLA_BOOTSTRAP_SERVERS: address } });
+const ottla = ottlaWith(() => ({ defaultAddress: bench.broker.bootstrapServers }));
 
-async function ottla(line: string, address?: string): Promise<ToolResult> {
-  const io = ioAt(address);
-  const code = await runNamed('ottla', line.split(' '), io);
-  return { code, stdout: io.stdout.text, stderr: io.stderr.text };
-}
-
-const json = async (line: string, address?: string) => JSON.parse((await ottla(`${line} --json`, address)).stdout);
+const json = async (line: string, options?: OttlaOptions) =>
+  JSON.parse((await ottla(`${line} --json`, options)).stdout);
 
 test('a value comes from the topic, the broker, the cluster or the default, and overrides are first', async () => {
   const retention = async () => (await json('config get orders retention.ms'))[0];
@@ -99,24 +93,26 @@ test.each([
   ['acls create --operation Wr', ['Write']],
   ['users create bob --mechanism SCRAM-SHA-5', ['SCRAM-SHA-512']],
 ])('"%s" is completed', async (line, words) => {
-  const candidates = await candidatesFor(['ottla', ...line.split(' ')], createContext(ioAt()));
+  const io = Object.assign(new TestIo(), { env: { OTTLA_BOOTSTRAP_SERVERS: bench.broker.bootstrapServers } });
+  const candidates = await candidatesFor(['ottla', ...line.split(' ')], createContext(io));
   expect(candidates.map(({ word }) => word)).toEqual(words);
 });
 
 test("brokers names the quorum's leader, and lists an offline broker that has replicas", async () => {
   const cluster = await startCluster();
-  const brokers = () => json('broker ls', cluster.address);
-  await ottla('topics create spread -p 3 -r 3', cluster.address);
+  const atCluster = { defaultAddress: cluster.address };
+  const brokers = () => json('broker ls', atCluster);
+  await ottla('topics create spread -p 3 -r 3', atCluster);
   expect(await brokers()).toMatchObject([1, 2, 3].map((id) => ({ id, status: 'online', leads: 1, follows: 2 })));
   // Each broker has learned a change when the command returns.
-  expect(await ottla('configs set log.cleaner.threads=2 --broker 3', cluster.address)).toMatchObject({
+  expect(await ottla('configs set log.cleaner.threads=2 --broker 3', atCluster)).toMatchObject({
     code: 0,
     stderr: '',
   });
-  expect(await json('configs get --broker 3 --overrides', cluster.address)).toMatchObject([{ value: '2' }]);
+  expect(await json('configs get --broker 3 --overrides', atCluster)).toMatchObject([{ value: '2' }]);
   await cluster.kill(3);
   await until('broker 3 is offline, and the controller is the leader of the quorum', async () => {
-    const [all, quorum] = [await brokers(), await ottla('metadata-quorum describe --status', cluster.address)];
+    const [all, quorum] = [await brokers(), await ottla('metadata-quorum describe --status', atCluster)];
     const leader = Number(/LeaderId:\s+(\d+)/.exec(quorum.stdout)?.[1]);
     return all[2]?.status === 'offline' && all[leader - 1]?.isController === true;
   });

@@ -2,11 +2,10 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { KafkaError } from '../../../../src/base/kafka-error.ts';
 import { withPermission } from '../../../../src/operations/outcome.ts';
-import { runNamed } from '../../../../src/tools/main.ts';
 import { GuardedBroker, loginSettings } from '../../../support/guarded-broker.ts';
+import { type OttlaOptions, ottlaWith } from '../../../support/ottla.ts';
 import { answerPrompts } from '../../../support/prompts.ts';
 import { ToolBench } from '../../../support/tool-bench.ts';
-import { TestIo, type ToolResult } from '../../../support/tool-io.ts';
 
 const SCRAM_MODULE = 'org.apache.kafka.common.security.scram.ScramLoginModule';
 
@@ -25,26 +24,15 @@ afterAll(() => Promise.all([broker.close(), open.close()]));
 let answers: unknown[] = [];
 answerPrompts(() => answers.shift());
 
-interface Call {
-  readonly stdin?: string;
-  readonly env?: Record<string, string>;
-  readonly terminal?: boolean;
-}
-
 /** Runs as a super user, unless `env` names another target. */
-async function ottla(line: string, { stdin = '', env, terminal = false }: Call = {}): Promise<ToolResult> {
-  const io = Object.assign(new TestIo(stdin), {
-    env: { OTTLA_BOOTSTRAP_SERVERS: broker.address('PLAINTEXT'), ...env },
-    terminal: { stdin: terminal, stdout: terminal, stderr: terminal },
-  });
-  const code = await runNamed('ottla', line.split(' '), io);
-  return { code, stdout: io.stdout.text, stderr: io.stderr.text };
-}
+const ottla = ottlaWith(() => ({ defaultAddress: broker.address('PLAINTEXT') }));
 
-const json = async (line: string, call?: Call) => JSON.parse((await ottla(`${line} --json`, call)).stdout);
+const json = async (line: string, call?: OttlaOptions) => JSON.parse((await ottla(`${line} --json`, call)).stdout);
 const through = (settings: Record<string, string>): string =>
   `-b ${broker.address()} --command-config ${broker.settingsFile(settings)}`;
-const atOpen = (): Call => ({ env: { OTTLA_BOOTSTRAP_SERVERS: open.broker.bootstrapServers, OTTLA_PASSWORD: 'pw' } });
+const atOpen = (): OttlaOptions => ({
+  env: { OTTLA_BOOTSTRAP_SERVERS: open.broker.bootstrapServers, OTTLA_PASSWORD: 'pw' },
+});
 const failure = (text: string) => ({ code: 1, stderr: expect.stringContaining(text) });
 
 describe('acls', () => {
@@ -249,7 +237,8 @@ test("Kafka's dump of a denied request is left out", () => {
 });
 
 test('schemas gives one grant, which is enough', async () => {
-  const asAlice = (line: string, call?: Call) => ottla(`schemas ${line} ${through(loginSettings('alice'))}`, call);
+  const asAlice = (line: string, call?: OttlaOptions) =>
+    ottla(`schemas ${line} ${through(loginSettings('alice'))}`, call);
   const grants = async (line: string) => (await asAlice(line, { terminal: true })).stderr.match(/--operation .*/g);
   expect((await ottla('topics create _schemas')).code).toBe(0);
   expect(await grants('list')).toEqual(['--operation Read --topic _schemas']);

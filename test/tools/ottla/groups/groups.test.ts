@@ -1,10 +1,10 @@
 /** Goal: `ottla groups` shows each group with its lag and verdict; a reset or a deletion does what was asked, or fails and does nothing. */
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { GroupOverview } from '../../../../src/inspect/group-overview.ts';
-import { runNamed } from '../../../../src/tools/main.ts';
 import { parsePosition } from '../../../../src/tools/ottla/groups/position.ts';
+import { ottlaWith } from '../../../support/ottla.ts';
 import { ToolBench } from '../../../support/tool-bench.ts';
-import { TestIo, type ToolResult, TypingIo } from '../../../support/tool-io.ts';
+import { TestIo, TypingIo } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';
 
 let bench: ToolBench;
@@ -19,11 +19,7 @@ beforeAll(async () => {
 beforeEach(() => ottla('groups reset billing --create -t orders --to 1 -y'));
 afterAll(() => bench.close());
 
-async function ottla(line: string, io = new TestIo()): Promise<ToolResult> {
-  Object.assign(io, { env: { OTTLA_BOOTSTRAP_SERVERS: bench.broker.bootstrapServers } });
-  const code = await runNamed('ottla', line.split(' '), io);
-  return { code, stdout: io.stdout.text, stderr: io.stderr.text };
-}
+const ottla = ottlaWith(() => ({ defaultAddress: bench.broker.bootstrapServers }));
 
 const overviews = async (line = 'list'): Promise<GroupOverview[]> =>
   JSON.parse((await ottla(`groups ${line} --output json`)).stdout);
@@ -57,7 +53,7 @@ test('a group of the same name in another cluster is no earlier look', async () 
 
 test('--watch shows a change', async () => {
   const io = new TypingIo();
-  const watching = ottla('groups billing -w', io);
+  const watching = ottla('groups billing -w', { io });
   await until('the lag is shown', () => io.stdout.text.includes('lag 5'));
   await ottla('groups reset billing --to end -y');
   await until('the new lag is shown', () => io.stdout.text.includes('lag 0'));
@@ -72,7 +68,7 @@ test.each(['--list', '-list --consumer', '--list --output json', '--list --share
 
 test('a group with a member is described, and neither reset nor deleted', async () => {
   const io = new TestIo();
-  const reading = ottla('consume prices --group live', io);
+  const reading = ottla('consume prices --group live', { io });
   await until('it has partitions', async () => (await overviews()).some((it) => it.members?.[0]?.partitions.length));
   expect((await ottla('groups live')).stdout).toMatch(
     /^Group live: .*, 1 member[\s\S]*\nottla-consume +\S+ +prices:0,1 /,
@@ -149,7 +145,7 @@ describe('reset', () => {
   });
 
   test('--watch does not repeat it', async () => {
-    const { code } = await ottla('groups reset billing --shift-by 1 -y --watch', new TypingIo());
+    const { code } = await ottla('groups reset billing --shift-by 1 -y --watch', { io: new TypingIo() });
     expect([code, await offsets('billing')]).toEqual([1, [1, 1]]);
   });
 });

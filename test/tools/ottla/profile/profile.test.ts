@@ -21,7 +21,7 @@ beforeEach(() => {
   env = machine('left');
 });
 
-const ottla = (line: string, more: Variables = {}) =>
+const runLine = (line: string, more: Variables = {}) =>
   run(line.replace('RIGHT', addressOf('right')).replace('GUARDED', guarded.bootstrapServers).split(' '), {
     env: { ...env, ...more },
   });
@@ -36,19 +36,19 @@ test('a narrow terminal gets whole addresses', async () => {
     'kafka-0.staging.example.com:9092,kafka-1.staging.example.com:9092',
     'https://registry.example.com',
   ];
-  await ottla(`profile add staging -b ${brokers} --schema-registry ${registry}`);
+  await runLine(`profile add staging -b ${brokers} --schema-registry ${registry}`);
   const { stdout } = await runCaptured(profile, ['list'], { env, terminal: true, columns: 80 });
   expect(stdout).toContain(`staging\n  Brokers          ${brokers}\n`);
   expect(stdout).toContain(registry);
 });
 
 test('add, use, list and remove', async () => {
-  expect((await ottla('profile')).stdout).toContain('There are no profiles');
-  expect((await ottla('profile add staging -b RIGHT --schema-registry https://registry.example.com')).code).toBe(0);
-  expect((await ottla('topics')).reached).toEqual(['left']);
-  await ottla('profile use staging');
-  expect((await ottla('topics')).reached).toEqual(['right']);
-  expect(JSON.parse((await ottla('profile list --output json')).stdout)).toEqual({
+  expect((await runLine('profile')).stdout).toContain('There are no profiles');
+  expect((await runLine('profile add staging -b RIGHT --schema-registry https://registry.example.com')).code).toBe(0);
+  expect((await runLine('topics')).reached).toEqual(['left']);
+  await runLine('profile use staging');
+  expect((await runLine('topics')).reached).toEqual(['right']);
+  expect(JSON.parse((await runLine('profile list --output json')).stdout)).toEqual({
     current: 'staging',
     profiles: [
       {
@@ -65,20 +65,20 @@ test('add, use, list and remove', async () => {
       },
     ],
   });
-  await ottla('profile use --none');
-  expect((await ottla('topics')).reached).toEqual(['left']);
-  await ottla('profile use staging');
-  expect((await ottla('profile remove staging')).stdout).toContain('No profile is in use');
-  expect((await ottla('topics')).reached).toEqual(['left']);
+  await runLine('profile use --none');
+  expect((await runLine('topics')).reached).toEqual(['left']);
+  await runLine('profile use staging');
+  expect((await runLine('profile remove staging')).stdout).toContain('No profile is in use');
+  expect((await runLine('topics')).reached).toEqual(['left']);
 });
 
 test("the doctor's commands name the profile, and only those in JSON also the address", async () => {
   await using broker = await startBroker({
     seed: { topics: [{ name: 'orders', records: ['a', 'b'] }], groups: [{ id: 'billing', offsets: { orders: 1 } }] },
   });
-  await ottla(`profile add staging -b ${broker.bootstrapServers}`);
-  expect((await ottla('doctor --profile staging')).stdout).toContain('ottla consume --profile staging orders ');
-  expect((await ottla('doctor --profile staging --output json')).stdout).toContain(
+  await runLine(`profile add staging -b ${broker.bootstrapServers}`);
+  expect((await runLine('doctor --profile staging')).stdout).toContain('ottla consume --profile staging orders ');
+  expect((await runLine('doctor --profile staging --output json')).stdout).toContain(
     `ottla consume --bootstrap-server ${broker.bootstrapServers} --profile staging orders `,
   );
 });
@@ -88,19 +88,19 @@ describe('the login', () => {
     const kcat = file(
       `metadata.broker.list=${guarded.bootstrapServers}\nsecurity.protocol=sasl_plaintext\nsasl.mechanisms=PLAIN\nsasl.username=alice\nsasl.password=${PASSWORD}\n`,
     );
-    const added = await ottla(
+    const added = await runLine(
       `profile add staging --command-config ${kcat} --schema-registry https://alice:s3@x@registry.example.com/?token=s3`,
     );
     rmSync(kcat);
     const outputs = [
       added,
-      await ottla('profile list'),
-      await ottla('profile list --output json'),
-      await ottla('doctor --profile staging'),
+      await runLine('profile list'),
+      await runLine('profile list --output json'),
+      await runLine('doctor --profile staging'),
     ];
     expect(outputs.map(({ code }) => code)).toEqual([0, 0, 0, 0]);
     expect(JSON.stringify(outputs)).not.toMatch(/s3["@\\]|=s3/);
-    expect((await ottla('topics --profile staging')).stdout).toContain('guarded');
+    expect((await runLine('topics --profile staging')).stdout).toContain('guarded');
     if (!IS_WINDOWS)
       expect([pathOf('staging'), dirname(pathOf('staging'))].map((path) => statSync(path).mode & 0o777)).toEqual([
         0o600, 0o700,
@@ -117,26 +117,26 @@ describe('the login', () => {
       stderr: '',
     });
     expect(readFileSync(pathOf('staging'), 'utf8')).not.toContain('s3');
-    expect((await ottla('topics --profile staging', { STAGING_PASSWORD: PASSWORD })).stdout).toContain('guarded');
-    expect(await ottla('topics --profile staging')).toMatchObject(failure('STAGING_PASSWORD'));
+    expect((await runLine('topics --profile staging', { STAGING_PASSWORD: PASSWORD })).stdout).toContain('guarded');
+    expect(await runLine('topics --profile staging')).toMatchObject(failure('STAGING_PASSWORD'));
   });
 
   test('of -X wins over that of the file, in another spelling', async () => {
     const java = file(`sasl.jaas.config=${jaas('wrong')}`);
-    await ottla(`profile add staging -b GUARDED --command-config ${java} ${LOGIN} -X user=alice -X pass=${PASSWORD}`);
-    expect((await ottla('topics --profile staging')).stdout).toContain('guarded');
+    await runLine(`profile add staging -b GUARDED --command-config ${java} ${LOGIN} -X user=alice -X pass=${PASSWORD}`);
+    expect((await runLine('topics --profile staging')).stdout).toContain('guarded');
   });
 
   test('of the chosen profile does not go to an address that the user names', async () => {
-    await ottla(`profile add staging -b GUARDED ${LOGIN} -X user=alice -X pass=wrong`);
-    await ottla('profile use staging');
-    expect(await ottla('topics -b RIGHT')).toMatchObject({ code: 0, reached: ['right'] });
-    expect(await ottla('topics --profile staging -b RIGHT')).toMatchObject(failure('only for its own address'));
+    await runLine(`profile add staging -b GUARDED ${LOGIN} -X user=alice -X pass=wrong`);
+    await runLine('profile use staging');
+    expect(await runLine('topics -b RIGHT')).toMatchObject({ code: 0, reached: ['right'] });
+    expect(await runLine('topics --profile staging -b RIGHT')).toMatchObject(failure('only for its own address'));
   });
 
   test('keeps the files that it names, from any folder', async () => {
     const authority = file('', 'ca.pem');
-    await ottla(
+    await runLine(
       `profile add staging -b RIGHT -X ssl.truststore.location=${join(basename(dirname(authority)), 'ca.pem')}`,
     );
     expect(readFileSync(pathOf('staging'), 'utf8').replaceAll('\\\\', '\\')).toContain(`=${authority}\n`);
@@ -144,95 +144,95 @@ describe('the login', () => {
 });
 
 test('no setting makes a read-only profile writable', async () => {
-  await ottla('profile add live -b RIGHT --read-only');
+  await runLine('profile add live -b RIGHT --read-only');
   for (const line of [
     'topics delete right',
     'topics delete right -X ottla.read.only=',
     'topics --delete --topic right',
   ])
-    expect(await ottla(`${line} --profile live`), line).toMatchObject({ code: 1 });
-  expect((await ottla('topics --profile live')).stdout).toContain('right');
+    expect(await runLine(`${line} --profile live`), line).toMatchObject({ code: 1 });
+  expect((await runLine('topics --profile live')).stdout).toContain('right');
 });
 
 test('the chosen profile holds for its address, however a command names that', async () => {
-  await ottla('profile add live -b RIGHT --read-only');
-  await ottla('profile use live');
+  await runLine('profile add live -b RIGHT --read-only');
+  await runLine('profile use live');
   const own = file(`brokers=${addressOf('right')}`);
   for (const way of ['-b RIGHT', '-X brokers=RIGHT', `--command-config ${own}`])
     for (const line of ['topics delete right', 'kafka-topics --delete --topic right -X client.id=me'])
-      expect((await ottla(`${line} ${way}`)).stderr, `${line} ${way}`).toContain('is read-only');
-  expect((await ottla('kafka-topics --delete --topic right --bootstrap-server RIGHT')).stderr).toContain(
+      expect((await runLine(`${line} ${way}`)).stderr, `${line} ${way}`).toContain('is read-only');
+  expect((await runLine('kafka-topics --delete --topic right --bootstrap-server RIGHT')).stderr).toContain(
     'is read-only',
   );
-  const { stderr } = await ottla('topics delete right', { OTTLA_COMMAND_CONFIG: own });
+  const { stderr } = await runLine('topics delete right', { OTTLA_COMMAND_CONFIG: own });
   expect(stderr).toContain('is read-only');
   const url = { OTTLA_URL: `http://${addressOf('right')}` };
-  expect((await ottla('fault remove --all', url)).stderr).toContain('is read-only');
+  expect((await runLine('fault remove --all', url)).stderr).toContain('is read-only');
   const producer = `kafka-verifiable-producer --topic right --max-messages 1 --bootstrap-server ${addressOf('left')}`;
   const java = file(`bootstrap.servers=${addressOf('right')}`);
-  expect((await ottla(`${producer} --command-config ${java}`)).stderr).toContain('is read-only');
+  expect((await runLine(`${producer} --command-config ${java}`)).stderr).toContain('is read-only');
   const measure = 'kafka-producer-perf-test --topic right --num-records 1 --record-size 1 --throughput -1';
   for (const way of ['--producer-props bootstrap.servers=RIGHT', `--command-config ${own}`])
-    expect((await ottla(`${measure} ${way}`)).stderr, way).toContain('is read-only');
-  expect((await ottla('topics empty right', { OTTLA_BOOTSTRAP_SERVERS: addressOf('right') })).stderr).toContain(
+    expect((await runLine(`${measure} ${way}`)).stderr, way).toContain('is read-only');
+  expect((await runLine('topics empty right', { OTTLA_BOOTSTRAP_SERVERS: addressOf('right') })).stderr).toContain(
     'is read-only',
   );
   // A test run names its brokers with this variable.
-  expect((await ottla('topics empty left', { OTTLA_BOOTSTRAP_SERVERS: addressOf('left') })).code).toBe(0);
+  expect((await runLine('topics empty left', { OTTLA_BOOTSTRAP_SERVERS: addressOf('left') })).code).toBe(0);
 
-  await ottla(`profile add staging -b GUARDED ${LOGIN} -X user=alice -X pass=${VARIABLE}`);
+  await runLine(`profile add staging -b GUARDED ${LOGIN} -X user=alice -X pass=${VARIABLE}`);
   const chosen = { OTTLA_PROFILE: 'staging', STAGING_PASSWORD: PASSWORD };
-  expect((await ottla('topics -b GUARDED', chosen)).stdout).toContain('guarded');
+  expect((await runLine('topics -b GUARDED', chosen)).stdout).toContain('guarded');
 });
 
 test('a read-only profile stays so when it is replaced, unless that is turned off', async () => {
-  await ottla('profile add live -b RIGHT --read-only');
-  expect((await ottla('profile add live -b RIGHT --replace')).stdout).toContain('the read-only profile');
-  expect((await ottla('profile add live -b RIGHT --replace --no-read-only')).stdout).toContain('Added the profile');
+  await runLine('profile add live -b RIGHT --read-only');
+  expect((await runLine('profile add live -b RIGHT --replace')).stdout).toContain('the read-only profile');
+  expect((await runLine('profile add live -b RIGHT --replace --no-read-only')).stdout).toContain('Added the profile');
 });
 
 test('a misspelt switch on a command gets a warning, and a malformed OTTLA_URL shows no password', async () => {
-  expect((await ottla('topics -X ottla.readonly=true')).stderr).toContain('did you mean ottla.read.only?');
-  expect(await ottla('fault list', { OTTLA_URL: 'alice:hush@host:1' })).toMatchObject(failure('"[hidden]@host:1"'));
+  expect((await runLine('topics -X ottla.readonly=true')).stderr).toContain('did you mean ottla.read.only?');
+  expect(await runLine('fault list', { OTTLA_URL: 'alice:hush@host:1' })).toMatchObject(failure('"[hidden]@host:1"'));
 });
 
 test('a password that the shell has emptied gets a warning', async () => {
-  expect((await ottla(`profile add staging -b RIGHT ${LOGIN} -X user=alice -X pass=`)).stderr).toContain(
+  expect((await runLine(`profile add staging -b RIGHT ${LOGIN} -X user=alice -X pass=`)).stderr).toContain(
     'pass is empty',
   );
 });
 
 describe('a profile that cannot be used leads to no other Kafka', () => {
   beforeEach(async () => {
-    await ottla('profile add staging -b RIGHT');
-    await ottla('profile use staging');
+    await runLine('profile add staging -b RIGHT');
+    await runLine('profile use staging');
   });
 
   test('a misspelt name', async () => {
-    expect(await ottla('topics --profile stagin')).toMatchObject(failure('Did you mean staging?'));
-    expect(await ottla('topics', { OTTLA_PROFILE: '../staging' })).toMatchObject(failure('in OTTLA_PROFILE'));
+    expect(await runLine('topics --profile stagin')).toMatchObject(failure('Did you mean staging?'));
+    expect(await runLine('topics', { OTTLA_PROFILE: '../staging' })).toMatchObject(failure('in OTTLA_PROFILE'));
   });
 
   test('a file that is gone', async () => {
     rmSync(pathOf('staging'));
-    expect(await ottla('topics')).toMatchObject(failure('ottla profile use --none'));
+    expect(await runLine('topics')).toMatchObject(failure('ottla profile use --none'));
   });
 
   test('a misspelt switch', async () => {
     appendFileSync(pathOf('staging'), 'ottla.readonly=true\n');
-    expect(await ottla('topics')).toMatchObject(failure('Did you mean ottla.read.only?'));
-    expect((await ottla('profile list')).stderr).toContain('ottla.readonly');
+    expect(await runLine('topics')).toMatchObject(failure('Did you mean ottla.read.only?'));
+    expect((await runLine('profile list')).stderr).toContain('ottla.readonly');
   });
 
   test.skipIf(IS_WINDOWS)('a file that others can change', async () => {
     chmodSync(pathOf('staging'), 0o666);
-    expect(await ottla('topics')).toMatchObject(failure('other users can change'));
+    expect(await runLine('topics')).toMatchObject(failure('other users can change'));
   });
 
   test('a name that a local broker has got, too', async () => {
-    await ottla('profile add local-right -b RIGHT');
+    await runLine('profile add local-right -b RIGHT');
     expect(
-      await ottla('topics --profile local-right', withOwnInstances(machine('right')['TMPDIR'] ?? '')),
+      await runLine('topics --profile local-right', withOwnInstances(machine('right')['TMPDIR'] ?? '')),
     ).toMatchObject(failure('is both'));
   });
 });
@@ -251,40 +251,40 @@ test.each([
   ['use nothing', 'unknown profile'],
   ['remove local-left', 'ottla purge'],
 ])('ottla profile %s is refused', async (line, text) => {
-  expect(await ottla(`profile ${line}`)).toMatchObject(failure(text));
-  expect((await ottla('profile list')).stdout).toContain('There are no profiles');
+  expect(await runLine(`profile ${line}`)).toMatchObject(failure(text));
+  expect((await runLine('profile list')).stdout).toContain('There are no profiles');
 });
 
 test('a tunnel for an existing profile gets a line that keeps its settings', async () => {
-  await ottla('profile add pf -b RIGHT --read-only -X client.id=kept');
-  const { code, stderr } = await ottla('profile add pf --connect-to kafka-0:9092=localhost:9192');
+  await runLine('profile add pf -b RIGHT --read-only -X client.id=kept');
+  const { code, stderr } = await runLine('profile add pf --connect-to kafka-0:9092=localhost:9192');
   expect([code, stderr]).toEqual([1, expect.stringContaining('the profile pf exists')]);
   const [, line = '', path = ''] = /ottla (profile add .*--command-config (\S+).*)/.exec(stderr) ?? [];
-  expect(await ottla(line)).toMatchObject({ code: 0, stderr: '', stdout: expect.stringContaining('read-only') });
+  expect(await runLine(line)).toMatchObject({ code: 0, stderr: '', stdout: expect.stringContaining('read-only') });
   expect(readFileSync(path, 'utf8')).toMatch(/client.id=kept.*ottla.connect.to=kafka-0/s);
 });
 
 test('a profile is only replaced on request', async () => {
-  await ottla('profile add staging -b RIGHT');
-  expect(await ottla('profile add staging -b GUARDED')).toMatchObject(failure('--replace'));
-  expect((await ottla('topics --profile staging')).reached).toEqual(['right']);
-  expect((await ottla('profile add staging -b GUARDED --replace')).code).toBe(0);
-  expect((await ottla('profile list')).stdout).toContain(guarded.bootstrapServers);
+  await runLine('profile add staging -b RIGHT');
+  expect(await runLine('profile add staging -b GUARDED')).toMatchObject(failure('--replace'));
+  expect((await runLine('topics --profile staging')).reached).toEqual(['right']);
+  expect((await runLine('profile add staging -b GUARDED --replace')).code).toBe(0);
+  expect((await runLine('profile list')).stdout).toContain(guarded.bootstrapServers);
 });
 
 test('ottla profile use warns of a variable that comes first', async () => {
-  await ottla('profile add staging -b RIGHT');
-  const { stderr } = await ottla('profile use staging', { OTTLA_BOOTSTRAP_SERVERS: addressOf('left') });
+  await runLine('profile add staging -b RIGHT');
+  const { stderr } = await runLine('profile use staging', { OTTLA_BOOTSTRAP_SERVERS: addressOf('left') });
   expect(stderr).toContain('until you unset OTTLA_BOOTSTRAP_SERVERS');
   const exported = { OTTLA_COMMAND_CONFIG: file(`brokers=${addressOf('left')}`) };
-  expect((await ottla('profile list', exported)).stderr).toContain('until you unset OTTLA_COMMAND_CONFIG');
-  expect((await ottla('topics empty left', exported)).stderr).toContain('ottla profile use has no effect');
+  expect((await runLine('profile list', exported)).stderr).toContain('until you unset OTTLA_COMMAND_CONFIG');
+  expect((await runLine('topics empty left', exported)).stderr).toContain('ottla profile use has no effect');
 });
 
 test('the Tab key offers the names, and the topics of the profile', async () => {
-  await ottla('profile add staging -b RIGHT');
+  await runLine('profile add staging -b RIGHT');
   const offered = async (line: string) =>
-    (await ottla(`completion candidates ottla ${line}`)).stdout.split('\t\n').filter(Boolean);
+    (await runLine(`completion candidates ottla ${line}`)).stdout.split('\t\n').filter(Boolean);
   for (const line of ['topics --profile ', '--profile ', 'profile use ', 'configs --profile '])
     expect(await offered(line), line).toEqual(['staging', 'local-left']);
   expect(await offered('profile remove ')).toEqual(['staging']);

@@ -6,8 +6,8 @@ import { text as textOf } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { listenOn } from '../../../../src/base/system/listen.ts';
 import { createContext } from '../../../../src/tools/framework/context.ts';
-import { runNamed } from '../../../../src/tools/main.ts';
 import { candidatesFor } from '../../../../src/tools/ottla/completion/candidates.ts';
+import { ottlaWith } from '../../../support/ottla.ts';
 import { ToolBench } from '../../../support/tool-bench.ts';
 import { TestIo } from '../../../support/tool-io.ts';
 
@@ -19,23 +19,15 @@ beforeAll(async () => {
 });
 afterAll(() => bench.close());
 
-function ioOf(stdin = ''): TestIo {
+function environment() {
   const { folder, broker } = bench;
   const env = { TMPDIR: folder, XDG_DATA_HOME: folder, XDG_CONFIG_HOME: folder };
-  return Object.assign(new TestIo(stdin), {
-    cwd: folder,
-    env: { ...env, OTTLA_BOOTSTRAP_SERVERS: broker.bootstrapServers },
-  });
+  return { cwd: folder, env: { ...env, OTTLA_BOOTSTRAP_SERVERS: broker.bootstrapServers } };
 }
 
-async function ottla(line: string, stdin = '') {
-  const argv = line.trim().split(' ');
-  const io = Object.assign(ioOf(stdin), { calledAs: `ottla ${argv[0]}` });
-  const code = await runNamed('ottla', argv, io);
-  return { code, stdout: io.stdout.text, stderr: io.stderr.text };
-}
+const ottla = ottlaWith(() => ({ ...environment(), calledAs: 'ottla schemas' }));
 
-const jsonOf = async (line: string, stdin = '') => JSON.parse((await ottla(`${line} --json`, stdin)).stdout);
+const jsonOf = async (line: string, stdin = '') => JSON.parse((await ottla(`${line} --json`, { stdin })).stdout);
 const fromRegistry = async (path: string) => (await fetch(bench.broker.url + path)).json();
 
 function write(files: Record<string, string | Buffer | object>): void {
@@ -133,11 +125,11 @@ describe.each(['broker', 'http'])('the registry of the %s', (kind) => {
   test('a transitive level is checked against all versions', async () => {
     const line = `${kind}-t -${await optionOf()}`;
     for (const type of ['string', undefined])
-      expect((await ottla(`schemas create ${line}`, JSON.stringify(record('T', type ? { a: type } : {})))).code).toBe(
-        0,
-      );
+      expect(
+        (await ottla(`schemas create ${line}`, { stdin: JSON.stringify(record('T', type ? { a: type } : {})) })).code,
+      ).toBe(0);
     const third = JSON.stringify({ ...record('T', {}), fields: [{ name: 'a', type: 'int', default: 0 }] });
-    expect((await ottla(`schemas check ${line}`, third)).code).toBe(0);
+    expect((await ottla(`schemas check ${line}`, { stdin: third })).code).toBe(0);
     await fetch(`${bench.broker.url}/config/${kind}-t`, {
       method: 'PUT',
       body: '{"compatibility":"BACKWARD_TRANSITIVE"}',
@@ -147,7 +139,7 @@ describe.each(['broker', 'http'])('the registry of the %s', (kind) => {
 
   test('versions are deleted softly or permanently, after all names were checked', async () => {
     const [subject, option] = [`${kind}-d`, await optionOf()];
-    for (const type of ['int', 'long', 'double']) await ottla(`schemas create ${subject} -`, `"${type}"`);
+    for (const type of ['int', 'long', 'double']) await ottla(`schemas create ${subject} -`, { stdin: `"${type}"` });
     const versions = (query = '') => fromRegistry(`/subjects/${subject}/versions${query}`);
     expect(await jsonOf(`schemas delete ${subject} nothing${option}`)).toMatchObject({
       code: 'NOT_FOUND',
@@ -213,14 +205,17 @@ test.each([
 
 test("rpk's command gets a hint, and subjects are completed", async () => {
   expect((await ottla('registry subject list')).stderr).toContain('Use ottla schemas');
-  await ottla('schema create completed-value -', '"int"');
-  const words = await candidatesFor(['ottla', 'schemas', 'get', 'compl'], createContext(ioOf()));
+  await ottla('schema create completed-value -', { stdin: '"int"' });
+  const words = await candidatesFor(
+    ['ottla', 'schemas', 'get', 'compl'],
+    createContext(Object.assign(new TestIo(), environment())),
+  );
   expect(words).toEqual([{ word: 'completed-value' }]);
 });
 
 test('check warns of a new subject that looks like a typo', async () => {
-  await ottla('schemas create invoices-value -', '"int"');
-  expect(await ottla('schemas check invoice-value -', '"string"')).toMatchObject({
+  await ottla('schemas create invoices-value -', { stdin: '"int"' });
+  expect(await ottla('schemas check invoice-value -', { stdin: '"string"' })).toMatchObject({
     code: 0,
     stderr: expect.stringContaining('Did you mean invoices-value?'),
   });
@@ -236,13 +231,13 @@ test('commands that run at once get different ids', async () => {
 
 test('a read-only profile checks, and changes nothing', async () => {
   const { url, requests } = await oldRegistry();
-  await ottla('schemas create kept -', '"int"');
+  await ottla('schemas create kept -', { stdin: '"int"' });
   for (const [name, more] of [
     ['plain', ''],
     ['named', ` --schema-registry ${url}`],
   ]) {
     expect((await ottla(`profile add ${name} -b ${bench.broker.bootstrapServers} --read-only${more}`)).code).toBe(0);
-    expect((await ottla(`schemas check kept - --profile ${name}`, '"long"')).code).toBe(0);
+    expect((await ottla(`schemas check kept - --profile ${name}`, { stdin: '"long"' })).code).toBe(0);
     for (const line of ['create kept -', 'delete kept'])
       expect(await jsonOf(`schemas ${line} --profile ${name}`, '"long"')).toMatchObject({ code: 'READ_ONLY' });
   }
@@ -251,7 +246,7 @@ test('a read-only profile checks, and changes nothing', async () => {
 });
 
 test('a change without a clear response is unknown, and is not repeated', async () => {
-  await ottla('schemas create doubt -', '"int"');
+  await ottla('schemas create doubt -', { stdin: '"int"' });
   const { url, requests } = await oldRegistry((line) => (line.startsWith('DELETE') ? [504, {}] : undefined));
   expect(await jsonOf(`schemas delete doubt --schema-registry ${url}`)).toMatchObject([
     { outcome: 'unknown', deleted: null },
@@ -274,7 +269,7 @@ test('brokers without a registry are not shown as an empty one', async () => {
   // A config tells ottla's brokers from others.
   await other.broker.fault({ api: 'DescribeConfigs', error: 'INVALID_REQUEST' });
   for (const line of ['list', 'create s -'])
-    expect((await ottla(`schemas ${line} -b ${other.broker.bootstrapServers}`, '"int"')).stderr).toContain(
+    expect((await ottla(`schemas ${line} -b ${other.broker.bootstrapServers}`, { stdin: '"int"' })).stderr).toContain(
       '--schema-registry URL',
     );
 });

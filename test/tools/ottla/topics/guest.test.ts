@@ -8,12 +8,12 @@ import { KafkaClient } from '../../../../src/client/index.ts';
 import { type Broker, startBroker } from '../../../../src/index.ts';
 import { recordTimes } from '../../../../src/inspect/record-times.ts';
 import type { TopicsEvent } from '../../../../src/page/api.ts';
-import { runNamed } from '../../../../src/tools/main.ts';
 import { EventReader } from '../../../page/event-reader.ts';
 import { DelayingProxy } from '../../../support/delaying-proxy.ts';
+import { ottlaWith } from '../../../support/ottla.ts';
 import { removeFolder, temporaryFolder } from '../../../support/processes.ts';
 import { RawProducer } from '../../../support/raw-transactions.ts';
-import { TestIo, type ToolResult, TypingIo } from '../../../support/tool-io.ts';
+import { TestIo, TypingIo } from '../../../support/tool-io.ts';
 import { until } from '../../../support/wait.ts';
 
 const HOUR_MS = 3_600_000;
@@ -52,14 +52,7 @@ afterAll(async () => {
 });
 
 /** Faults count no requests of ottla's own client ids. */
-async function ottla(line: string, io = new TestIo(), address = broker.bootstrapServers): Promise<ToolResult> {
-  const code = await runNamed(
-    'ottla',
-    [...line.split(' '), '-X', 'client.id=guest', '--bootstrap-server', address],
-    io,
-  );
-  return { code, stdout: io.stdout.text, stderr: io.stderr.text };
-}
+const ottla = ottlaWith(() => ({ address: broker.bootstrapServers, args: ['-X', 'client.id=guest'] }));
 
 const json = async (line: string) => JSON.parse((await ottla(`${line} --output json`)).stdout);
 const namesOf = async (line: string) => (await json(line)).map(({ topic }: { topic: string }) => topic);
@@ -85,7 +78,7 @@ describe('a guest', () => {
     const folder = temporaryFolder();
     const file = join(folder, 'login.properties');
     writeFileSync(file, 'client.id=guest');
-    const describing = () => ottla(`consumer-groups --describe --group late --command-config ${file}`, io);
+    const describing = () => ottla(`consumer-groups --describe --group late --command-config ${file}`, { io });
     expect(await fetchesOf(describing).finally(() => removeFolder(folder))).toBe(0);
     expect(io.stdout.text).toMatch(/ottla consume .*--command-config/);
   });
@@ -98,7 +91,7 @@ describe('a guest', () => {
     expect(stdout).toMatch(/^old +1 +~500 /m);
     expect(stdout).toMatch(/^plain +1 +2 /m);
     expect(stderr).toMatch(/^The history of the groups was not seen.*\n$/);
-    expect((await ottla('topics', new TypingIo())).stdout).toContain('--exact');
+    expect((await ottla('topics', { io: new TypingIo() })).stdout).toContain('--exact');
     expect(await json('topics billing.paid')).toMatchObject([{ records: 3, isEstimate: true }]);
     expect(await json('groups done')).toMatchObject([{ lag: 0, isLagEstimate: true }]);
     expect((await ottla('groups late')).stdout).toContain('Lag: ~104');
@@ -109,7 +102,7 @@ describe('a guest', () => {
     ['ui --port 0 --exact', { recordCount: 1 }, true],
   ])('%s lists topics', async (line, expected, fetches) => {
     const io = new TestIo();
-    const serving = ottla(line, io);
+    const serving = ottla(line, { io });
     await until('the page is served', () => io.isInterruptible);
     const url = /http:\S+/.exec(io.stdout.text)?.[0];
     const count = await fetchesOf(async () => {
@@ -135,9 +128,9 @@ describe('a guest', () => {
 
 describe('a local broker has exact counts', () => {
   test('inside ottla exec', async () => {
-    const inExec = () => Object.assign(new TestIo(), { env: { OTTLA_EXEC_CLUSTER_ID: client.metadata.clusterId } });
-    expect((await ottla('topics', inExec())).stdout).toMatch(/^billing.paid +1 +1 /m);
-    expect(JSON.parse((await ottla('groups late --output json', inExec())).stdout)).toMatchObject([{ lag: 102 }]);
+    const inExec = { env: { OTTLA_EXEC_CLUSTER_ID: client.metadata.clusterId } };
+    expect((await ottla('topics', inExec)).stdout).toMatch(/^billing.paid +1 +1 /m);
+    expect(JSON.parse((await ottla('groups late --output json', inExec)).stdout)).toMatchObject([{ lag: 102 }]);
   });
 
   test('when an option gives its address', async () => {
@@ -145,7 +138,7 @@ describe('a local broker has exact counts', () => {
     onTestFinished(() => local.close());
     await local.produce('prices', [{ key: 'k', value: 'v' }]);
     const address = local.bootstrapServers.replace('localhost', '127.0.0.1');
-    expect((await ottla('topics', new TestIo(), address)).stdout).toMatch(/^prices +1 +1 /m);
+    expect((await ottla('topics', { address })).stdout).toMatch(/^prices +1 +1 /m);
   });
 });
 

@@ -1,9 +1,9 @@
 /** Goal: the subcommands of `ottla topics` do what they say, change nothing after a mistake, and leave older command lines their meaning. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { replicasFor } from '../../../../src/operations/replicas.ts';
-import { runNamed } from '../../../../src/tools/main.ts';
+import { ottlaWith } from '../../../support/ottla.ts';
 import { ToolBench } from '../../../support/tool-bench.ts';
-import { TestIo, type ToolResult, TypingIo } from '../../../support/tool-io.ts';
+import { TypingIo } from '../../../support/tool-io.ts';
 
 let bench: ToolBench;
 beforeAll(async () => {
@@ -12,11 +12,7 @@ beforeAll(async () => {
 });
 afterAll(() => bench.close());
 
-async function ottla(line: string, io = new TestIo()): Promise<ToolResult> {
-  Object.assign(io, { env: { OTTLA_BOOTSTRAP_SERVERS: bench.broker.bootstrapServers } });
-  const code = await runNamed('ottla', line.split(' '), io);
-  return { code, stdout: io.stdout.text, stderr: io.stderr.text };
-}
+const ottla = ottlaWith(() => ({ defaultAddress: bench.broker.bootstrapServers }));
 
 const json = async (line: string): Promise<unknown> => JSON.parse((await ottla(`${line} --output json`)).stdout);
 const everything = async () => (await ottla('topics --describe')).stdout;
@@ -75,10 +71,9 @@ test('a replication factor above the number of brokers is a certain rejection', 
 test('a suggested command has the address only when it is not the default', async () => {
   const { bootstrapServers } = bench.broker;
   const line = ['topics', 'truncate', 'orders', '-b', bootstrapServers];
-  expect((await ottla(line.join(' '))).stderr).toMatch(/: ottla topics empty orders\n$/);
-  const withoutVariable = new TestIo();
-  await runNamed('ottla', line, withoutVariable);
-  expect(withoutVariable.stderr.text).toContain(`: ottla topics empty -b ${bootstrapServers} orders\n`);
+  expect((await ottla(line)).stderr).toMatch(/: ottla topics empty orders\n$/);
+  const withoutVariable = await ottla(line, { defaultAddress: undefined });
+  expect(withoutVariable.stderr).toContain(`: ottla topics empty -b ${bootstrapServers} orders\n`);
 });
 
 test('a compacted topic among the names keeps all topics from being emptied', async () => {
@@ -185,7 +180,7 @@ test('a failure of one topic is reported beside the success of another', async (
 
 test('--watch repeats no change', async () => {
   const before = await everything();
-  const { code, stderr } = await ottla('topics add-partitions orders --num 1 -w', new TypingIo());
+  const { code, stderr } = await ottla('topics add-partitions orders --num 1 -w', { io: new TypingIo() });
   expect([code, stderr, await everything()]).toEqual([1, expect.stringContaining('would repeat'), before]);
 });
 

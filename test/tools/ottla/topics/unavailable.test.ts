@@ -4,16 +4,9 @@ import { alterConsumerGroupOffsets } from '../../../../src/client/admin/groups/g
 import { KafkaClient } from '../../../../src/client/index.ts';
 import { readGroup } from '../../../../src/control/groups/status.ts';
 import { type Broker, startBroker } from '../../../../src/index.ts';
-import { runNamed } from '../../../../src/tools/main.ts';
 import { DelayingProxy, KAFKA_2_8 } from '../../../support/delaying-proxy.ts';
 import { GuardedBroker, loginSettings } from '../../../support/guarded-broker.ts';
-import { TestIo, type ToolResult } from '../../../support/tool-io.ts';
-
-async function run(line: string, ...target: string[]): Promise<ToolResult> {
-  const io = new TestIo();
-  const code = await runNamed('ottla', [...line.split(' '), ...target], io);
-  return { code, stdout: io.stdout.text, stderr: io.stderr.text };
-}
+import { ottla, ottlaWith } from '../../../support/ottla.ts';
 
 async function commit(address: string, groupId: string, topic: string): Promise<void> {
   const client = await KafkaClient.create('admin', new Map([['bootstrap.servers', address]]));
@@ -23,7 +16,7 @@ async function commit(address: string, groupId: string, topic: string): Promise<
 describe('with missing permissions', () => {
   let broker: GuardedBroker;
   const as = (user: string, line: string) =>
-    run(line, '-b', broker.address(), '--command-config', broker.settingsFile(loginSettings(user)));
+    ottla(line, { address: broker.address(), args: ['--command-config', broker.settingsFile(loginSettings(user))] });
   const json = async (user: string, line: string) => JSON.parse((await as(user, `${line} --json`)).stdout);
   beforeAll(async () => {
     broker = await GuardedBroker.start();
@@ -63,7 +56,7 @@ describe('with error responses', () => {
   let broker: Broker;
   let old: DelayingProxy;
   // Faults spare ottla's own client ids.
-  const ottla = (line: string, address = broker.bootstrapServers) => run(line, '-b', address, '-X', 'client.id=app');
+  const asApp = ottlaWith(() => ({ address: broker.bootstrapServers, args: ['-X', 'client.id=app'] }));
   beforeAll(async () => {
     broker = await startBroker({ topics: ['orders', 'a', 'zebra'], page: false });
     await commit(broker.bootstrapServers, 'billing', 'orders');
@@ -81,17 +74,17 @@ describe('with error responses', () => {
 
   test('the error of ListOffsets explains the missing records and lag', async () => {
     await fail({ api: 'ListOffsets', error: 'UNKNOWN_SERVER_ERROR' });
-    expect((await ottla('topics orders')).stderr).toMatch(
+    expect((await asApp('topics orders')).stderr).toMatch(
       /Could not read the offsets of orders: .*UNKNOWN_SERVER_ERROR/,
     );
-    expect((await ottla('groups')).stderr).toMatch(/Could not read the whole lag of billing: .*UNKNOWN_SERVER_ERROR/);
+    expect((await asApp('groups')).stderr).toMatch(/Could not read the whole lag of billing: .*UNKNOWN_SERVER_ERROR/);
   });
 
   test('a name that belongs to a topic marked for deletion is no existing topic', async () => {
     await fail({ api: 'CreateTopics', error: 'TOPIC_ALREADY_EXISTS' });
-    const { code, stderr } = await ottla('topics create gone --if-not-exists', old.bootstrap);
+    const { code, stderr } = await asApp('topics create gone --if-not-exists', { address: old.bootstrap });
     expect([code, stderr]).toEqual([1, expect.stringContaining('Its deletion ends when')]);
-    expect((await ottla('topics create orders --if-not-exists', old.bootstrap)).code).toBe(0);
+    expect((await asApp('topics create orders --if-not-exists', { address: old.bootstrap })).code).toBe(0);
   });
 
   test('a group that an old broker describes as Dead does not exist', async () => {
@@ -100,11 +93,9 @@ describe('with error responses', () => {
   });
 
   test("kafka-configs describes topics in the order of Kafka's tool", async () => {
-    const { stdout } = await run(
-      'kafka-configs --describe --entity-type topics',
-      '--bootstrap-server',
-      broker.bootstrapServers,
-    );
+    const { stdout } = await ottla('kafka-configs --describe --entity-type topics', {
+      address: broker.bootstrapServers,
+    });
     expect(stdout.match(/(?<=for topic )\S+/g)).toEqual(['zebra', 'a', 'orders', '__consumer_offsets']);
   });
 });

@@ -1,7 +1,6 @@
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect } from 'vitest';
-import type { Tool } from '../../../../../src/tools/kafka/runner/tool.ts';
-import { runNamed } from '../../../../../src/tools/main.ts';
+import { ottlaWith } from '../../../../support/ottla.ts';
 import {
   BackgroundProcess,
   type Finished,
@@ -10,7 +9,6 @@ import {
   repository,
   temporaryFolder,
 } from '../../../../support/processes.ts';
-import { runCaptured } from '../../../../support/tool-io.ts';
 
 interface Row {
   readonly name: string;
@@ -24,7 +22,7 @@ interface Row {
   readonly startCommand: string | null;
 }
 
-const MAIN: Tool = { name: 'ottla', summary: '', examples: {}, run: (argv, io) => runNamed('ottla', argv, io) };
+const inProcess = ottlaWith({ calledAs: 'ottla', columns: 100 });
 
 /** A user with an empty home folder for each test. All that still runs at the end of a test is stopped. */
 export class User {
@@ -50,11 +48,11 @@ export class User {
 
   /** Runs a command in the test's process, which is quicker. */
   run(...words: string[]) {
-    return runCaptured(MAIN, words, { env: this.env, cwd: this.folder });
+    return inProcess(['ottla', ...words], { env: this.env, cwd: this.folder });
   }
 
   runAtTerminal(...words: string[]) {
-    return runCaptured(MAIN, words, { env: this.env, cwd: this.folder, terminal: true, columns: 80 });
+    return inProcess(['ottla', ...words], { env: this.env, cwd: this.folder, terminal: true, columns: 80 });
   }
 
   /** Starts a command that runs until it is stopped. */

@@ -1,7 +1,7 @@
 /** Goal: `start`, `stop`, `restart` and `status` work alike for every kind, never guess in silence, and their advice can be pasted. */
 import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { beforeEach, expect, test } from 'vitest';
-import { runNamed } from '../../../../../src/tools/main.ts';
+import { ottla } from '../../../../support/ottla.ts';
 import { freePort } from '../../../../support/processes.ts';
 import { answerPrompts } from '../../../../support/prompts.ts';
 import { TypingIo } from '../../../../support/tool-io.ts';
@@ -107,7 +107,7 @@ test('a line without a name says which instance it means, and never changes one 
 test('Enter at the prompt takes the selected instance', async () => {
   for (const name of ['blog', 'shop']) await user.detach('--name', name, '--port', '0');
   await user.run('profile', 'use', 'shop');
-  expect(await runNamed('ottla', ['stop'], Object.assign(new TypingIo(), { env: user.env }))).toBe(0);
+  expect((await ottla('stop', { io: new TypingIo(), env: user.env })).code).toBe(0);
   expect(await states()).toEqual(['blog running', 'shop stopped']);
 });
 
