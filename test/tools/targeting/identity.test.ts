@@ -7,6 +7,7 @@ import { runtimeDirectories } from '../../../src/base/system/files/runtime-direc
 import { registerNode } from '../../../src/instances/running-nodes.ts';
 import { startBroker } from '../../../src/testing/start-broker.ts';
 import { ottla } from '../../support/ottla.ts';
+import { freePort } from '../../support/processes.ts';
 import { answerPrompts } from '../../support/prompts.ts';
 import { IS_WINDOWS } from '../../support/system.ts';
 import { TypingIo } from '../../support/tool-io.ts';
@@ -33,11 +34,18 @@ function register(
   return join(entries, `${name}.json`);
 }
 
-/** A port that forwards to an address, or else never answers. */
-async function relay(address?: string) {
+/**
+ * A port that forwards to an address, or else never answers.
+ * @param droppedClientId the client whose connections are closed at their first request
+ */
+async function relay(address?: string, droppedClientId?: string) {
   const sockets: Socket[] = [];
+  const dropped: Socket[] = [];
   const server = createServer((socket) => {
     sockets.push(socket.on('error', () => {}));
+    socket.once('data', (request) => {
+      if (droppedClientId !== undefined && request.includes(droppedClientId)) dropped.push(socket.destroy());
+    });
     if (address !== undefined) socket.pipe(connect(portOf(address), '127.0.0.1').on('error', () => {})).pipe(socket);
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
@@ -46,7 +54,7 @@ async function relay(address?: string) {
     server.close();
   };
   onTestFinished(close);
-  return { address: `127.0.0.1:${(server.address() as AddressInfo).port}`, sockets, close };
+  return { address: `127.0.0.1:${(server.address() as AddressInfo).port}`, dropped, close };
 }
 
 describe('the cluster of an instance', () => {
@@ -126,12 +134,37 @@ describe('the selected read-only profile', () => {
     }
   });
 
+  test('examines an address that did not answer the first probe when the command connects', async () => {
+    const env = await selected('RIGHT');
+    const [same, other] = [
+      await relay(addressOf('right'), 'ottla-ready'),
+      await relay(addressOf('left'), 'ottla-ready'),
+    ];
+    expect(await runLine(`topics create late -b ${same.address}`, env)).toMatchObject(READ_ONLY);
+    expect((await runLine('topics --list -b RIGHT')).stdout).not.toContain('late');
+    expect((await runLine(`topics empty left -b ${other.address}`, env)).code).toBe(0);
+    for (const { dropped } of [same, other]) expect(dropped).not.toHaveLength(0);
+  });
+
   test('knows its cluster while its own address is down', async () => {
     const tunnel = await relay(addressOf('right'));
     const env = await selected(tunnel.address);
     expect((await runLine('topics', env)).code).toBe(0);
     tunnel.close();
     expect(await runLine('topics delete right -b RIGHT', env)).toMatchObject(READ_ONLY);
+  });
+
+  test('covers a remote cluster that cannot be told from its own, whose id it has never learned', async () => {
+    const port = await freePort();
+    await using remote = await startBroker({
+      port,
+      config: { 'advertised.listeners': `PLAINTEXT://kafka.test:${port}` },
+    });
+    const env = await selected((await relay(undefined, 'ottla-ready')).address);
+    const options = { env, address: `127.0.0.1:${remote.port}`, resolveHost: async () => ['127.0.0.1'] };
+    const result = await ottla('topics create stray', options);
+    expect(result).toMatchObject(READ_ONLY);
+    expect(result.stderr).toContain('may belong to its cluster');
   });
 
   test('leaves local brokers writable while its cluster does not answer', async () => {

@@ -1,9 +1,11 @@
-/** Goal: kafka-topics refuses what Kafka's refuses, with its texts, streams and exit codes, before it sends a request. */
+/** Goal: kafka-topics refuses what Kafka's refuses, with its texts, streams and exit codes. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { startBroker } from '../../../../src/index.ts';
 import { checkTopicConfigs } from '../../../../src/tools/kafka/admin/topic-config-check.ts';
 import { TopicFilter } from '../../../../src/tools/kafka/admin/topic-filter.ts';
 import { tool } from '../../../../src/tools/kafka/topics/command.ts';
 import { parseReplicaAssignment, parseTopicConfigs } from '../../../../src/tools/kafka/topics/values.ts';
+import { ottla } from '../../../support/ottla.ts';
 import { ToolBench } from '../../../support/tool-bench.ts';
 import { runCaptured } from '../../../support/tool-io.ts';
 
@@ -107,5 +109,19 @@ describe('--describe at a terminal', () => {
     expect((await describeAt(80))[0]).toMatch(/^customers\.invoices\.changed\.v1 {2}\(.{22}\)$/);
     const narrow = await describeAt(50);
     expect(narrow).toEqual(['customers.invoices.changed.v1', expect.stringMatching(/^ {2}\(.{22}\)$/)]);
+  });
+});
+
+test('--create --if-not-exists ignores an existing topic, and no other error of the broker', async () => {
+  await using broker = await startBroker({ topics: ['orders'] });
+  const create = (options: string) => ottla(`kafka-topics --create ${options}`, { address: broker.bootstrapServers });
+  expect(await create('--topic orders --if-not-exists')).toEqual({ code: 0, stdout: '', stderr: '' });
+  expect(await create('--topic orders')).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('TopicExistsException'),
+  });
+  expect(await create('--topic new --replication-factor 2 --if-not-exists')).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('InvalidReplicationFactorException'),
   });
 });

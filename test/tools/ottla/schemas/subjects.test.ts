@@ -162,6 +162,37 @@ describe.each(['broker', 'http'])('the registry of the %s', (kind) => {
   });
 });
 
+// A reader may widen int to long, but not the reverse.
+test.each([
+  ['BACKWARD', ['string', 'int'], true],
+  ['BACKWARD', ['int', 'double'], false],
+  ['BACKWARD_TRANSITIVE', ['string', 'int'], false],
+  ['FORWARD', ['int', 'double'], true],
+  ['FORWARD_TRANSITIVE', ['int', 'double'], false],
+  ['FULL', ['int', 'long'], true],
+  ['FULL_TRANSITIVE', ['int', 'long'], false],
+  ['FULL_TRANSITIVE', ['double', 'long'], false],
+  ['NONE', ['int', 'string'], true],
+])('with an unregistered import, a long under %s after %j is compatible: %s', async (level, types, compatible) => {
+  const subject = [level, ...types].join('-');
+  const setLevel = (compatibility: string) =>
+    fetch(`${bench.broker.url}/config/${subject}`, { method: 'PUT', body: JSON.stringify({ compatibility }) });
+  await setLevel('NONE');
+  for (const type of types) {
+    const stdin = JSON.stringify(record('Outer', { inner: record('Inner', { n: type }) }));
+    expect((await ottla(`schemas create ${subject} -`, { stdin })).code).toBe(0);
+  }
+  await setLevel(level);
+  write({
+    'levels/outer.avsc': record('Outer', { inner: 'Inner' }),
+    'levels/inner.avsc': record('Inner', { n: 'long' }),
+  });
+  expect(await jsonOf(`schemas check ${subject} levels/outer.avsc`)).toMatchObject([
+    { subject: 'Inner' },
+    { subject, compatible },
+  ]);
+});
+
 const ORDER = JSON.stringify(record('Order', { id: 'string' }), null, 2);
 
 test.each([

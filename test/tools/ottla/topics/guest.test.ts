@@ -128,7 +128,7 @@ describe('a guest', () => {
 
 describe('a local broker has exact counts', () => {
   test('inside ottla exec', async () => {
-    const inExec = { env: { OTTLA_EXEC_CLUSTER_ID: client.metadata.clusterId } };
+    const inExec = { env: { OTTLA_EXEC_CLUSTER_ID: client.metadata.clusterId ?? '' } };
     expect((await ottla('topics', inExec)).stdout).toMatch(/^billing.paid +1 +1 /m);
     expect(JSON.parse((await ottla('groups late --output json', inExec)).stdout)).toMatchObject([{ lag: 102 }]);
   });
