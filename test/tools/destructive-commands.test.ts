@@ -93,12 +93,13 @@ describe('topics and records', () => {
     });
   });
 
-  test('topics empty rejects an internal topic, even one whose cleanup.policy allows deletion', async () => {
+  test('topics empty changes no topic when one is internal, whatever its cleanup.policy', async () => {
     await outputOf('topics create __consumer_offsets -p 1 -c cleanup.policy=compact,delete');
     await outputOf('groups reset app --create -t orders --to end -y');
     const empty = async () => {
-      const { code, stdout } = await ottla('topics empty __consumer_offsets --json');
-      expect([code, JSON.parse(stdout)]).toMatchObject([1, [{ outcome: 'refused', code: 'INVALID_TOPIC_EXCEPTION' }]]);
+      const { code, stdout } = await ottla('topics empty orders __consumer_offsets --json');
+      const refused = { outcome: 'refused', code: 'INVALID_TOPIC_EXCEPTION' };
+      expect([code, JSON.parse(stdout)]).toMatchObject([1, [refused, refused]]);
     };
     expect(await changesBy(empty, startOffsets)).toEqual({});
   });
