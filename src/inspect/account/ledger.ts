@@ -158,16 +158,36 @@ function enterReset(ledger: Ledger, series: CommitSeries, history: PartitionHist
   ledger.enterUnknown(received, 'uncommitted');
 }
 
+/**
+ * The offsets for which a chain proves nothing. A broker that has lost the fetches of the group's consumer may know only those of another
+ * application with its client id. Such a chain has no member, and begins before every offset at which the group has been since.
+ */
+function unprovenOffsets(
+  own: readonly FetchChain[],
+  series: readonly CommitSeries[],
+  history: PartitionHistory,
+): Spans {
+  const lowestOffset = Math.min(...series.map(({ beforeOffset }) => beforeOffset ?? 0));
+  const proven = own.filter(({ members, first }) => members.length > 0 || first.firstOffset >= lowestOffset);
+  return without(span(0, history.completeFromOffset), offsetsIn(proven));
+}
+
 function enterSeries(ledger: Ledger, series: CommitSeries, history: PartitionHistory, log: LogOffsets): void {
-  const session = sessionOf(series, history.series.slice(0, history.series.indexOf(series)), history.groupId);
+  const earlier = history.series.slice(0, history.series.indexOf(series));
+  const session = sessionOf(series, earlier, history.groupId);
   const { own, sole, possible, startMs } = chainsOf(session, history.chains);
   const from = series.beforeOffset ?? logStartAt(history.beganMs ?? startMs ?? series.firstMs, history, log);
   const [passed, committed] = [span(from, series.highestOffset), span(0, series.highestOffset)];
   const ambiguous = common(committed, offsetsIn(own), ambiguousOffsets(ledger, session, own, from));
-  ledger.enter('read', without(union(common(passed, offsetsIn(own)), common(committed, offsetsIn(sole))), ambiguous));
+  const fetched = union(common(passed, offsetsIn(own)), common(committed, offsetsIn(sole)));
+  ledger.enter('read', without(fetched, ambiguous, unprovenOffsets(own, [...earlier, series], history)));
   const received = union(offsetsIn(possible), sentToGroup(history, series));
   ledger.enterUnknown(common(passed, received), 'uncommitted');
-  ledger.enterUnknown(common(union(passed, ...ledger.skipped.values()), committed, offsetsIn(possible)), 'ambiguous');
+  // The fetches of another client id put an earlier skip in doubt only where the commits have moved over it again.
+  const named = possible.filter(({ first }) => first.clientId === series.clientId);
+  const replayed = union(offsetsIn(named), span(series.firstOffset, series.highestOffset));
+  const doubted = union(passed, common(union(...ledger.skipped.values()), replayed));
+  ledger.enterUnknown(common(doubted, committed, offsetsIn(possible)), 'ambiguous');
   enterGaps(ledger, without(passed, received), session, own, history, log);
 }
 
@@ -200,8 +220,9 @@ function enterUncommitted(ledger: Ledger, committed: number | null, history: Par
   const isLive = session.memberId !== '' || current.every((chain) => isOwn(chain) && chain.first.closedMs === null);
   const certain = isLive ? without(common(jumped, span(0, Math.min(...positions))), offsetsIn(own)) : [];
   const forgotten = without(enterGaps(ledger, without(certain, received), session, own, history, log), gone);
-  ledger.enterUnknown(common(certain, received), 'uncommitted');
-  if (committed !== null) ledger.enter('waiting', forgotten);
+  const uncommitted = without(ledger.enterUnknown(common(certain, received), 'uncommitted'), gone);
+  // A record after the commit is lag unless it was certainly skipped: a consumer that reconnects still has its fetched records.
+  if (committed !== null) ledger.enter('waiting', union(forgotten, uncommitted));
   // A member that joined under an earlier coordinator may have begun anywhere.
   else if (own.length === 0 && session.connectedMs === 0)
     ledger.mayWait = ledger.enterUnknown(ledger.waiting, 'forgotten');

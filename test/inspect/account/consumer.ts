@@ -180,7 +180,7 @@ export class Consumer {
       const committed = await this.#committed(ledger);
       const start = committed >= 0 ? committed : await this.#resetOffset(ledger);
       if (this.settings.isChecked) ledger.consumer = { start, position: start };
-      if (this.settings.protocol !== 'assign') ledger.hasHadMember = true;
+      if (this.settings.protocol !== 'assign') Object.assign(ledger, { hasHadMember: true, wasAssigned: true });
       this.seek(ledger, start);
       await this.fetch(ledger, 1);
     }

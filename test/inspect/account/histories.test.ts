@@ -4,16 +4,24 @@
  */
 import { expect, onTestFinished, test } from 'vitest';
 import { startBroker } from '../../../src/index.ts';
+import { IS_FULL_RUN } from '../../support/full-run.ts';
 import { removeFolder, temporaryFolder } from '../../support/processes.ts';
-import { hasChosenSeeds, seedsOf } from '../../support/seeds.ts';
+import { hasChosenSeeds, hasFreshSeeds, seedsOf } from '../../support/seeds.ts';
 import { PROFILES, type Stage } from './history.ts';
 import { CLASSES } from './ledger.ts';
 import { CONFIG, checkHistory } from './oracle.ts';
 
-/** These seeds have found faults. Most have a twin: a program of another group with the same client id. */
-const HARD_SEEDS = [30, 53, 167, 182, 191, 194, 236, 284, 398, 502, 560, 593, 611, 719, 857];
+/** These seeds have found bugs. Most have a twin: a program of another group with the same client id. */
+const REGRESSION_SEEDS = [
+  30, 46, 53, 167, 182, 191, 194, 236, 284, 398, 502, 560, 593, 611, 719, 857, 777007, 777010, 190726259,
+];
 
-const SEEDS = seedsOf(0, 24, 'OTTLA_ACCOUNT_SEEDS').concat(hasChosenSeeds('OTTLA_ACCOUNT_SEEDS') ? [] : HARD_SEEDS);
+/** The last test always plays the seeds 0 to 2, one of each profile. */
+function chooseSeeds(): number[] {
+  const seeds = seedsOf(0, 24, 'OTTLA_ACCOUNT_SEEDS');
+  if (hasFreshSeeds() || hasChosenSeeds('OTTLA_ACCOUNT_SEEDS')) return seeds;
+  return [...(IS_FULL_RUN ? seeds.slice(PROFILES.length) : []), ...REGRESSION_SEEDS];
+}
 
 async function play(seed: number, onAnswer?: Stage['onAnswer']): Promise<void> {
   const options = { page: true, config: CONFIG, dataDir: temporaryFolder() };
@@ -33,7 +41,7 @@ async function play(seed: number, onAnswer?: Stage['onAnswer']): Promise<void> {
   await checkHistory(stage, seed);
 }
 
-test.each(SEEDS)('history %i', (seed) => play(seed));
+test.each(chooseSeeds())('history %i', (seed) => play(seed));
 
 test.each(PROFILES)(
   'in a %s history, the oracle rejects an implementation that always answers unknown',

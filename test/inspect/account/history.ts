@@ -1,12 +1,10 @@
-/** Generates the history of one group from a seed, step by step, and keeps its ledger. */
-import { Kafka, logLevel } from 'kafkajs';
 import { type Random, seededRandom } from '../../../src/base/random.ts';
 import { GroupConsumer } from '../../../src/client/consumer/group/group-consumer.ts';
 import type { SuiteHelpers } from '../../../src/index.ts';
-import { runNamed } from '../../../src/tools/main.ts';
+import { createKafka } from '../../support/kafkajs.ts';
+import { ottla } from '../../support/ottla.ts';
 import { coordinatorOf, RawProducer } from '../../support/raw-transactions.ts';
 import { type Case, untilAnswered } from '../../support/side-by-side.ts';
-import { TestIo } from '../../support/tool-io.ts';
 import { until } from '../../support/wait.ts';
 import { Consumer, type ConsumerSettings, leaderOf, metadataOf } from './consumer.ts';
 import { type Counts, PartitionLedger } from './ledger.ts';
@@ -71,10 +69,9 @@ export class History {
   }
 
   async ottla(...argv: string[]): Promise<string> {
-    const io = Object.assign(new TestIo(''), { env: { OTTLA_BOOTSTRAP_SERVERS: this.bootstrap } });
-    await runNamed('ottla', argv, io);
-    if (io.stdout.text === '') throw new Error(`ottla ${argv.join(' ')}: ${io.stderr.text}`);
-    return io.stdout.text;
+    const { stdout, stderr } = await ottla(argv, { defaultAddress: this.bootstrap });
+    if (stdout === '') throw new Error(`ottla ${argv.join(' ')}: ${stderr}`);
+    return stdout;
   }
 
   async send(to: PartitionLedger | 'coordinator', request: Case): Promise<void> {
@@ -234,11 +231,7 @@ export class History {
   }
 
   async #runKafkajs(got: (topic: string, partition: number, offset: number) => void, isDone: () => boolean) {
-    const kafka = new Kafka({
-      clientId: `app-${this.groupId}`,
-      brokers: [this.bootstrap],
-      logLevel: logLevel.NOTHING,
-    });
+    const kafka = createKafka(this.bootstrap, { clientId: `app-${this.groupId}` });
     const consumer = kafka.consumer({ groupId: this.groupId, maxWaitTimeInMs: 10 });
     await consumer.subscribe({ topics: [...new Set(this.ledgers.map(({ topic }) => topic))], fromBeginning: true });
     await consumer.run({

@@ -45,6 +45,8 @@ export class PartitionLedger {
 
   /** False until the coordinator can know that the group reads here: a member has had the partition, or there is a commit. */
   hasHadMember = false;
+  /** True when the present coordinator has assigned the partition. It then counts for the group, also without a member or a commit. */
+  wasAssigned = false;
   /** True when the group has begun in the topic before it got to this partition. */
   isLate = false;
   /** True when several clients with `assign()` and one client id have run at once. Only a commit tells their fetches from a twin's. */

@@ -30,11 +30,12 @@ export const CONFIG = {
 const STEP_COUNT = 40;
 const sum = (numbers: readonly number[]): number => numbers.reduce((total, each) => total + each, 0);
 
-/** The partitions of the topics that the group subscribes to or has committed in. */
+/** The partitions of the topics that the group subscribes to, was assigned, or has committed in. */
 function ledgersOfGroup({ ledgers, consumers, protocol }: History): PartitionLedger[] {
   const isSubscribed = consumers.length > 0 && protocol !== 'assign';
   return ledgers.filter(
-    ({ topic }) => isSubscribed || ledgers.some((it) => it.topic === topic && it.committed !== undefined),
+    ({ topic }) =>
+      isSubscribed || ledgers.some((it) => it.topic === topic && (it.wasAssigned || it.committed !== undefined)),
   );
 }
 

@@ -229,6 +229,7 @@ const forget: Step = async (it) => {
   it.note('the coordinator forgets');
   for (const ledger of it.ledgers) {
     ledger.doubt('a new coordinator', 0, ledger.end);
+    ledger.wasAssigned = false;
     ledger.isStartForgotten = ledger.committed === undefined;
   }
   it.close();
