@@ -6,6 +6,15 @@ export const CONTROL_CLIENT_ID = 'ottla-test-suite';
 /** The client id with which the web UI consumes. */
 export const PAGE_CLIENT_ID = 'ottla-page';
 
+/**
+ * Marks a connection that only finds out the protocol of a port: as its client id, or as its ALPN protocol in TLS. A broker responds as to
+ * any client, but does not report the wrong protocol.
+ */
+export const PROBE_ID = 'ottla-probe';
+
+/** The User-Agent of ottla's HTTP requests to a broker. They cannot know beforehand whether the broker serves HTTP. */
+export const USER_AGENT = 'ottla';
+
 /** A config that is only described when it is asked for by name. It tells a tool that HTTP does no harm at this broker's port. */
 export const HTTP_SIGN = 'ottla.serves.http';
 
@@ -16,7 +25,8 @@ export const HTTP_SIGN = 'ottla.serves.http';
  */
 export type ClientKind = 'internal' | 'ottla-command' | 'admin-tool' | 'application';
 
-const INTERNAL = /^(?:broker-\d+-|ottla-(?:test-suite|page|ui|schema-registry|doctor|cluster|ready|topics|groups)$)/;
+const INTERNAL =
+  /^(?:broker-\d+-|ottla-(?:test-suite|page|ui|schema-registry|doctor|cluster|ready|probe|topics|groups)$)/;
 const ADMIN_TOOL = /^(?:adminclient-|rpk|kaf$|kafkactl|kcl$)/;
 
 export function classifyClient(clientId: string): ClientKind {

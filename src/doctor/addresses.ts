@@ -4,11 +4,11 @@ import { connect } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import type { Clock } from '../base/clock.ts';
 import { silentLogger } from '../base/logger.ts';
+import { PROBE_ID } from '../base/own-clients.ts';
 import { within } from '../base/waiting/deadline.ts';
 import type { BrokerView, ClientProblem, ConnectionView } from '../broker/broker-view.ts';
 import { isLoopback } from '../http/addresses.ts';
 import { findingOf } from './rule.ts';
-import { DOCTOR_CLIENT_ID } from './rules/clients.ts';
 import { withoutFailed } from './rules/index.ts';
 import type { Diagnosis, Finding } from './types.ts';
 
@@ -76,7 +76,7 @@ async function reachOf({ host, port }: Address, clock: Clock, probe: Probe): Pro
 /** The cluster id at a PLAINTEXT address. */
 async function clusterIdAt(address: string, clock: Clock, timeoutMs = PROBE_TIMEOUT_MS): Promise<string | undefined> {
   const { KafkaClient } = await import('../client/index.ts');
-  const properties = new Map(Object.entries({ 'bootstrap.servers': address, 'client.id': DOCTOR_CLIENT_ID }));
+  const properties = new Map(Object.entries({ 'bootstrap.servers': address, 'client.id': PROBE_ID }));
   const client = await KafkaClient.create('admin', properties, { clock, logger: silentLogger, isInBackground: true });
   const answer = client.fetchMetadata([], clock.nowMs() + timeoutMs).finally(() => client.close());
   return (await answer).clusterId ?? undefined;

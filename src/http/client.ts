@@ -1,5 +1,6 @@
 import { addAbortSignal } from 'node:stream';
 import type { Clock } from '../base/clock.ts';
+import { USER_AGENT } from '../base/own-clients.ts';
 import type { NodeAddress } from '../client/environment.ts';
 import type { KafkaClient } from '../client/index.ts';
 import { readOnlyError, readOnlyProfile } from '../client/read-only.ts';
@@ -96,6 +97,7 @@ export async function sendRequest(target: HttpTarget, call: HttpCall): Promise<H
   const local = tunnelTo(route.tunnels ?? [], address) ?? address;
   const headers = {
     Host: hostPortText(isLoopback(local.host) ? local : address),
+    'User-Agent': USER_AGENT,
     ...call.headers,
     'Content-Length': body.length,
     ...(route.login === undefined ? {} : { Authorization: await authorizationOf(route.login, target, timeoutMs) }),

@@ -3,6 +3,7 @@
  * come without a request header. Listeners without authentication respond ILLEGAL_SASL_STATE, as Kafka does.
  */
 import { KafkaError } from '../../base/kafka-error.ts';
+import { PROBE_ID } from '../../base/own-clients.ts';
 import { saslHandshakeRequest, saslHandshakeResponse } from '../../protocol/messages/17-sasl-handshake.ts';
 import { defineHandler } from '../requests/handler.ts';
 
@@ -19,7 +20,7 @@ export const saslHandshake = defineHandler({
     if (login === undefined) {
       const describe = () =>
         'attempts SASL authentication, but this listener does not use SASL; remove the SASL settings from the client';
-      listeners.problems.note('needless-login', connection, clientId, describe);
+      if (clientId !== PROBE_ID) listeners.problems.note('needless-login', connection, clientId, describe);
       throw new KafkaError('ILLEGAL_SASL_STATE');
     }
     login.begin(mechanism, apiVersion < FIRST_VERSION_WITH_SASL_AUTHENTICATE);

@@ -3,9 +3,17 @@ import { messageOf } from '../../base/errors.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { ClientProblems } from './client-problems.ts';
 import type { ConnectionInfo, PeerLink, ResponseSink } from './connection-info.ts';
-import { FrameReader, HttpClientError, isBorrowed, receiveBuffer, TlsClientError } from './frame-reader.ts';
+import {
+  FrameReader,
+  HttpClientError,
+  isBorrowed,
+  OtherProtocolError,
+  receiveBuffer,
+  TlsClientError,
+} from './frame-reader.ts';
 import { type HttpAcceptor, HttpStream } from './http-stream.ts';
 import type { AccountOwner, MemoryAccount, NetworkMemory } from './network-memory.ts';
+import { startsProbe } from './own-probes.ts';
 import { ReadAhead } from './read-ahead.ts';
 import type { AcceptedStream, ByteReader } from './tcp-server.ts';
 import { LONG_MS, type Turns } from './turns.ts';
@@ -204,6 +212,7 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
     } catch (error) {
       const httpAcceptor = error instanceof HttpClientError ? this.#options.httpAcceptor() : undefined;
       if (error instanceof HttpClientError && httpAcceptor !== undefined) this.#serveHttp(httpAcceptor, error.received);
+      else if (error instanceof OtherProtocolError && startsProbe(error.received)) this.close();
       else if (error instanceof TlsClientError) this.close(this.#noteTlsClient());
       else this.#refuseBytes(messageOf(error));
       return;

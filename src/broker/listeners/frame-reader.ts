@@ -147,7 +147,8 @@ export class FrameReader implements ByteReader {
     if (isAtStart && HTTP_METHODS.has(start.toString('latin1'))) {
       throw new HttpClientError(Buffer.concat([start, receiveBuffer.subarray(at, end)]));
     }
-    if (size >>> 16 === TLS_HANDSHAKE) throw new TlsClientError();
+    if (size >>> 16 === TLS_HANDSHAKE)
+      throw new TlsClientError(Buffer.concat([start, receiveBuffer.subarray(at, end)]));
     throw new KafkaError('INVALID_REQUEST', `a frame has at most ${this.maxFrameBytes} bytes, received size ${size}`);
   }
 }
@@ -186,20 +187,27 @@ export const HTTP_METHODS: ReadonlySet<string> = new Set([
   'CONN',
 ]);
 
+/** Thrown when a client uses another protocol than Kafka's. */
+export class OtherProtocolError extends KafkaError {
+  /** The received bytes, from the start of the request. */
+  readonly received: Buffer;
+
+  constructor(message: string, received: Buffer) {
+    super('INVALID_REQUEST', message);
+    this.received = received;
+  }
+}
+
 /** Thrown when a client begins a TLS handshake. */
-export class TlsClientError extends KafkaError {
-  constructor() {
-    super('INVALID_REQUEST', 'the client uses TLS');
+export class TlsClientError extends OtherProtocolError {
+  constructor(received: Buffer) {
+    super('the client uses TLS', received);
   }
 }
 
 /** Thrown when a client sends an HTTP request instead of its first frame. */
-export class HttpClientError extends KafkaError {
-  /** The received bytes, from the start of the request. */
-  readonly received: Buffer;
-
+export class HttpClientError extends OtherProtocolError {
   constructor(received: Buffer) {
-    super('INVALID_REQUEST', 'the client uses HTTP, but this port is for Kafka clients');
-    this.received = received;
+    super('the client uses HTTP, but this port is for Kafka clients', received);
   }
 }

@@ -1,6 +1,7 @@
 import type { Clock, Timer } from '../../base/clock.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Logger } from '../../base/logger.ts';
+import { PROBE_ID } from '../../base/own-clients.ts';
 import { readRequestHeader } from '../../protocol/header.ts';
 import { Reader } from '../../protocol/reader.ts';
 import type { Login } from '../../security/sasl/login.ts';
@@ -132,6 +133,8 @@ export class LoginGuard {
     if (problem === undefined) return;
     const { problems, logger } = this.#options;
     const { kind, reason } = problem;
+    // A probe sends no credentials, so rejected ones are always reported.
+    if (info.clientId === PROBE_ID && kind !== 'wrong-password') return;
     const { sentence, count } = problems.note(kind, info, info.clientId, () => reason, { refusal: reason });
     if (count === 1) logger.warn(sentence);
     else logger.debug?.(sentence);

@@ -10,6 +10,7 @@ import { subjectName } from '../../security/certificate-users/x500-name.ts';
 import { type ClientProblems, quoted } from './client-problems.ts';
 import type { ConnectionInfo } from './connection-info.ts';
 import { HTTP_METHODS, receiveBuffer } from './frame-reader.ts';
+import { startsProbe } from './own-probes.ts';
 import type { AcceptedStream } from './tcp-server.ts';
 
 /** The time from accepting a connection to the end of its handshake. Kafka waits for connections.max.idle.ms. */
@@ -93,6 +94,7 @@ export class TlsAcceptor {
 
   #startTls(socket: AcceptedStream, firstBytes: Buffer, handshake: Handshake): void {
     const { context, clientAuth } = this.#options;
+    const isProbe = startsProbe(firstBytes);
     socket.pause();
     socket.unshift(firstBytes);
     const secure: TLSSocket & AcceptedStream = new TLSSocket(socket, {
@@ -102,7 +104,8 @@ export class TlsAcceptor {
       rejectUnauthorized: clientAuth === 'required',
     });
     const fail = (error: NodeJS.ErrnoException): void => {
-      if (this.#handshakes.has(handshake) && error.code?.startsWith('ERR_SSL_')) handshake.note(explain(error));
+      if (!isProbe && this.#handshakes.has(handshake) && error.code?.startsWith('ERR_SSL_'))
+        handshake.note(explain(error));
       secure.destroy();
     };
     writeInSlices(secure);
@@ -111,7 +114,8 @@ export class TlsAcceptor {
     secure.on('_tlsError', fail);
     secure.once('secure', () => {
       const refusal = clientAuth === 'none' ? undefined : this.#identify(secure, handshake.info);
-      if (refusal !== undefined) handshake.note(refusal);
+      // A probe has no certificate, so a rejected one is always reported.
+      if (refusal !== undefined && !(isProbe && refusal === NO_CERTIFICATE)) handshake.note(refusal);
       if (refusal !== undefined || !this.#handshakes.has(handshake)) secure.destroy();
       else handshake.finish(secure);
     });
@@ -152,7 +156,7 @@ function answerWithoutTls(socket: AcceptedStream, bytes: Buffer, handshake: Hand
   const isHttp = HTTP_METHODS.has(bytes.toString('latin1', 0, 4));
   const { securityProtocol } = handshake.info.listener;
   // The size of a first Kafka request begins with a zero. Other bytes come from scanners, which nobody needs to hear of.
-  if (bytes[0] === 0) {
+  if (bytes[0] === 0 && !startsProbe(bytes)) {
     handshake.note(
       `does not use TLS, but this listener is ${securityProtocol}; set security.protocol=${securityProtocol} (ssl: true) in the client`,
     );

@@ -395,7 +395,7 @@ export class Network {
     const error =
       suspicion === 'TLS'
         ? await tlsMismatch(link.node, config, environment, attempt.signal)
-        : await missingLogin(await openConnection(link.node, config, environment, attempt), config, attempt.signal);
+        : await missingLogin(link.node, config, environment, attempt);
     if (error === undefined) this.#cleared.add(suspicion);
     else {
       link.suspicion = suspicion;

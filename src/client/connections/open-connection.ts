@@ -46,6 +46,8 @@ export interface Attempt {
   readonly onTaken: () => void;
   /** The cluster to which the node must belong. */
   readonly clusterId?: string | undefined;
+  /** Replaces the configured `client.id`. */
+  readonly clientId?: string;
 }
 
 /**
@@ -79,7 +81,7 @@ export async function openConnection(
   attempt.onTaken();
   const connection = new Connection({
     node,
-    clientId: config.clientId,
+    clientId: attempt.clientId ?? config.clientId,
     environment,
     open(receive) {
       onBytes = receive;

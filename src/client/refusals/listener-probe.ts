@@ -1,11 +1,12 @@
 /**
  * Finds out why a listener hangs up. A listener with another security protocol than the client's does that without a word, and
- * Kafka's clients then try again until their time is over. No probe sends a secret.
+ * Kafka's clients then try again until their time is over. No probe sends a secret, and each carries {@link PROBE_ID}.
  */
 
 import { connect as connectTcp, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type { Clock } from '../../base/clock.ts';
+import { PROBE_ID } from '../../base/own-clients.ts';
 import { TRY_ALL_ADDRESSES } from '../../network/addresses.ts';
 import { Connection, type Node, wrongProtocol } from '../../network/connection.ts';
 import { PeerError } from '../../network/errors.ts';
@@ -13,7 +14,7 @@ import { negotiateVersions } from '../../network/negotiation.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import { saslHandshakeRequest, saslHandshakeResponse } from '../../protocol/messages/17-sasl-handshake.ts';
 import type { ClientConfig } from '../client-config.ts';
-import { dialAddress } from '../connections/open-connection.ts';
+import { type Attempt, dialAddress, openConnection } from '../connections/open-connection.ts';
 import type { ClientEnvironment, NodeAddress } from '../environment.ts';
 
 /** Resolves to the result that `listen` reports, or to false when the socket closes, or is closed after `timeoutMs`. */
@@ -48,12 +49,13 @@ export function answersTls(
     host: address.host,
     port: address.port,
     ...TRY_ALL_ADDRESSES,
+    ALPNProtocols: [PROBE_ID],
     rejectUnauthorized: false,
   });
   signal?.addEventListener('abort', () => socket.destroy(), { once: true });
   return probeSocket(socket, clock, timeoutMs, (found) => {
     socket.once('secureConnect', () => found(true));
-    // A server that requires another TLS version or a client certificate answers with a TLS alert.
+    // A server that requires another TLS version, another ALPN protocol or a client certificate answers with a TLS alert.
     socket.on('error', (error: NodeJS.ErrnoException) => found(/_ALERT_/.test(error.code ?? '')));
   });
 }
@@ -72,7 +74,7 @@ export async function tlsMismatch(
   }
   const socket = connectTcp({ host, port, signal, ...TRY_ALL_ADDRESSES });
   const open = (receive: (chunk: Buffer) => void) => socket.on('data', receive);
-  const connection = new Connection({ node, clientId: config.clientId, environment, open });
+  const connection = new Connection({ node, clientId: PROBE_ID, environment, open });
   const error = await new Promise((resolve) => negotiateVersions(connection, config.setupTimeoutMs, resolve));
   connection.close();
   if (error !== undefined) return undefined;
@@ -81,13 +83,15 @@ export async function tlsMismatch(
   return new PeerError(node, what, 'wrong answer', { reason: 'speaks-plaintext' });
 }
 
-/** The error for a node that requires authentication. Uses up the connection: only a listener with SASL names its mechanisms. */
+/** The error for a node that requires authentication. Only a listener with SASL names its mechanisms. */
 export async function missingLogin(
-  connection: Connection,
+  node: Node,
   config: ClientConfig,
-  signal: AbortSignal,
+  environment: ClientEnvironment,
+  attempt: Attempt,
 ): Promise<PeerError | undefined> {
-  signal.addEventListener('abort', () => connection.close(), { once: true });
+  const connection = await openConnection(node, config, environment, { ...attempt, clientId: PROBE_ID });
+  attempt.signal.addEventListener('abort', () => connection.close(), { once: true });
   const response = await connection
     .send(saslHandshakeRequest, saslHandshakeResponse, { mechanism: 'PLAIN' }, { timeoutMs: config.setupTimeoutMs })
     .catch(() => undefined);
@@ -95,5 +99,5 @@ export async function missingLogin(
   if (response === undefined || response.errorCode === ErrorCode.ILLEGAL_SASL_STATE) return undefined;
   const settings = `security.protocol=SASL_${config.securityProtocol}, sasl.mechanism=${response.mechanisms.join(' or ')}`;
   const what = `requires authentication (${settings}, and sasl.jaas.config)`;
-  return new PeerError(connection.node, what, 'wrong answer', { reason: 'needs-login' });
+  return new PeerError(node, what, 'wrong answer', { reason: 'needs-login' });
 }

@@ -1,5 +1,6 @@
 import { connect as connectTcp } from 'node:net';
 import type { Clock } from '../../base/clock.ts';
+import { USER_AGENT } from '../../base/own-clients.ts';
 import { answersTls, probeSocket } from '../../client/refusals/listener-probe.ts';
 import { nodeOnPort } from '../../instances/running-nodes.ts';
 import { TRY_ALL_ADDRESSES } from '../../network/addresses.ts';
@@ -32,7 +33,7 @@ export async function protocolAt(
 function answersHttp(host: string, port: number, clock: Clock, patienceMs: number): Promise<boolean> {
   const socket = connectTcp({ host, port, ...TRY_ALL_ADDRESSES });
   return probeSocket(socket, clock, patienceMs, (found) => {
-    socket.once('connect', () => socket.write('HEAD / HTTP/1.0\r\n\r\n'));
+    socket.once('connect', () => socket.write(`HEAD / HTTP/1.0\r\nUser-Agent: ${USER_AGENT}\r\n\r\n`));
     socket.once('data', (answer) => found(answer.toString('latin1', 0, 5) === 'HTTP/'));
   });
 }

@@ -1,4 +1,6 @@
 /** Keeps the credentials in the file of OTTLA_COMMAND_CONFIG with their own address. An export is easily forgotten. */
+
+import { PROBE_ID } from '../../base/own-clients.ts';
 import { KafkaClient } from '../../client/index.ts';
 import { addressIn } from '../../security/client-settings/addresses.ts';
 import { kafkaSettings } from '../../security/client-settings/kafka-settings.ts';
@@ -13,7 +15,7 @@ async function isOpenToAll(addresses: string, { clock }: Place): Promise<boolean
   if (!placesOf(addresses).every((place) => place.startsWith('localhost:'))) return false;
   const settings = new Map([
     ['bootstrap.servers', addresses],
-    ['client.id', 'ottla-ready'],
+    ['client.id', PROBE_ID],
   ]);
   let client: KafkaClient | undefined;
   try {

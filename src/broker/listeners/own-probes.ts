@@ -1,0 +1,10 @@
+/** Recognizes ottla's own probes, which try a protocol on purpose. That changes only what is reported, never what is allowed. */
+import { PROBE_ID, USER_AGENT } from '../../base/own-clients.ts';
+
+/** Both an ALPN protocol and a client id follow their length. */
+const MARKS = [`${String.fromCharCode(PROBE_ID.length)}${PROBE_ID}`, `\r\nUser-Agent: ${USER_AGENT}\r\n`];
+
+/** @param firstBytes a TLS ClientHello, a Kafka request or an HTTP request */
+export function startsProbe(firstBytes: Buffer): boolean {
+  return MARKS.some((mark) => firstBytes.includes(mark));
+}
