@@ -32,6 +32,10 @@ export interface Life {
   heardMs: number;
   /** The time of its last JoinGroup; 0 = none. */
   rejoinedMs: number;
+  /** The sequence number of its join; see {@link GroupAccount.rebalanceSequences}. */
+  joinedSequence?: number;
+  /** The sequence number with which it last began to wait in a rebalance of a classic group. */
+  awaitingSequence?: number;
   /** The time at which it last got partitions, or at which this coordinator first heard of it. */
   assignedMs: number;
   /** The last partitions that it had. A long list is cut. */
@@ -45,6 +49,7 @@ export interface Life {
 
 interface LifeEnd {
   readonly timeMs: number;
+  readonly sequence?: number;
   /** `replaced`: another process has taken the place of a static member. */
   readonly kind: 'left' | 'expired' | 'replaced';
   readonly text: string;
@@ -64,6 +69,8 @@ export interface GroupAccount {
   readonly lives: readonly Life[];
   /** The starts of the last rebalances. */
   readonly rebalancesMs: readonly number[];
+  /** Their sequence numbers. A group numbers its events from 1, without gaps. Brokers before release 0.7.0 report no such numbers. */
+  readonly rebalanceSequences?: readonly number[] | undefined;
   /** The topics in which members have had partitions. */
   readonly topics: readonly string[];
   /** For each of them, the time of the first assignment. */
@@ -102,7 +109,10 @@ class Account {
   /** The number of its last move to the end of all accounts. */
   movedAt = 0;
   ended: Life[] = [];
+  /** The sequence number of the last event. */
+  sequence = 0;
   rebalancesMs: number[] = [];
+  rebalanceSequences: number[] = [];
   deletedTopics: DeletedTopic[] = [];
   committer: GroupAccount['committer'] = null;
 
@@ -148,12 +158,17 @@ export class GroupAccounts {
     const { kind, memberId, timeMs, text } = event;
     if (kind === 'other') return;
     const account = this.#accountOf(event.groupId);
-    if (kind === 'rebalance') account.rebalancesMs = [...account.rebalancesMs.slice(1 - MAX_PAST), timeMs];
+    const sequence = ++account.sequence;
+    if (kind === 'rebalance') {
+      account.rebalancesMs = [...account.rebalancesMs.slice(1 - MAX_PAST), timeMs];
+      account.rebalanceSequences = [...account.rebalanceSequences.slice(1 - MAX_PAST), sequence];
+    }
     if (memberId === null) return;
-    if (kind === 'left' || kind === 'expired') account.end(memberId, { timeMs, kind, text });
+    if (kind === 'left' || kind === 'expired') account.end(memberId, { timeMs, sequence, kind, text });
     else if (kind === 'joined') {
-      account.end(replacedId ?? memberId, { timeMs, kind: 'replaced', text: 'is replaced by a new process' });
+      account.end(replacedId ?? memberId, { timeMs, sequence, kind: 'replaced', text: 'is replaced by a new process' });
       const { life } = account.begin(memberId, event.clientId ?? '', timeMs, timeMs);
+      life.joinedSequence = sequence;
       // A static member takes over the partitions without a rebalance.
       if (replacedId !== null)
         life.partitions = account.ended.find((it) => it.memberId === replacedId)?.partitions ?? [];
@@ -185,6 +200,13 @@ export class GroupAccounts {
   rejoins(groupId: string, memberId: string, connection: MemberConnection): void {
     const life = this.heard(groupId, memberId, connection, false);
     if (life !== undefined) life.rejoinedMs = life.heardMs;
+  }
+
+  /** Notes that a member waits in a rebalance. If its JoinGroup has started that rebalance, this comes after the start. */
+  awaitsRebalance(groupId: string, memberId: string): void {
+    const account = this.#accountOf(groupId);
+    const life = account.present.get(memberId)?.life;
+    if (life !== undefined) life.awaitingSequence = ++account.sequence;
   }
 
   committedWithoutJoining(groupId: string, { clientId, remoteAddress: host }: MemberConnection): void {
@@ -231,11 +253,20 @@ export class GroupAccounts {
   }
 
   of(groupId: string): GroupAccount {
-    const { present, ended, rebalancesMs, topics, deletedTopics, committer } =
+    const { present, ended, rebalancesMs, rebalanceSequences, topics, deletedTopics, committer } =
       this.#accounts.get(groupId) ?? new Account();
     const lives = [...ended, ...Array.from(present.values(), lifeOf)];
     const topicsSinceMs = [...topics.values()];
-    return { groupId, lives, rebalancesMs, topics: [...topics.keys()], topicsSinceMs, deletedTopics, committer };
+    return {
+      groupId,
+      lives,
+      rebalancesMs,
+      rebalanceSequences,
+      topics: [...topics.keys()],
+      topicsSinceMs,
+      deletedTopics,
+      committer,
+    };
   }
 
   /** The members of all groups that have got partitions since some time. */
@@ -266,6 +297,7 @@ export class GroupAccounts {
     for (const account of this.#accounts.values()) {
       account.ended = [];
       account.rebalancesMs = [];
+      account.rebalanceSequences = [];
       account.deletedTopics = [];
       account.topics.clear();
     }

@@ -60,7 +60,7 @@ test.each([
 test.each([
   [1, 'A rebalance does not complete.'],
   [5000, 'which is still processing records.'],
-])('a rebalance that began %i ms after a member joined: %s', (laterMs, cause) => {
+])('without sequence numbers, a rebalance that began %i ms after a member joined: %s', (laterMs, cause) => {
   const [moment] = readRecording(sceneNamed('hangs-kafkajs')).slice(-1) as [Moment];
   const { account, partitions, nowMs } = moment.evidence;
   const lives = account?.lives.map((life) => ({ ...life, joinedMs: nowMs, rejoinedMs: 0 })) ?? [];
@@ -69,7 +69,7 @@ test.each([
     nowMs: nowMs + 40_000,
     state: 'PreparingRebalance',
     partitions: partitions.map((partition) => ({ ...partition, memberId: null })),
-    account: account && { ...account, lives, rebalancesMs: [nowMs + laterMs] },
+    account: account && { ...account, lives, rebalancesMs: [nowMs + laterMs], rebalanceSequences: undefined },
   };
   expect(statusAt({ ...moment, evidence }).summary).toContain(cause);
 });

@@ -16,8 +16,6 @@ import { clientReason } from './client-reason.ts';
 import {
   completeJoinIfAllJoined,
   currentGeneration,
-  maybeCompleteJoin,
-  prepareRebalance,
   prepareRebalanceOrCompleteJoin,
   rescheduleHeartbeat,
 } from './rebalance.ts';
@@ -177,7 +175,14 @@ function addMember(ctx: ShardContext, group: ClassicGroup, join: Join, memberId:
   // still waits, so the wait has a time limit. A client that still waits then tries again.
   rescheduleHeartbeat(ctx, group, member, NEW_MEMBER_JOIN_TIMEOUT_MS);
   ctx.events.joined(group.groupId, member, null, clientReason(request.reason));
-  return prepareRebalanceOrCompleteJoin(ctx, group, `${memberId} joins`);
+  return joinRebalance(ctx, group, memberId, `${memberId} joins`);
+}
+
+/** Lets a member wait in the current rebalance, or in a new one. */
+function joinRebalance(ctx: ShardContext, group: ClassicGroup, memberId: string, reason: string): Decision {
+  const decision = prepareRebalanceOrCompleteJoin(ctx, group, reason);
+  ctx.events.accounts.awaitsRebalance(group.groupId, memberId);
+  return decision;
 }
 
 function joinExistingMember(ctx: ShardContext, group: ClassicGroup, join: Join): Decision {
@@ -216,9 +221,10 @@ function joinExistingMember(ctx: ShardContext, group: ClassicGroup, join: Join):
 
 function updateMember(ctx: ShardContext, group: ClassicGroup, join: Join, member: ClassicGroupMember): Decision {
   group.updateMember(member, join.protocols, join.rebalanceTimeoutMs, join.request.sessionTimeoutMs, join.reply);
-  return prepareRebalanceOrCompleteJoin(
+  return joinRebalance(
     ctx,
     group,
+    member.memberId,
     `member ${member.memberId} rejoins; ${clientReason(join.request.reason)}`,
   );
 }
@@ -243,9 +249,8 @@ function replaceStaticMember(
   group.updateMember(member, join.protocols, rebalanceTimeoutMs, request.sessionTimeoutMs, reply);
   ctx.events.joined(group.groupId, member, oldMemberId, clientReason(request.reason));
   const reason = `static member ${groupInstanceId} rejoins as ${newMemberId}`;
-  if (group.state === 'CompletingRebalance') return prepareRebalance(ctx, group, reason);
-  if (group.state !== 'Stable') return maybeCompleteJoin(ctx, group);
-  if (group.selectProtocol() !== group.protocolName) return prepareRebalanceOrCompleteJoin(ctx, group, reason);
+  if (group.state !== 'Stable' || group.selectProtocol() !== group.protocolName)
+    return joinRebalance(ctx, group, newMemberId, reason);
   return {
     records: [newClassicGroupRecord(group)],
     applyRecords: false,

@@ -57,7 +57,17 @@ export function evidenceOf(groups: readonly GroupFacts[], seen: BrokerAccount, n
       members: membersOf(group),
       partitions,
       pendingOffsets: [],
-      account: history === undefined ? null : { lives, rebalancesMs, committer, reconnections, deletedTopics },
+      account:
+        history === undefined
+          ? null
+          : {
+              lives,
+              rebalancesMs,
+              rebalanceSequences: history.rebalanceSequences,
+              committer,
+              reconnections,
+              deletedTopics,
+            },
       watchedSinceMs: null,
       hasShareMoved: seen.shares.some((share) => share.groupId === groupId && share.hasMoved),
     };

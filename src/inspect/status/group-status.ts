@@ -6,6 +6,7 @@ import { type CommandPrefix, listed } from '../words.ts';
 import { blockedOffsets, blockedRecords, isBlocked } from './blocked.ts';
 import { cadenceOf } from './commit-cadence.ts';
 import { type Consumer, consumersOf } from './consumers.ts';
+import { eventOrderOf } from './event-order.ts';
 import { evictedWhileBusy, repeatedEvictions } from './evictions.ts';
 import { healthy, REBALANCING, unknownStatus } from './healthy.ts';
 import { STATUS_LABELS } from './kinds.ts';
@@ -14,7 +15,7 @@ import { crashing, deadMemberStatus, rebalanceStorm } from './membership.ts';
 import * as messages from './messages.ts';
 import { firstArrival, isWaiting, lagMsOf, lastMoveMs, maxOf, sumOf, type Waiting } from './offset-history.ts';
 import { explainedByRejection } from './rejections.ts';
-import { deadMembers, TOGETHER_MS } from './runs.ts';
+import { deadMembers } from './runs.ts';
 import { stallStatus, WATCH_MS } from './stalls.ts';
 import type { Assessment, GroupEvidence, Status } from './types.ts';
 
@@ -161,10 +162,8 @@ function withoutOwner(
   const rebalanceMs = account.rebalancesMs.at(-1) ?? maxOf(consumers, ({ life }) => life?.assignedMs ?? nowMs);
   const sinceMs = Math.max(rebalanceMs, firstArrival(first, nowMs).toMs, lastMoveMs(first));
   if (nowMs - sinceMs < UNASSIGNED_MS) return undefined;
-  // The join that causes a rebalance is noted a moment before it.
-  const late = preparing.find(
-    ({ life }) => life && Math.max(life.rejoinedMs, life.joinedMs ?? 0) < rebalanceMs - TOGETHER_MS,
-  );
+  const order = eventOrderOf(evidence);
+  const late = preparing.find(({ life }) => life && order.isAwaited(life));
   const cause = (): string => {
     if (late !== undefined)
       return `A rebalance waits for ${messages.clientText(late)}, which is still processing records.`;

@@ -7,6 +7,7 @@ import { nameOfPartition } from '../../client/types.ts';
 import { mayHaveHad } from '../account/histories.ts';
 import { type CommandPrefix, commandLine, listed } from '../words.ts';
 import { isSameClient } from './consumers.ts';
+import { eventOrderOf } from './event-order.ts';
 import * as messages from './messages.ts';
 import { firstArrival, isWaiting, lastMoveMs, maxOf, type Waiting } from './offset-history.ts';
 import {
@@ -144,6 +145,7 @@ export function crashing(
 export function rebalanceStorm(evidence: GroupEvidence, prefix: CommandPrefix): Assessment | undefined {
   const { account, nowMs } = evidence;
   const { lives = [], rebalancesMs = [] } = account ?? {};
+  const order = eventOrderOf(evidence);
   const wasMember = (life: Life, fromMs: number, toMs: number): boolean =>
     (life.joinedMs ?? 0) <= fromMs && (life.end?.timeMs ?? nowMs) > toMs;
   // An application that comes and goes alone disturbs nobody, and a static member returns without a rebalance.
@@ -152,7 +154,10 @@ export function rebalanceStorm(evidence: GroupEvidence, prefix: CommandPrefix): 
       ({ life, startMs, endMs }) =>
         endMs - startMs < SHORT_LIFE_MS &&
         nowMs - endMs < ROUNDS * SHORT_LIFE_MS &&
-        rebalancesMs.some((timeMs) => timeMs >= endMs && timeMs - (life?.end?.timeMs ?? 0) < TOGETHER_MS) &&
+        life !== undefined &&
+        // A rebalance may also have waited for a member whose process had ended.
+        (order.hasEndedWithRebalance(life) ||
+          rebalancesMs.some((timeMs) => endMs <= timeMs && timeMs < (life.end?.timeMs ?? 0))) &&
         lives.some((other) => other !== life && wasMember(other, endMs, endMs)),
     ),
   );
@@ -185,13 +190,10 @@ export function rebalanceStorm(evidence: GroupEvidence, prefix: CommandPrefix): 
   const changes = lives.flatMap(({ joinedMs, end }) => [joinedMs, end?.timeMs]).filter(isRecent).length;
   // Kafka Streams rebalances until all its state is in place, and other groups count each new topic as an epoch.
   const isOwn = evidence.groupType === 'classic' && evidence.assignor !== 'stream';
-  const lastChangeMs = maxOf(lives, ({ joinedMs, end }) => Math.max(joinedMs ?? 0, end?.timeMs ?? 0));
-  const afterChanges = recent.filter((timeMs) => timeMs > lastChangeMs).length - REBALANCES_PER_CHANGE;
+  const afterChanges = Math.min(recent.length, order.rebalancesSinceChange) - REBALANCES_PER_CHANGE;
   const ownCount = Math.max(recent.length - REBALANCES_PER_CHANGE * changes, afterChanges);
   if (!isOwn || ownCount < OWN_REBALANCES || nowMs - (recent.at(-1) ?? 0) > STORM_PAUSE_MS) return undefined;
-  const [initiator] = lives
-    .filter(({ rejoinedMs, end }) => end === null && rejoinedMs >= (recent.at(-1) ?? 0))
-    .sort((a, b) => a.rejoinedMs - b.rejoinedMs);
+  const { initiator } = order;
   const cause = `${initiator === undefined ? 'a member' : messages.clientText(initiator)} requests the rebalances, or its topics change.`;
   return status(recent[0] ?? nowMs, initiator?.clientId ?? null, cause, [counted(evidence.members.length, 'member')]);
 }

@@ -1,0 +1,68 @@
+/** Goal: a group's status follows from the order of the coordinator's events, however much or little time passes between them. */
+import { describe, expect, test } from 'vitest';
+import { GroupHarness } from '../groups/harness.ts';
+import { joinRequest, syncAll } from '../groups/members.ts';
+import { statusAt } from '../scenes/oracle.ts';
+import { type Moment, readRecording } from '../scenes/recording.ts';
+import { sceneNamed } from '../scenes/table.ts';
+
+const [RECORDED] = readRecording(sceneNamed('hangs-kafkajs')).slice(-1) as [Moment];
+
+/** A stable group with the member `steady`, whose coordinator is paused after each event. */
+function groupWithPauses(pauseMs: number) {
+  const harness = new GroupHarness({ groupInitialRebalanceDelayMs: 0 }).load();
+  const { accounts } = harness.coordinator.events;
+  let { nowMs } = RECORDED.evidence;
+  harness.clock.nowMs = () => nowMs;
+  const enter = accounts.enter.bind(accounts);
+  accounts.enter = (...event) => {
+    enter(...event);
+    nowMs += pauseMs;
+  };
+  const join = (clientId: string, memberId = '') => harness.join(3, joinRequest({ memberId }), { clientId });
+  const first = join('steady');
+  harness.clock.advance(0);
+  syncAll(harness, [first.now()], 'group', 3);
+  const rejoin = () => join('steady', first.now().memberId).now();
+  const statusAfter = (laterMs: number, state: string) => {
+    const account = { ...accounts.of('group'), reconnections: [] };
+    const members = account.lives
+      .filter(({ end }) => end === null)
+      .map(({ memberId, clientId }) => ({ memberId, clientId, host: '', isStatic: false, topics: [] }))
+      .reverse();
+    const partitions = RECORDED.evidence.partitions.map((partition) => ({ ...partition, memberId: null }));
+    const evidence = { ...RECORDED.evidence, nowMs: nowMs + laterMs, state, account, members, partitions };
+    return statusAt({ ...RECORDED, evidence });
+  };
+  return { harness, join, rejoin, statusAfter };
+}
+
+describe.each([0, 1, 1200])('with %i ms between two events', (pauseMs) => {
+  test('a rebalance waits for the member that has not rejoined, not for the one whose join began it', () => {
+    const { join, statusAfter } = groupWithPauses(pauseMs);
+    join('newcomer');
+    expect(statusAfter(40_000, 'PreparingRebalance')).toMatchObject({ rule: 'group-stands-still', client: 'steady' });
+  });
+
+  test('a member that joins and leaves is blamed from its third round on', () => {
+    const { harness, join, rejoin, statusAfter } = groupWithPauses(pauseMs);
+    const blamed = [1, 2, 3].map(() => {
+      const joined = join('restless');
+      syncAll(harness, [rejoin(), joined.now()], 'group', 3);
+      harness.leave(1, { groupId: 'group', memberId: joined.now().memberId }).now();
+      syncAll(harness, [rejoin()], 'group', 3);
+      const { rule, client } = statusAfter(1, 'Stable');
+      return rule === 'group-rebalances-often' && client;
+    });
+    expect(blamed).toEqual([false, false, 'restless']);
+  });
+
+  test('a member that requests rebalances is blamed from the sixth one that its join does not explain', () => {
+    const { harness, rejoin, statusAfter } = groupWithPauses(pauseMs);
+    for (let rebalanceCount = 1; rebalanceCount < 3 + 6; rebalanceCount++) {
+      expect(statusAfter(1, 'Stable').rule).not.toBe('group-rebalances-often');
+      syncAll(harness, [rejoin()], 'group', 3);
+    }
+    expect(statusAfter(1, 'Stable')).toMatchObject({ rule: 'group-rebalances-often', client: 'steady' });
+  });
+});
