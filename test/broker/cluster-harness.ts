@@ -36,8 +36,7 @@ export async function settle(nodes: Iterable<BrokerServer>): Promise<void> {
 }
 
 /** Runs several nodes in this process, with real sockets, and closes them after each test. */
-export function clusters() {
-  const clock = ownTimeClock();
+export function clusters(clock = ownTimeClock()) {
   const opened = new Set<BrokerServer>();
   const connections: KafkaConnection[] = [];
   const folders: string[] = [];

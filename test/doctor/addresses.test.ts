@@ -13,11 +13,10 @@ import type { Diagnosis } from '../../src/doctor/types.ts';
 import type { Broker } from '../../src/index.ts';
 import { metadataRequest, metadataResponse } from '../../src/protocol/messages/03-metadata.ts';
 import { findCoordinatorRequest, findCoordinatorResponse } from '../../src/protocol/messages/10-find-coordinator.ts';
-import { command as serve } from '../../src/tools/ottla/serve/command.ts';
 import { brokers } from '../broker/harness.ts';
+import { ottla } from '../support/ottla.ts';
 import { freePort } from '../support/processes.ts';
 import { connectTo } from '../support/raw-client.ts';
-import { runTool, TestIo } from '../support/tool-io.ts';
 import { untilTrue } from '../support/wait.ts';
 
 const { start } = brokers();
@@ -76,9 +75,9 @@ test('the page finds the address of another cluster', async () => {
 
 test('serve warns of a wrong address, and suggests no commands with it', async () => {
   mockNames();
-  const io = new TestIo();
   const override = 'advertised.listeners=PLAINTEXT://wrong.test:0';
-  const served = runTool(serve, ['--port', '0', '--ephemeral', '--override', override], io);
+  const served = ottla(['serve', '--port', '0', '--ephemeral', '--override', override]);
+  const { io } = served;
   await untilTrue(() => io.stderr.text.includes('Ctrl-C'));
   io.interrupt('SIGINT');
   const { stderr } = await served;
@@ -94,9 +93,9 @@ test('serve warns of the address of another machine, and does not connect to it'
   const port = await freePort();
   await new Promise<void>((resolve) => other.listen(port, '127.0.0.1', resolve));
   onTestFinished(() => void other.close());
-  const io = new TestIo();
   const override = `advertised.listeners=PLAINTEXT://localhost:${port}`;
-  const served = runTool(serve, ['--port', '0', '--ephemeral', '--override', override], io);
+  const served = ottla(['serve', '--port', '0', '--ephemeral', '--override', override]);
+  const { io } = served;
   await untilTrue(() => io.stderr.text.includes('Ctrl-C'));
   io.interrupt('SIGINT');
   expect((await served).stderr).toContain(`advertises localhost:${port}, which is another machine.`);

@@ -1,7 +1,7 @@
 /** Goal: the doctor inside a broker explains what clients do wrong, and the log of the broker says the same. */
 
 import { connect as connectTls } from 'node:tls';
-import { Kafka, logLevel } from 'kafkajs';
+import type { Consumer } from 'kafkajs';
 import { expect, test } from 'vitest';
 import { systemClock } from '../../src/base/clock.ts';
 import { systemRandom } from '../../src/base/random.ts';
@@ -21,11 +21,11 @@ import {
   consumerGroupHeartbeatResponse,
 } from '../../src/protocol/messages/68-consumer-group-heartbeat.ts';
 import { brokers } from '../broker/harness.ts';
-import { PATIENT_CONNECT } from '../support/kafkajs.ts';
+import { createKafka } from '../support/kafkajs.ts';
 import { freePort, removeFolder, temporaryFolder } from '../support/processes.ts';
 import { connectTo } from '../support/raw-client.ts';
 import { until } from '../support/wait.ts';
-import { barrier, practice } from './harness.ts';
+import { barrier, findingOf, practice } from './harness.ts';
 
 const { start, connect } = brokers();
 const { consume } = practice();
@@ -40,7 +40,7 @@ async function startWithLog(options: StartBrokerOptions = {}) {
 }
 
 async function diagnosis(url: string | undefined): Promise<Diagnosis> {
-  const response = await fetch(`${url}/_/doctor`);
+  const response = await fetch(`${url}/_/doctor?now`);
   expect(response.status).toBe(200);
   return (await response.json()) as Diagnosis;
 }
@@ -113,14 +113,7 @@ test('a client that asks for a topic with a misspelled name again and again', as
 test('a Streams application that asks for its internal topics before it creates them has no problem', async () => {
   const { broker, log } = await startWithLog({ config: { 'auto.create.topics.enable': false } });
   const ask = async (clientId: string, name: string) => {
-    const options = {
-      ...PATIENT_CONNECT,
-      clientId,
-      brokers: [broker.bootstrapServers],
-      logLevel: logLevel.NOTHING,
-      retry: { retries: 0 },
-    };
-    const admin = new Kafka(options).admin();
+    const admin = createKafka(broker.bootstrapServers, { clientId, retry: { retries: 0 } }).admin();
     await admin.connect();
     for (let i = 0; i < 3; i++) await admin.fetchTopicMetadata({ topics: [name] }).catch(() => {});
     await admin.disconnect();
@@ -208,10 +201,8 @@ test('two processes with one group.instance.id', async () => {
 test('a client that cannot reach the advertised address', async () => {
   const address = `127.0.0.1:${await freePort()}`;
   const { broker } = await startWithLog({ config: { 'advertised.listeners': `PLAINTEXT://${address}` } });
-  const kafka = new Kafka({
+  const kafka = createKafka(`127.0.0.1:${broker.port}`, {
     clientId: 'billing',
-    brokers: [`127.0.0.1:${broker.port}`],
-    logLevel: logLevel.NOTHING,
     retry: { retries: 3, initialRetryTime: 1 },
   });
   const producer = kafka.producer();
@@ -227,7 +218,7 @@ test('clients that reach the advertised address are healthy, also when they come
   const port = await freePort();
   // Another spelling, so that the broker cannot know that it is the address which the client already uses.
   await startWithLog({ port, config: { 'advertised.listeners': `PLAINTEXT://LOCALHOST:${port}` } });
-  const kafka = new Kafka({ clientId: 'billing', brokers: [`127.0.0.1:${port}`], logLevel: logLevel.NOTHING });
+  const kafka = createKafka(`127.0.0.1:${port}`, { clientId: 'billing' });
   const send = async () => {
     const producer = kafka.producer();
     await producer.connect();
@@ -252,15 +243,11 @@ test('clients with a wrong login, without one, and with one that is not needed',
   const { broker } = await startWithLog({ config });
   const logIn = async (clientId: string, server: string): Promise<void> => {
     const sasl = { mechanism: 'plain', username: 'alice', password: 'wrong' } as const;
-    const options = {
-      ...PATIENT_CONNECT,
-      clientId,
-      brokers: [server],
-      sasl,
-      logLevel: logLevel.NOTHING,
-      retry: { retries: 0 },
-    };
-    await expect(new Kafka(options).producer().connect()).rejects.toThrow();
+    await expect(
+      createKafka(server, { clientId, sasl, retry: { retries: 0 } })
+        .producer()
+        .connect(),
+    ).rejects.toThrow();
   };
   await logIn('needless', broker.bootstrapServers);
   await logIn('wrong', `localhost:${port}`);
@@ -312,20 +299,21 @@ test('a member that is alive and does not fetch', async () => {
   const entry = new HttpEntry(server, { ...options, command: () => 'ottla' });
   entry.open();
   const { eachMessage, reached, open } = barrier(1);
+  let consumer: Consumer | undefined;
   try {
     const broker = { bootstrapServers: server.bootstrapServers } as Broker;
-    await consume(broker, 'invoices', 'orders', eachMessage);
-    const producer = new Kafka({ brokers: [server.bootstrapServers], logLevel: logLevel.NOTHING }).producer();
+    consumer = await consume(broker, 'invoices', 'orders', eachMessage);
+    const producer = createKafka(server.bootstrapServers).producer();
     await producer.connect();
     await producer.send({ topic: 'orders', messages: ['a', 'b', 'c'].map((value) => ({ value })) });
     await producer.disconnect();
     await reached;
-    const finding = (await diagnosis(`http://${server.bootstrapServers}`)).findings.find(
-      ({ rule }) => rule === 'member-does-not-fetch',
-    );
+    const examine = async () => (await diagnosis(`http://${server.bootstrapServers}`)).findings;
+    const finding = await findingOf('member-does-not-fetch', examine);
     expect(finding?.sentence).toMatch(/^Member billing of group invoices has not fetched for \d+ seconds\.$/);
   } finally {
     open();
+    await consumer?.disconnect();
     entry.close();
     await server.close();
     removeFolder(folder);

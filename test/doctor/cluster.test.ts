@@ -8,10 +8,12 @@ import type { ExaminedGroup, Facts } from '../../src/doctor/facts.ts';
 import { GROUP_STATUS_RULES } from '../../src/doctor/rules/group-status.ts';
 import { runRules } from '../../src/doctor/rules/index.ts';
 import { clusters, settle, THREE_COMBINED } from '../broker/cluster-harness.ts';
+import { fastForwardClock } from '../support/fast-forward-clock.ts';
 import { findingOf, foundBy, practice } from './harness.ts';
 
-const { startAll } = clusters();
-const { call } = practice();
+const clock = fastForwardClock();
+const { startAll } = clusters(clock);
+const { call } = practice(clock);
 
 test('a broker that stopped: replicas, producers with acks=all, partitions and the quorum', async () => {
   const nodes = await startAll(THREE_COMBINED);

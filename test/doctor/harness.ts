@@ -1,6 +1,6 @@
-import { type Consumer, type EachMessageHandler, Kafka, logLevel } from 'kafkajs';
+import type { Consumer, EachMessageHandler } from 'kafkajs';
 import { afterEach } from 'vitest';
-import { systemClock } from '../../src/base/clock.ts';
+import { type Clock, systemClock } from '../../src/base/clock.ts';
 import { KafkaClient } from '../../src/client/index.ts';
 import { accountsOf, BROKER_HANDLE } from '../../src/control/remote.ts';
 import { Doctor } from '../../src/doctor/diagnose.ts';
@@ -9,11 +9,11 @@ import { RULES, runRules } from '../../src/doctor/rules/index.ts';
 import type { Finding } from '../../src/doctor/types.ts';
 import type { Broker } from '../../src/index.ts';
 import { GroupObserver } from '../../src/inspect/status/observer.ts';
-import { OVER_IPV4 } from '../support/kafkajs.ts';
+import { createKafka, OVER_IPV4 } from '../support/kafkajs.ts';
 import { until } from '../support/wait.ts';
 
 /** Starts consumers and doctors that end after each test. */
-export function practice() {
+export function practice(baseClock: Clock = systemClock) {
   const consumers: Consumer[] = [];
   const clients: KafkaClient[] = [];
   afterEach(async () => {
@@ -28,13 +28,8 @@ export function practice() {
     topic: string | RegExp,
     eachMessage: EachMessageHandler = async () => {},
   ): Promise<Consumer> => {
-    const kafka = new Kafka({
-      ...OVER_IPV4,
-      clientId: 'billing',
-      brokers: [bootstrapServers],
-      logLevel: logLevel.NOTHING,
-    });
-    const consumer = kafka.consumer({ groupId, maxWaitTimeInMs: 100, heartbeatInterval: 100, rebalanceTimeout: 2000 });
+    const kafka = createKafka(bootstrapServers, { ...OVER_IPV4, clientId: 'billing' });
+    const consumer = kafka.consumer({ groupId, heartbeatInterval: 100, rebalanceTimeout: 2000 });
     consumers.push(consumer);
     const joined = new Promise((resolve) => consumer.on('consumer.group_join', resolve));
     await consumer.connect();
@@ -49,9 +44,9 @@ export function practice() {
     const bootstrapServers = typeof target === 'string' ? target : target.bootstrapServers;
     let skippedMs = 0;
     const clock = {
-      ...systemClock,
-      nowMs: () => systemClock.nowMs() + skippedMs,
-      monotonicMs: () => systemClock.monotonicMs() + skippedMs,
+      ...baseClock,
+      nowMs: () => baseClock.nowMs() + skippedMs,
+      monotonicMs: () => baseClock.monotonicMs() + skippedMs,
     };
     const client = await KafkaClient.create('admin', new Map([['bootstrap.servers', bootstrapServers]]), { clock });
     clients.push(client);

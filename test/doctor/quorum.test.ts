@@ -5,10 +5,11 @@ import { describeLogDirsRequest, describeLogDirsResponse } from '../../src/proto
 import { describeQuorumRequest, describeQuorumResponse } from '../../src/protocol/messages/55-describe-quorum.ts';
 import { describeClusterRequest, describeClusterResponse } from '../../src/protocol/messages/60-describe-cluster.ts';
 import { FakeCluster } from '../client/fake-cluster.ts';
+import { fastForwardClock } from '../support/fast-forward-clock.ts';
 import { practice } from './harness.ts';
 
 const CLUSTER_AUTHORIZATION_FAILED = 31;
-const { call } = practice();
+const { call } = practice(fastForwardClock());
 const started: FakeCluster[] = [];
 afterEach(async () => {
   for (const cluster of started.splice(0)) await cluster.close();
@@ -62,6 +63,8 @@ test('a voter is reported only when it still lags after its next fetch is due', 
     return { topics: [{ topicName: '__cluster_metadata', partitions: [{ leaderId: 1, currentVoters }] }] };
   });
   expect(await examine()).toEqual({ rules: [], isChecked: true });
-  lagsMs = [60_000, 60_600];
+  lagsMs = [5000, 5000];
+  expect(await examine()).toEqual({ rules: [], isChecked: true });
+  lagsMs = [5001, 5001];
   expect(await examine()).toEqual({ rules: ['controller-missing'], isChecked: true });
 });

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import type { Diagnosis } from '../../src/page/api.ts';
 import { brokers } from '../broker/harness.ts';
 import { QuotaClient } from '../support/quota-client.ts';
+import { skipTime } from '../support/skip-time.ts';
 import { until } from '../support/wait.ts';
 
 const { start, connect } = brokers();
@@ -35,5 +36,7 @@ test('a slow producer and a consumer that gets nothing', async () => {
   expect(metrics).toContain(`kafka_server_quota_throttle_seconds_total${labels} 40.`);
 
   await admin.setQuotas(entity, { producer_byte_rate: 10_000, consumer_byte_rate: null });
+  // The web UI caches its diagnosis.
+  skipTime(20_000);
   await until('the findings are gone', async () => (await findings()).length === 0);
 });

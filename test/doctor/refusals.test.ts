@@ -7,10 +7,9 @@ import { type Broker, startBroker } from '../../src/index.ts';
 import type { Diagnosis, Hello, LiveStatus, TopicDetail } from '../../src/page/api.ts';
 import { EventReader } from '../page/event-reader.ts';
 import { pageServers } from '../page/page-server.ts';
-import { loadTool } from '../support/commands.ts';
+import { ottla } from '../support/ottla.ts';
 import { removeFolder, temporaryFolder } from '../support/processes.ts';
 import { allow, clientOf, http, loginOf, SECURED, settingsFile } from '../support/secured-http.ts';
-import { runCaptured } from '../support/tool-io.ts';
 
 const servePage = pageServers();
 let folder: string;
@@ -40,17 +39,9 @@ async function findings(): Promise<Diagnosis['findings']> {
   return JSON.parse((await ask('/_/doctor?now', { user: 'admin' })).text).findings;
 }
 
-async function run(line: string, settings: Record<string, string>, terminal = true) {
-  const [name = '', ...argv] = line.split(' ');
-  const module = await loadTool(name);
-  if (module === undefined) throw new Error(`there is no tool ${name}`);
-  const connection = [
-    '--bootstrap-server',
-    broker.bootstrapServers,
-    '--command-config',
-    settingsFile(folder, settings),
-  ];
-  return runCaptured(module.tool, [...connection, ...argv], { stdin: 'one\n', terminal });
+function run(line: string, settings: Record<string, string>, terminal = true) {
+  const args = ['--command-config', settingsFile(folder, settings)];
+  return ottla(line, { address: broker.bootstrapServers, args, stdin: 'one\n', terminal });
 }
 
 test('refusals by HTTP are problems, but the first request of a browser is not', async () => {

@@ -11,12 +11,11 @@ import {
   shareGroupHeartbeatRequest,
   shareGroupHeartbeatResponse,
 } from '../../src/protocol/messages/76-share-group-heartbeat.ts';
-import { runNamed } from '../../src/tools/main.ts';
 import { brokers } from '../broker/harness.ts';
 import { batchOf } from '../support/batches.ts';
+import { ottla } from '../support/ottla.ts';
 import type { KafkaConnection } from '../support/raw-client.ts';
 import { coordinatorOf, RawProducer } from '../support/raw-transactions.ts';
-import { TestIo } from '../support/tool-io.ts';
 import { until } from '../support/wait.ts';
 import { practice } from './harness.ts';
 
@@ -205,6 +204,6 @@ test('one write to a partition that a topic lacks is a finding, until the partit
     { rule: 'client-refused', sentence, evidence: [expect.any(String), 'in t-2'] },
   ]);
   const alter = ['topics', 'alter', 't', '-p', '3', '-b', broker.bootstrapServers];
-  expect(await runNamed('ottla', alter, new TestIo())).toBe(0);
+  expect((await ottla(alter)).code).toBe(0);
   await expect.poll(() => troubles(broker)).toEqual([]);
 });

@@ -8,11 +8,7 @@ import { type Broker, startBroker } from '../../src/index.ts';
 import { registerNode } from '../../src/instances/running-nodes.ts';
 import type { Diagnosis } from '../../src/page/api.ts';
 import { DAY_MS } from '../../src/security/certificates/certificates.ts';
-import { tool as consumer } from '../../src/tools/kafka/console-consumer/command.ts';
-import { tool as producer } from '../../src/tools/kafka/console-producer/command.ts';
-import { command as acls } from '../../src/tools/ottla/acls/command.ts';
-import { command as tool } from '../../src/tools/ottla/doctor/command.ts';
-import { command as ui } from '../../src/tools/ottla/ui/command.ts';
+import { ottla } from '../support/ottla.ts';
 import { freePort, removeFolder, temporaryFolder } from '../support/processes.ts';
 import {
   allow,
@@ -26,7 +22,6 @@ import {
   TRUST,
 } from '../support/secured-http.ts';
 import { withOwnInstances } from '../support/system.ts';
-import { runCaptured } from '../support/tool-io.ts';
 import { until } from '../support/wait.ts';
 
 let folder: string;
@@ -72,7 +67,7 @@ afterAll(async () => {
 
 function run(settings: Record<string, string>, argv: readonly string[] = [], port = broker.port) {
   const connection = ['--bootstrap-server', `localhost:${port}`, '--command-config', settingsFile(folder, settings)];
-  return runCaptured(tool, [...connection, ...argv], { env: withOwnInstances(folder) });
+  return ottla(['doctor', ...connection, ...argv], { env: withOwnInstances(folder) });
 }
 
 async function diagnose(user: string, ...argv: string[]): Promise<Diagnosis & { readonly rules: string[] }> {
@@ -137,35 +132,31 @@ describe('a doctor that is let in', () => {
   });
 
   test.each([
-    ['producer', producer, '--topic orders', ['Write --topic orders']],
+    ['producer', '--topic orders', ['Write --topic orders']],
     [
       'consumer',
-      consumer,
       '--topic orders --from-beginning --max-messages 1',
       ['Read --group console-consumer-*', 'Read --topic orders'],
     ],
-  ])(
-    'a rejected %s works after the suggested commands, and is then no longer listed',
-    async (_, client, line, grants) => {
-      const connection = ['--bootstrap-server', broker.bootstrapServers, '--command-config'];
-      const argv = [...connection, settingsFile(folder, loginOf('eve')), ...line.split(' ')];
-      await runCaptured(producer, [...connection, settingsFile(folder, loginOf('admin')), '--topic', 'orders'], {
-        stdin: 'one\n',
-      });
-      const offered: string[] = [];
-      for (let round = 0; round <= grants.length; round++) {
-        const { stderr } = await runCaptured(client, argv, { stdin: 'two\n' });
-        if (!stderr.includes('Authorization')) break;
-        for (const { rule, command } of (await diagnose('admin')).findings) {
-          if (rule !== 'not-allowed') continue;
-          offered.push(command?.split('--operation ')[1]?.replaceAll(/['"]/g, '') ?? '');
-          await runAsAdmin(command);
-        }
+  ])('a rejected %s works after the suggested commands, and is then no longer listed', async (client, line, grants) => {
+    const connection = ['--bootstrap-server', broker.bootstrapServers, '--command-config'];
+    const argv = [...connection, settingsFile(folder, loginOf('eve')), ...line.split(' ')];
+    await ottla(['console-producer', ...connection, settingsFile(folder, loginOf('admin')), '--topic', 'orders'], {
+      stdin: 'one\n',
+    });
+    const offered: string[] = [];
+    for (let round = 0; round <= grants.length; round++) {
+      const { stderr } = await ottla([`console-${client}`, ...argv], { stdin: 'two\n' });
+      if (!stderr.includes('Authorization')) break;
+      for (const { rule, command } of (await diagnose('admin')).findings) {
+        if (rule !== 'not-allowed') continue;
+        offered.push(command?.split('--operation ')[1]?.replaceAll(/['"]/g, '') ?? '');
+        await runAsAdmin(command);
       }
-      expect(offered.sort()).toEqual(grants);
-      expect((await diagnose('admin')).rules).not.toContain('not-allowed');
-    },
-  );
+    }
+    expect(offered.sort()).toEqual(grants);
+    expect((await diagnose('admin')).rules).not.toContain('not-allowed');
+  });
 
   async function runAsAdmin(command: string | null | undefined): Promise<void> {
     const words = (command ?? '').replaceAll(/['"]/g, '').split(' ');
@@ -176,7 +167,7 @@ describe('a doctor that is let in', () => {
       settingsFile(folder, loginOf('admin')),
     ];
     expect(
-      (await runCaptured(acls, ['create', ...connection, ...words.slice(words.indexOf('--allow-principal'))])).code,
+      (await ottla(['acls', 'create', ...connection, ...words.slice(words.indexOf('--allow-principal'))])).code,
     ).toBe(0);
   }
 });
@@ -217,7 +208,7 @@ test('ottla ui does not lend a login to other machines', async () => {
     '--command-config',
     settingsFile(folder, loginOf('admin')),
   ];
-  const { code, stderr } = await runCaptured(ui, [...connection, '--host', '0.0.0.0', '--port', '0']);
+  const { code, stderr } = await ottla(['ui', ...connection, '--host', '0.0.0.0', '--port', '0']);
   expect(code).not.toBe(0);
   expect(stderr).toContain('everybody who reaches it could use the cluster with your credentials');
 });

@@ -2,12 +2,11 @@
 import { afterEach, expect, test } from 'vitest';
 import type { Diagnosis } from '../../src/page/api.ts';
 import { AcknowledgeType } from '../../src/share/partition/acknowledgement.ts';
-import { command as topics } from '../../src/tools/ottla/topics/command.ts';
 import { brokers } from '../broker/harness.ts';
+import { ottla } from '../support/ottla.ts';
 import { RawProducer } from '../support/raw-transactions.ts';
 import { ShareQueue } from '../support/share-queue.ts';
 import { answer, untilAnswered } from '../support/side-by-side.ts';
-import { runCaptured } from '../support/tool-io.ts';
 import { until } from '../support/wait.ts';
 import { findingOf, practice } from './harness.ts';
 
@@ -69,7 +68,7 @@ test('the command of the doctor allows dead letters in a topic that exists', asy
   await member.acquire();
   await member.acknowledge({}, [0, 0, AcknowledgeType.reject]);
   const { command } = await findingOf('dead-letters-dropped', problems);
-  expect(await runCaptured(topics, command?.split(' topics ')[1]?.split(' ') ?? [])).toMatchObject({ code: 0 });
+  expect(await ottla(`topics ${command?.split(' topics ')[1]}`)).toMatchObject({ code: 0 });
   await expect.poll(problems).toEqual([]);
 });
 

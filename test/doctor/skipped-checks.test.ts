@@ -10,19 +10,20 @@ import { describeConfigsRequest, describeConfigsResponse } from '../../src/proto
 import { describeLogDirsRequest, describeLogDirsResponse } from '../../src/protocol/messages/35-describe-log-dirs.ts';
 import { describeQuorumRequest, describeQuorumResponse } from '../../src/protocol/messages/55-describe-quorum.ts';
 import { describeClusterRequest, describeClusterResponse } from '../../src/protocol/messages/60-describe-cluster.ts';
-import { command as doctorTool } from '../../src/tools/ottla/doctor/command.ts';
-import { command as groupsTool } from '../../src/tools/ottla/groups/command.ts';
 import { brokers } from '../broker/harness.ts';
 import { FakeCluster } from '../client/fake-cluster.ts';
-import { runCaptured } from '../support/tool-io.ts';
+import { fastForwardClock } from '../support/fast-forward-clock.ts';
+import { ottla } from '../support/ottla.ts';
 import { practice } from './harness.ts';
 
 const { start } = brokers();
 const { call } = practice();
+const clock = fastForwardClock();
+const fastForward = practice(clock);
 const topics = [{ name: 'orders', records: ['a'] }];
 
 const run = ({ bootstrapServers }: Broker, ...words: string[]) =>
-  runCaptured(doctorTool, ['-b', bootstrapServers, ...words]);
+  ottla(['doctor', ...words], { address: bootstrapServers });
 
 async function withGroups(broker: Broker, count: number, offset: number): Promise<void> {
   const { client } = await call(broker);
@@ -37,7 +38,7 @@ describe('a broker of the library', () => {
     expect((await run(broker)).stdout).toMatch(/All is well\. \d+ checks passed;/);
     await withGroups(broker, 1, 1);
     expect((await run(broker)).stdout).toContain('Group app0 skipped 1 record of orders-0');
-    expect((await runCaptured(groupsTool, ['-b', broker.bootstrapServers])).stderr).toBe('');
+    expect((await ottla('groups', { address: broker.bootstrapServers })).stderr).toBe('');
     const closed = [
       'GET /',
       'GET /metrics',
@@ -63,7 +64,7 @@ describe('a broker of the library', () => {
     );
     expect(unchecked).toEqual(expect.arrayContaining(['members are stable', 'no fault is active']));
     expect(headline).toBe('Nothing is known to be wrong');
-    const { stderr } = await runCaptured(groupsTool, ['-b', broker.bootstrapServers]);
+    const { stderr } = await ottla('groups', { address: broker.bootstrapServers });
     expect(stderr).toContain('The history of the groups was not seen');
   });
 
@@ -75,7 +76,7 @@ describe('a broker of the library', () => {
     expect(text).toContain('493 more findings of rule group-without-members');
     expect(text).toContain('Not checked: 3 more groups');
     expect((await broker.doctor()).filter(({ rule }) => rule === 'group-without-members')).toHaveLength(500);
-    const { stderr } = await runCaptured(groupsTool, ['-b', broker.bootstrapServers]);
+    const { stderr } = await ottla('groups', { address: broker.bootstrapServers });
     expect(stderr).toContain('498 more groups have problems.');
   });
 });
@@ -92,7 +93,7 @@ test('a broker that greets and then is late does not ask for a login', async ({ 
   const cluster = await FakeCluster.start(1);
   onTestFinished(() => cluster.close());
   cluster.broker(1).on(describeClusterRequest, describeClusterResponse, () => 'silence');
-  const { code, stdout } = await runCaptured(doctorTool, ['-b', cluster.bootstrap]);
+  const { code, stdout } = await ottla('doctor', { address: cluster.bootstrap, clock });
   expect(code).toBe(2);
   expect(stdout).toContain('has answered at first, and then not in time');
 });
@@ -116,7 +117,7 @@ test('late answers of a single broker are named, and are no lost controller and 
   broker.on(describeConfigsRequest, describeConfigsResponse, () => ({
     results: [{ resourceType: ConfigResourceType.BROKER, resourceName: '1', configs }],
   }));
-  const { findings, skipped } = await (await call(cluster.bootstrap)).doctor.examine();
+  const { findings, skipped } = await (await fastForward.call(cluster.bootstrap)).doctor.examine();
   expect(findings).toEqual([]);
   expect(skipped.filter(({ rule }) => rule === 'not-examined').map(({ sentence }) => sentence)).toEqual([
     'Not checked: controller quorum (no response in time).',

@@ -1,7 +1,7 @@
 /** Goal: rejected records that never arrive are a finding, and those that a producer or an application retries are none. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { CompressionTypes, Kafka, logLevel, Partitioners } from 'kafkajs';
+import { CompressionTypes, Partitioners } from 'kafkajs';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { systemClock } from '../../src/base/clock.ts';
 import type { BrokerServer } from '../../src/broker/broker-server.ts';
@@ -13,8 +13,9 @@ import { apiVersionsRequest, apiVersionsResponse } from '../../src/protocol/mess
 import { clusters, settle } from '../broker/cluster-harness.ts';
 import { brokers } from '../broker/harness.ts';
 import { batchOf } from '../support/batches.ts';
-import { OVER_IPV4 } from '../support/kafkajs.ts';
+import { createKafka, OVER_IPV4 } from '../support/kafkajs.ts';
 import type { KafkaConnection } from '../support/raw-client.ts';
+import { skipTime } from '../support/skip-time.ts';
 import { until } from '../support/wait.ts';
 import { practice } from './harness.ts';
 
@@ -26,12 +27,7 @@ describe('kafkajs and a fault', () => {
   const findings = async (broker: Broker) => (await broker.doctor()).filter(({ rule }) => rule === 'writes-lost');
 
   async function producerOf({ bootstrapServers }: Broker, retries: number, idempotent = false) {
-    const kafka = new Kafka({
-      ...OVER_IPV4,
-      clientId: 'shop',
-      brokers: [bootstrapServers],
-      logLevel: logLevel.NOTHING,
-    });
+    const kafka = createKafka(bootstrapServers, { ...OVER_IPV4, clientId: 'shop' });
     const retry = { retries, initialRetryTime: 5 };
     const producer = kafka.producer({ retry, idempotent, createPartitioner: Partitioners.DefaultPartitioner });
     onTestFinished(() => producer.disconnect());
@@ -46,6 +42,7 @@ describe('kafkajs and a fault', () => {
     await broker.fault({ api: 'Produce', topic: 't', error: 'NOT_ENOUGH_REPLICAS', times: 1 });
     await expect(send('a', 'b', 'c')).rejects.toThrow();
     await send('d', 'e', 'f');
+    skipTime(3000);
     const lost = await until('the loss is certain', async () =>
       (await findings(broker)).find(({ severity }) => severity === 'warning'),
     );

@@ -8,13 +8,12 @@ import { forDisplay } from '../../src/doctor/display.ts';
 import { withCause } from '../../src/inspect/cause.ts';
 import { namedError } from '../../src/network/errors.ts';
 import { carryOut } from '../../src/operations/step.ts';
-import { runNamed } from '../../src/tools/main.ts';
 import { clusters, settle } from '../broker/cluster-harness.ts';
 import { practice } from '../doctor/harness.ts';
 import { failingDisk } from '../support/failing-disk.ts';
+import { ottla } from '../support/ottla.ts';
 import { removeFolder, temporaryFolder } from '../support/processes.ts';
 import { produceBatch } from '../support/raw-client.ts';
-import { TestIo } from '../support/tool-io.ts';
 import { until } from '../support/wait.ts';
 
 const { startAll, connect } = clusters();
@@ -39,13 +38,9 @@ test('a broker that has fenced itself', async () => {
   ]);
   const [address = '', full] = [nodes.get(1)?.bootstrapServers, nodes.get(2)];
   if (full === undefined) throw new Error('no broker 2');
-  const ottla = async (line: string): Promise<string> => {
-    const io = new TestIo('');
-    await runNamed('ottla', [...line.split(' '), '-b', address], io);
-    return io.stderr.text;
-  };
-  await ottla('topics --create --topic t --replica-assignment 2:1');
-  await ottla('topics --create --topic one --replica-assignment 2');
+  const stderrOf = async (line: string): Promise<string> => (await ottla(line, { address })).stderr;
+  await stderrOf('topics --create --topic t --replica-assignment 2:1');
+  await stderrOf('topics --create --topic one --replica-assignment 2');
   await settle(nodes.values());
   await until('broker 2 leads', () => full.internals.replicaManager.get('t', 0)?.isLeader);
   for (const disk of [records, room]) disk.fail('ENOSPC', 'write');
@@ -59,7 +54,7 @@ test('a broker that has fenced itself', async () => {
   onTestFinished(() => reader.close());
   const [error, emptied, { findings }] = await Promise.all([
     reader.look().catch(withCause),
-    ottla('topics empty one'),
+    stderrOf('topics empty one'),
     doctor.examine(),
   ]);
   expect(error).toMatchObject({ message: 'one-0 has no leader (the disk of broker 2 is full)' });

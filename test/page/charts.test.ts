@@ -1,5 +1,3 @@
-/** Goal: charts and positions show what happened before anybody looked, and a gap for the time before the broker started. */
-import { Kafka, logLevel } from 'kafkajs';
 import { expect, onTestFinished, test } from 'vitest';
 import { type Clock, systemClock } from '../../src/base/clock.ts';
 import { STEP_COUNT, STEP_MS } from '../../src/base/recent-values.ts';
@@ -9,7 +7,9 @@ import type { TopicPositions } from '../../src/page/topics/api.ts';
 import { brokers } from '../broker/harness.ts';
 import { ManualClock } from '../support/clock.ts';
 import { joinAlone } from '../support/joined-group.ts';
+import { createKafka } from '../support/kafkajs.ts';
 import { connectTo } from '../support/raw-client.ts';
+import { skipTime } from '../support/skip-time.ts';
 import { PATIENT, untilTrue } from '../support/wait.ts';
 import { pageServers } from './page-server.ts';
 
@@ -23,12 +23,11 @@ const clock: Clock = {
     (delayMs === STEP_MS && isBackground ? looks : systemClock).schedule(delayMs, run, isBackground),
 };
 const servePage = pageServers(clock);
-const PATIENCE = { interval: 250 };
 
 test('a topic and a group that nobody watched', async () => {
   const { url } = await start({ page: true });
   const get = async <T>(path: string): Promise<T> => (await (await fetch(`${url}/_/${path}`)).json()) as T;
-  const kafka = new Kafka({ brokers: [new URL(url).host], logLevel: logLevel.NOTHING, retry: { retries: 10 } });
+  const kafka = createKafka(new URL(url).host, { retry: { retries: 10 } });
   const [admin, producer] = [kafka.admin(), kafka.producer()];
   await Promise.all([admin.connect(), producer.connect()]);
   await admin.createTopics({ topics: [{ topic: 'orders', numPartitions: 1 }] });
@@ -45,7 +44,8 @@ test('a topic and a group that nobody watched', async () => {
     const rates = (await get<ChartData>('curves/topics/orders')).values.recordsIn ?? [];
     return rates.reduce((sum: number, rate) => sum + (rate ?? 0) * 5, 0);
   };
-  await expect.poll(written, PATIENCE).toBe(50);
+  skipTime(STEP_MS);
+  await expect.poll(written).toBe(50);
   expect((await fetch(`${url}/_/curves/part`, { method: 'POST', body: '{}' })).status).toBe(400);
 }, 120_000);
 
@@ -55,8 +55,8 @@ test('the lag chart includes a partition without a commit, as the lag of the gro
     'orders',
     [0, 0, 1, 1, 1].map((partition) => ({ value: 'tea', partition })),
   );
-  const kafka = new Kafka({ brokers: [broker.bootstrapServers], logLevel: logLevel.NOTHING });
-  const consumer = kafka.consumer({ groupId: 'billing', maxWaitTimeInMs: 100 });
+  const kafka = createKafka(broker.bootstrapServers);
+  const consumer = kafka.consumer({ groupId: 'billing' });
   onTestFinished(() => consumer.disconnect());
   await consumer.subscribe({ topic: 'orders', fromBeginning: true });
   await consumer.run({ autoCommit: false, eachMessage: async () => {} });
@@ -64,7 +64,9 @@ test('the lag chart includes a partition without a commit, as the lag of the gro
   await broker.waitForGroup('billing', { members: 1, lag: 4, ...PATIENT });
   const lastPoint = async (): Promise<unknown> =>
     ((await (await fetch(`${broker.url}/_/curves/groups/billing`)).json()) as ChartData).values.lag?.at(-1);
-  await expect.poll(lastPoint, PATIENCE).toBe(4);
+  await expect.poll(lastPoint).toBe(4);
+  // kafkajs retries for ten seconds when its broker closes first.
+  await consumer.disconnect();
 });
 
 test('ottla ui draws what it has seen of offsets, for 15 minutes and 20 names', async () => {
@@ -103,7 +105,7 @@ test('ottla ui marks a change of the members', async () => {
   await joinAlone(connection, joining);
   connection.close();
   looks.advance(STEP_MS);
-  await expect.poll(marks, PATIENCE).toMatchObject([{ kind: 'rebalance' }]);
+  await expect.poll(marks).toMatchObject([{ kind: 'rebalance' }]);
 }, 120_000);
 
 test('an open screen keeps the values and marks of a broker that has died, until they leave the chart', () => {

@@ -2,8 +2,9 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
-import { Kafka, logLevel } from 'kafkajs';
+import type { Kafka } from 'kafkajs';
 import type * as Ottla from '../../src/index.ts';
+import { createKafka } from '../support/kafkajs.ts';
 import { type BackgroundProcess, repository } from '../support/processes.ts';
 import { until } from '../support/wait.ts';
 import { commandOf, type Settings, startApplication } from './applications.ts';
@@ -125,7 +126,7 @@ export class Stage {
 
   /** Returns kafkajs with its default client id, for the other parties of a scene. */
   kafkajs(): Kafka {
-    return new Kafka({ brokers: this.kafka.bootstrapServers.split(','), logLevel: logLevel.NOTHING });
+    return createKafka(this.kafka.bootstrapServers);
   }
 
   untilTroubled(): Promise<boolean> {

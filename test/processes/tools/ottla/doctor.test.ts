@@ -3,7 +3,6 @@
 import { createServer as createHttpServer } from 'node:http';
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import { Kafka, logLevel } from 'kafkajs';
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { HTTP_SIGN } from '../../../../src/base/own-clients.ts';
 import { ConfigResourceType, describeConfigs } from '../../../../src/client/admin/configs.ts';
@@ -13,11 +12,11 @@ import { OPERATIONS_PATH } from '../../../../src/control/remote.ts';
 import { type Broker, startBroker } from '../../../../src/index.ts';
 import { registerNode } from '../../../../src/instances/running-nodes.ts';
 import type { Diagnosis } from '../../../../src/page/api.ts';
-import { tool as consumerGroups } from '../../../../src/tools/kafka/consumer-groups/command.ts';
-import { command as tool } from '../../../../src/tools/ottla/doctor/command.ts';
-import { freePort, ottla, removeFolder, temporaryFolder } from '../../../support/processes.ts';
+import { fastForwardClock } from '../../../support/fast-forward-clock.ts';
+import { createKafka } from '../../../support/kafkajs.ts';
+import { type OttlaOptions, ottla } from '../../../support/ottla.ts';
+import { freePort, removeFolder, ottla as spawnOttla, temporaryFolder } from '../../../support/processes.ts';
 import { withOwnInstances } from '../../../support/system.ts';
-import { type CapturedOptions, runCaptured } from '../../../support/tool-io.ts';
 
 let folder: string;
 let env: Record<string, string>;
@@ -27,8 +26,8 @@ beforeAll(() => {
 });
 afterAll(() => removeFolder(folder));
 
-const run = (address: string, argv: readonly string[] = [], options: CapturedOptions = {}) =>
-  runCaptured(tool, ['--bootstrap-server', address, ...argv], { env, ...options });
+const run = (address: string, argv: readonly string[] = [], options: OttlaOptions = {}) =>
+  ottla(['doctor', ...argv], { address, env, columns: 100, ...options });
 
 describe('a broker that answers', () => {
   let broker: Broker;
@@ -95,10 +94,17 @@ describe('a broker that answers', () => {
   });
 
   test('kafka-consumer-groups adds the sentence for a person at a terminal, and nothing in a pipe', async () => {
-    const argv = ['--bootstrap-server', broker.bootstrapServers, '--describe', '--group', 'invoices'];
+    const argv = [
+      'kafka-consumer-groups',
+      '--bootstrap-server',
+      broker.bootstrapServers,
+      '--describe',
+      '--group',
+      'invoices',
+    ];
     const sentence = 'Group invoices has no active members. Lag: 2';
-    expect((await runCaptured(consumerGroups, argv, { terminal: true })).stdout).toContain(`  ${sentence}`);
-    const { stdout } = await runCaptured(consumerGroups, argv);
+    expect((await ottla(argv, { terminal: true })).stdout).toContain(`  ${sentence}`);
+    const { stdout } = await ottla(argv);
     expect(stdout).toContain('orders');
     expect(stdout).not.toContain(sentence);
   });
@@ -109,8 +115,15 @@ describe('a broker that answers', () => {
     const bootstrapServers = `127.0.0.1:${(frozen.address() as AddressInfo).port}`;
     const { clusterId } = broker;
     const forget = registerNode(env, { nodeId: 2, clusterId, bootstrapServers, roles: ['broker'], startedAtMs: 0 });
-    const argv = ['--bootstrap-server', broker.bootstrapServers, '--describe', '--group', 'invoices'];
-    const { stdout } = await runCaptured(consumerGroups, argv, { env, terminal: true });
+    const argv = [
+      'kafka-consumer-groups',
+      '--bootstrap-server',
+      broker.bootstrapServers,
+      '--describe',
+      '--group',
+      'invoices',
+    ];
+    const { stdout } = await ottla(argv, { env, terminal: true });
     forget();
     frozen.close();
     expect(stdout).toContain('Group invoices has no active members');
@@ -132,6 +145,7 @@ describe('a broker that answers', () => {
 });
 
 describe('no broker answers: exit code 2, and the reason', () => {
+  const clock = fastForwardClock();
   const servers: Server[] = [];
   afterEach(() => {
     for (const server of servers.splice(0)) server.close();
@@ -154,7 +168,7 @@ describe('no broker answers: exit code 2, and the reason', () => {
   test('a port that says nothing is not said to need a login, but one that hangs up is', async () => {
     const silent = await listen(createServer((socket) => socket.on('error', () => {})));
     const closing = await listen(createServer((socket) => socket.on('error', () => {}).on('data', () => socket.end())));
-    const [frozen, refusing] = await Promise.all([run(silent), run(closing)]);
+    const [frozen, refusing] = await Promise.all([run(silent, [], { clock }), run(closing, [], { clock })]);
     expect(frozen.code).toBe(2);
     expect(frozen.stdout).toContain(`${silent} accepts connections and then says nothing.`);
     expect(frozen.stdout).not.toContain('authentication');
@@ -198,12 +212,12 @@ test('a broker that advertises the address of another cluster', async () => {
 
 test('a pipe gets no status line while the doctor watches a group', async () => {
   const broker = await startBroker({ keepAlive: true, topics: [{ name: 'orders', records: ['a'] }] });
-  const kafka = new Kafka({ brokers: [broker.bootstrapServers], logLevel: logLevel.NOTHING });
+  const kafka = createKafka(broker.bootstrapServers);
   const consumer = kafka.consumer({ groupId: 'slow' });
   onTestFinished(() => consumer.disconnect().finally(() => broker.close()));
   await consumer.subscribe({ topic: 'orders' });
   await consumer.run({ autoCommit: false, eachMessage: async () => {} });
   await consumer.commitOffsets([{ topic: 'orders', partition: 0, offset: '0' }]);
-  const { stderr } = await ottla('ottla', ['doctor', '--bootstrap-server', broker.bootstrapServers]);
+  const { stderr } = await spawnOttla('ottla', ['doctor', '--bootstrap-server', broker.bootstrapServers]);
   expect(stderr).toBe('');
 }, 120_000);

@@ -1,11 +1,12 @@
 /** Goal: when a broker is lost, `ottla topics` and `ottla groups` show what the others know, agree, and change nothing in part. */
 import { expect, onTestFinished, test } from 'vitest';
 import { startBroker } from '../../../../src/index.ts';
-import { runNamed } from '../../../../src/tools/main.ts';
 import { clusters, settle } from '../../../broker/cluster-harness.ts';
-import { TestIo } from '../../../support/tool-io.ts';
+import { fastForwardClock } from '../../../support/fast-forward-clock.ts';
+import { ottlaWith } from '../../../support/ottla.ts';
 
-const { startAll } = clusters();
+const clock = fastForwardClock();
+const { startAll } = clusters(clock);
 
 test.each([
   ['has died, and is still in the metadata', 'false', 'Broker 2 does not answer', false],
@@ -17,17 +18,11 @@ test.each([
     { id: 1, roles: 'broker,controller', properties },
     { id: 2, roles: 'broker', properties },
   ]);
-  const ottla = async (line: string, input = '') => {
-    const io = Object.assign(new TestIo(input), {
-      env: { OTTLA_BOOTSTRAP_SERVERS: nodes.get(1)?.bootstrapServers },
-    });
-    const code = await runNamed('ottla', line.split(' '), io);
-    return { code, stdout: io.stdout.text, stderr: io.stderr.text };
-  };
+  const ottla = ottlaWith({ defaultAddress: nodes.get(1)?.bootstrapServers, clock });
   await ottla('topics --create --topic __consumer_offsets --replica-assignment 1');
   await ottla('topics --create --topic orders --replica-assignment 1,2');
   await settle(nodes.values());
-  for (const partition of [0, 1]) await ottla(`produce orders -p ${partition}`, 'a\nb\n');
+  for (const partition of [0, 1]) await ottla(`produce orders -p ${partition}`, { stdin: 'a\nb\n' });
   await ottla('groups reset billing --create -t orders --to start -y');
   const port = nodes.get(2)?.port() ?? 0;
   await nodes.get(2)?.close();
@@ -62,14 +57,10 @@ test('a member reaches a coordinator whose port the user has not named', async (
     { id: 1, roles: 'broker,controller' },
     { id: 2, roles: 'broker' },
   ]);
-  const ottla = async (line: string, input = '') => {
-    const io = new TestIo(input);
-    await runNamed('ottla', [...line.split(' '), '-b', nodes.get(1)?.bootstrapServers ?? ''], io);
-    return io.stdout.text;
-  };
+  const ottla = ottlaWith({ address: nodes.get(1)?.bootstrapServers, clock });
   await ottla('topics --create --topic __consumer_offsets --replica-assignment 2');
   await ottla('topics create orders');
   await settle(nodes.values());
-  await ottla('produce orders', 'tea\n');
-  expect(await ottla('consume orders -g billing -n 1')).toBe('tea\n');
+  await ottla('produce orders', { stdin: 'tea\n' });
+  expect((await ottla('consume orders -g billing -n 1')).stdout).toBe('tea\n');
 });

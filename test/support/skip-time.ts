@@ -1,0 +1,9 @@
+import { onTestFinished } from 'vitest';
+import { systemClock } from '../../src/base/clock.ts';
+
+/** Moves the time of the brokers of `brokers()` forward until the test ends, because `startBroker` takes no clock. No timer fires sooner. */
+export function skipTime(ms: number): void {
+  const { nowMs, monotonicMs } = systemClock;
+  Object.assign(systemClock, { nowMs: () => nowMs() + ms, monotonicMs: () => monotonicMs() + ms });
+  onTestFinished(() => void Object.assign(systemClock, { nowMs, monotonicMs }));
+}
