@@ -82,8 +82,9 @@ export function buildParts(context: NodeContext, options: NodePartsOptions) {
     if (configs.get(RESOURCE_BROKER)?.has(String(nodeId))) tls?.reload();
     lifecycle.configsChanged();
   });
-  const replicaManager = buildReplicaManager(context, logManager, network, kraft);
-  const features = buildFeatures(context, listeners, network, kraft, replicaManager);
+  const watched = { ...context, fileSystem: logManager.fileSystem };
+  const replicaManager = buildReplicaManager(watched, logManager, network, kraft);
+  const features = buildFeatures(watched, listeners, network, kraft, replicaManager);
   const { groups, shareState, shareDelivery, internalReplicas, coordinatorPartitions } = features;
   const publisher = new MetadataPublisher({
     nodeId,

@@ -261,6 +261,11 @@ export class LogManager {
     return this.#directories.hasOffline;
   }
 
+  /** For other files in the data directories: an I/O error on this file system takes its directory offline, as that of a log does. */
+  get fileSystem(): LogEnvironment['fileSystem'] {
+    return this.#environment.fileSystem;
+  }
+
   /** The ids of the working data directories by path, from meta.properties. */
   get directoryIds(): ReadonlyMap<string, Uuid> {
     return this.#directories.ids;
