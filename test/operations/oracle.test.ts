@@ -251,7 +251,8 @@ describe('each outcome is true', () => {
   ])('with %s (seed %i)', async (name, seed, injectFault) => {
     const [cluster, random] = [await startCluster(), seededRandom(seed + name.length)];
     const generated = trialsUnderFaults(random, 2);
-    const last = generateTrial(random, NEEDS_EVERY_BROKER, pick(random, USER_INTERFACES), 1);
+    const interfaces = USER_INTERFACES.filter((via) => via.supports({ operation: 'empty' }));
+    const last = generateTrial(random, NEEDS_EVERY_BROKER, pick(random, interfaces), 1);
     const trials = [...generated, last];
     const connectionOf = await connectAll(cluster, SHORT_TIMEOUTS);
     const isLeaderless = (topic: string) =>
