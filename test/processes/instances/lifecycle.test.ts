@@ -4,6 +4,7 @@
  */
 import { expect, test } from 'vitest';
 import { seededRandom } from '../../../src/base/random.ts';
+import { IS_FULL_RUN } from '../../support/full-run.ts';
 import { freePort } from '../../support/processes.ts';
 import { hasChosenSeeds, hasFreshSeeds, seedsOf } from '../../support/seeds.ts';
 import { Machine } from './machine.ts';
@@ -11,7 +12,10 @@ import { Model } from './model.ts';
 import { STEPS } from './steps.ts';
 
 const STEP_COUNT = 60;
-const SEEDS = seedsOf(8, 2, 'OTTLA_LIFECYCLE_SEEDS');
+const IS_SEARCH = hasFreshSeeds() || hasChosenSeeds('OTTLA_LIFECYCLE_SEEDS');
+/** It starts the default cluster while another one is selected. */
+const REGRESSION_SEEDS = [11422558];
+const SEEDS = seedsOf(8, 2, 'OTTLA_LIFECYCLE_SEEDS').concat(IS_FULL_RUN && !IS_SEARCH ? REGRESSION_SEEDS : []);
 const triedCases = new Set<string>();
 
 async function expectMatch(model: Model, machine: Machine): Promise<void> {
@@ -47,7 +51,7 @@ test.each(SEEDS)('ps and the clusters match the model (seed %i)', { timeout: 900
   }
 });
 
-if (!hasFreshSeeds() && !hasChosenSeeds('OTTLA_LIFECYCLE_SEEDS'))
+if (!IS_SEARCH)
   test('the fixed seeds reach the hard cases', () => {
     expect([...triedCases]).toEqual(
       expect.arrayContaining([

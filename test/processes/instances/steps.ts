@@ -41,6 +41,11 @@ const create: Step = async ({ model, machine, random, ports, stepNumber }) => {
   const command = kind === 'broker' ? ['serve'] : ['cluster', 'start', '--brokers', '2'];
   const options = name === DEFAULT_CLUSTER ? [] : ['--name', name, '--data-dir', machine.dataDirOf(name)];
   const result = await machine.run(...command, '-d', '--port', String(port), ...options);
+  const selected = model.instances.get(model.selected ?? '');
+  if (name === DEFAULT_CLUSTER && selected?.kind === 'cluster') {
+    failedNaming(result, `"${selected.name}" is selected`);
+    return 'create the default cluster while another is selected';
+  }
   const holder = model.holderOf(port);
   if (holder !== undefined) {
     failedNaming(result, holder.name);
