@@ -2,6 +2,7 @@
 import type { Clock } from '../base/clock.ts';
 import type { AssignedPartitions, GroupEvent } from './group-events.ts';
 import { CommitHistory, type CommitSeries } from './offsets/commit-series.ts';
+import type { OffsetSlot } from './offsets/offset-store.ts';
 
 /** The limits of the account. The groups that were not heard of for the longest time are forgotten first. */
 const MAX_GROUPS = 5000;
@@ -218,7 +219,7 @@ export class GroupAccounts {
     commit: Commit,
     topic: string,
     partition: number,
-    before: number | null,
+    before: OffsetSlot | undefined,
     offset: number,
     nowMs: number,
   ): void {
@@ -230,7 +231,7 @@ export class GroupAccounts {
     // A member that this coordinator has not heard of may have read at any time.
     const connectedMs = memberId === '' ? connection.connectedMs : 0;
     const committer = member ?? { memberId, clientId: connection.clientId, connectedMs, assignedMs: 0 };
-    commits.add(topic, partition, committer, before, offset, nowMs);
+    commits.add(topic, partition, committer, before?.latest?.offset ?? null, offset, nowMs, before?.peakOffset);
   }
 
   seriesOf(groupId: string, topic: string, partition: number): CommitSeries[] {

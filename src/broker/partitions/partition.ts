@@ -88,7 +88,9 @@ export class Partition {
     this.log = log;
     this.traffic = environment.traffic.of(topic);
     this.ends = environment.recent.replicaAdded(topic, log);
-    this.deliveries = new Deliveries(environment, log, registration.partitionEpoch === 0 && log.logEndOffset === 0);
+    // An empty log has sent no record, also before a restart. Only other replicas may have.
+    const isNew = log.logEndOffset === 0 && (registration.partitionEpoch === 0 || registration.replicas.length === 1);
+    this.deliveries = new Deliveries(environment, log, isNew);
     this.#registration = registration;
   }
 

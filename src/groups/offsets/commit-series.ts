@@ -22,6 +22,8 @@ export interface Committer {
 export interface CommitSeries extends Committer {
   /** The group's offset before the series; null when it had none. */
   readonly beforeOffset: number | null;
+  /** The group's highest offset before the series. Brokers before release 0.7.0 do not report it. */
+  readonly peakOffset?: number;
   readonly firstOffset: number;
   readonly firstMs: number;
   /** The highest offset of the series, and the time of its last commit. */
@@ -49,6 +51,7 @@ export class CommitHistory {
     beforeOffset: number | null,
     offset: number,
     nowMs: number,
+    peakOffset = 0,
   ): void {
     const all = this.#byTopic?.get(topic)?.get(partition) ?? this.#begin(topic, partition);
     const last = all.at(-1);
@@ -68,6 +71,7 @@ export class CommitHistory {
       connectedMs,
       assignedMs,
       beforeOffset,
+      peakOffset,
       firstOffset: offset,
       firstMs: nowMs,
       highestOffset: offset,

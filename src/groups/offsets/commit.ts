@@ -93,7 +93,7 @@ function decide(ctx: ShardContext, commit: OffsetsToCommit, expireTimestampMs: n
         return { partitionIndex, errorCode: ErrorCode.OFFSET_METADATA_TOO_LARGE };
       }
       const fields = { offset, leaderEpoch, metadata, commitTimestampMs, expireTimestampMs, topicId };
-      const before = ctx.offsets.get(groupId, name, partitionIndex)?.latest?.offset ?? null;
+      const before = ctx.offsets.get(groupId, name, partitionIndex);
       ctx.events.accounts.committed(commit, name, partitionIndex, before, offset, commitTimestampMs);
       records.push(newOffsetCommitRecord(groupId, name, partitionIndex, fields));
       return { partitionIndex, errorCode: ErrorCode.NONE };

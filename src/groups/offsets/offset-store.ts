@@ -16,6 +16,8 @@ export interface OffsetSlot extends Noted {
   committed: StoredOffset | null;
   /** The time and the offset of the last moves of `committed`, in turn. They belong to {@link RecentCommits}. */
   readonly moves: number[];
+  /** The highest value of `committed`. A load restores it, as far as compaction has left the records. */
+  peakOffset: number;
 }
 
 type ByPartition = Map<number, OffsetSlot>;
@@ -78,6 +80,7 @@ export class OffsetStore {
     if (offset !== null && offset.offset !== slot.committed?.offset)
       this.#recent.beforeCommit(slot, offset.commitTimestampMs, offset.offset);
     slot.committed = offset;
+    if (offset !== null && offset.offset > slot.peakOffset) slot.peakOffset = offset.offset;
     this.#removeIfUnused(groupId, topic, partition, slot);
   }
 
@@ -130,7 +133,13 @@ export class OffsetStore {
   #slot(groupId: string, topic: string, partition: number): OffsetSlot {
     const topics = getOrInsert(this.#groups, groupId, () => new Map());
     const partitions = getOrInsert(topics, topic, () => new Map());
-    return getOrInsert(partitions, partition, () => ({ latest: null, committed: null, moves: [], notedStep: 0 }));
+    return getOrInsert(partitions, partition, () => ({
+      latest: null,
+      committed: null,
+      moves: [],
+      peakOffset: 0,
+      notedStep: 0,
+    }));
   }
 
   #removeIfUnused(groupId: string, topic: string, partition: number, slot: OffsetSlot): void {

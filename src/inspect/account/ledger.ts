@@ -147,7 +147,10 @@ function sessionOf(
 
 function enterReset(ledger: Ledger, series: CommitSeries, history: PartitionHistory, log: LogOffsets): void {
   const { beforeOffset, highestOffset, clientId, firstMs } = series;
-  const passed = span(beforeOffset ?? logStartAt(history.beganMs ?? firstMs, history, log), highestOffset);
+  const passed = span(
+    beforeOffset ?? logStartAt(Math.min(history.beganMs ?? firstMs, firstMs), history, log),
+    highestOffset,
+  );
   const forgotten = common(passed, span(0, beforeOffset === null ? 0 : history.completeFromOffset));
   const received = common(passed, sentToGroup(history, series));
   const gaps = without(passed, received, forgotten);
@@ -176,7 +179,9 @@ function enterSeries(ledger: Ledger, series: CommitSeries, history: PartitionHis
   const earlier = history.series.slice(0, history.series.indexOf(series));
   const session = sessionOf(series, earlier, history.groupId);
   const { own, sole, possible, startMs } = chainsOf(session, history.chains);
-  const from = series.beforeOffset ?? logStartAt(history.beganMs ?? startMs ?? series.firstMs, history, log);
+  const from =
+    series.beforeOffset ??
+    logStartAt(Math.min(history.beganMs ?? startMs ?? series.firstMs, series.firstMs), history, log);
   const [passed, committed] = [span(from, series.highestOffset), span(0, series.highestOffset)];
   const ambiguous = common(committed, offsetsIn(own), ambiguousOffsets(ledger, session, own, from));
   const fetched = union(common(passed, offsetsIn(own)), common(committed, offsetsIn(sole)));
@@ -214,7 +219,10 @@ function enterUncommitted(ledger: Ledger, committed: number | null, history: Par
   ledger.enter('read', common(missed, offsetsIn(own.filter(isOwn))));
   ledger.enterUnknown(common(missed, received), 'uncommitted');
   ledger.enter('deleted', without(gone, received));
-  if (session === undefined) return;
+  // A client outside the group counts only from its first commit on, whatever its client id.
+  const isAnonymous =
+    consumer?.memberId === '' && consumer.lastMs > 0 && own.every(({ first }) => first.connectedMs > consumer.lastMs);
+  if (session === undefined || isAnonymous) return;
   const positions = current.map(({ deliveries }) => deliveries.at(-1)?.firstOffset ?? 0);
   const jumped = common(ambiguousOffsets(ledger, session, own, from), span(0, Math.max(0, ...positions)));
   const isLive = session.memberId !== '' || current.every((chain) => isOwn(chain) && chain.first.closedMs === null);
@@ -248,6 +256,9 @@ export function ledgerOf(
   }
   for (const series of history.series)
     (series.memberId === '' && isOffsetTool(series.clientId) ? enterReset : enterSeries)(ledger, series, history, log);
+  // A group that was rewound before its history begins may have consumed the records that it has passed since.
+  const forgotten = span(0, history.series[0]?.peakOffset ?? 0);
+  ledger.enterUnknown(common(forgotten, union(ledger.deleted, ...ledger.skipped.values())), 'forgotten');
   enterUncommitted(ledger, committed, history, log);
   return ledger;
 }

@@ -73,6 +73,7 @@ export class Consumer {
   readonly #connections = new Map<string, KafkaConnection>();
   readonly #addresses = new Map<PartitionLedger | 'coordinator', string>();
   #joinCount = 0;
+  #hasCommitted = false;
 
   constructor(settings: ConsumerSettings) {
     this.settings = settings;
@@ -180,6 +181,8 @@ export class Consumer {
       const committed = await this.#committed(ledger);
       const start = committed >= 0 ? committed : await this.#resetOffset(ledger);
       if (this.settings.isChecked) ledger.consumer = { start, position: start };
+      if (this.settings.isChecked)
+        ledger.isConsumerAnonymous = this.settings.protocol === 'assign' && !this.#hasCommitted;
       if (this.settings.protocol !== 'assign') Object.assign(ledger, { hasHadMember: true, wasAssigned: true });
       this.seek(ledger, start);
       await this.fetch(ledger, 1);
@@ -277,6 +280,7 @@ export class Consumer {
         return (isStored || mayFail) && { isStored };
       },
     );
+    this.#hasCommitted ||= isStored;
     if (isStored && this.settings.isChecked) for (const [ledger, { position }] of this.places) ledger.commit(position);
   }
 }

@@ -174,8 +174,14 @@ export class History {
       for (const [consumer, owned] of plan) await consumer.own(owned);
     } else {
       const isPartial = this.profile !== 'healthy' && this.random.int(2) === 0;
-      for (const [consumer, owned] of plan)
+      for (const [consumer, owned] of plan) {
+        // A consumer that hands over a partition and stays connected is a twin of its successor, with its uncommitted seeks.
+        for (const [ledger, { position }] of consumer.places) {
+          const jumped = new Set([...ledger.passed].filter((offset) => !ledger.fetched.has(offset)));
+          if (!owned.includes(ledger)) ledger.doubt('a shared client id', ledger.committed ?? 0, position, jumped);
+        }
         await consumer.own([...consumer.places.keys()].filter((it) => owned.includes(it)));
+      }
       for (const [consumer, owned] of plan)
         await consumer.own(owned.filter(({ partition }) => !isPartial || partition === 0));
     }

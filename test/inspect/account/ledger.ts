@@ -29,6 +29,8 @@ export class PartitionLedger {
   beganAt: number | undefined;
   /** The lowest offset at which the present consumer has been, and the one that it hands to the application next. */
   consumer: { readonly start: number; position: number } | undefined;
+  /** True when that consumer uses `assign()`, and had never committed when it began here. Nothing ties its fetches to the group. */
+  isConsumerAnonymous = false;
   /** The offsets that a library of the group has fetched, and those that it has handed to the application. */
   readonly fetched = new Set<number>();
   readonly processed = new Set<number>();
@@ -111,6 +113,7 @@ export class PartitionLedger {
       return this.passed.has(offset) ? ['deleted', 'skipped'] : ['deleted'];
     }
     if (offset < (this.committed ?? 0)) return past;
+    if (this.committed === undefined && this.consumer !== undefined && this.isConsumerAnonymous) return ['waiting'];
     if (this.committed === undefined && this.consumer !== undefined && offset < this.consumer.start)
       return this.fetched.has(offset) ? [...past, 'waiting'] : past;
     // A consumer that has jumped without a commit may still fall back to the commit.
