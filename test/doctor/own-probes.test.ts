@@ -59,14 +59,18 @@ const PROBES: Readonly<Record<string, (port: number) => Promise<unknown>>> = {
   'plaintext after a lost TLS handshake': async (port) => {
     const client = await clientOf(`${host}:${port}`, { 'security.protocol': 'SSL' });
     onTestFinished(() => client.close());
-    await tlsMismatch({ id: -1, host, port }, client.config, client.environment, new AbortController().signal);
+    await tlsMismatch(
+      { id: -1, host, port, rack: null },
+      client.config,
+      client.environment,
+      new AbortController().signal,
+    );
   },
   'no credentials, where those of OTTLA_COMMAND_CONFIG are for another address': (port) => {
     const properties = new Map(Object.entries({ 'bootstrap.servers': `${host}:1`, 'security.protocol': 'SSL' }));
     const target = {
       bootstrapServers: `${host}:${port}`,
       origin: 'OTTLA_BOOTSTRAP_SERVERS',
-      profile: undefined,
     } as const;
     return exportedLayerFor({ properties } as unknown as SettingsLayer, target, new TestIo());
   },
