@@ -1,6 +1,6 @@
 /** Writes data with one build, and checks it with another. */
-import { Kafka, logLevel } from 'kafkajs';
 import { expect } from 'vitest';
+import { createKafka } from '../support/kafkajs.ts';
 import { until } from '../support/wait.ts';
 import type { Machine } from './harness.ts';
 
@@ -93,12 +93,7 @@ export async function writeCutTopic(machine: Machine): Promise<Check> {
 /** Writes a committed, an aborted and an open transaction. */
 export async function writeTransactions(machine: Machine): Promise<Check> {
   const transact = async (value: string, end?: 'commit' | 'abort'): Promise<void> => {
-    const kafka = new Kafka({
-      brokers: [machine.expand('$BROKER')],
-      logLevel: logLevel.NOTHING,
-      connectionTimeout: 60_000,
-      retry: { initialRetryTime: 20, retries: 12 },
-    });
+    const kafka = createKafka(machine.expand('$BROKER'), { retry: { initialRetryTime: 20, retries: 12 } });
     const producer = kafka.producer({ transactionalId: 'pay', transactionTimeout: 600_000 });
     await producer.connect();
     const transaction = await producer.transaction();

@@ -16,11 +16,18 @@ export interface LineOptions {
   readonly input?: string;
   /** The expected exit code; the default is 0. */
   readonly code?: number;
+  readonly cwd?: string;
+  /** Added to the machine's variables. */
+  readonly env?: NodeJS.ProcessEnv;
 }
 
+const DETACHES = /^ottla (?:start|restart|serve.* (?:-d|--detach))\b| -daemon /;
+
+/** All machines share a build's compiled code. Builds do not share a cache, because it holds the commands of only two versions. */
+const cacheHomeOf = ({ name }: Build): string => join(repository, `node_modules/.cache/ottla-code-${name}`);
+
 export class Machine {
-  /** The installed build. Assigning another one is an upgrade. */
-  build: Build;
+  #build: Build;
   readonly folder = temporaryFolder();
   /** The working folder of all commands. */
   readonly cwd = join(this.folder, 'shop');
@@ -30,10 +37,11 @@ export class Machine {
   /** The JSON fields and routes that were seen so far. */
   readonly seen = new Surface();
   readonly #background: BackgroundProcess[] = [];
-  #hasDetachedBroker = false;
+  /** The builds that have started a broker in the background. */
+  readonly #detachedBy = new Set<Build>();
 
   constructor(build: Build) {
-    this.build = build;
+    this.#build = build;
     const [home, temporary] = [join(this.folder, 'home'), join(this.folder, 'tmp')];
     for (const path of [this.cwd, home, temporary]) mkdirSync(path);
     const inherited = Object.keys(process.env).filter((name) => /^(?:XDG|OTTLA|KAFKA|COMPOSE|VITEST)/.test(name));
@@ -43,9 +51,18 @@ export class Machine {
       TMPDIR: temporary,
       // With this variable, each of the many starts of Node reads all root certificates.
       NODE_EXTRA_CA_CERTS: undefined,
-      // All machines share the compiled code, or each would compile and store every command again.
-      XDG_CACHE_HOME: join(repository, 'node_modules/.cache'),
+      XDG_CACHE_HOME: cacheHomeOf(build),
     };
+  }
+
+  /** The installed build. Assigning another one is an upgrade. */
+  get build(): Build {
+    return this.#build;
+  }
+
+  set build(build: Build) {
+    this.#build = build;
+    this.env['XDG_CACHE_HOME'] = cacheHomeOf(build);
   }
 
   /** True when the installed build is this release or a later one. */
@@ -74,24 +91,29 @@ export class Machine {
   }
 
   /** Runs a command line of the installed build, whatever its exit code is. */
-  attempt(line: string, input = ''): Promise<Finished> {
-    this.#hasDetachedBroker ||= /^ottla serve .*--detach/.test(line);
-    return run(process.execPath, this.#argumentsOf(line), { cwd: this.cwd, env: this.env, input });
+  attempt(line: string, { input = '', cwd = this.cwd, env }: LineOptions = {}): Promise<Finished> {
+    if (DETACHES.test(line)) this.#detachedBy.add(this.build);
+    return run(process.execPath, this.#argumentsOf(line), { cwd, env: { ...this.env, ...env }, input });
   }
 
   /** Runs a command line and returns its stdout. Throws Error for an unexpected exit code. */
-  async run(line: string, { input, code = 0 }: LineOptions = {}): Promise<string> {
-    const result = await this.attempt(line, input);
+  async run(line: string, { code = 0, ...options }: LineOptions = {}): Promise<string> {
+    const result = await this.attempt(line, options);
     if (result.code === code) return result.stdout;
     throw new Error(`${this.build.name}: ${line} ended with ${result.code}: ${result.stdout}${result.stderr}`);
   }
 
-  /** Runs a command line that prints a JSON document or lines of JSON. Notes their fields, and returns the first value. */
-  async json<T>(line: string, options: LineOptions = {}): Promise<T> {
+  /** Runs a command line that prints a JSON document or lines of JSON. Notes their fields, and returns the values. */
+  async jsonLines<T>(line: string, options: LineOptions = {}): Promise<T[]> {
     const text = (await this.run(line, options)).trim();
     const values: T[] = (/^[[{]\n/.test(text) ? [text] : text.split('\n')).map((part) => JSON.parse(part));
     this.seen.add(`json ${line.replace(' $AT', '')}`, values.flatMap(fieldsOf));
-    return values[0] as T;
+    return values;
+  }
+
+  /** The first value of {@link jsonLines}. */
+  async json<T>(line: string, options: LineOptions = {}): Promise<T> {
+    return (await this.jsonLines<T>(line, options))[0] as T;
   }
 
   /** Runs each line of a text with `--output json`. */
@@ -100,7 +122,10 @@ export class Machine {
   }
 
   start(line: string): BackgroundProcess {
-    const started = new BackgroundProcess(process.execPath, this.#argumentsOf(line), { cwd: this.cwd, env: this.env });
+    const started = new BackgroundProcess(process.execPath, this.#argumentsOf(line), {
+      cwd: this.cwd,
+      env: this.env,
+    });
     this.#background.push(started);
     return started;
   }
@@ -110,6 +135,7 @@ export class Machine {
     const line = `ottla serve --output json ${/listeners=|--port /.test(options) ? '' : '--port 0'} ${options}`;
     const broker = this.start(line);
     const ready = JSON.parse((await broker.untilPrinted(/^\{.*\}$/m))[0]);
+    if ('error' in ready) throw new Error(`${this.build.name}: ${line} failed: ${ready.error}`);
     this.seen.add('json ottla serve --output json', fieldsOf(ready));
     Object.assign(this.values, { BROKER: ready.bootstrapServers, DATA: ready.dataDir });
     return broker;
@@ -139,11 +165,17 @@ export class Machine {
   /** Ends all brokers and clusters, and removes the machine's files. */
   async close(): Promise<void> {
     await Promise.all(this.#background.map((started) => started.stop('SIGKILL')));
-    if (this.#hasDetachedBroker) {
-      const instances: { name: string; kind: string }[] = JSON.parse(await this.run('ottla ps --output json'));
-      const names = instances.filter(({ kind }) => kind === 'broker').map(({ name }) => name);
-      if (names.length > 0) await this.run(`ottla stop ${names.join(' ')}`);
+    const installed = this.build;
+    // After a failed upgrade, a build may not find the brokers of the other.
+    for (const build of [...this.#detachedBy].reverse()) {
+      this.build = build;
+      if (this.isAtLeast('0.6.0')) await this.attempt('ottla stop --all');
+      else if (this.isAtLeast('0.5.0')) {
+        const instances: { name: string }[] = JSON.parse(await this.run('ottla ps --output json'));
+        for (const { name } of instances) await this.attempt(`ottla stop ${name}`);
+      }
     }
+    this.build = installed;
     const paths = readdirSync(this.folder, { recursive: true, encoding: 'utf8' });
     for (const path of paths.filter((candidate) => candidate.endsWith('cluster.json')))
       await this.attempt(`ottla cluster purge --yes --data-dir '${join(this.folder, dirname(path))}'`);

@@ -37,11 +37,11 @@ export async function readPackage(build: Build): Promise<Surface> {
     const help = (await machine.attempt('ottla help --all')).stdout || (await machine.run('ottla --help'));
     const listed = [...help.slice(help.indexOf('Usage:')).matchAll(/^ {2}([a-z][\w-]+) {2}/gm)].map(([, name]) => name);
     surface.add('commands ottla', listed.map(String));
-    const tools = commands.filter((name) => name.startsWith('kafka-') && !name.endsWith('.sh'));
-    // `ottla cluster` and `ottla topics` are commands of their own, although Kafka has tools of these names.
+    const tools = commands.filter((name) => /^(?:kafka|zookeeper)-/.test(name) && !name.endsWith('.sh'));
+    // These are commands of their own, although Kafka has tools of these names.
+    const withSubcommands = ['cluster', 'topics', ...(machine.isAtLeast('0.6.0') ? ['acls', 'configs'] : [])];
     const own = listed.filter(
-      (name) =>
-        /^(?:cluster|topics)$/.test(`${name}`) || !tools.some((tool) => tool === name || tool === `kafka-${name}`),
+      (name) => withSubcommands.includes(`${name}`) || !tools.some((tool) => tool === name || tool === `kafka-${name}`),
     );
     const queue = [...tools, ...own.map((name) => `ottla ${name}`)];
     const work = async (): Promise<void> => {

@@ -1,7 +1,6 @@
 /** Goal: today's package finds the data of every release in its default place, whole, and can write on. */
 import { copyFileSync, existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Kafka, logLevel } from 'kafkajs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type Build, buildRelease, RELEASES, releasesUpTo } from '../../releases/builds.ts';
 import {
@@ -16,6 +15,7 @@ import {
 } from '../../releases/data.ts';
 import { type Machine, onMachine } from '../../releases/harness.ts';
 import { installToday } from '../../releases/today.ts';
+import { createKafka } from '../../support/kafkajs.ts';
 import { freePort, removeFolder, temporaryFolder } from '../../support/processes.ts';
 import { until } from '../../support/wait.ts';
 
@@ -40,12 +40,7 @@ function scramLogin(machine: Machine, user: string, password: string, others: st
 
 /** Checks that the broker has `--like-kafka`. Such a broker answers the first request for a new topic with an error. */
 async function expectLikeKafka(machine: Machine): Promise<void> {
-  const kafka = new Kafka({
-    brokers: [machine.expand('$BROKER')],
-    logLevel: logLevel.NOTHING,
-    connectionTimeout: 60_000,
-  });
-  const producer = kafka.producer({ retry: { retries: 0 } });
+  const producer = createKafka(machine.expand('$BROKER')).producer({ retry: { retries: 0 } });
   await producer.connect();
   try {
     const sent = producer.send({ topic: 'unknown', messages: [{ value: 'first' }] });
@@ -267,6 +262,54 @@ describe.each(RELEASES)('data of %s', (version) => {
         expect(existsSync(join(dataDir, 'orders-0'))).toBe(false);
       });
     }
+  }
+
+  if (releasesUpTo({ name: version }).includes('0.6.0')) {
+    const untilFinding = (machine: Machine, rule: string, sentence: RegExp) =>
+      until(`the doctor reports ${rule}`, async () => {
+        const { findings } = await machine.http<{ findings: { rule: string; sentence: string }[] }>(
+          'GET /ottla/v1/doctor',
+        );
+        return findings.find((finding) => finding.rule === rule && sentence.test(finding.sentence));
+      });
+
+    upgrade('a rejected write that was never retried', async (machine) => {
+      const broker = await machine.serve('--topic orders --fault {"api":"Produce","error":"NOT_ENOUGH_REPLICAS"}');
+      const producer = createKafka(machine.expand('$BROKER'), { clientId: 'shop' }).producer({ retry: { retries: 0 } });
+      await producer.connect();
+      await expect(producer.send({ topic: 'orders', messages: [{ value: 'lost' }] })).rejects.toThrow();
+      await producer.disconnect();
+      await until('the rejection is stored', () => existsSync(machine.expand('$DATA/ottla-rejected-writes.json')));
+      await broker.stop();
+
+      machine.build = today;
+      await machine.serve();
+      expect(await untilFinding(machine, 'writes-lost', /NOT_ENOUGH_REPLICAS/)).toMatchObject({
+        about: { topic: 'orders', client: 'shop' },
+      });
+    });
+
+    upgrade('records that an unclean leader election has truncated', async (machine) => {
+      const port = await freePort();
+      const control = (words: string) => machine.run(`ottla cluster ${words} --data-dir cluster`);
+      await control(`up -d --brokers 2 --controllers 1 --port ${port} --override broker.session.timeout.ms=20000`);
+      machine.values['BROKER'] = `localhost:${port}`;
+      const configs = '--config unclean.leader.election.enable=true --config min.insync.replicas=1';
+      await machine.run(`kafka-topics $AT --create --topic orders --replica-assignment 1:2 ${configs}`);
+      await machine.run('ottla produce orders $AT', { input: 'kept' });
+      await control('stop 2');
+      await machine.run('ottla produce orders $AT', { input: 'lost' });
+      for (const words of ['stop 1', 'start 2']) await control(words);
+      await machine.run(`ottla ready --wait 1m --topic orders -b localhost:${port + 1}`);
+      await control('start 1');
+      const truncated = { about: { topic: 'orders', partition: 0 } };
+      expect(await untilFinding(machine, 'records-truncated', /offset 1\b/)).toMatchObject(truncated);
+      await control('down');
+
+      machine.build = today;
+      await control('up -d');
+      expect(await untilFinding(machine, 'records-truncated', /offset 1\b/)).toMatchObject(truncated);
+    });
   }
 
   upgrade('a secured broker', async (machine) => {

@@ -8,6 +8,7 @@ const MASKED_FIELDS: ReadonlySet<string> = new Set([
   ...'error description sentence summary label evidence checked unchecked command commandPurpose startCommand line'.split(
     ' ',
   ),
+  ...['message', 'hint', 'reasons'],
 ]);
 
 export const isObject = (value: unknown): value is Record<string, unknown> =>

@@ -14,7 +14,7 @@ export interface Scenario {
 }
 
 /** These commands only read, and leave out what a broker does not answer in time. So a busy machine may need a retry. */
-const REPORTS = /^ottla (?:doctor|cluster status|(?:topics|groups)(?:$| -| list| describe))/;
+const REPORTS = /^ottla (?:doctor|cluster status|(?:topics|groups|brokers)(?:$| -| list| describe))/;
 const RETRY_MS = 60_000;
 const EQUAL_RUNS = 3;
 
@@ -25,7 +25,7 @@ const VARIABLE_PARTS: readonly (readonly [RegExp, string])[] = [
   [/[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}|(?<=ephemeral-)\w+/g, '<id>'],
   [/\d{4}-\d\d-\d\dT[\d:.]+Z/g, '<time>'],
   [/(?<="requests":[^}]*"timestamp": ?)\d{13}/g, '0'],
-  [/(?<=(?:ottla|Kafka) )\d+\.\d+\.\d+/g, '<version>'],
+  [/(?<=(?:ottla|Kafka) |"version": ?")\d+\.\d+\.\d+/g, '<version>'],
 ];
 
 export class Recorder {
@@ -93,7 +93,7 @@ export class Recorder {
   async #execute(command: string, suffix: string): Promise<Finished> {
     if (suffix !== ' &') {
       const input = suffix === '' ? '' : readFileSync(join(this.machine.cwd, suffix.replace(' < ', '')), 'utf8');
-      return this.machine.attempt(command, input);
+      return this.machine.attempt(command, { input });
     }
     const server = this.machine.start(command);
     await server.untilPrinted(/(?:localhost|127\.0\.0\.1):\d+/);

@@ -16,12 +16,15 @@ const PROSE_COLUMNS: ReadonlySet<string> = new Set(['kept', 'read by', 'verdict'
 /** Finds the tables in a text: two or more lines in a row, whose cells are at least two spaces apart. */
 export function tablesIn(text: string): Table[] {
   const blocks = text.match(/(?:^.*\S {2,}\S.*\n){2,}/gm) ?? [];
-  return blocks.map((block) =>
-    block
-      .trimEnd()
-      .split('\n')
-      .map((line) => line.trim().split(/ {2,}/)),
-  );
+  // A list of `Label:  value` is prose.
+  return blocks
+    .filter((block) => !/^\w+: {2}/.test(block))
+    .map((block) =>
+      block
+        .trimEnd()
+        .split('\n')
+        .map((line) => line.trim().split(/ {2,}/)),
+    );
 }
 
 export function isOnlyTable(text: string): boolean {
@@ -33,6 +36,8 @@ export function maskTables(text: string): string {
   const masked = tablesIn(text).map(([header = [], ...rows]) => {
     const mask = (cell: string, column: number): string => {
       const name = header[column]?.toLowerCase() ?? '';
+      // A stopped node has no pid.
+      if (name === 'pid' && cell === '-') return cell;
       return VARIABLE_COLUMNS[name] ?? (PROSE_COLUMNS.has(name) ? `~${cell}` : cell);
     };
     const table = [header, ...rows.map((row) => row.map(mask))];
