@@ -1,7 +1,18 @@
-import { chmodSync, cpSync, existsSync, readFileSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
 import { cached } from '../../support/cached.ts';
+import { IS_FULL_RUN } from '../../support/full-run.ts';
 import {
   type Finished,
   forRegistry,
@@ -89,13 +100,33 @@ export async function release(): Promise<string> {
   return join(folder, 'files');
 }
 
-export const { version: VERSION }: { version: string } = JSON.parse(
+const MANIFEST: { version: string; bundleDependencies: string[] } = JSON.parse(
   readFileSync(join(repository, 'package.json'), 'utf8'),
 );
+export const VERSION = MANIFEST.version;
 
-/** The path of the release's tarball, which `npm pack` has written. */
+/** Runs `npm pack` in a copy of the sources, because it rewrites dist/ and package.json. */
+async function pack(destination: string): Promise<void> {
+  const copy = temporaryFolder();
+  try {
+    await copySources(copy);
+    mkdirSync(join(copy, 'node_modules'));
+    for (const name of readdirSync(join(repository, 'node_modules')).filter((entry) => !entry.startsWith('.'))) {
+      const [from, to] = [join(repository, 'node_modules', name), join(copy, 'node_modules', name)];
+      // npm does not pack what is behind a link.
+      if (MANIFEST.bundleDependencies.includes(name)) cpSync(from, to, { recursive: true, dereference: true });
+      else symlinkSync(from, to, 'junction');
+    }
+    await succeed(['npm', 'pack', '--ignore-scripts=false', '--pack-destination', destination], { cwd: copy });
+  } finally {
+    removeFolder(copy);
+  }
+}
+
+/** The path of the tarball. Only the full run takes that of the release, which also builds nine wheels and the jars. */
 export async function tarball(): Promise<string> {
-  return join(await release(), `ottla-${VERSION}.tgz`);
+  const folder = IS_FULL_RUN ? await release() : await cached('ottla-tarball', await sourceFiles(), pack);
+  return join(folder, `ottla-${VERSION}.tgz`);
 }
 
 const PROGRAMS = {

@@ -1,8 +1,9 @@
 /**
  * Goal: a Java project adds the built jar, and has a broker with plain `mvn test`: with JUnit 5 in parallel forks and without Node in
- * PATH, and with JUnit 6 and Spring Boot. The samples run in a random order, which OTTLA_JAVA_SEED repeats. OTTLA_FULL=1 also runs the
- * sample with Gradle, Boot 3 and Spring Cloud Stream. Tests that were written for @EmbeddedKafka pass with @Ottla.
+ * PATH, and with JUnit 6 and Spring Boot. The samples run in a random order, which OTTLA_JAVA_SEED repeats. One sample has
+ * Gradle, Boot 3 and Spring Cloud Stream. Tests that were written for @EmbeddedKafka pass with @Ottla.
  * The jar unpacks its files safely, names a missing Node, and leaves nothing after a kill.
+ * Outside the full run, Maven runs one test class of one sample.
  */
 import {
   chmodSync,
@@ -103,7 +104,7 @@ describe.skipIf(isMissing('javac', 'mvn'))('the jar for Java', { timeout: WAIT_M
   beforeAll(async () => {
     const built = await succeed(
       process.execPath,
-      ['scripts/build-java.mjs', '--install', '--node', PLATFORM],
+      ['scripts/build-java.mjs', '--install', ...(IS_FULL_RUN ? ['--node', PLATFORM] : [])],
       forRegistry(),
     );
     jar = /\/.*ottla-[\d.]+\.jar/.exec(built)?.[0] ?? '';
@@ -120,6 +121,45 @@ describe.skipIf(isMissing('javac', 'mvn'))('the jar for Java', { timeout: WAIT_M
     }
   }, WAIT_MS);
   afterAll(() => removeFolder(folder));
+
+  test('gives a JUnit 5 test a broker, with Node from PATH', async () => {
+    expect(await mavenTest('junit', ['-Dtest=OrdersTest'])).toEqual(['OrdersTest']);
+  });
+
+  test('runs nothing from a folder that others can write to', async () => {
+    const shared = join(folder, 'shared');
+    for (const name of ['ottla-java', 'ottla-java-anna']) {
+      mkdirSync(join(shared, name), { recursive: true });
+      chmodSync(join(shared, name), 0o777);
+    }
+    const { stderr } = await runMain({ XDG_CACHE_HOME: shared }, `-Djava.io.tmpdir=${shared}`, '-Duser.name=anna');
+    expect(stderr).toContain(`other users can write to ${shared}/ottla-java-anna;`);
+  });
+
+  test('has pairs of classes in the sample `moved` that differ only in the name of their annotation', () => {
+    const source = readFileSync(join(samples, 'moved/src/test/java/moved/SameTest.java'), 'utf8');
+    const classesWith = (name: string): string[] =>
+      [...source.matchAll(new RegExp(`@${name}(\\(.*?\\n {4}}\\n)`, 'gs'))].map(([, text = '']) =>
+        text.replaceAll(/Before|After/g, ''),
+      );
+    expect(classesWith('Ottla')).toHaveLength(2);
+    expect(classesWith('Ottla')).toEqual(classesWith('EmbeddedKafka'));
+  });
+
+  test('has the examples of its page in the samples', () => {
+    const lines = (text: string): string => text.replaceAll(/^ +|^\n/gm, '');
+    const sources = readdirSync(samples, { recursive: true, encoding: 'utf8' })
+      .filter((path) => /\.java$|pom\.xml$/.test(path))
+      .map((path) => lines(readFileSync(join(samples, path), 'utf8')))
+      .join('');
+    const page = readFileSync(join(repository, 'docs/guides/java.md'), 'utf8');
+    const examples = page.match(/(?<=^```(?:java|xml)\n)[^`]+/gm) ?? [];
+    expect(examples.length).toBeGreaterThan(4);
+    // An example may leave out the tests at the end of its class.
+    expect(examples.filter((example) => !sources.includes(lines(example).replace(/}\n$/, '')))).toEqual([]);
+  });
+
+  if (!IS_FULL_RUN) return;
 
   test('passes its tests and the scenarios with JUnit 5, in parallel forks, with Node from its artifact', async () => {
     const ran = await mavenTest('junit', [`-Dnode=${PLATFORM}`], { PATH: withoutNode });
@@ -138,7 +178,7 @@ describe.skipIf(isMissing('javac', 'mvn'))('the jar for Java', { timeout: WAIT_M
   });
 
   // Each version of Spring starts Apache Kafka twice.
-  test.each(['4.2.0', ...(IS_FULL_RUN ? ['3.2.12', '3.5.6'] : [])])(
+  test.each(['4.2.0', '3.2.12', '3.5.6'])(
     'passes the same tests as @EmbeddedKafka, with the libraries of Spring Boot %s',
     async (version) => {
       expect(await mavenTest('moved', [`-Dboot.version=${version}`])).toEqual([
@@ -149,29 +189,16 @@ describe.skipIf(isMissing('javac', 'mvn'))('the jar for Java', { timeout: WAIT_M
     },
   );
 
-  test('has pairs of classes in that sample that differ only in the name of their annotation', () => {
-    const source = readFileSync(join(samples, 'moved/src/test/java/moved/SameTest.java'), 'utf8');
-    const classesWith = (name: string): string[] =>
-      [...source.matchAll(new RegExp(`@${name}(\\(.*?\\n {4}}\\n)`, 'gs'))].map(([, text = '']) =>
-        text.replaceAll(/Before|After/g, ''),
-      );
-    expect(classesWith('Ottla')).toHaveLength(2);
-    expect(classesWith('Ottla')).toEqual(classesWith('EmbeddedKafka'));
+  test('serves Gradle, with Spring Boot 3 and the binders of Spring Cloud Stream', async () => {
+    const GRADLE_USER_HOME = join(repository, 'node_modules/.cache/ottla-gradle');
+    const output = await succeed(
+      'gradle',
+      ['--no-daemon', '--console=plain', 'clean', 'test'],
+      { GRADLE_USER_HOME },
+      join(samples, 'gradle'),
+    );
+    expect(output.match(/ PASSED$/gm)).toHaveLength(4);
   });
-
-  // Gradle and its own copies of the libraries take minutes to download.
-  if (IS_FULL_RUN) {
-    test('serves Gradle, with Spring Boot 3 and the binders of Spring Cloud Stream', async () => {
-      const GRADLE_USER_HOME = join(repository, 'node_modules/.cache/ottla-gradle');
-      const output = await succeed(
-        'gradle',
-        ['--no-daemon', '--console=plain', 'clean', 'test'],
-        { GRADLE_USER_HOME },
-        join(samples, 'gradle'),
-      );
-      expect(output.match(/ PASSED$/gm)).toHaveLength(4);
-    });
-  }
 
   test('takes Node from its artifact on the module path, and from PATH when that one cannot run', async () => {
     const args = [
@@ -216,16 +243,6 @@ describe.skipIf(isMissing('javac', 'mvn'))('the jar for Java', { timeout: WAIT_M
     const runs = await Promise.all([1, 2, 3].map(() => runMain({ XDG_CACHE_HOME: join(cache, '..') })));
     expect(runs).toMatchObject(runs.map(() => ({ stdout: expect.stringMatching(/^tea\n/), stderr: '', code: 0 })));
     expect(readdirSync(cache).sort()).toEqual(['lock', expect.stringMatching(/^ottla-[0-9a-f]+$/)]);
-  });
-
-  test('runs nothing from a folder that others can write to', async () => {
-    const shared = join(folder, 'shared');
-    for (const name of ['ottla-java', 'ottla-java-anna']) {
-      mkdirSync(join(shared, name), { recursive: true });
-      chmodSync(join(shared, name), 0o777);
-    }
-    const { stderr } = await runMain({ XDG_CACHE_HOME: shared }, `-Djava.io.tmpdir=${shared}`, '-Duser.name=anna');
-    expect(stderr).toContain(`other users can write to ${shared}/ottla-java-anna;`);
   });
 
   test('names the remedy for a missing Node, a wrong OTTLA_NODE and an old Node', async () => {
@@ -288,18 +305,5 @@ describe.skipIf(isMissing('javac', 'mvn'))('the jar for Java', { timeout: WAIT_M
     await jvm.stop('SIGKILL');
     await until('the processes end', () => !pids.some(isRunning) || undefined, 120_000);
     expect(leftovers()).toEqual([]);
-  });
-
-  test('has the examples of its page in the samples', () => {
-    const lines = (text: string): string => text.replaceAll(/^ +|^\n/gm, '');
-    const sources = readdirSync(samples, { recursive: true, encoding: 'utf8' })
-      .filter((path) => /\.java$|pom\.xml$/.test(path))
-      .map((path) => lines(readFileSync(join(samples, path), 'utf8')))
-      .join('');
-    const page = readFileSync(join(repository, 'docs/guides/java.md'), 'utf8');
-    const examples = page.match(/(?<=^```(?:java|xml)\n)[^`]+/gm) ?? [];
-    expect(examples.length).toBeGreaterThan(4);
-    // An example may leave out the tests at the end of its class.
-    expect(examples.filter((example) => !sources.includes(lines(example).replace(/}\n$/, '')))).toEqual([]);
   });
 });

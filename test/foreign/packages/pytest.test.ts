@@ -1,7 +1,8 @@
-/** Goal: the wheel works in a new environment without Node: its own tests pass, and so do the examples of its page. */
+/** Goal: the wheel works in a new environment without Node: the examples of its page pass, and in the full run its own tests. */
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { IS_FULL_RUN } from '../../support/full-run.ts';
 import { isMissing, removeFolder, repository, temporaryFolder } from '../../support/processes.ts';
 import { installWheel, PYTHON, type RunInEnvironment } from './pytest/environment.ts';
 
@@ -38,6 +39,12 @@ describe.skipIf(isMissing(PYTHON))('the package for Python', { timeout: LIMIT_MS
     return Number(passed);
   }
 
+  test('the examples pass with two workers', async () => {
+    expect(await pytest('examples', ['-n', '2', '--ignore=shop'])).toBe(8);
+  });
+
+  if (!IS_FULL_RUN) return;
+
   test.each(['calls', 'fixtures', 'guest', 'options', 'processes', 'samples'])('test_%s.py passes', async (name) => {
     expect(await pytest('tests', [`test_${name}.py`])).toBeGreaterThan(0);
   });
@@ -48,10 +55,6 @@ describe.skipIf(isMissing(PYTHON))('the package for Python', { timeout: LIMIT_MS
     // A busy machine must not cost a broker its session.
     const patient = 'ottla_config=broker.session.timeout.ms=6000';
     expect(await pytest('tests', ['test_scenarios.py', '-o', patient])).toBe(count);
-  });
-
-  test('the examples pass with two workers', async () => {
-    expect(await pytest('examples', ['-n', '2', '--ignore=shop'])).toBe(8);
   });
 
   test('an application that reads its variables at import finds the broker, also in a worker', async () => {
