@@ -24,7 +24,8 @@ async function startAndStop(options: StartBrokerOptions) {
 }
 
 function served(dataDir: string | undefined, cwd = root) {
-  const io = Object.assign(new TestIo(), { cwd, env: { XDG_DATA_HOME: join(root, 'a,b') } });
+  const dataHome = join(root, 'a,b');
+  const io = Object.assign(new TestIo(), { cwd, env: { XDG_DATA_HOME: dataHome, LOCALAPPDATA: dataHome } });
   const { properties, warnings } = brokerProperties(dataDir === undefined ? {} : { dataDir }, io);
   return { directories: dataDirsOf(properties), warnings };
 }

@@ -1,13 +1,11 @@
 /** Goal: a command warns when no advertised address can be reached, even if the bootstrap connection serves it. Slow DNS is no such case. */
-import { once } from 'node:events';
-import { connect, isIP, type Socket } from 'node:net';
-import { Worker } from 'node:worker_threads';
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { isIP, Socket } from 'node:net';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { sleep, systemClock } from '../../../src/base/clock.ts';
 import { startBroker } from '../../../src/testing/start-broker.ts';
-import { runNamed } from '../../../src/tools/main.ts';
 import { DelayingProxy } from '../../support/delaying-proxy.ts';
-import { TestIo, type ToolResult } from '../../support/tool-io.ts';
+import { ottla as runOttla } from '../../support/ottla.ts';
+import type { ToolResult } from '../../support/tool-io.ts';
 
 const ADVERTISED = 'broker.test:9092';
 /** The bootstrap connection can serve each of these. */
@@ -38,35 +36,33 @@ beforeAll(async () => {
 afterAll(() => broker.close());
 
 /** @param lookups the time that the lookup of each name takes, in ms; other names are unknown */
-async function ottla(line: string, lookups: Readonly<Record<string, number>> = {}): Promise<ToolResult> {
+function ottla(line: string, lookups: Readonly<Record<string, number>> = {}): Promise<ToolResult> {
   const resolveHost = async (host: string): Promise<string[]> => {
     const delayMs = isIP(host) === 0 ? lookups[host] : 0;
     if (delayMs === undefined) throw Object.assign(new Error(host), { code: 'ENOTFOUND' });
     await sleep(systemClock, delayMs);
     return ['127.0.0.1'];
   };
-  const io = Object.assign(new TestIo('a\n'), { resolveHost });
-  const bootstrap = line.includes(' -b ') ? [] : ['-b', `127.0.0.1:${broker.port}`];
-  const code = await runNamed('ottla', [...line.split(' '), ...bootstrap], io);
-  return { code, stdout: io.stdout.text, stderr: io.stderr.text };
+  const args = line.includes(' -b ') ? [] : ['-b', `127.0.0.1:${broker.port}`];
+  return runOttla(line, { args, stdin: 'a\n', resolveHost });
 }
 
 const tunnel = (port: number): string => `--connect-to ${ADVERTISED}=127.0.0.1:${port}`;
 
-/** A port whose queue of connections is full, so the system drops further ones as a firewall does. */
-async function silentPort(): Promise<number> {
-  const listener = `const server = require('node:net').createServer().listen({ host: '127.0.0.1', port: 0, backlog: 1 }, () => {
-    require('node:worker_threads').parentPort.postMessage(server.address().port);
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
-  });`;
-  const worker = new Worker(listener, { eval: true });
-  const [port] = await once(worker, 'message');
-  const queued: Socket[] = Array.from({ length: 8 }, () => connect(port, '127.0.0.1').on('error', () => {}));
-  onTestFinished(async () => {
-    for (const socket of queued) socket.destroy();
-    await worker.terminate();
+/**
+ * A port to which connections stay pending, as behind a firewall that drops them. A full backlog does that only on some systems, so
+ * each socket waits for a lookup that never ends.
+ */
+function silentPort(): number {
+  const port = 2;
+  const { connect } = Socket.prototype;
+  vi.spyOn(Socket.prototype, 'connect').mockImplementation(function (this: Socket, ...args: unknown[]) {
+    // net.connect() passes its arguments as one array.
+    const [normalized] = args;
+    if (Array.isArray(normalized) && normalized[0].port === port)
+      normalized[0] = { port, host: 'silent.test', lookup: () => {} };
+    return Reflect.apply(connect, this, args);
   });
-  await Promise.any(queued.map((socket) => once(socket, 'connect')));
   return port;
 }
 
@@ -86,7 +82,7 @@ test('the warning changes neither stdout nor the exit code', async () => {
 });
 
 test('an address that drops connections is reported, and slow DNS is not', async () => {
-  const silent = tunnel(await silentPort());
+  const silent = tunnel(silentPort());
   const slow = `-b bootstrap.test:${broker.port} --connect-to ${ADVERTISED}=slow.test:${broker.port}`;
   const [dropped, delayed] = await Promise.all([
     Promise.all(['users list', 'kafka-topics --list', 'brokers'].map((command) => ottla(`${command} ${silent}`))),

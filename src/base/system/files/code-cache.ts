@@ -15,7 +15,7 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { isNode } from '../runtime.ts';
-import { isPrivate, isPrivateDirectory, userTemporaryDirectory } from './user-directories.ts';
+import { isPrivate, isPrivateDirectory, isXdgPath, userTemporaryDirectory } from './user-directories.ts';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -28,12 +28,12 @@ const CHECKSUM_BYTES = 20;
  * The path of the directory: in $XDG_CACHE_HOME, by default ~/.cache; on Windows in %LOCALAPPDATA%. A user without a home has it in
  * the temporary directory.
  */
-export function cacheDirectory(env: Environment): string {
+export function cacheDirectory(env: Environment, platform: NodeJS.Platform = process.platform): string {
   const { XDG_CACHE_HOME: xdg, LOCALAPPDATA: local, HOME: home } = env;
   // Under sudo two users share one HOME.
   const name = `ottla-compiled-${process.getuid?.() ?? 'code'}`;
-  if (xdg?.startsWith('/')) return join(xdg, name);
-  if (process.platform === 'win32' && local) return join(local, name);
+  if (isXdgPath(xdg, platform)) return join(xdg, name);
+  if (platform === 'win32' && local) return join(local, name);
   return home ? join(home, '.cache', name) : userTemporaryDirectory('compiled', env);
 }
 

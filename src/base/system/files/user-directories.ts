@@ -17,6 +17,11 @@ export function homeDirectory(env: Environment, platform: NodeJS.Platform = proc
   }
 }
 
+/** The XDG specification requires that relative paths are ignored. */
+export function isXdgPath(value: string | undefined, platform: NodeJS.Platform): value is string {
+  return value !== undefined && (platform === 'win32' ? win32.isAbsolute(value) : value.startsWith('/'));
+}
+
 /**
  * The path of `ottla/NAME` in the user's data directory: $XDG_DATA_HOME, by default ~/.local/share; on Windows %LOCALAPPDATA%.
  * Undefined when the user has no such directory.
@@ -27,7 +32,7 @@ export function defaultDirectory(
   platform: NodeJS.Platform = process.platform,
 ): string | undefined {
   const xdg = env['XDG_DATA_HOME'];
-  // The XDG specification requires that relative paths are ignored.
+  // Releases have ignored a path such as C:\data here. Accepting it would hide the data that they have stored in %LOCALAPPDATA%.
   if (xdg?.startsWith('/')) return join(xdg, 'ottla', name);
   const local = env['LOCALAPPDATA'];
   if (platform === 'win32' && local) return join(local, 'ottla', name);
@@ -57,8 +62,7 @@ export function isPrivate({ uid, mode }: Stats): boolean {
  */
 export function configDirectory(env: Environment, platform: NodeJS.Platform = process.platform): string | undefined {
   const xdg = env['XDG_CONFIG_HOME'];
-  // The XDG specification requires that relative paths are ignored.
-  if (xdg?.startsWith('/') || (platform === 'win32' && xdg && win32.isAbsolute(xdg))) return join(xdg, 'ottla');
+  if (isXdgPath(xdg, platform)) return join(xdg, 'ottla');
   if (platform === 'win32' && env['APPDATA']) return join(env['APPDATA'], 'ottla');
   return env['HOME'] ? join(env['HOME'], '.config', 'ottla') : undefined;
 }

@@ -101,7 +101,8 @@ record Unpacked(String name, Path folder) {
     }
 
     private static Path cache() throws IOException {
-        Path named = Path.of(System.getenv().getOrDefault(IS_WINDOWS ? "LOCALAPPDATA" : "XDG_CACHE_HOME", ""));
+        Path named = Path.of(System.getenv().getOrDefault("XDG_CACHE_HOME", ""));
+        if (IS_WINDOWS && !named.isAbsolute()) named = Path.of(System.getenv().getOrDefault("LOCALAPPDATA", ""));
         Path parent = named.isAbsolute() ? named : Path.of(System.getProperty("user.home"), ".cache");
         try {
             if (parent.isAbsolute()) return privateFolder(Files.createDirectories(parent).resolve("ottla-java"));
