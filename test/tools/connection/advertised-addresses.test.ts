@@ -97,7 +97,7 @@ test('an address that drops connections is reported, and slow DNS is not', async
   for (const { code, stderr } of dropped)
     expect([code, stderr]).toEqual([0, expect.stringContaining(`${ADVERTISED} (no answer at`)]);
   for (const { code, stderr } of delayed)
-    expect([code, stderr]).toEqual([0, expect.not.stringMatching(/advertises|no broker/)]);
+    expect([code, stderr], stderr).toEqual([0, expect.not.stringMatching(/advertises|no broker/)]);
 });
 
 test('a distant cluster gets no connection for the check, but an unknown host is reported', async () => {
