@@ -21,15 +21,12 @@ import {
 } from '../../support/processes.ts';
 import { until } from '../../support/wait.ts';
 
-/** Cases that fail, each with its reason. */
-type Known = Readonly<Record<string, string>>;
-
 /**
  * Cases that expect one broker. On three nodes of Apache Kafka 4.4, our tools fail in the same way
  * (topics/alter-partitions at an earlier step; groups/consumer-protocol was not tried, but only the coordinator's id
  * differs).
  */
-const ONE_BROKER: Known = {
+const ONE_BROKER = {
   'admin/log-dirs': 'lists the folders of every broker',
   'admin/api-versions': 'lists every broker',
   'admin/api-versions-all': 'lists every broker',
@@ -49,15 +46,23 @@ const ONE_BROKER: Known = {
 /** Cases that do not depend on the number of brokers, and so pass on three as on one. */
 const WITHOUT_BROKERS = /^(?:help|storage|dump-log|perf)\//;
 
-/** Runs the cases. The known ones must fail, and all others must pass. */
-async function expectPasses(kit: Omit<KitRun, 'only'>, names: readonly string[], known: Known = {}): Promise<void> {
-  const good = names.filter((name) => known[name] === undefined);
+/** A few cases of each tool, for Apache Kafka's tools, which start a JVM for every step. OTTLA_CONFORMANCE=whole runs all. */
+const CHOICE = [
+  'topics/create-partitions',
+  'topics/create-configs',
+  'produce-consume/hello',
+  'produce-consume/keys',
+  'groups/two-members',
+  'configs/topic',
+  'transactions/committed',
+  'share-consumers/perf',
+  'streams/running',
+];
+
+async function expectPasses(kit: Omit<KitRun, 'only'>, names: readonly string[]): Promise<void> {
   const { failed, passed, reports, output } = await runKit({ ...kit, only: names });
-  const unexpected = failed.filter((name) => known[name] === undefined);
-  expect(unexpected, unexpected.map((name) => reports.get(name)).join('\n')).toEqual([]);
-  expect(passed, output).toBeGreaterThanOrEqual(good.length);
-  const fixed = names.filter((name) => known[name] !== undefined && !failed.includes(name));
-  expect(fixed, 'these pass now').toEqual([]);
+  expect(failed, failed.map((name) => reports.get(name)).join('\n')).toEqual([]);
+  expect(passed, output).toBeGreaterThanOrEqual(names.length);
 }
 
 const HOUR_MS = 3_600_000;
@@ -107,8 +112,8 @@ describe.skipIf(isMissing('python3'))('the conformance kit', () => {
       const cluster = await TestCluster.start(['--port', String(port)]);
       stops.push(() => cluster.purge());
       const kit = { tools: ourTools, bootstrap: `localhost:${port}`, cases: casesForSeveralBrokers(newFolder()) };
-      const meant = names.filter((name) => !WITHOUT_BROKERS.test(name));
-      await expectPasses({ ...kit, lateBrokers: cluster.bootstrap }, meant, ONE_BROKER);
+      const meant = names.filter((name) => !WITHOUT_BROKERS.test(name) && !(name in ONE_BROKER));
+      await expectPasses({ ...kit, lateBrokers: cluster.bootstrap }, meant);
     },
     HOUR_MS,
   );
@@ -118,7 +123,7 @@ describe.skipIf(isMissing('python3'))('the conformance kit', () => {
     async () => {
       const { broker, dataDir } = await ourBroker();
       const kit = { tools: apacheKafka, bootstrap: broker.bootstrap, dataDir, slow: 2 };
-      await expectPasses(kit, names);
+      await expectPasses(kit, process.env['OTTLA_CONFORMANCE'] === 'whole' ? names : CHOICE);
     },
     HOUR_MS,
   );
