@@ -1,3 +1,4 @@
+/** Goal: charts and positions show what happened before anybody looked, and a gap for the time before the broker started. */
 import { expect, onTestFinished, test } from 'vitest';
 import { type Clock, systemClock } from '../../src/base/clock.ts';
 import { STEP_COUNT, STEP_MS } from '../../src/base/recent-values.ts';

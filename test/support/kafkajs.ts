@@ -7,8 +7,8 @@ export const OVER_IPV4 = {
   socketFactory: ({ host, port, onConnect }) => connect({ host, port, family: 4 }, onConnect),
 } satisfies Partial<KafkaConfig>;
 
-/** For a client without retries. By default, kafkajs allows one second for the connection and for its first response. */
-export const PATIENT_CONNECT = { connectionTimeout: 60_000, authenticationTimeout: 60_000 };
+/** By default, kafkajs allows one second for the connection and for its first response. */
+const PATIENT_CONNECT = { connectionTimeout: 60_000, authenticationTimeout: 60_000 };
 
 /** `disconnect()` waits for the pending fetch, which kafkajs lets the broker hold for 5 s by default. */
 class ShortFetchKafka extends Kafka {

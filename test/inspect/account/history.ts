@@ -1,3 +1,4 @@
+/** Generates the history of one group from a seed, step by step, and keeps its ledger. */
 import { type Random, seededRandom } from '../../../src/base/random.ts';
 import { GroupConsumer } from '../../../src/client/consumer/group/group-consumer.ts';
 import type { SuiteHelpers } from '../../../src/index.ts';

@@ -1,3 +1,4 @@
+/** Goal: after routine operations on a healthy cluster the doctor prints one line, and a dead node is one finding. */
 import { expect, onTestFinished, test } from 'vitest';
 import { startCluster } from '../../../../src/index.ts';
 import { createKafka, OVER_IPV4 } from '../../../support/kafkajs.ts';
