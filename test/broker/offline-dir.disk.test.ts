@@ -7,9 +7,11 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
 import type { BrokerServer } from '../../src/broker/broker-server.ts';
+import { produceRequest, produceResponse } from '../../src/protocol/messages/00-produce.ts';
 import { metadataRequest, metadataResponse } from '../../src/protocol/messages/03-metadata.ts';
 import { createTopicsRequest, createTopicsResponse } from '../../src/protocol/messages/19-create-topics.ts';
 import { describeLogDirsRequest, describeLogDirsResponse } from '../../src/protocol/messages/35-describe-log-dirs.ts';
+import { batchOf } from '../support/batches.ts';
 import { type FailingDisk, failingDisk } from '../support/failing-disk.ts';
 import { removeFolder, temporaryFolder } from '../support/processes.ts';
 import { type KafkaConnection, produceBatch, readAll } from '../support/raw-client.ts';
@@ -177,4 +179,34 @@ test('other brokers lead the partitions of a failed data dir, and producers with
   expect(await readAll(toLeader, 't', failing)).toEqual(['a', 'b']);
   await produceBatch(connection, 't', 1 - failing, ['b']);
   expect((await partitionsOf(connection, 't'))[1 - failing]).toMatchObject({ leaderId: 1 });
+});
+
+test('an I/O error on data-loss-checkpoint alone is a failure of its data dir', async () => {
+  const folder = temporaryFolder();
+  folders.push(folder);
+  const disk = failingDisk(join(folder, 'data-loss-checkpoint.tmp'));
+  const errors: unknown[] = [];
+  // Both brokers must stay unfenced, also on a busy machine.
+  const { start } = await plan([
+    { ...LONE, properties: { 'broker.session.timeout.ms': '600000' } },
+    {
+      id: 2,
+      roles: 'broker',
+      properties: { 'log.dirs': folder },
+      environment: { fileSystem: disk.fileSystem },
+      onFatal: (error) => errors.push(error),
+    },
+  ]);
+  const brokers = await Promise.all([start(1), start(2)]);
+  const connection = await connect(brokers[1]);
+  await createTopic(connection, 't', [[2, 1]]);
+  await settle(brokers);
+  await produceBatch(connection, 't', 0, ['a']);
+
+  disk.fail('EIO');
+  // A leader notes in the file that it acknowledges records before they are replicated.
+  const topicData = [{ name: 't', partitionData: [{ index: 0, records: batchOf(['b']) }] }];
+  connection.send(produceRequest, produceResponse, 9, { acks: 1, timeoutMs: 30_000, topicData }).catch(() => {});
+  await until('the owner hears of it', () => errors.length > 0);
+  expect(errors.map(String)).toEqual([expect.stringContaining(folder)]);
 });

@@ -1,11 +1,16 @@
 /** Goal: no probe of ottla becomes a finding or a warning on any kind of listener, while a misconfigured command still does. */
 import { connect, createServer } from 'node:net';
+import { connect as connectTls } from 'node:tls';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { systemClock } from '../../src/base/clock.ts';
+import { classifyClient, PROBE_ID } from '../../src/base/own-clients.ts';
+import { systemRandom } from '../../src/base/random.ts';
 import type { BrokerView } from '../../src/broker/broker-view.ts';
+import { startsProbe } from '../../src/broker/listeners/own-probes.ts';
 import { tlsMismatch } from '../../src/client/refusals/listener-probe.ts';
 import { AddressCheck } from '../../src/doctor/addresses.ts';
 import { getJson } from '../../src/http/client.ts';
+import { makeAuthority } from '../../src/security/certificates/certificates.ts';
 import type { SettingsLayer } from '../../src/security/client-settings/layers.ts';
 import { protocolAt } from '../../src/tools/connection/port-protocol.ts';
 import { exportedLayerFor } from '../../src/tools/targeting/exported-file.ts';
@@ -133,4 +138,24 @@ describe('a misconfigured command is reported once', () => {
     expect(await ottla('topics', { address: `${host}:${port}`, args })).toMatchObject({ code: 1 });
     expect((await reported()).rules).toEqual([rule]);
   });
+});
+
+test("a rejected certificate is reported, even with a probe's mark", async () => {
+  const { port, reported } = await startListener('mTLS');
+  const { key, certificate: cert } = makeAuthority({ subject: 'CN=stranger', nowMs: Date.now(), random: systemRandom });
+  const socket = connectTls({ host, port, key, cert, ALPNProtocols: [PROBE_ID], rejectUnauthorized: false });
+  socket.on('error', () => {}).resume();
+  await new Promise((resolve) => socket.once('close', resolve));
+  expect((await reported()).rules).toEqual(['tls-client']);
+});
+
+test.each(['GET / HTTP/1.1\r\nUser-Agent: ottla-shop\r\n\r\n', '\x00\x0cottla-prober'])(
+  '%j only resembles a probe',
+  (text) => {
+    expect(startsProbe(Buffer.from(text))).toBe(false);
+  },
+);
+
+test('a probe is an internal client', () => {
+  expect(classifyClient(PROBE_ID)).toBe('internal');
 });

@@ -16,11 +16,20 @@ test('a group whose members come and go keeps the last 24 of them', () => {
   const accounts = new GroupAccounts(systemClock);
   for (let timeMs = 1; timeMs <= 3000; timeMs++)
     for (const kind of ['joined', 'rebalance', 'assigned', 'left'] as const) enter(accounts, 'billing', kind, timeMs);
-  const { lives, rebalancesMs, topics } = accounts.of('billing');
+  const { lives, rebalancesMs, rebalanceSequences, topics } = accounts.of('billing');
   const last = Array.from({ length: 24 }, (_, i) => 2977 + i);
   expect(lives.map(({ joinedMs }) => joinedMs)).toEqual(last);
   expect(rebalancesMs).toEqual(last);
+  expect(rebalanceSequences).toEqual(last.map((round) => 4 * round - 2));
   expect(topics).toHaveLength(1000);
+});
+
+test('forgotten rebalances leave neither times nor sequence numbers', () => {
+  const accounts = new GroupAccounts(systemClock);
+  enter(accounts, 'billing', 'rebalance', 10);
+  accounts.forgetPast();
+  enter(accounts, 'billing', 'rebalance', 20);
+  expect(accounts.of('billing')).toMatchObject({ rebalancesMs: [20], rebalanceSequences: [2] });
 });
 
 test('a large group keeps 2,000 members', () => {

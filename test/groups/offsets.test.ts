@@ -1,5 +1,5 @@
 /** Goal: valid members can commit offsets, and offsets can be fetched and deleted in every version. */
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { KafkaError } from '../../src/base/kafka-error.ts';
 import { ErrorCode } from '../../src/protocol/error-codes.ts';
 import { GroupHarness } from './harness.ts';
@@ -319,4 +319,13 @@ test('an unknown group is Dead, from version 6 on with an error', () => {
     errorCode: ErrorCode.GROUP_ID_NOT_FOUND,
     errorMessage: 'Group none not found.',
   });
+});
+
+test('the highest offset of a rewound group is known after a load', () => {
+  const before = new GroupHarness().load();
+  for (const offset of [9, 3]) commit(before, offset);
+  const after = new GroupHarness().load(before.log);
+  const committed = vi.spyOn(after.coordinator.events.accounts, 'committed');
+  commit(after, 4);
+  expect(committed.mock.calls.map(([, , , slot]) => slot?.peakOffset)).toEqual([9]);
 });

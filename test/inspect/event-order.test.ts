@@ -1,5 +1,9 @@
 /** Goal: a group's status follows from the order of the coordinator's events, however much or little time passes between them. */
 import { describe, expect, test } from 'vitest';
+import type { BrokerAccount } from '../../src/broker/operations.ts';
+import type { GroupFacts } from '../../src/inspect/groups.ts';
+import { eventOrderOf } from '../../src/inspect/status/event-order.ts';
+import { evidenceOf } from '../../src/inspect/status/evidence.ts';
 import { GroupHarness } from '../groups/harness.ts';
 import { joinRequest, syncAll } from '../groups/members.ts';
 import { statusAt } from '../scenes/oracle.ts';
@@ -64,5 +68,47 @@ describe.each([0, 1, 1200])('with %i ms between two events', (pauseMs) => {
       syncAll(harness, [rejoin()], 'group', 3);
     }
     expect(statusAfter(1, 'Stable')).toMatchObject({ rule: 'group-rebalances-often', client: 'steady' });
+  });
+});
+
+describe('within one millisecond', () => {
+  function orderOf({ coordinator }: GroupHarness) {
+    const account = { ...coordinator.events.accounts.of('group'), commits: [] };
+    const seen = { groups: [account], readings: [], ends: [], shares: [] } as unknown as BrokerAccount;
+    const group = { groupId: 'group', members: [], partitions: [] } as unknown as GroupFacts;
+    return { lives: account.lives, ...eventOrderOf(evidenceOf([group], seen, 0)[0] ?? expect.unreachable()) };
+  }
+
+  test('the member that joins a rebalance first is its initiator', () => {
+    const { harness, join, rejoin } = groupWithPauses(0);
+    join('newcomer');
+    rejoin();
+    expect(orderOf(harness).initiator?.clientId).toBe('newcomer');
+  });
+
+  test('a static member that restarts during a rebalance is not awaited', () => {
+    const { harness } = groupWithPauses(0);
+    for (const clientId of ['old', 'new']) harness.join(5, joinRequest({ groupInstanceId: 'static' }), { clientId });
+    const { lives, isAwaited } = orderOf(harness);
+    expect(lives.filter(isAwaited).map(({ clientId }) => clientId)).toEqual(['steady']);
+  });
+
+  test('a static member that restarts in a stable group has not caused a later rebalance', () => {
+    const { harness, join, rejoin } = groupWithPauses(0);
+    const joinStatic = () => harness.join(5, joinRequest({ groupInstanceId: 'static' }));
+    const joined = joinStatic();
+    syncAll(harness, [rejoin(), joined.now()], 'group', 3);
+    joinStatic().now();
+    join('newcomer');
+    const { lives, hasEndedWithRebalance } = orderOf(harness);
+    expect(lives.filter(({ end }) => end !== null).map(hasEndedWithRebalance)).toEqual([false]);
+  });
+
+  test('rebalances are counted from the last leave', () => {
+    const { harness, join, rejoin } = groupWithPauses(0);
+    const joined = join('guest');
+    syncAll(harness, [rejoin(), joined.now()], 'group', 3);
+    harness.leave(1, { groupId: 'group', memberId: joined.now().memberId }).now();
+    expect(orderOf(harness).rebalancesSinceChange).toBe(1);
   });
 });

@@ -48,6 +48,16 @@ describe('a job', () => {
     expect(result).toEqual({ status: 'failed', report: ['FAILED: one case', 'To repeat it: one file', OUTPUT] });
   });
 
+  test('that is stopped after a failure without a command is repeated as a whole', async () => {
+    const report = expect.arrayContaining(['FAILED: a worker died', 'To repeat it: whole job']);
+    expect(await stopAfter("console.log('FAILED: a worker died')")).toEqual({ status: 'failed', report });
+  });
+
+  test('gets its seed', async () => {
+    const job = jobOf("assert.equal(process.env.SAMPLE_SEED, '7')");
+    expect(await runJob({ ...job, env: { SAMPLE_SEED: '7' } }, NO_STOP)).toEqual({ status: 'passed', report: [] });
+  });
+
   test("takes its detached daemon with it, but not another job's", async () => {
     const serverAt = (port: number): string =>
       `net.createServer((it) => it.on('error', () => {})).listen(${port}, '127.0.0.1')`;
