@@ -104,6 +104,15 @@ describe('within one millisecond', () => {
     expect(lives.filter(({ end }) => end !== null).map(hasEndedWithRebalance)).toEqual([false]);
   });
 
+  test('all members of one LeaveGroup have caused its rebalance', () => {
+    const { harness, join, rejoin } = groupWithPauses(0);
+    const guests = [join('first'), join('second')];
+    syncAll(harness, [rejoin(), ...guests.map((guest) => guest.now())], 'group', 3);
+    harness.leave(3, { groupId: 'group', members: guests.map((guest) => ({ memberId: guest.now().memberId })) }).now();
+    const { lives, hasEndedWithRebalance } = orderOf(harness);
+    expect(lives.filter(({ end }) => end !== null).map(hasEndedWithRebalance)).toEqual([true, true]);
+  });
+
   test('rebalances are counted from the last leave', () => {
     const { harness, join, rejoin } = groupWithPauses(0);
     const joined = join('guest');

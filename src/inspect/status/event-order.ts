@@ -23,9 +23,14 @@ function firstSince(start: number, lives: readonly Life[], positionOf: (life: Li
 function bySequence(lives: readonly Life[], rebalances: readonly number[]): EventOrder {
   const last = rebalances.at(-1) ?? 0;
   const lastChange = maxOf(lives, ({ joinedSequence = 0, end }) => end?.sequence ?? joinedSequence);
+  // One request or timeout may remove several members before their rebalance starts.
+  const leadsToRebalance = (sequence: number, kind: string): boolean =>
+    rebalances.includes(sequence + 1) ||
+    (lives.some(({ end }) => end?.sequence === sequence + 1 && end.kind === kind) &&
+      leadsToRebalance(sequence + 1, kind));
   return {
     isAwaited: ({ awaitingSequence = 0 }) => awaitingSequence < last,
-    hasEndedWithRebalance: ({ end }) => end?.sequence !== undefined && rebalances.includes(end.sequence + 1),
+    hasEndedWithRebalance: ({ end }) => end?.sequence !== undefined && leadsToRebalance(end.sequence, end.kind),
     rebalancesSinceChange: rebalances.filter((sequence) => sequence > lastChange).length,
     initiator: firstSince(last, lives, ({ awaitingSequence = 0 }) => awaitingSequence),
   };
