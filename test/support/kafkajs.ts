@@ -10,6 +10,9 @@ export const OVER_IPV4 = {
 /** By default, kafkajs allows one second for the connection and for its first response. */
 const PATIENT_CONNECT = { connectionTimeout: 60_000, authenticationTimeout: 60_000 };
 
+/** kafkajs's own fetch wait, for a test of consumers as users configure them. */
+export const DEFAULT_FETCH_WAIT = { maxWaitTimeInMs: 5000 };
+
 /** `disconnect()` waits for the pending fetch, which kafkajs lets the broker hold for 5 s by default. */
 class ShortFetchKafka extends Kafka {
   override consumer(config: ConsumerConfig): Consumer {
@@ -17,17 +20,11 @@ class ShortFetchKafka extends Kafka {
   }
 }
 
-export interface KafkajsOptions extends Partial<KafkaConfig> {
-  /** Keeps kafkajs's own timeouts and fetch wait, for a test of those. */
-  readonly keepDefaults?: boolean;
-}
-
 /**
  * A kafkajs client that logs nothing, connects on a busy machine, and whose consumers default to `maxWaitTimeInMs: 100`.
  * @param target comma-separated bootstrap servers, or a config such as `broker.clientOptions().kafkajs`
  */
-export function createKafka(target: string | KafkaConfig, { keepDefaults, ...options }: KafkajsOptions = {}): Kafka {
+export function createKafka(target: string | KafkaConfig, options: Partial<KafkaConfig> = {}): Kafka {
   const connection = typeof target === 'string' ? { brokers: target.split(',') } : target;
-  const config = { logLevel: logLevel.NOTHING, ...connection, ...options };
-  return keepDefaults ? new Kafka(config) : new ShortFetchKafka({ ...PATIENT_CONNECT, ...config });
+  return new ShortFetchKafka({ ...PATIENT_CONNECT, logLevel: logLevel.NOTHING, ...connection, ...options });
 }

@@ -5,7 +5,7 @@ import { type Broker, type StartBrokerOptions, startBroker } from '../../src/ind
 import { optionsTakenBy } from '../../src/node/options/table.ts';
 import { fetchRequest, fetchResponse } from '../../src/protocol/messages/01-fetch.ts';
 import { readOptions } from '../../src/testing/options.ts';
-import { createKafka } from '../support/kafkajs.ts';
+import { createKafka, DEFAULT_FETCH_WAIT } from '../support/kafkajs.ts';
 import { removeFolder, temporaryFolder } from '../support/processes.ts';
 import { connectTo } from '../support/raw-client.ts';
 import { NEVER_MS, PATIENT } from '../support/wait.ts';
@@ -25,7 +25,7 @@ const kafkaOf = (broker: Broker) => createKafka(broker.bootstrapServers);
 
 /** Starts a kafkajs consumer and collects the values that it reads. */
 async function consume(broker: Broker, topic: string, groupId = 'readers') {
-  const consumer = kafkaOf(broker).consumer({ groupId });
+  const consumer = kafkaOf(broker).consumer({ groupId, ...DEFAULT_FETCH_WAIT });
   const values: (string | undefined)[] = [];
   await consumer.connect();
   await consumer.subscribe({ topic, fromBeginning: true });

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { Partitioners } from 'kafkajs';
 import { expect, onTestFinished, test } from 'vitest';
 import { TestCluster } from '../../support/clusters.ts';
-import { createKafka } from '../../support/kafkajs.ts';
+import { createKafka, DEFAULT_FETCH_WAIT } from '../../support/kafkajs.ts';
 import { BackgroundProcess, freePort, ottla, repository, serve } from '../../support/processes.ts';
 import { untilSettled } from '../../support/settled.ts';
 
@@ -11,7 +11,7 @@ import { untilSettled } from '../../support/settled.ts';
 async function useKafkajs(bootstrap: string): Promise<void> {
   const kafka = createKafka(bootstrap);
   const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner });
-  const consumer = kafka.consumer({ groupId: 'shipping' });
+  const consumer = kafka.consumer({ groupId: 'shipping', ...DEFAULT_FETCH_WAIT });
   const values: string[] = [];
   try {
     await producer.connect();

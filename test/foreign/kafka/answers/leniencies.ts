@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest';
 import { ErrorCode } from '../../../../src/protocol/error-codes.ts';
 import type { MetadataResponse } from '../../../../src/protocol/messages/03-metadata.ts';
-import { createKafka } from '../../../support/kafkajs.ts';
+import { createKafka, DEFAULT_FETCH_WAIT } from '../../../support/kafkajs.ts';
 import { stableOffset } from '../../../support/raw-transactions.ts';
 import {
   answer,
@@ -57,7 +57,7 @@ export function leniencyAnswers(pair: BrokerPair): void {
 
   test("kafkajs's subscribe to a new topic throws", async () => {
     for (const bootstrap of [pair.ours, pair.theirs]) {
-      const consumer = createKafka(bootstrap).consumer({ groupId: 'early' });
+      const consumer = createKafka(bootstrap).consumer({ groupId: 'early', ...DEFAULT_FETCH_WAIT });
       await consumer.connect();
       const subscribed = consumer.subscribe({ topic: `early-${RUN}` }).finally(() => consumer.disconnect());
       await expect(subscribed, bootstrap).rejects.toMatchObject({ type: 'UNKNOWN_TOPIC_OR_PARTITION' });
