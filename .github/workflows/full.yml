@@ -21,7 +21,7 @@ jobs:
     container:
       image: node:20-bookworm
       options: --privileged --init
-    timeout-minutes: 180
+    timeout-minutes: 310
     steps:
       - uses: actions/checkout@v5
         with:

@@ -18,6 +18,12 @@ export default class ProgressReporter extends DefaultReporter {
     if (this.#fileCount > PROGRESS_LINES) this.log(`Running ${this.#fileCount} test files`);
   }
 
+  override onTestModuleCollected(module: TestModule): void {
+    super.onTestModuleCollected(module);
+    // vitest reports no end for a file that does not load.
+    if (module.state() === 'failed') this.printTestModule(module);
+  }
+
   override onTestCaseResult(test: TestCase): void {
     super.onTestCaseResult(test);
     const { state, errors } = test.result();

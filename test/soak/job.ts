@@ -83,13 +83,12 @@ export async function runJob(job: Job, stop: AbortSignal, timeoutMs = TIMEOUT_MS
   const report = readFileSync(logPath, 'utf8')
     .split('\n')
     .filter((line) => line.startsWith('FAILED') || line.startsWith(REPEAT_PREFIX));
-  if (!report.some((line) => line.startsWith(REPEAT_PREFIX))) {
-    if (code === 0 || (killedBy === 'stop' && report.length === 0)) {
-      removeFolder(directory);
-      return { status: code === 0 ? 'passed' : 'stopped', report: [] };
-    }
-    const cause = killedBy === 'timeout' ? 'timed out' : `ended with ${signal ?? `exit code ${code}`}`;
-    report.push(`FAILED: ${job.name} ${cause}`, REPEAT_PREFIX + job.command);
+  if (report.length === 0 && (code === 0 || killedBy === 'stop')) {
+    removeFolder(directory);
+    return { status: code === 0 ? 'passed' : 'stopped', report };
   }
+  if (killedBy === 'timeout') report.push(`FAILED: ${job.name} timed out`);
+  if (report.length === 0) report.push(`FAILED: ${job.name} ended with ${signal ?? `exit code ${code}`}`);
+  if (!report.at(-1)?.startsWith(REPEAT_PREFIX)) report.push(REPEAT_PREFIX + job.command);
   return { status: 'failed', report: [...report, `Output: ${logPath}`] };
 }

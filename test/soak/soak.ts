@@ -28,6 +28,8 @@ export async function soak({ searches, workers, stop, print }: SoakOptions): Pro
       search[status]++;
       print(`${status.padEnd(7)} ${job.name} (${Math.round(durationMs / 1000)} s)`);
       for (const line of report) print(`        ${line}`);
+      // It may have hung.
+      if (status === 'stopped') print(`        To finish it: ${job.command}`);
       failures.push(...report);
     }
   };

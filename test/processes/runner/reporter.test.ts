@@ -6,6 +6,7 @@ import { removeFolder, repository, run, temporaryFolder } from '../../support/pr
 
 const FAILING = {
   twice: "for (const name of ['first', 'second']) test(name, () => { throw new Error('cause\\ndetails'); });",
+  unloadable: "throw new Error('cause');",
   hook: "describe('suite', () => { afterAll(() => { throw new Error('cause'); }); test('passes', () => {}); });",
 };
 
@@ -48,6 +49,7 @@ test('20 files give 10 lines of progress, and each failed one is named once', as
   expect.soft(failures.sort(), stdout + stderr).toEqual([
     ['hook.test.js > outside its tests', variables, 'hook.test.js'],
     ['twice.test.js > first: cause', variables, 'twice.test.js'],
+    ['unloadable.test.js > outside its tests', variables, 'unloadable.test.js'],
   ]);
   expect(stdout.match(/^\d+(?= of 20 files)/gm)?.map(Number)).toEqual([2, 4, 6, 8, 10, 12, 14, 16, 18, 20]);
   expect(stdout).toContain('Running 20 test files\n');

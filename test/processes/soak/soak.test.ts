@@ -38,6 +38,12 @@ describe('a job', () => {
     expect(readFileSync(result.report[2]?.slice('Output: '.length) ?? '', 'utf8')).toBe('cause\n');
   });
 
+  test('is repeated as a whole when a later failure names no command', async () => {
+    const lines = ['FAILED: one case', 'To repeat it: one file', 'FAILED: a worker died'];
+    const { report } = await runJob(jobOf(`console.log('${lines.join('\\n')}'); process.exit(1)`), NO_STOP);
+    expect(report).toEqual([...lines, 'To repeat it: whole job', OUTPUT]);
+  });
+
   test('that hangs fails', async () => {
     const report = ['FAILED: sample timed out', 'To repeat it: whole job', OUTPUT];
     expect(await runJob(jobOf(FOREVER), NO_STOP, 1)).toEqual({ status: 'failed', report });
