@@ -98,13 +98,37 @@ function beginsSession({ deliveries }: FetchChain, { beforeOffset, beforeMs, fir
 }
 
 /**
+ * A consumer with `assign()` may reconnect before its first commit. Returns the pairs of chains that show this: one began the session and
+ * was closed before the committer connected, and the other goes on at exactly its next offset, where no new consumer would begin.
+ */
+function reconnectedChains(session: ConsumerSession, all: readonly FetchChain[]): FetchChain[] {
+  const { memberId, clientId, connectedMs, beforeMs, firstMs } = session;
+  if (memberId !== '') return [];
+  const unjoined = all.filter(
+    ({ first, members }) =>
+      members.length === 0 && first.clientId === clientId && beforeMs <= first.firstMs && first.firstMs <= firstMs,
+  );
+  const lost = unjoined.filter((chain) => closedMsOf(chain) < connectedMs && beginsSession(chain, session));
+  const resumed = unjoined.filter((chain) => closedMsOf(chain) >= connectedMs && !beginsSession(chain, session));
+  return resumed.flatMap((chain) => {
+    const previous = lost.findLast(
+      (other) => takesOver(chain, other) && other.deliveries.at(-1)?.endOffset === chain.first.firstOffset,
+    );
+    return previous === undefined ? [] : [previous, chain];
+  });
+}
+
+/**
  * `own` are the chains that fit a session, and `sole` those of them without a concurrent one. For want of a better fit, it may also have
  * received the records of `possible`.
  */
 export function chainsOf(session: ConsumerSession, all: readonly FetchChain[]) {
   const { groupId, memberId, clientId, connectedMs, lastMs } = session;
+  const reconnected = new Set(reconnectedChains(session, all).map(({ first }) => first));
   const during: FetchChain[] = all
-    .filter((chain) => chain.first.firstMs <= lastMs && closedMsOf(chain) >= connectedMs)
+    .filter(
+      (chain) => chain.first.firstMs <= lastMs && (closedMsOf(chain) >= connectedMs || reconnected.has(chain.first)),
+    )
     .map((chain) => ({ ...chain, deliveries: chain.deliveries.filter(({ firstMs }) => firstMs <= lastMs) }));
   const named = during.filter(({ first }) => first.clientId === clientId);
   const begins = (chain: FetchChain): boolean => beginsSession(chain, session);
@@ -119,6 +143,7 @@ export function chainsOf(session: ConsumerSession, all: readonly FetchChain[]) {
   const own = fitting.filter(
     (chain) =>
       starts.includes(chain) ||
+      reconnected.has(chain.first) ||
       (joined.includes(chain) && fitsOnlyGroup(chain, groupId)) ||
       starts.every((start) => !areConcurrent(chain, start) || takesOver(chain, start)),
   );

@@ -160,7 +160,8 @@ export class History {
     const { consumers, ledgers } = this;
     this.rebalanceCount++;
     const hasNamesakes = this.protocol === 'assign' && (consumers.length > 1 || ledgers.some((it) => it.hasNamesakes));
-    for (const ledger of ledgers) ledger.hasNamesakes = hasNamesakes;
+    const hasTwin = this.protocol === 'assign' && this.strangers.some(({ settings }) => settings.isTwin);
+    for (const ledger of ledgers) Object.assign(ledger, { hasNamesakes, hasTwin });
     if (isCareful) for (const consumer of consumers) await consumer.commit();
     const isOutOfRange = ({ committed = -1, logStart }: PartitionLedger) => committed < logStart;
     this.doubtUncommitted(ledgers, (it) => (this.reset === 'latest' && isOutOfRange(it) ? it.end : 0));
@@ -177,10 +178,7 @@ export class History {
       const isPartial = this.profile !== 'healthy' && this.random.int(2) === 0;
       for (const [consumer, owned] of plan) {
         // A consumer that hands over a partition and stays connected is a twin of its successor, with its uncommitted seeks.
-        for (const [ledger, { position }] of consumer.places) {
-          const jumped = new Set([...ledger.passed].filter((offset) => !ledger.fetched.has(offset)));
-          if (!owned.includes(ledger)) ledger.doubt('a shared client id', ledger.committed ?? 0, position, jumped);
-        }
+        for (const [ledger, { position }] of consumer.places) if (!owned.includes(ledger)) ledger.handOver(position);
         await consumer.own([...consumer.places.keys()].filter((it) => owned.includes(it)));
       }
       for (const [consumer, owned] of plan)

@@ -53,9 +53,12 @@ export class PartitionLedger {
   isLate = false;
   /** True when several clients with `assign()` and one client id have run at once. Only a commit tells their fetches from a twin's. */
   hasNamesakes = false;
+  /** True when the group uses `assign()` beside a twin. Until the first commit here, either of them may have started in this partition. */
+  hasTwin = false;
   /** True when the last commit came from a producer. */
   isCommittedInTransaction = false;
   #firstCommitLogStart: number | undefined;
+  readonly #jumpedByPredecessors = new Set<number>();
 
   constructor(topic: string, partition: number) {
     this.topic = topic;
@@ -90,6 +93,12 @@ export class PartitionLedger {
     const offsets = this.doubts.get(cause) ?? new Set();
     for (let offset = from; offset < to; offset++) if (among?.has(offset) ?? true) offsets.add(offset);
     this.doubts.set(cause, offsets);
+  }
+
+  /** Notes that a consumer with `assign()` gives up the partition at a position, and stays connected. */
+  handOver(position: number): void {
+    for (let offset = this.committed ?? 0; offset < position; offset++)
+      if (this.passed.has(offset) && !this.fetched.has(offset)) this.#jumpedByPredecessors.add(offset);
   }
 
   /** The offset after everything that the group has committed, passed or fetched. */
@@ -136,6 +145,9 @@ export class PartitionLedger {
     if (this.isStartForgotten || (isGone && this.fetchedFillers.has(offset))) return true;
     if (this.fetchedByTwins.has(offset) && !(isCommitted && this.processed.has(offset))) return true;
     if (this.hasNamesakes && !isCommitted && (isGone || offset < this.furthest)) return true;
+    if (this.hasTwin && this.committed === undefined && offset < (this.consumer?.start ?? 0)) return true;
+    // One connection has jumped over it and another has fetched it. A commit with their client id fits both.
+    if (this.#jumpedByPredecessors.has(offset) && this.fetched.has(offset)) return true;
     return [...this.doubts.values()].some((offsets) => offsets.has(offset));
   }
 
