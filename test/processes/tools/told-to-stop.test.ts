@@ -8,7 +8,7 @@ import { writeFileSync } from 'node:fs';
 import { connect, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { createServer as createTlsServer } from 'node:tls';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { testCertificate, testKey } from '../../client/certificate.ts';
 import { IS_FULL_RUN } from '../../support/full-run.ts';
 import {
@@ -56,8 +56,10 @@ let healthy: ServedBroker;
 beforeAll(async () => {
   healthy = await startBroker();
 });
+afterEach(() => {
+  for (const tool of tools.splice(0)) tool.child.kill('SIGKILL');
+});
 afterAll(async () => {
-  for (const tool of tools) tool.child.kill('SIGKILL');
   // A frozen process reacts to SIGKILL only.
   await Promise.all(brokers.map((broker) => broker.stop('SIGKILL')));
   removeFolder(folder);
@@ -380,15 +382,14 @@ test('the second signal ends a consumer at once while the broker is frozen', { t
 describe.each(Object.entries(TROUBLES))('a broker that %s while tools work with it', (_, happen) => {
   test.each(ROUNDS)('every tool ends in time (round %d)', { timeout: LONG_MS }, async (round) => {
     const broker = await startBroker();
-    const startWorking = async (one: (typeof WORKING)[number], i: number) => {
+    const runs: { ending: Ending; run: Run }[] = [];
+    // One after another: on a busy machine, a tool's own limit could expire while all the others start.
+    for (const [i, one] of WORKING.entries()) {
       const ending = endingOf(one, i, round);
       const run = start(one, broker.bootstrap, ending, WORKING_LIMIT_MS);
       await run.process.untilPrinted(one.works, 60_000);
-      return { ending, run };
-    };
-    const [first, ...others] = WORKING.map((one, i) => () => startWorking(one, i));
-    const runs = first === undefined ? [] : [await first()];
-    runs.push(...(await Promise.all(others.map((begin) => begin()))));
+      runs.push({ ending, run });
+    }
     await happen(broker);
     const fromMs = performance.now();
     const offenders = await Promise.all(runs.map(({ run, ending }) => end({ ...run, fromMs }, ending)));
