@@ -98,17 +98,18 @@ function beginsSession({ deliveries }: FetchChain, { beforeOffset, beforeMs, fir
 }
 
 /**
- * A consumer with `assign()` may reconnect before its first commit. Returns the pairs of chains that show this: one began the session and
- * was closed before the committer connected, and the other goes on at exactly its next offset, where no new consumer would begin.
+ * A consumer with `assign()` may reconnect before its first commit, or after a producer's. Returns the pairs of chains that show this: one
+ * began the session and was closed before the committer connected, and the other goes on at exactly its next offset.
  */
 function reconnectedChains(session: ConsumerSession, all: readonly FetchChain[]): FetchChain[] {
   const { memberId, clientId, connectedMs, beforeMs, firstMs } = session;
   if (memberId !== '') return [];
   const unjoined = all.filter(
-    ({ first, members }) =>
-      members.length === 0 && first.clientId === clientId && beforeMs <= first.firstMs && first.firstMs <= firstMs,
+    ({ first, members }) => members.length === 0 && first.clientId === clientId && first.firstMs <= firstMs,
   );
-  const lost = unjoined.filter((chain) => closedMsOf(chain) < connectedMs && beginsSession(chain, session));
+  const lost = unjoined.filter(
+    (chain) => beforeMs <= closedMsOf(chain) && closedMsOf(chain) < connectedMs && beginsSession(chain, session),
+  );
   const resumed = unjoined.filter((chain) => closedMsOf(chain) >= connectedMs && !beginsSession(chain, session));
   return resumed.flatMap((chain) => {
     const previous = lost.findLast(
