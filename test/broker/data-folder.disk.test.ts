@@ -44,7 +44,9 @@ describe('a log whose partition.metadata is damaged', () => {
       await second.close();
 
       writeFileSync(file, whole);
-      expect(await readAll(await connect(await start({ dataDir })), 't', 0)).toEqual(['a']);
+      const restored = await start({ dataDir });
+      expect(await readAll(await connect(restored), 't', 0)).toEqual(['a']);
+      await restored.close();
     } finally {
       removeFolder(dataDir);
     }
@@ -109,7 +111,9 @@ describe('the metadata log of the only controller', () => {
         );
         await expect(start({ dataDir })).rejects.toThrow(/Restore the directory from a backup/);
         writeFileSync(path, whole);
-        expect(await readAll(await connect(await start({ dataDir })), 't', 0)).toEqual(['a']);
+        const restored = await start({ dataDir });
+        expect(await readAll(await connect(restored), 't', 0)).toEqual(['a']);
+        await restored.close();
       } finally {
         removeFolder(dataDir);
         removeFolder(copy);
