@@ -4,6 +4,7 @@ import { type Consumer, Partitioners } from 'kafkajs';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { startBroker, startCluster } from '../../../src/index.ts';
 import { commandLine, type Fields, type Front, http, library, type Steered } from '../../control/fronts.ts';
+import { IS_FULL_RUN } from '../../support/full-run.ts';
 import { createKafka } from '../../support/kafkajs.ts';
 import { removeFolder, temporaryFolder } from '../../support/processes.ts';
 
@@ -63,11 +64,12 @@ describe.each([
   // A busy machine must not cost a broker its session.
   { where: 'three brokers', brokers: 3, start: () => startCluster({ config: { 'broker.session.timeout.ms': 6000 } }) },
 ])('$where', ({ brokers, start }) => {
-  describe.each([
+  const interfaces = [
     { name: 'the library', frontOf: library },
     { name: 'HTTP', frontOf: http },
     { name: 'the command line', frontOf: commandLine },
-  ])('$name', ({ frontOf }) => {
+  ];
+  describe.each(brokers === 1 || IS_FULL_RUN ? interfaces : interfaces.slice(0, 1))('$name', ({ frontOf }) => {
     let steered: Steered;
     beforeAll(async () => {
       steered = await start();
