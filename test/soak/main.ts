@@ -24,14 +24,15 @@ const program = new Command('npm run soak --')
   .description('Run the generated tests, the simulation and the crash test on fresh seeds.')
   .option('--minutes <n>', 'how long to run', parseMinutes, 10)
   .option('--workers <n>', 'how many jobs run at once', parseWorkers, Math.min(availableParallelism(), 8))
-  .option('--only <text>', '"simulation", "crash", or a part of the path of test files')
-  .showHelpAfterError()
+  .option('--match <text>', '"simulation", "crash", or a part of the path of test files')
+  .showHelpAfterError('npm needs -- before the options: npm run soak -- --minutes 10, or npm run soak -- --help')
   .parse();
-const { minutes, workers, only = '' } = program.opts<{ minutes: number; workers: number; only?: string }>();
+const { minutes, workers, match = '' } = program.opts<{ minutes: number; workers: number; match?: string }>();
 
-if (!hasForeignPrograms()) console.log('test/foreign is left out, because .ci/install has not run.');
-const searches = searchesMatching(only);
-if (searches.length === 0) program.error(`error: no generated test matches "${only}"`);
+const searches = searchesMatching(match);
+if (!hasForeignPrograms() && (match === '' || searches.length === 0))
+  console.log('test/foreign is left out, because .ci/install has not run.');
+if (searches.length === 0) program.error(`error: no generated test matches "${match}"`);
 
 // A test's own seed variable would win over the fresh seeds.
 for (const name of Object.keys(process.env)) if (/^OTTLA_[A-Z]+_SEEDS?$/.test(name)) delete process.env[name];

@@ -117,7 +117,7 @@ test.each([
   ['--minutes 0.001', 'No job had the time to finish.'],
   ['--minutes ten', 'It must be a number above 0'],
   ['--workers 0', 'It must be an integer'],
-  ['--only nothing-like-it', 'no generated test matches'],
+  ['--match nothing-like-it', 'no generated test matches'],
 ])('npm run soak -- %s fails', async (options, message) => {
   const args = ['scripts/run-ts.mjs', 'test/soak/main.ts', ...options.split(' ')];
   const { code, stdout, stderr } = await run(process.execPath, args);
