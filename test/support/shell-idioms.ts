@@ -1,6 +1,6 @@
 /**
- * Shell idioms around Kafka's scripts, with the output that Apache Kafka 4.4 gives. The second tier runs the table with ottla's
- * scripts, and the third with Apache Kafka's classes.
+ * Shell idioms around Kafka's scripts, with the output that Apache Kafka 4.4 gives. test/processes runs the table with ottla's
+ * scripts, and test/foreign with Apache Kafka's classes.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
