@@ -96,6 +96,11 @@ test.concurrent('a refusal that is tried again is named once during the wait, an
       groups: [{ id: 'billing', offsets: { orders: 'earliest' } }],
     },
   });
+  // This creates __transaction_state. After the faults, a busy machine would take long enough for a second reason to be printed.
+  const first = start(broker.bootstrapServers, 'produce orders -X transactional.id=first', {
+    file: 'patient.properties',
+  });
+  expect(await first.code).toBe(0);
   const refusals = {
     Produce: 'NOT_ENOUGH_REPLICAS',
     ListOffsets: 'OFFSET_NOT_AVAILABLE',
