@@ -79,6 +79,7 @@ describe('--zookeeper', () => {
   test('at a terminal without a local broker, the error names the option to use', async () => {
     local.isThere = false;
     const { stderr } = await runCaptured(topics, ['--zookeeper', 'z:2181', '--list'], { terminal: true });
+    expect(stderr).toContain(`no broker runs at ${local.address}`);
     expect(stderr).toContain("Kafka has removed --zookeeper. Use --bootstrap-server with a broker's address.");
   });
 });

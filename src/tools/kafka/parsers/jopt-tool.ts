@@ -60,8 +60,10 @@ function parserFailure({ parserErrors, options }: Spec, { className, message, re
 async function withoutZookeeper<D extends OptionDeclarations>(line: CommandLine<D>, io: CommandContext) {
   const isIgnored = line.has('bootstrap-server');
   const brokers = io.tool?.zooKeeperBrokers;
-  if (!isIgnored && brokers === undefined && !(await hasLocalBroker()))
-    throw unrecognizedOption('zookeeper', Object.keys(line.declarations));
+  if (!isIgnored && brokers === undefined && !(await hasLocalBroker())) {
+    const { message, reason } = unrecognizedOption('zookeeper', Object.keys(line.declarations));
+    throw new JoptError('UnrecognizedOptionException', message, `no broker runs at ${LOCAL_BROKER}, and ${reason}`);
+  }
   const effect = isIgnored ? 'it is ignored' : `using the local broker ${brokers ?? LOCAL_BROKER} instead`;
   io.stderr.write(
     `WARNING: --zookeeper is not an option any more: Kafka runs without ZooKeeper since 4.0; ${effect}. Give the address of a broker with --bootstrap-server.\n`,

@@ -1,45 +1,113 @@
 /** Finds the brokers that the `--zookeeper` of an old command line stands for. */
-import { parseHostPort } from '../../../client/connections/bootstrap.ts';
 import { isZooKeeperNode } from '../../../instances/classic-clusters.ts';
-import { type LocalInstance, localInstances } from '../../../instances/instances.ts';
+import { localInstances } from '../../../instances/instances.ts';
 import type { CommandContext } from '../../framework/context.ts';
+import { LOCAL_BROKER } from '../../instances/local-broker.ts';
 import { portsOf } from '../../targeting/identity.ts';
+import { type Address, addressOf, parseConnect, ZOOKEEPER_PORT } from '../../targeting/node-addresses.ts';
 import { isOnThisMachine } from '../../targeting/read-only-cluster.ts';
 import { TargetError } from '../../targeting/words.ts';
 
-const DEFAULT_PORT = 2181;
-
-/** Reads `host[:port],…[/chroot]`. */
-function serversIn(connect: string): { host: string; port: number }[] {
-  const [servers = ''] = connect.split('/');
-  return servers.split(',').map((text) => parseHostPort(text) ?? { host: text.trim(), port: DEFAULT_PORT });
+/** A local instance as `--zookeeper` sees it. */
+export interface ZooKeeperOwner {
+  readonly name: string;
+  /** The port of its `zookeeper-server-start`; undefined for a standalone broker. */
+  readonly controllerPort: number | undefined;
+  /** The servers in `zookeeper.connect` of its brokers, each with the chroot. */
+  readonly keys: readonly string[];
+  readonly isControllerRunning: boolean;
+  readonly isBrokerRunning: boolean;
+  /** True when one of its running brokers has the default port. */
+  readonly hasDefaultPort: boolean;
 }
 
+const USE_BROKER = 'name a broker with --bootstrap-server';
+
 /** A name without a dot is taken for a service of a compose file. Of the loopback addresses, only the usual ones are no alias. */
-function isRemote({ host, port }: { host: string; port: number }): boolean {
-  if (!/[.:]/.test(host) || /^host\.(?:docker|containers)\.internal$/i.test(host)) return false;
+function isRemote({ host, port }: Address): boolean {
+  if (!/[.:]/.test(host) || /^host\.(?:docker|containers)\.internal$/.test(host)) return false;
   return (host.startsWith('127.') && host !== '127.0.0.1') || !isOnThisMachine(`${host}:${port}`);
 }
 
-/** The cluster whose controller `zookeeper-server-start` runs at this address, or ran there last. */
-function classicClusterAt(connect: string, { env }: CommandContext): LocalInstance | undefined {
-  const ports = serversIn(connect).flatMap((server) => (isRemote(server) ? [] : server.port));
-  const clusters = localInstances(env).filter(({ members }) =>
-    members.some(({ node }) => node && isZooKeeperNode(node) && portsOf(node).some((port) => ports.includes(port))),
-  );
-  return clusters.find(({ members }) => members[0]?.isRunning) ?? clusters.find(({ isRunning }) => isRunning);
+function localOwners({ env }: CommandContext): ZooKeeperOwner[] {
+  return localInstances(env).map((instance) => {
+    const nodes = [instance, ...instance.members].flatMap(({ node, isRunning }) => (node ? { node, isRunning } : []));
+    const controller = nodes.find(({ node }) => isZooKeeperNode(node));
+    const running = nodes.filter((each) => each !== controller && each.isRunning);
+    return {
+      name: instance.name,
+      controllerPort: controller && addressOf(controller.node.bootstrapServers).port,
+      keys: (running.length > 0 ? running : nodes).flatMap(({ node }) => node.zooKeeper ?? []),
+      isControllerRunning: controller?.isRunning === true,
+      isBrokerRunning: running.length > 0,
+      hasDefaultPort: running.some(({ node }) => portsOf(node).includes(addressOf(LOCAL_BROKER).port)),
+    };
+  });
 }
 
-/** Returns the name of the local cluster that the option names. Throws TargetError for a deletion that is meant for another machine. */
+/** The instances that have an address, the likeliest first. A controller has its port under every chroot. */
+function ownersOf(connect: string, all: readonly ZooKeeperOwner[]): ZooKeeperOwner[] {
+  const { servers, chroot } = parseConnect(connect);
+  const ports = servers.flatMap((server) => (isRemote(server) ? [] : server.port));
+  const isNamed = (own: Address): boolean =>
+    ports.includes(own.port) || servers.some((server) => server.host === own.host && server.port === own.port);
+  const isOwner = ({ controllerPort, keys, isBrokerRunning }: ZooKeeperOwner): boolean => {
+    const own = keys.map(parseConnect);
+    if (controllerPort !== undefined)
+      return ports.includes(controllerPort) || own.some((each) => each.servers.some(isNamed));
+    // Nearly every file has the default address, so a stopped standalone broker has no claim to it.
+    const claims = ({ port }: Address): boolean => isBrokerRunning || port !== ZOOKEEPER_PORT || chroot !== '';
+    return own.some((each) => each.chroot === chroot && each.servers.filter(claims).some(isNamed));
+  };
+  return all.filter(isOwner).sort((a, b) => rankOf(b) - rankOf(a));
+}
+
+function rankOf({ isControllerRunning, isBrokerRunning, hasDefaultPort, controllerPort }: ZooKeeperOwner): number {
+  if (isControllerRunning) return 4;
+  if (!isBrokerRunning) return 0;
+  return controllerPort !== undefined ? 3 : 1 + Number(hasDefaultPort);
+}
+
+/** Returns the name of the instance that has the address; undefined for the broker on the default port. Throws TargetError. */
+export function chooseOwner(connect: string, all: readonly ZooKeeperOwner[]): string | undefined {
+  const mismatch = ({ name, keys }: ZooKeeperOwner): TargetError =>
+    new TargetError(
+      `no local cluster has the ZooKeeper address ${connect}; "${name}" has ${keys[0]}`,
+      `Correct the address, or ${USE_BROKER}.`,
+    );
+  const [owner, second] = ownersOf(connect, all);
+  if (owner === undefined) {
+    const other = all.find(({ hasDefaultPort, keys }) => hasDefaultPort && keys.length > 0);
+    if (other !== undefined) throw mismatch(other);
+    return undefined;
+  }
+  const { name, keys } = owner;
+  if (keys.length === 0)
+    throw new TargetError(
+      `no broker has joined the cluster "${name}" at ${connect}`,
+      `Start one with kafka-server-start, or ${USE_BROKER}.`,
+    );
+  if (!keys.some((key) => parseConnect(key).chroot === parseConnect(connect).chroot)) throw mismatch(owner);
+  if (!owner.isBrokerRunning)
+    throw new TargetError(
+      `--zookeeper ${connect} belongs to "${name}", which has no running broker`,
+      `For another cluster, ${USE_BROKER}. To start this one, run: ottla start ${name}`,
+    );
+  if (second !== undefined && rankOf(second) === rankOf(owner))
+    throw new TargetError(
+      `"${name}" and "${second.name}" are separate clusters with the ZooKeeper address ${connect}`,
+      `Select one with --profile, or ${USE_BROKER}.`,
+    );
+  return owner.controllerPort === undefined && owner.hasDefaultPort ? undefined : name;
+}
+
+/** Like {@link chooseOwner} for this machine. Also throws TargetError for a deletion that is meant for another machine. */
 export function instanceOfZooKeeper(connect: string, destroys: boolean, io: CommandContext): string | undefined {
-  const remote = serversIn(connect).find(isRemote);
+  const remote = parseConnect(connect).servers.find(isRemote);
   if (remote !== undefined && destroys)
     throw new TargetError(
       `--zookeeper names ${remote.host}, but without ZooKeeper this command would delete data of the local broker`,
       'Nothing was changed. Name a broker of that cluster with --bootstrap-server.',
     );
-  const cluster = classicClusterAt(connect, io);
-  if (cluster !== undefined && cluster.bootstrapServers === undefined)
-    throw new TargetError(`no broker has joined the cluster at ${connect}`, 'Start one with kafka-server-start.');
-  return cluster?.name;
+  return chooseOwner(connect, localOwners(io));
 }

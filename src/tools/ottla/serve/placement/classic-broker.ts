@@ -10,15 +10,16 @@ import { isClassicClusterId, isZooKeeperNode } from '../../../../instances/class
 import { holdsCluster } from '../../../../instances/instance-records.ts';
 import { type RunningNode, startedNodes } from '../../../../instances/running-nodes.ts';
 import type { CommandContext } from '../../../framework/context.ts';
-import { brokerProperties, DEFAULT_HOST, DEFAULT_PORT } from '../properties.ts';
 import {
   addressOf,
+  hostAndPort,
   isThisMachine,
   keyOf,
   parseConnect,
   resolvesToThisMachine,
   type ZooKeeperConnect,
-} from './addresses.ts';
+} from '../../../targeting/node-addresses.ts';
+import { brokerProperties, DEFAULT_HOST, DEFAULT_PORT } from '../properties.ts';
 import { shareSettings } from './classic-controller.ts';
 import {
   dataOf,
@@ -29,13 +30,7 @@ import {
   type Properties,
   type Start,
 } from './local-nodes.ts';
-import {
-  CONTROLLER_ID,
-  CONTROLLER_LISTENER,
-  configProblem,
-  hostAndPort,
-  ZOOKEEPER_ERA_PROPERTY,
-} from './zookeeper-files.ts';
+import { CONTROLLER_ID, CONTROLLER_LISTENER, configProblem, ZOOKEEPER_ERA_PROPERTY } from './zookeeper-files.ts';
 
 /** Kafka's default of zookeeper.connection.timeout.ms. */
 const CONNECT_TIMEOUT_MS = 18_000;
@@ -44,6 +39,7 @@ const BLIND_WAIT_MS = 1000;
 const POLL_MS = 50;
 /** ZooKeeper numbered brokers without an id from reserved.broker.max.id + 1. */
 const RESERVED_MAX_ID = 1000;
+const REPLICA_COUNTS = ['default.replication.factor', 'offsets.topic.replication.factor', 'min.insync.replicas'];
 const START_CONTROLLER = 'zookeeper-server-start -daemon zookeeper.properties';
 
 interface ClassicStart extends Start {
@@ -92,8 +88,8 @@ async function awaitController({ connect, io }: ClassicStart): Promise<RunningNo
   return outcome?.controller;
 }
 
-/** The standalone brokers that a real ZooKeeper would have put into one cluster with this one. */
-function standalonesBeside({ connect, io }: ClassicStart, others: readonly LocalNode[]): LocalNode[] {
+/** The brokers that a real ZooKeeper would have put into one cluster with this one. */
+function withSameConnect({ connect, io }: ClassicStart, others: readonly LocalNode[]): LocalNode[] {
   const keysOf = (other: LocalNode): readonly string[] => {
     if (other.node.zooKeeper !== undefined) return other.node.zooKeeper;
     const last = lastPropertiesOf(other, io.env);
@@ -101,36 +97,46 @@ function standalonesBeside({ connect, io }: ClassicStart, others: readonly Local
       ? []
       : parseConnect(last.get('zookeeper.connect') ?? '').keys;
   };
-  return others.filter(
-    (other) => !isClassicClusterId(other.clusterId) && keysOf(other).some((key) => connect.keys.includes(key)),
-  );
+  return others.filter((other) => keysOf(other).some((key) => connect.keys.includes(key)));
 }
 
-/** Rejects a new broker that is one of a set. A stopped broker counts only if its file lies beside ours: all tutorials name port 2181. */
-function checkIsAlone(start: ClassicStart): void {
-  const { connect, connectText, directory, id, options, io } = start;
+function warnOfSeparateClusters(start: ClassicStart, clusterId?: string): void {
+  const others = otherNodes(start.directory, start.io.env).filter(
+    (other) => other.isRunning && other.clusterId !== clusterId,
+  );
+  for (const { name } of withSameConnect(start, others))
+    start.warn(`broker "${name}" has the same zookeeper.connect, but is in a separate cluster`);
+}
+
+/**
+ * True when a new broker is evidently meant for another one's cluster: it has an id of its own, and its file lies beside the other's
+ * or needs several brokers. The same zookeeper.connect proves nothing, because all tutorials name port 2181.
+ */
+function isMeantFor({ id, node, options, io }: ClassicStart, { isRunning, node: other }: LocalNode): boolean {
+  if (id === String(other.nodeId)) return false;
   const file = realDirectory(resolve(io.cwd, options.configFile ?? ''));
-  const isOfSet = ({ isRunning, node: { configFile, nodeId } }: LocalNode): boolean =>
-    isRunning ||
-    (configFile !== undefined &&
-      dirname(configFile) === dirname(file) &&
-      (id === undefined ? configFile !== file : id !== String(nodeId)));
-  const others = otherNodes(directory, io.env).filter(isOfSet);
+  const isBeside = other.configFile !== undefined && dirname(other.configFile) === dirname(file);
+  if (!isRunning) return isBeside && other.configFile !== file;
+  return isBeside || REPLICA_COUNTS.some((name) => Number(node.properties.get(name)) > 1);
+}
+
+/** Rejects a new broker that is one of a set. */
+function checkIsAlone(start: ClassicStart): void {
+  const { connect, connectText, directory, io } = start;
+  const others = withSameConnect(start, otherNodes(directory, io.env)).filter((other) => isMeantFor(start, other));
   const [{ host, port } = { host: '', port: 0 }] = connect.servers;
   const startIt = `${START_CONTROLLER}    (with a dataDir, and clientPort=${port})`;
   const alone = 'For a separate broker, remove zookeeper.connect from its file.';
-  const member = others.find(
-    ({ clusterId, node }) => isClassicClusterId(clusterId) && node.zooKeeper?.some((key) => connect.keys.includes(key)),
-  );
+  const member = others.find(({ clusterId }) => isClassicClusterId(clusterId));
   if (member !== undefined) {
     throw configProblem(
       `no controller runs at zookeeper.connect=${connectText}, so this broker cannot join the cluster of broker "${member.name}"`,
       `Start the controller first:\n  ${startIt}\n${alone}`,
     );
   }
-  const [first, ...more] = standalonesBeside(start, others);
+  const [first] = others;
   if (first === undefined) return;
-  const names = [first, ...more].map(({ name }) => name).join(' ');
+  const names = others.map(({ name }) => name).join(' ');
   const steps = [
     ...(isThisMachine(host) ? [] : [`set zookeeper.connect=localhost:${port} in all files`]),
     `ottla purge ${names}    (deletes its topics; or stop it, and give it new log.dirs)`,
@@ -144,11 +150,12 @@ function checkIsAlone(start: ClassicStart): void {
 }
 
 function standalone(start: ClassicStart, why: string): Placement {
-  const { node, connect, id, logger } = start;
-  logger.warn(`this broker is standalone: ${why}`);
+  const { node, connect, id, warn } = start;
+  warn(`this broker is standalone: ${why}`);
+  warnOfSeparateClusters(start);
   for (const name of node.properties.keys())
     if (ZOOKEEPER_ERA_PROPERTY.test(name) && !name.startsWith('zookeeper.'))
-      logger.warn(`the property ${name} was removed in Kafka 4.0, and has no effect on a standalone broker`);
+      warn(`the property ${name} was removed in Kafka 4.0, and has no effect on a standalone broker`);
   const properties = new Map([...node.properties].filter(([name]) => name !== 'broker.id' || id !== undefined));
   return { node: { properties }, note: { zooKeeper: connect.keys } };
 }
@@ -205,19 +212,16 @@ function checkCanJoin({ node, connect }: ClassicStart, members: readonly LocalNo
 }
 
 async function member(start: ClassicStart, clusterId: string, running: RunningNode | undefined): Promise<Placement> {
-  const { node, connect, directory, meta, logger, io } = start;
-  const others = otherNodes(directory, io.env);
-  const members = others.filter((other) => other.clusterId === clusterId);
+  const { node, connect, directory, meta, warn, io } = start;
+  const members = otherNodes(directory, io.env).filter((other) => other.clusterId === clusterId);
   checkCanJoin(start, members);
   const nodeId = nodeIdOf(start, members);
-  for (const { name } of standalonesBeside(start, others).filter(({ isRunning }) => isRunning))
-    logger.warn(`broker "${name}" has the same zookeeper.connect, but is standalone and not part of this cluster`);
+  warnOfSeparateClusters(start, clusterId);
   const controller = running ?? members.map((other) => other.node).find(isZooKeeperNode);
   const [named = { host: '', port: 0 }] = connect.servers;
   const address = controller?.bootstrapServers ?? keyOf(named);
-  if (running === undefined)
-    logger.warn(`no controller runs at ${address} yet; this broker waits for: ${START_CONTROLLER}`);
-  else if (meta === undefined) logger.warn(`this broker joins the cluster of the controller at ${address}`);
+  if (running === undefined) warn(`no controller runs at ${address} yet; this broker waits for: ${START_CONTROLLER}`);
+  else if (meta === undefined) warn(`this broker joins the cluster of the controller at ${address}`);
   const kept = [...node.properties].filter(([name]) => !ZOOKEEPER_ERA_PROPERTY.test(name) && name !== 'broker.id');
   const properties = new Map([
     ['broker.heartbeat.interval.ms', '500'],
@@ -250,7 +254,7 @@ export async function placeClassicBroker(given: Start): Promise<Placement> {
     );
   }
   const clusterId = meta?.get('cluster.id');
-  if (meta !== undefined && !isClassicClusterId(clusterId)) {
+  if (clusterId !== undefined && !isClassicClusterId(clusterId)) {
     const isBesideController = (await runningController(start.connect, io)) !== undefined;
     const remedy = isBesideController ? `. To join the controller at ${connectText}, give it new log.dirs` : '';
     return standalone(start, `${directory} holds a cluster of its own, so zookeeper.connect has no effect${remedy}`);

@@ -22,23 +22,23 @@ export function shareSettings(properties: Properties, controllerDirectory: strin
   nodeFileSystem.writeFileAtomically(path, propertiesText(shared), OWNER_ONLY);
 }
 
-function warnOfNewCluster({ node, logger, io }: Start, directory: string): void {
+function warnOfNewCluster({ node, warn, io }: Start, directory: string): void {
   const real = join(dirname(directory), 'version-2');
-  if (existsSync(real)) logger.warn(`${real} holds the data of a real ZooKeeper, which is neither read nor changed`);
+  if (existsSync(real)) warn(`${real} holds the data of a real ZooKeeper, which is neither read nor changed`);
   const port = node.properties.get('controller.quorum.voters')?.replace(/^.*:/, '');
   const brokers = otherNodes(directory, io.env).filter(
     (other) => other.isRunning && other.node.zooKeeper?.some((key) => key.split('/')[0] === `localhost:${port}`),
   );
   if (brokers.length === 0) return;
   const names = brokers.map(({ name }) => name).join(', ');
-  logger.warn(`this controller begins a new cluster, which these running brokers are not part of: ${names}`);
+  warn(`this controller begins a new cluster, which these running brokers are not part of: ${names}`);
 }
 
 export function placeController(start: Start): Placement {
   const { io } = start;
   const { directory, meta } = dataOf(start);
   if (meta === undefined) warnOfNewCluster(start, directory);
-  else if (!isClassicClusterId(meta.get('cluster.id')))
+  else if (meta.has('cluster.id') && !isClassicClusterId(meta.get('cluster.id')))
     throw configProblem(`${directory} holds the data of another node`, 'Choose another dataDir.');
   let readSettings = (): void => {};
   return {

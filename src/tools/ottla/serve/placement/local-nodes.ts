@@ -2,7 +2,6 @@
 
 import { resolve } from 'node:path';
 import { attempt } from '../../../../base/errors.ts';
-import type { Logger } from '../../../../base/logger.ts';
 import { realDirectory } from '../../../../base/system/files/real-directory.ts';
 import { dataDirsOf, metaPropertiesIn } from '../../../../configs/log-dirs.ts';
 import { readPropertiesFile } from '../../../../configs/properties.ts';
@@ -21,8 +20,9 @@ export type Properties = ReadonlyMap<string, string>;
 export interface Start {
   readonly node: NodeOptions;
   readonly options: ServeOptions;
-  readonly logger: Logger;
   readonly io: CommandContext;
+  /** Logs a warning once the node is open. It would be untrue of a node that fails before. */
+  warn(message: string): void;
   /** Waits until no other new node decides on its cluster. They wait in turn until this one is open. */
   lock(): Promise<void>;
 }

@@ -1,5 +1,6 @@
 /** Finds the cluster of a node that is started from its own properties, and starts the node in it. */
 
+import type { Logger } from '../../../../base/logger.ts';
 import { defaultDirectory } from '../../../../base/system/files/user-directories.ts';
 import { takeLauncherLock } from '../../../../cluster/processes/launcher-lock.ts';
 import { type NodeOptions, type StartedNode, startNode } from '../../../../node/start-node.ts';
@@ -19,7 +20,7 @@ async function place(start: Start): Promise<Placement> {
 /** @param describe gets the fields for the node's note, before the node is open */
 export async function startInCluster(
   node: NodeOptions,
-  context: Pick<Start, 'options' | 'logger' | 'io'>,
+  context: Pick<Start, 'options' | 'io'> & { readonly logger: Logger },
   describe: (note: Placement['note']) => void,
 ): Promise<StartedNode> {
   let release = (): void => {};
@@ -31,9 +32,11 @@ export async function startInCluster(
     );
   };
   try {
-    const placement = await place({ ...context, node, lock });
+    const warnings: string[] = [];
+    const placement = await place({ ...context, node, lock, warn: (message) => warnings.push(message) });
     describe(placement.note);
     const onOpened: NodeOptions['onOpened'] = (opened) => {
+      for (const message of warnings) context.logger.warn(message);
       node.onOpened?.(opened);
       placement.node?.onOpened?.(opened);
       release();

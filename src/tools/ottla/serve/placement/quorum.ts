@@ -10,7 +10,7 @@ import { entriesOf } from '../../../../instances/instance-records.ts';
 import { tcpConnector } from '../../../../network/connector.ts';
 import { PeerConnection } from '../../../../network/peer-connection.ts';
 import { describeClusterRequest, describeClusterResponse } from '../../../../protocol/messages/60-describe-cluster.ts';
-import { type Address, addressOf, keyOf } from './addresses.ts';
+import { type Address, addressOf, keyOf } from '../../../targeting/node-addresses.ts';
 import {
   dataOf,
   type LocalNode,

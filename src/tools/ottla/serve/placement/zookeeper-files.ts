@@ -5,6 +5,7 @@ import { safeLine } from '../../../../base/text/escape.ts';
 import { isBrokerProperty } from '../../../../configs/config-tables.ts';
 import { logDirsText } from '../../../../configs/log-dirs.ts';
 import { CommandError } from '../../../framework/error.ts';
+import { hostAndPort } from '../../../targeting/node-addresses.ts';
 import type { ServeOptions } from '../properties.ts';
 
 type Properties = ReadonlyMap<string, string>;
@@ -22,10 +23,6 @@ export const ZOOKEEPER_ERA_PROPERTY =
 
 export function configProblem(message: string, hint: string): CommandError {
   return new CommandError('INVALID_CONFIG', safeLine(message), { hint });
-}
-
-export function hostAndPort(host: string, port: number | string): string {
-  return `${host.includes(':') ? `[${host}]` : host}:${port}`;
 }
 
 /** True for a broker that has a file with `zookeeper.connect` and without KRaft's settings, and that keeps its data. */

@@ -1,5 +1,5 @@
 /** Goal: the tutorials' set-up with zookeeper-server-start gives one cluster that loses no record, and never separate ones in silence. */
-import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -84,6 +84,11 @@ test(
     expect((await attempt(`ottla topics --profile ${name}`)).stderr).toContain(`run: ottla start ${name}`);
     await run('zookeeper-server-stop.sh');
     expect(instances()).toMatchObject([{ name, isRunning: false }]);
+    const listTopics = `kafka-topics.sh --zookeeper localhost:${zooKeeperPort}/kafka --list`;
+    expect(await attempt(listTopics)).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining(`ottla start ${name}`),
+    });
     expect((await startBroker(2)).stderr).toContain('this broker waits for: zookeeper-server-start');
     await startController();
     await Promise.all([0, 1].map(startBroker));
@@ -102,8 +107,7 @@ test(
     await untilInSync();
     const { stdout: log } = await run(`ottla logs ${name} --tail all`);
     for (const id of [0, 1, 1001]) expect(log).toContain(`nodeId=${id}] Kafka Server started`);
-    const legacy = await run(`kafka-topics.sh --zookeeper localhost:${zooKeeperPort}/kafka --list`);
-    expect(legacy.stdout).toContain('orders');
+    expect((await run(listTopics)).stdout).toContain('orders');
     await run(`ottla purge ${name} --yes`);
     expect(instances()).toEqual([]);
     expect(['logs-0', 'logs-1', 'logs-2', 'zookeeper/ottla'].filter((path) => existsSync(join(cwd, path)))).toEqual([]);
@@ -140,6 +144,20 @@ test(
 );
 
 test(
+  'the broker of another project starts with a warning, unless its file needs several brokers',
+  async () => {
+    const { run, attempt, startBroker, cwd } = await classicMachine();
+    await startBroker(0);
+    mkdirSync(join(cwd, 'other'));
+    renameSync(join(cwd, 'server-1.properties'), join(cwd, 'other', 'server.properties'));
+    const line = `kafka-server-start.sh -daemon other/server.properties --override listeners=PLAINTEXT://:${await freePort()}`;
+    expect((await attempt(line)).stderr).toContain('they would be separate clusters');
+    expect((await run(`${line} --override min.insync.replicas=1`)).stderr).toContain('is in a separate cluster');
+  },
+  TIMEOUT_MS,
+);
+
+test(
   "a broker that does not fit the controller's cluster is rejected before it writes",
   async () => {
     const { run, attempt, write, startBroker, startController, zooKeeperPort, cwd } = await classicMachine();
@@ -169,6 +187,10 @@ test(
     expect((await attempt('kafka-server-start.sh server-0.properties')).stderr).toContain(
       'dataDir was deleted or changed',
     );
+    rmSync(join(cwd, 'logs-0', 'meta.properties'));
+    const { stderr } = await attempt('kafka-server-start.sh -daemon server-0.properties');
+    expect(stderr).toContain('no meta.properties');
+    expect(stderr).not.toContain('joins the cluster');
     expect(readdirSync(join(cwd, 'zookeeper', 'version-2'))).toEqual(['snapshot.0']);
   },
   TIMEOUT_MS,

@@ -1,13 +1,13 @@
 /** Compares the addresses in `zookeeper.connect` and in the quorum's properties, which have many spellings for this machine. */
 
 import { hostname, networkInterfaces } from 'node:os';
-import type { Clock } from '../../../../base/clock.ts';
-import { attempt } from '../../../../base/errors.ts';
-import { within } from '../../../../base/waiting/deadline.ts';
-import { resolveHost } from '../../../../client/connections/bootstrap.ts';
-import { listOf } from '../../../../configs/properties.ts';
-import { hostAndPort } from './zookeeper-files.ts';
+import type { Clock } from '../../base/clock.ts';
+import { attempt } from '../../base/errors.ts';
+import { within } from '../../base/waiting/deadline.ts';
+import { resolveHost } from '../../client/connections/bootstrap.ts';
+import { listOf } from '../../configs/properties.ts';
 
+export const ZOOKEEPER_PORT = 2181;
 const LOOKUP_MS = 2000;
 
 export interface Address {
@@ -42,6 +42,10 @@ export async function resolvesToThisMachine(name: string, clock: Clock): Promise
   return addresses?.some(isThisMachine) === true;
 }
 
+export function hostAndPort(host: string, port: number | string): string {
+  return `${host.includes(':') ? `[${host}]` : host}:${port}`;
+}
+
 /** One spelling for each address. */
 export function keyOf({ host, port }: Address): string {
   return hostAndPort(isThisMachine(host) ? 'localhost' : host, port);
@@ -57,7 +61,7 @@ export interface ZooKeeperConnect {
 
 export function parseConnect(text: string): ZooKeeperConnect {
   const [hosts, ...path] = text.trim().split('/');
-  const servers = listOf(hosts).map((server) => addressOf(server, 2181));
+  const servers = listOf(hosts).map((server) => addressOf(server, ZOOKEEPER_PORT));
   const chroot = path.flatMap((part) => (part === '' ? [] : `/${part}`)).join('');
   return { servers, chroot, keys: servers.map((server) => keyOf(server) + chroot) };
 }
