@@ -13,6 +13,7 @@ import type { ScramUsers } from '../security/sasl/scram.ts';
 import { type UserChanges, withoutChanging } from '../security/setup/user-changes.ts';
 import type { BrokerView } from './broker-view.ts';
 import { buildDispatcher } from './build-dispatcher.ts';
+import { findDefaultHost } from './config/default-host.ts';
 import { type BrokerEnvironment, systemEnvironment } from './config/environment.ts';
 import { allDataDirs, type NodeConfig, nodeConfig } from './config/node-config.ts';
 import type { NodeContext } from './config/node-context.ts';
@@ -114,6 +115,7 @@ export class BrokerServer {
     const { clock, random, logger, listen, origins } = environment;
     const { javaOptions } = options;
     const security = await openSecurity({ node, config, clock, random, logger, loggers, javaOptions, users, origins });
+    const defaultHost = await findDefaultHost(node, environment);
     const listeners = new Listeners({
       listeners: node.listeners,
       interBrokerListenerName: node.interBrokerListenerName,
@@ -132,7 +134,7 @@ export class BrokerServer {
       const absolute = { ...node, logDirs, metadataLogDir };
       const reserves = new DiskReserves(allDataDirs(absolute), environment);
       const { fileSystem } = reserves;
-      const context = { ...environment, fileSystem, reserves, config, node: absolute, loader };
+      const context = { ...environment, fileSystem, reserves, config, node: absolute, defaultHost, loader };
       server = new BrokerServer(options, context, listeners, security);
     } catch (error) {
       await listeners.close(0);

@@ -11,6 +11,8 @@ export interface NodeContext extends BrokerEnvironment {
   readonly config: BrokerConfig;
   readonly loggers: Loggers;
   readonly node: NodeConfig;
+  /** The registered host of a listener that has none in the configuration. */
+  readonly defaultHost: string;
   readonly reserves: DiskReserves;
   readonly nodeId: number;
   readonly clusterId: string;

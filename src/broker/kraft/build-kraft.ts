@@ -85,8 +85,8 @@ export function buildKraft(context: NodeContext, options: KraftOptions) {
 export type KraftParts = ReturnType<typeof buildKraft>;
 
 function buildRegistrar(context: NodeContext, channel: ControllerChannel, portOf: KraftOptions['portOf']) {
-  const { node, image, clock, random, logger } = context;
+  const { image, clock, random, logger } = context;
   const incarnationId = randomUuid(random);
-  const registration = () => controllerRegistration(node, incarnationId, portOf);
+  const registration = () => controllerRegistration(context, incarnationId, portOf);
   return new ControllerRegistrar({ clock, logger, image, channel, registration });
 }

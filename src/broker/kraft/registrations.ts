@@ -1,25 +1,25 @@
-import { hostname } from 'node:os';
 import type { Uuid } from '../../base/uuid.ts';
 import { SUPPORTED_FEATURES } from '../../configs/features.ts';
 import type { LogManager } from '../../log/log-manager.ts';
 import type { Endpoint } from '../../metadata/registrations.ts';
-import type { NodeConfig } from '../config/node-config.ts';
+import { configuredHost } from '../config/default-host.ts';
 import type { FromNode } from '../config/node-context.ts';
 import type { ListenerType } from '../listeners/connection-info.ts';
-import { type ListenerConfig, securityProtocolId } from '../listeners/listener-config.ts';
+import { securityProtocolId } from '../listeners/listener-config.ts';
 
-/**
- * The listeners of one type for a registration. A listener without an advertised address gets the host that it is bound
- * to, or the name of this machine if it is bound to all addresses, as in Kafka.
- */
-function registeredEndpoints(listeners: readonly ListenerConfig[], type: ListenerType, portOf: PortOf): Endpoint[] {
-  return listeners
+/** The listeners of one type for a registration. */
+function registeredEndpoints(
+  { node, defaultHost }: FromNode<'node' | 'defaultHost'>,
+  type: ListenerType,
+  portOf: PortOf,
+): Endpoint[] {
+  return node.listeners
     .filter((listener) => listener.type === type)
-    .map(({ name, boundHost, advertised, securityProtocol }) => ({
-      name,
-      host: advertised?.host || boundHost || hostname(),
-      port: advertised?.port || portOf(name),
-      securityProtocol: securityProtocolId(securityProtocol),
+    .map((listener) => ({
+      name: listener.name,
+      host: configuredHost(listener, node) ?? defaultHost,
+      port: listener.advertised?.port || portOf(listener.name),
+      securityProtocol: securityProtocolId(listener.securityProtocol),
       unknownTaggedFields: undefined,
     }));
 }
@@ -35,18 +35,18 @@ function registeredFeatures() {
 
 type PortOf = (listenerName: string) => number;
 
-export function controllerRegistration(node: NodeConfig, incarnationId: Uuid, portOf: PortOf) {
+export function controllerRegistration(context: FromNode<'node' | 'defaultHost'>, incarnationId: Uuid, portOf: PortOf) {
   return {
-    controllerId: node.nodeId,
+    controllerId: context.node.nodeId,
     incarnationId,
     zkMigrationReady: false,
-    listeners: registeredEndpoints(node.listeners, 'controller', portOf),
+    listeners: registeredEndpoints(context, 'controller', portOf),
     features: registeredFeatures(),
   };
 }
 
 export function brokerRegistration(
-  { node, clusterId, incarnationId }: FromNode<'node' | 'clusterId' | 'incarnationId'>,
+  { node, defaultHost, clusterId, incarnationId }: FromNode<'node' | 'defaultHost' | 'clusterId' | 'incarnationId'>,
   logManager: LogManager,
   portOf: PortOf,
 ) {
@@ -54,7 +54,7 @@ export function brokerRegistration(
     brokerId: node.nodeId,
     clusterId,
     incarnationId,
-    listeners: registeredEndpoints(node.listeners, 'broker', portOf),
+    listeners: registeredEndpoints({ node, defaultHost }, 'broker', portOf),
     features: registeredFeatures(),
     rack: node.rack,
     isMigratingZkBroker: false,

@@ -17,8 +17,8 @@ export interface BrokerNode {
 /**
  * The cluster from the view of a client on one listener, with the address of each broker.
  *
- * If a listener of this broker has no advertised address, each client gets the address that it used to connect. This
- * address works with any DNS name or port mapping. Only `localhost` stays a name, because it was configured as one.
+ * Every broker returns the registered addresses, because a client drops its connections to a broker whose address changes. Only the
+ * single broker of a cluster, on a listener without an advertised address, returns the address that the client has connected to.
  */
 export class ClusterView {
   readonly #image: MetadataImage;
@@ -84,12 +84,14 @@ export class ClusterView {
     const endpoint = broker.listeners.find(({ name }) => name === context.listener.name);
     if (endpoint === undefined) return undefined;
     const { id: nodeId, rack } = broker;
-    const ownListener = nodeId === this.#nodeId ? this.#listeners.get(context.listener.name) : undefined;
+    const isOnlyBroker = nodeId === this.#nodeId && this.#image.brokers.size === 1;
+    const ownListener = isOnlyBroker ? this.#listeners.get(context.listener.name) : undefined;
     if (ownListener === undefined || ownListener.advertised !== undefined) {
       return { nodeId, host: endpoint.host, port: endpoint.port, rack };
     }
     const { localAddress, localPort } = context.connection;
-    const host = ownListener.boundHost === 'localhost' || localAddress === '::1' ? 'localhost' : localAddress;
+    const isLocalhost = localAddress === '::1' || (endpoint.host === 'localhost' && localAddress === '127.0.0.1');
+    const host = isLocalhost ? 'localhost' : localAddress;
     return { nodeId, host, port: localPort, rack };
   }
 }

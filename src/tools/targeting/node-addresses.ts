@@ -1,11 +1,10 @@
 /** Compares the addresses in `zookeeper.connect` and in the quorum's properties, which have many spellings for this machine. */
 
-import { hostname, networkInterfaces } from 'node:os';
 import type { Clock } from '../../base/clock.ts';
-import { attempt } from '../../base/errors.ts';
 import { within } from '../../base/waiting/deadline.ts';
 import { resolveHost } from '../../client/connections/bootstrap.ts';
 import { listOf } from '../../configs/properties.ts';
+import { isThisMachine } from '../../network/this-machine.ts';
 
 export const ZOOKEEPER_PORT = 2181;
 const LOOKUP_MS = 2000;
@@ -20,16 +19,6 @@ export function addressOf(text: string, defaultPort = 0): Address {
   const plain = text.trim().replace(/^(?:\d+@|[\w.-]+:\/\/)/, '');
   const [, bracketed, host = plain, port = defaultPort] = /^(?:\[(.*)\]|([^:]*))(?::(\d+))?$/.exec(plain) ?? [];
   return { host: (bracketed ?? host).toLowerCase(), port: Number(port) };
-}
-
-/** Asks no DNS, which may be slow. */
-export function isThisMachine(host: string): boolean {
-  if (/^(?:localhost(?:\.localdomain)?|127\.[\d.]+|::1?|0\.0\.0\.0|)$/.test(host)) return true;
-  const own = hostname().toLowerCase();
-  if ([own, own.split('.')[0], `${own}.local`].includes(host)) return true;
-  return Object.values(attempt(networkInterfaces) ?? {}).some((all = []) =>
-    all.some(({ address }) => address === host),
-  );
 }
 
 /** True when a name leads to this machine. A lookup that takes too long counts as failed. */

@@ -1,19 +1,17 @@
 /** A broker with `zookeeper.connect`. It joins the controller that runs at that address; without one it is standalone. */
 
-import { hostname } from 'node:os';
 import { basename, dirname, resolve } from 'node:path';
 import { realDirectory } from '../../../../base/system/files/real-directory.ts';
 import { type RecentProcess, recentProcesses } from '../../../../base/system/processes/recent-processes.ts';
 import { pollUntil } from '../../../../base/waiting/deadline.ts';
-import { listOf } from '../../../../configs/properties.ts';
 import { isClassicClusterId, isZooKeeperNode } from '../../../../instances/classic-clusters.ts';
 import { holdsCluster } from '../../../../instances/instance-records.ts';
 import { type RunningNode, startedNodes } from '../../../../instances/running-nodes.ts';
+import { isThisMachine } from '../../../../network/this-machine.ts';
 import type { CommandContext } from '../../../framework/context.ts';
 import {
   addressOf,
   hostAndPort,
-  isThisMachine,
   keyOf,
   parseConnect,
   resolvesToThisMachine,
@@ -174,14 +172,6 @@ function oldListeners({ node: { properties }, options, io }: ClassicStart): [str
   return [listeners, ['advertised.listeners', `PLAINTEXT://${hostAndPort(name ?? host, advertisedPort ?? port)}`]];
 }
 
-/** A listener without a host is advertised under the machine's name. On a laptop that often does not resolve, and nothing would replicate. */
-async function advertiseLocalhost(properties: Map<string, string>, { clock }: CommandContext): Promise<void> {
-  const listeners = listOf(properties.get('advertised.listeners') || properties.get('listeners'));
-  const local = listeners.map((listener) => listener.replace(/:\/\/(?:0\.0\.0\.0|\[::\])?:/, '://localhost:'));
-  if (local.join() !== listeners.join() && !(await resolvesToThisMachine(hostname(), clock)))
-    properties.set('advertised.listeners', local.join());
-}
-
 function nodeIdOf({ id, meta, node }: ClassicStart, members: readonly LocalNode[]): string {
   const own = id ?? meta?.get('node.id');
   // A stopped broker may be replaced by a new one with its id.
@@ -211,7 +201,7 @@ function checkCanJoin({ node, connect }: ClassicStart, members: readonly LocalNo
   );
 }
 
-async function member(start: ClassicStart, clusterId: string, running: RunningNode | undefined): Promise<Placement> {
+function member(start: ClassicStart, clusterId: string, running: RunningNode | undefined): Placement {
   const { node, connect, directory, meta, warn, io } = start;
   const members = otherNodes(directory, io.env).filter((other) => other.clusterId === clusterId);
   checkCanJoin(start, members);
@@ -232,7 +222,6 @@ async function member(start: ClassicStart, clusterId: string, running: RunningNo
     ['controller.listener.names', CONTROLLER_LISTENER],
     ['controller.quorum.voters', `${CONTROLLER_ID}@${address}`],
   ]);
-  await advertiseLocalhost(properties, io);
   const onOpened = (): void => {
     if (running?.dataDir !== undefined) shareSettings(properties, running.dataDir);
   };
