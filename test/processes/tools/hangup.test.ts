@@ -16,11 +16,16 @@ import { until } from '../../support/wait.ts';
 
 const ARGUMENTS = 'serve --port 0 --data-dir data --output json';
 const SERVE = `ottla ${ARGUMENTS}`;
+/** Hides /proc, as on macOS. */
+const NO_PROC = `const fs = require('fs'), read = fs.readFileSync;
+fs.readFileSync = (path, ...rest) => read(String(path).startsWith('/proc/') ? '/no-proc' : path, ...rest);
+require('module').syncBuiltinESMExports();`;
 
 /** Runs a script that starts a broker, and returns the shell and the ready event. */
 async function start(command: string, args: string[], script: string) {
   const cwd = temporaryFolder();
   writeFileSync(join(cwd, 'start.sh'), `${script}\nwait\n`);
+  writeFileSync(join(cwd, 'no-proc.cjs'), NO_PROC);
   const env = { PATH: join(repository, 'bin') + delimiter + process.env['PATH'], SHELL: '/bin/sh' };
   const shell = new BackgroundProcess(command, args, { cwd, env });
   const ready: ServeReady = await until('the broker is ready', () =>
@@ -46,6 +51,7 @@ describe.skipIf(!HAS_TERMINALS)('a broker survives', () => {
     ['bash', `nohup bash ${SERVE} >out 2>&1 &`],
     ['bash', `nohup bash -c '${SERVE}; true' >out 2>&1 &`],
     ['bash', `nohup bash -c 'exec ${SERVE}' >out 2>&1 &`],
+    ['bash', `NODE_OPTIONS='-r ./no-proc.cjs' nohup bash -c '${SERVE} 2>&1 | cat >out' &`],
     ['bash', `trap '' HUP; ${SERVE} >out 2>&1 &`],
     ['bash', `${SERVE} --detach >out`],
   ])('SIGHUP in %s after: %s', async (shell, script) => {

@@ -38,9 +38,13 @@ function endsOnHangup(invocation: Invocation, hasLostTerminal: boolean): boolean
   return isForegroundJob || ((isDirect || isSupervised) && !hasLostTerminal);
 }
 
-function isPipe(descriptor: number): boolean {
+/**
+ * Without /proc, a pipe may lead to the `tee` of a script under nohup. Only a socket counts there: Node gives sockets to its children,
+ * and never passes an ignored signal on.
+ */
+function leadsToSupervisor(descriptor: number, hasProc: boolean): boolean {
   const stats = attempt(() => fstatSync(descriptor));
-  return stats !== undefined && (stats.isFIFO() || stats.isSocket());
+  return stats !== undefined && (stats.isSocket() || (hasProc && stats.isFIFO()));
 }
 
 /**
@@ -52,11 +56,12 @@ export function watchHangups(): EventEmitter {
   const usesTerminal = isatty(1) || isatty(2) || (process.platform === 'linux' && isatty(0));
   if (usesTerminal || process.platform === 'win32') return process;
   const command = basename(process.env['_'] ?? '');
+  const self = jobStatusOf(process.pid);
   const invocation: Invocation = {
     isStdinWriteOnly: ((descriptorFlags(0) ?? 0) & constants.O_WRONLY) !== 0,
-    isSupervised: isPipe(1) && isPipe(2),
+    isSupervised: [1, 2].every((descriptor) => leadsToSupervisor(descriptor, self !== undefined)),
     shellCommand: command === 'nohup' ? 'nohup' : command === basename(process.argv[1] ?? '-') ? 'this' : 'other',
-    self: jobStatusOf(process.pid),
+    self,
     parent: process.ppid > 1 ? jobStatusOf(process.ppid) : undefined,
   };
   const hangups = new EventEmitter();
