@@ -37,7 +37,10 @@ export function hasLegacyMessages(bytes: Buffer): boolean {
   return false;
 }
 
-/** Replaces each old message by a batch with the same records and offsets. Throws KafkaError CORRUPT_MESSAGE. */
+/**
+ * Replaces each old message by a batch with the same records and offsets. The result ends before a damaged message. Throws
+ * KafkaError CORRUPT_MESSAGE when that is the first one.
+ */
 export function withoutLegacyMessages(name: string, bytes: Buffer, checksCrcs: boolean): Buffer {
   const crc32: { buf(bytes: Buffer): number } = loadDependency('crc-32');
   const read = (entry: Buffer): Message => {
@@ -51,11 +54,14 @@ export function withoutLegacyMessages(name: string, bytes: Buffer, checksCrcs: b
       throw new KafkaError('CORRUPT_MESSAGE', text, { cause });
     }
   };
-  return Buffer.concat(
-    Array.from(entriesOf(bytes), (entry) =>
-      entry.readUInt8(MAGIC_AT) < batch.CURRENT_MAGIC ? batchOf(read(entry), read) : entry,
-    ),
-  );
+  const batches: Buffer[] = [];
+  try {
+    for (const entry of entriesOf(bytes))
+      batches.push(entry.readUInt8(MAGIC_AT) < batch.CURRENT_MAGIC ? batchOf(read(entry), read) : entry);
+  } catch (error) {
+    if (batches.length === 0) throw error;
+  }
+  return Buffer.concat(batches);
 }
 
 function readMessage(entry: Buffer, offset: number): Message {

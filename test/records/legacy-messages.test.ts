@@ -62,5 +62,6 @@ test('batches of the present format are left alone, also between old messages', 
 
 test('a damaged message is named', () => {
   const damaged = message(1, 3, 'abc').fill('x', 35);
+  expect(read(message(1, 2, 'a'), damaged, message(1, 4, 'b'))).toEqual(['2 1002 k a']);
   expect(() => read(damaged)).toThrow('Record for partition t-0 at offset 3 is invalid, cause: its CRC is wrong');
 });

@@ -167,6 +167,8 @@ export class FetchChunk {
   isDone = false;
   /** True when the last `deliver` ended because `visit` returned false. */
   wasStopped = false;
+  /** The reason why the next record cannot be decoded. The chunk is stale then, and the partition stays before that record. */
+  error: unknown;
   readonly records: Buffer;
   readonly #generation: number;
   readonly #checkCrcs: boolean;
@@ -204,7 +206,7 @@ export class FetchChunk {
 
   /**
    * Delivers at most `limit` records from the partition's position on, until `visit` returns false. Returns their
-   * number. `isDone` tells when the chunk is used up. Throws CORRUPT_MESSAGE or INVALID_RECORD.
+   * number. `isDone` tells when the chunk is used up.
    */
   deliver(visit: RecordVisitor, limit: number): number {
     const { partition } = this;
@@ -212,23 +214,28 @@ export class FetchChunk {
     const { topic, partition: number } = partition;
     let count = 0;
     this.wasStopped = false;
-    while (count < limit) {
-      if (!this.#isInBatch && !this.#openBatch()) return count;
-      let position = partition.position ?? 0;
-      while (cursor.next()) {
-        if (cursor.offset < position) continue;
-        position = cursor.offset + 1;
-        partition.position = position;
-        count++;
-        if (visit(cursor, topic, number) === false) {
-          this.wasStopped = true;
-          return count;
-        }
-        if (count >= limit || this.isStale) return count;
-      }
-      this.#leaveBatch();
+    while (count < limit && !this.wasStopped && !this.isStale && this.#next()) {
+      partition.position = cursor.offset + 1;
+      count++;
+      this.wasStopped = visit(cursor, topic, number) === false;
     }
     return count;
+  }
+
+  /** Moves the cursor to the next record to deliver. Returns false at the end, and after an {@link error}. */
+  #next(): boolean {
+    const { partition } = this;
+    const cursor = this.#cursor;
+    try {
+      while (this.#isInBatch || this.#openBatch()) {
+        while (cursor.next()) if (cursor.offset >= (partition.position ?? 0)) return true;
+        this.#leaveBatch();
+      }
+    } catch (error) {
+      this.error = error;
+      partition.seek(partition.position ?? 0, partition.positionEpoch);
+    }
+    return false;
   }
 
   /** Opens the next batch with records to deliver. Returns false when there is none. */

@@ -28,6 +28,7 @@ import {
 } from './fetcher-config.ts';
 import { MetadataRefresh } from './metadata-refresh.ts';
 import { PartitionErrors } from './partition-errors.ts';
+import { PendingError } from './pending-error.ts';
 import { PositionLookup } from './position-lookup.ts';
 
 export type { RecordCursor } from '../../records/record-cursor.ts';
@@ -53,7 +54,7 @@ export class Fetcher {
   readonly #errors: PartitionErrors;
   readonly #refresh: MetadataRefresh;
   #chunks: FetchChunk[] = [];
-  #error: KafkaError | undefined;
+  readonly #error = new PendingError();
   #wake: () => void = () => {};
   #dueTimer: Timer | undefined;
 
@@ -82,7 +83,7 @@ export class Fetcher {
       ended: () => this.#fetch(),
     });
     this.#errors = new PartitionErrors(client, options, this.config.offsetReset !== 'none', {
-      fail: (error) => this.#fail(error),
+      fail: (error, partition) => this.fail(error, partition),
       backOff: (partition) => this.#backOff(partition),
       refreshMetadata: () => this.#refresh.start(),
     });
@@ -185,28 +186,22 @@ export class Fetcher {
    * that record; the next poll delivers the rest. The cursor is always the same object.
    *
    * Rejects with KafkaError: OFFSET_OUT_OF_RANGE when auto.offset.reset=none, TOPIC_AUTHORIZATION_FAILED,
-   * CORRUPT_MESSAGE, INVALID_RECORD, an authentication failure.
+   * CORRUPT_MESSAGE, INVALID_RECORD, an authentication failure. All fetched records are delivered before that.
    */
   async poll(timeoutMs: number, visit: RecordVisitor, maxRecords = Number.POSITIVE_INFINITY): Promise<number> {
     const deadlineMs = this.#monotonicMs() + timeoutMs;
     for (;;) {
       this.#fetch();
-      this.#throwError();
       const count = this.#deliver(visit, maxRecords);
       if (count > 0) {
         this.#fetch();
         return count;
       }
+      this.#error.throwIfSet();
       const leftMs = deadlineMs - this.#monotonicMs();
       if (leftMs <= 0 || this.client.isClosed) return 0;
       await this.#waitForData(leftMs);
     }
-  }
-
-  #throwError(): void {
-    const error = this.#error;
-    this.#error = undefined;
-    if (error !== undefined) throw error;
   }
 
   #deliver(visit: RecordVisitor, maxRecords: number): number {
@@ -222,6 +217,7 @@ export class Fetcher {
         const { topic, partition, position: offset = 0, positionEpoch: leaderEpoch } = chunk.partition;
         this.#options.beforeDelivery?.({ topic, partition, offset, leaderEpoch });
         count += chunk.deliver(visit, maxRecords - count);
+        if (chunk.error !== undefined) this.#fail(chunk.error, chunk.partition);
       }
       if (chunk.isDone || chunk.isStale) {
         if (!chunk.isStale) chunk.partition.chunkCount--;
@@ -255,10 +251,19 @@ export class Fetcher {
     });
   }
 
-  #fail(error: unknown): void {
+  /** Stops fetching, and makes a poll reject once the fetched records are delivered. */
+  fail(error: unknown, partition?: FetchPartition): void {
     if (this.client.isClosed) return;
-    this.#error ??= error instanceof KafkaError ? error : new KafkaError('UNKNOWN_SERVER_ERROR', String(error));
+    this.#error.set(error, partition);
     this.#wake();
+  }
+
+  #fail(error: unknown, partition?: FetchPartition): void {
+    this.fail(error instanceof KafkaError ? error : new KafkaError('UNKNOWN_SERVER_ERROR', String(error)), partition);
+  }
+
+  get isFailing(): boolean {
+    return this.#error.isSet;
   }
 
   // Each fetch calls this again for partitions that are not due yet, because a timer may fire a little early.
@@ -271,11 +276,11 @@ export class Fetcher {
 
   /** Sends a request to every broker that leads fetchable partitions and has no pending request. */
   #fetch(): void {
-    if (this.client.isClosed || this.#partitions.size === 0) return;
+    if (this.client.isClosed || this.#partitions.size === 0 || this.isFailing) return;
     this.#refresh.startIfOld();
     if (this.#options.onNewTopic) for (const partition of this.#partitions.values()) this.#inPresentTopic(partition);
     this.#positions.lookUp(this.#partitions.values());
-    if (this.#unreadBytes() >= (this.#options.maxUnreadBytes ?? Number.POSITIVE_INFINITY)) return;
+    if (this.unreadBytes >= (this.#options.maxUnreadBytes ?? Number.POSITIVE_INFINITY)) return;
     for (const [node, partitions] of this.#byNode()) {
       if (this.#busy.has(node.id)) continue;
       const connection = this.client.network.ready(node);
@@ -284,7 +289,7 @@ export class Fetcher {
     }
   }
 
-  #unreadBytes(): number {
+  get unreadBytes(): number {
     return this.#chunks.reduce((sum, { partition, records }) => sum + (partition.isPaused ? 0 : records.length), 0);
   }
 
@@ -416,7 +421,7 @@ export class Fetcher {
     if (data.records === null || data.records.length === 0) return;
     const fetched = wholeBatches(partition, data.records, this.config.checkCrcs);
     if (fetched instanceof KafkaError) {
-      this.#fail(fetched);
+      this.fail(fetched, partition);
       return;
     }
     const { records, nextOffset: next, leaderEpoch } = fetched;

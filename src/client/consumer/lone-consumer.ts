@@ -21,7 +21,7 @@ export class LoneConsumer {
     const { client } = this.#fetcher;
     const { clock } = client.environment;
     if (clock.monotonicMs() >= this.#refreshAtMs) {
-      if (await this.#subscription.refresh()) this.#assignAll();
+      if (await this.#subscription.refresh().catch((error) => this.#fetcher.fail(error))) this.#assignAll();
       const isComplete = client.metadata.isReady && !this.#subscription.isIncomplete;
       this.#refreshAtMs = clock.monotonicMs() + (isComplete ? client.config.metadataMaxAgeMs : MISSING_TOPIC_MS);
     }

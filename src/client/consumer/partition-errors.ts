@@ -9,8 +9,8 @@ const OUT_OF_RANGE = 'org.apache.kafka.clients.consumer.OffsetOutOfRangeExceptio
 const TRUNCATED = 'org.apache.kafka.clients.consumer.LogTruncationException';
 
 export interface Reactions {
-  /** Makes the next poll reject. */
-  fail(error: KafkaError): void;
+  /** Makes a poll reject, after the fetched records. */
+  fail(error: KafkaError, partition: FetchPartition): void;
   /** Fetches the partition again after a pause. */
   backOff(partition: FetchPartition): void;
   refreshMetadata(): void;
@@ -40,7 +40,7 @@ export class PartitionErrors {
         return;
       case 'TOPIC_AUTHORIZATION_FAILED':
         logger.warn(`${logPrefix}Not authorized to read from partition ${partition.name}.`, 'partition-denied');
-        this.#react.fail(topicsDenied([partition.topic]));
+        this.#react.fail(topicsDenied([partition.topic]), partition);
         break;
       case 'UNKNOWN_TOPIC_OR_PARTITION': {
         const text = `Received unknown topic or partition error in fetch for partition ${partition.name}`;
@@ -49,7 +49,7 @@ export class PartitionErrors {
       }
       case 'CORRUPT_MESSAGE': {
         const text = `Encountered corrupt message when fetching offset ${partition.fetchOffset} for topic-partition ${partition.name}`;
-        this.#react.fail(new KafkaError(error.errorName, text));
+        this.#react.fail(new KafkaError(error.errorName, text), partition);
         break;
       }
     }
@@ -95,7 +95,8 @@ export class PartitionErrors {
     // The records that were fetched before are delivered first, because they change the position.
     if (partition.chunkCount === 0 && this.#mayReset) return true;
     this.#react.backOff(partition);
-    if (partition.chunkCount === 0) this.#react.fail(new ClientError(exception, 'OFFSET_OUT_OF_RANGE', text));
+    if (partition.chunkCount === 0)
+      this.#react.fail(new ClientError(exception, 'OFFSET_OUT_OF_RANGE', text), partition);
     return false;
   }
 

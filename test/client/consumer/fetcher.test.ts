@@ -252,6 +252,36 @@ describe('records', () => {
   });
 });
 
+describe.each([
+  [2, 'corrupt message'],
+  [29, 'Not authorized'],
+  [1, 'out of range'],
+])('the error %i of one broker', (errorCode, text) => {
+  async function failing() {
+    const { cluster, put, logs } = await fetchCluster(2, [1, 2]);
+    put(0, { baseOffset: 0, values: ['a', 'b', 'c'] });
+    const { fetcher } = await fetcherOf(cluster, { 'auto.offset.reset': 'none' });
+    fetcher.assign([0, 1].map((partition) => ({ topic: 't', partition, offset: 0 })));
+    await take(fetcher, 1, 1);
+    Object.assign(logs[1] ?? {}, { errorCode });
+    await until('the fetch has failed', () => fetcher.isFailing);
+    return { fetcher, put };
+  }
+
+  test('follows the records of another', async () => {
+    const { fetcher } = await failing();
+    expect(await take(fetcher, 2, 1)).toEqual(['0@1=b', '0@2=c']);
+    await expect(take(fetcher, 1)).rejects.toThrow(text);
+  });
+
+  test('is dropped with its partition', async () => {
+    const { fetcher, put } = await failing();
+    fetcher.assign([{ topic: 't', partition: 0 }]);
+    put(0, { baseOffset: 3, values: ['d'] });
+    expect(await take(fetcher, 3)).toEqual(['0@1=b', '0@2=c', '0@3=d']);
+  });
+});
+
 describe('transactions', () => {
   async function transactional(isolation: string) {
     const { cluster, put, logs } = await fetchCluster();

@@ -70,6 +70,11 @@ export class AcquiredRecords {
     return false;
   }
 
+  /** Skips the remaining records without an acknowledgement, so that the broker delivers them again. */
+  abandon(): void {
+    this.#nextOffset = Number.POSITIVE_INFINITY;
+  }
+
   /** Gives the current record its outcome. */
   acknowledge(type: AcknowledgeType): void {
     this.#add(this.cursor.offset, this.cursor.offset, type);

@@ -124,15 +124,15 @@ export class ShareConsumer {
 
   /**
    * Calls `visit` for each available record and resolves to their number. Waits up to `timeoutMs` for the first record. Rejects
-   * with KafkaError when the membership or a fetch has failed.
+   * with KafkaError when the membership or a fetch has failed, after all acquired records are delivered.
    */
   async poll(timeoutMs: number, visit: VisitDelivery, maxRecords = Number.POSITIVE_INFINITY): Promise<number> {
     const { clock } = this.client.environment;
     const deadlineMs = clock.monotonicMs() + timeoutMs;
     while (this.#closing === undefined) {
-      if (this.#failure !== undefined) throw this.#failure.error;
-      this.#advanceSessions();
+      if (this.#failure === undefined) this.#advanceSessions();
       const count = this.#deliver(visit, maxRecords);
+      if (count === 0 && this.#failure !== undefined) throw this.#failure.error;
       const leftMs = deadlineMs - clock.monotonicMs();
       if (count > 0 || leftMs <= 0) return count;
       // The delivery may have found only gaps.
@@ -217,7 +217,7 @@ export class ShareConsumer {
     let count = 0;
     for (const records of [...this.#sessions.values()].flatMap(({ acquired }) => acquired)) {
       const { topic, partition } = records.partition;
-      while (count < maxRecords && records.next()) {
+      while (count < maxRecords && this.#next(records)) {
         count++;
         this.#visited = records;
         const result = visit(records.cursor, topic, partition, records.deliveryCount);
@@ -226,6 +226,16 @@ export class ShareConsumer {
       }
     }
     return count;
+  }
+
+  #next(records: AcquiredRecords): boolean {
+    try {
+      return records.next();
+    } catch (error) {
+      records.abandon();
+      this.#fail(error);
+      return false;
+    }
   }
 
   async #refreshMetadata(): Promise<void> {

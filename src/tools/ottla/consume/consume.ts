@@ -4,7 +4,6 @@ import { counted } from '../../../base/text/counts.ts';
 import { Fetcher } from '../../../client/consumer/fetcher.ts';
 import type { FetcherOptions } from '../../../client/consumer/fetcher-config.ts';
 import type { LogEvent } from '../../../client/environment.ts';
-import type { KafkaClient } from '../../../client/index.ts';
 import { refuseIfReadOnly } from '../../../client/read-only.ts';
 import { connectionLogger } from '../../connection/connection-logger.ts';
 import { WaitReporter } from '../../connection/wait-reporter.ts';
@@ -136,7 +135,7 @@ async function connectAndRead(run: Run): Promise<void> {
   const decoding = options.raw ? undefined : new SchemaDecoding({ files: schemas.files, openDecoder: open, warn });
   const decoded = (all: Source): Source => decoding?.of(withinBounds(all, options)) ?? withinBounds(all, options);
   try {
-    watch = await reading.unlessStopped(watchTopics(run, fetcher.client));
+    watch = await reading.unlessStopped(watchTopics(run, fetcher));
     if (watch === undefined || reading.isStopped) return;
     fetcher.markMetadataFresh();
     fetcher.client.metadata.isWatched = true;
@@ -167,7 +166,8 @@ async function read(session: ConsumeSession): Promise<void> {
 }
 
 /** Finds the partitions to read, and begins to watch their topics. */
-async function watchTopics({ options, choice, reading, warn }: Run, client: KafkaClient): Promise<TopicWatch> {
+async function watchTopics({ options, choice, reading, warn }: Run, fetcher: Fetcher): Promise<TopicWatch> {
+  const { client } = fetcher;
   const { partition: numbers, replica, group } = options;
   const counts = await partitionCounts(client, await choice.find(client));
   const watch = new TopicWatch(client, choice, [...counts.keys()], numbers);
@@ -178,10 +178,12 @@ async function watchTopics({ options, choice, reading, warn }: Run, client: Kafk
     if (missing !== undefined && (choice.names.includes(topic) || count === most))
       throw new CommandError('UNKNOWN_TOPIC_OR_PARTITION', missingPartitionText(topic, missing, count));
   }
+  // Records that are already fetched come before the error.
+  const fail = (error: CommandError): void => (fetcher.unreadBytes > 0 ? fetcher : reading).fail(error);
   // A reassignment may take the replica away later.
   const checkReplica = (): void => {
     const text = replica === undefined ? undefined : missingReplicaText(client, watch.partitions, replica);
-    if (text !== undefined) reading.fail(new CommandError('REPLICA_NOT_AVAILABLE', text));
+    if (text !== undefined) fail(new CommandError('REPLICA_NOT_AVAILABLE', text));
   };
   // The command fails when records that it must print are gone.
   const changed = (change: TopicChange): void => {
@@ -189,7 +191,7 @@ async function watchTopics({ options, choice, reading, warn }: Run, client: Kafk
     const isNamedAndGone = kind === 'deleted' && choice.names.includes(topic);
     const isRangeGone = (kind === 'deleted' || kind === 'replaced') && watch.first.has(topic);
     if (isNamedAndGone || (isRangeGone && group === undefined && !reading.isFollowing))
-      reading.fail(new CommandError('UNKNOWN_TOPIC_OR_PARTITION', changeText(change)));
+      fail(new CommandError('UNKNOWN_TOPIC_OR_PARTITION', changeText(change)));
     else if (group === undefined && !isEnding(options))
       warn(`${changeText(change)}${kind === 'replaced' ? '; reading starts at its beginning' : ''}`);
   };

@@ -37,7 +37,7 @@ export class FollowingSource implements Source {
   }
 
   async poll(timeoutMs: number, visit: VisitReadRecord): Promise<void> {
-    if (this.#watch.shapes !== this.#shapes) this.#assign(this.#watch.shapes);
+    if (this.#watch.shapes !== this.#shapes && !this.#fetcher.isFailing) this.#assign(this.#watch.shapes);
     const record = this.#record;
     await this.#fetcher.poll(timeoutMs, (cursor, topic, partition) => visit(record.at(cursor, topic, partition)));
   }

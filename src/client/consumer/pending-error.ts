@@ -1,0 +1,28 @@
+import type { FetchPartition } from './fetch-partition.ts';
+
+/** The first error of a fetcher, which waits until the fetched records are delivered. */
+export class PendingError {
+  #first: { readonly error: unknown; readonly applies: () => boolean } | undefined;
+
+  /** The error of a partition is void once that is moved, paused, revoked or read to its end. A later fetch would meet it again. */
+  set(error: unknown, partition?: FetchPartition): void {
+    if (this.isSet) return;
+    const generation = partition?.generation;
+    const applies = (): boolean =>
+      partition === undefined ||
+      (partition.generation === generation && !partition.isPaused && partition.fetchOffset < partition.endOffset);
+    this.#first = { error, applies };
+  }
+
+  get isSet(): boolean {
+    if (this.#first?.applies() === false) this.#first = undefined;
+    return this.#first !== undefined;
+  }
+
+  /** Throws the error once. */
+  throwIfSet(): void {
+    const first = this.#first;
+    this.#first = undefined;
+    if (first?.applies()) throw first.error;
+  }
+}
