@@ -20,12 +20,13 @@ import { RaftListeners } from './raft-listeners.ts';
 import type { RaftNodeOptions } from './raft-options.ts';
 import type { LeaderAndEpoch, RaftDestination, RaftEndpoint, ReplicaKey } from './raft-types.ts';
 import type { Instant } from './replication/leader-progress.ts';
+import { LogMatch } from './replication/log-match.ts';
 import { ParkedFetches } from './replication/parked-fetches.ts';
 import { RequestManager } from './request-manager.ts';
 import { LogSyncer } from './storage/log-syncer.ts';
-import { MetadataLog } from './storage/metadata-log.ts';
+import type { MetadataLog } from './storage/metadata-log.ts';
 import { encodeControl, MAX_BATCH_SIZE_BYTES, quorumControlRecords } from './storage/snapshot-format.ts';
-import { checkIdentity, checkLoss } from './storage/start-checks.ts';
+import { checkIdentity, checkLoss, openLog } from './storage/start-checks.ts';
 import { ControlState } from './voters/control-state.ts';
 import { SUPPORTED_KRAFT_VERSIONS, type VoterNode, VoterSet } from './voters/voter-set.ts';
 
@@ -44,6 +45,7 @@ export class RaftCore {
   readonly requests: RequestManager;
   readonly syncer: LogSyncer;
   readonly listeners: RaftListeners;
+  readonly logMatch: LogMatch;
   readonly parked: ParkedFetches;
   /** Performs the due actions of the current state and returns the ms until the next one. Set by the node. */
   poll: () => number = () => Number.POSITIVE_INFINITY;
@@ -70,7 +72,7 @@ export class RaftCore {
       logger: options.logger,
       filePool: new FilePool(options.fileSystem),
     };
-    this.log = new MetadataLog(options.directory, options.config, environment, options.recoveryPoint);
+    this.log = openLog(options, environment);
     this.control = new ControlState(VoterSet.fromStatic(options.staticVoters, options.listenerName));
     this.#loadControlState();
     checkLoss(this.log, this.control.voters, this.localKey, options);
@@ -89,6 +91,7 @@ export class RaftCore {
     const hasOtherVoters = options.canBecomeVoter && !this.control.voters.isOnlyVoter(this.localKey);
     const stored = this.#quorumStateFile.read(hasOtherVoters);
     this.#state = initialState(this, stored);
+    this.logMatch = new LogMatch(this);
     if (stored !== undefined && stored.epoch < this.#state.epoch) this.#persist(this.#state);
   }
 

@@ -142,7 +142,7 @@ export class RaftDriver {
       server,
       'Fetch',
       () => buildFetchRequest(core),
-      (response) => handleFetchResponse(core, response) && hasLearned(),
+      (response) => handleFetchResponse(core, server, response) && hasLearned(),
     ).waitMs;
   }
 
@@ -312,7 +312,7 @@ export class RaftDriver {
         leader,
         'Fetch',
         () => buildFetchRequest(core),
-        (response) => handleFetchResponse(core, response),
+        (response) => handleFetchResponse(core, leader, response),
       ).waitMs;
     }
     return this.#sendPlain(

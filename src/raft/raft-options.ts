@@ -28,6 +28,8 @@ export interface RaftNodeOptions {
   readonly transport: RaftTransport;
   /** The last recorded offset up to which the log was on disk; 0 by default. Missing records below it are damage. */
   readonly recoveryPoint?: number;
+  /** Writes the bootstrap checkpoint again, when the directory has neither records nor a snapshot, and none are known as lost. */
+  readonly bootstrap?: (() => void) | undefined;
   /** Called before the log is truncated, because the recorded recovery point must not be above the new end. */
   readonly onTruncation?: () => void;
   readonly fileSystem: FileSystem;

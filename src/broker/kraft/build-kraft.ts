@@ -1,6 +1,9 @@
+import { join } from 'node:path';
 import { randomUuid } from '../../base/random.ts';
+import { logMismatchError } from '../../raft/replication/log-match.ts';
 import type { NodeContext } from '../config/node-context.ts';
 import { ControllerChannel } from '../peers/controller-channel.ts';
+import { METADATA_DIRECTORY } from '../storage/data-dir.ts';
 import { BrokerLifecycle } from './broker-lifecycle.ts';
 import { isAnotherLeaving } from './controlled-shutdown.ts';
 import { ControllerHost } from './controller-host.ts';
@@ -23,6 +26,7 @@ export function buildKraft(context: NodeContext, options: KraftOptions) {
   const { nodeId, clusterId, incarnationId, node, config, loader, clock, random, logger, reserves } = context;
   const { network, logManager, portOf, onFatal } = options;
   const raft = openMetadataLog(context, options);
+  const snapshotEndOffset = raft.status.latestSnapshotId?.offset ?? 0;
   const controllerHost = new ControllerHost({
     nodeId,
     clusterId,
@@ -56,7 +60,14 @@ export function buildKraft(context: NodeContext, options: KraftOptions) {
       [...logManager.directoryIds].flatMap(([path, id]) => (logManager.isCordoned(path) ? [id] : [])),
     metadataOffset: () => loader.lastAppliedOffset,
     isAnotherLeaving: () => isAnotherLeaving(loader.image, nodeId),
-    onCaughtUp: options.onCaughtUp,
+    onCaughtUp() {
+      // A snapshot from before this start cannot contain the new registration, whose offset is the broker epoch.
+      if (lifecycle.brokerEpoch >= snapshotEndOffset) options.onCaughtUp();
+      else {
+        lifecycle.close();
+        onFatal(logMismatchError(join(node.metadataLogDir, METADATA_DIRECTORY)));
+      }
+    },
     onUnfenced: options.onUnfenced,
     onFatal,
   });

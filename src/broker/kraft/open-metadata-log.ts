@@ -111,6 +111,7 @@ export function openMetadataLog(context: NodeContext, options: MetadataLogOption
     listenerName: node.controllerListenerName,
     transport: new NetworkRaftTransport(node.nodeId, network, (known) => ({ ...known, ...moved.get(keyOf(known)) })),
     recoveryPoint: logManager.metadataRecoveryPoint,
+    bootstrap: dataDirs.bootstrap,
     onTruncation: () => logManager.checkpointMetadataLog(),
     fileSystem,
     clock,

@@ -17,6 +17,7 @@ import type { FromNode } from '../config/node-context.ts';
 
 export const METADATA_DIRECTORY = '__cluster_metadata-0';
 const META_PROPERTIES = 'meta.properties';
+const OR_MOVE = 'or move the directory away to start with an empty one';
 
 /** The content of a data dir's meta.properties. */
 export interface MetaProperties {
@@ -50,10 +51,7 @@ function readMetaProperties(fileSystem: FileSystem, directory: string, logger: L
   const path = join(directory, META_PROPERTIES);
   if (!fileSystem.exists(path)) return undefined;
   const corrupt = (what: string): KafkaError =>
-    new KafkaError(
-      'INVALID_CONFIG',
-      `${path} is corrupt: ${what}. Restore it from a backup, or move the directory away to start with an empty one`,
-    );
+    new KafkaError('INVALID_CONFIG', `${path} is corrupt: ${what}. Restore it from a backup, ${OR_MOVE}`);
   if (fileSystem.isDirectory(path)) throw corrupt('it is a directory');
   let properties: Properties;
   try {
@@ -121,6 +119,8 @@ export interface DataDirs {
   readonly isNew: boolean;
   /** Directories that cannot be used. The broker starts without them. */
   readonly offline: ReadonlySet<string>;
+  /** Writes the bootstrap checkpoint of a metadata log that was lost; undefined when the node needs none. */
+  readonly bootstrap: (() => void) | undefined;
 }
 
 /**
@@ -130,7 +130,7 @@ export interface DataDirs {
  */
 export function openDataDirs(options: OpenDataDirsOptions): DataDirs {
   const { fileSystem, directories, logger } = options;
-  const [first] = directories;
+  const [first = ''] = directories;
   const offline = new Set<string>();
   const attempt = <T>(directory: string, run: () => T): T | undefined => {
     try {
@@ -161,13 +161,18 @@ export function openDataDirs(options: OpenDataDirsOptions): DataDirs {
       throw configError(`${other}, but another directory of log.dirs to ${clusterId}`, 'log.dirs');
     }
   }
-  let metadataDirectoryId = found.get(first ?? '')?.directoryId ?? '';
+  let metadataDirectoryId = found.get(first)?.directoryId ?? '';
   for (const directory of directories) {
     if (found.has(directory) || offline.has(directory)) continue;
     const directoryId = attempt(directory, () => format(options, directory, clusterId, directory === first));
     if (directory === first) metadataDirectoryId = directoryId ?? '';
   }
-  return { clusterId, metadataDirectoryId, isNew: known === undefined, offline };
+  const { kind } = options.newQuorum;
+  // Kafka may format a directory with only this file, unless the node is a first voter of a dynamic quorum.
+  const needsNone =
+    kind === 'none' || (kind !== 'standalone' && fileSystem.exists(join(first, 'bootstrap.checkpoint')));
+  const bootstrap = needsNone ? undefined : () => writeBootstrap(options, first, metadataDirectoryId);
+  return { clusterId, metadataDirectoryId, isNew: known === undefined, offline, bootstrap };
 }
 
 /**
@@ -217,7 +222,7 @@ function checkIsNew(fileSystem: FileSystem, directory: string): void {
   if (!hasMetadataLog(fileSystem, directory)) return;
   throw new KafkaError(
     'INVALID_CONFIG',
-    `${directory} holds a broker's data but no ${META_PROPERTIES}. Restore it from a backup, or move the directory away to start with an empty one`,
+    `${directory} holds a broker's data but no ${META_PROPERTIES}. Restore it from a backup, ${OR_MOVE}`,
   );
 }
 
@@ -240,15 +245,25 @@ function checkIdentity(
   const { directoryId } = options;
   if (holdsMetadata && directoryId !== undefined && properties.directoryId !== directoryId) {
     const theirs = `${directory} has the directory id ${properties.directoryId}`;
-    throw new KafkaError('INVALID_CONFIG', `${theirs}, but the given id is ${directoryId}`);
+    throw new KafkaError(
+      'INVALID_CONFIG',
+      `${theirs}, but the given id is ${directoryId}. Use the directory's id, ${OR_MOVE}`,
+    );
   }
   if (properties.nodeId !== options.nodeId) {
     const theirs = `${directory} belongs to node ${properties.nodeId}`;
-    throw configError(`${theirs}, but node.id is ${options.nodeId}`, 'node.id', 'broker.id');
+    throw configError(
+      `${theirs}, but node.id is ${options.nodeId}. Use the directory's id, ${OR_MOVE}`,
+      'node.id',
+      'broker.id',
+    );
   }
   if (options.clusterId !== undefined && properties.clusterId !== options.clusterId) {
     const theirs = `${directory} belongs to cluster ${properties.clusterId}`;
-    throw new KafkaError('INVALID_CONFIG', `${theirs}, but the given cluster id is ${options.clusterId}`);
+    throw new KafkaError(
+      'INVALID_CONFIG',
+      `${theirs}, but the given cluster id is ${options.clusterId}. Use the directory's id, ${OR_MOVE}`,
+    );
   }
 }
 
@@ -257,23 +272,26 @@ function format(options: OpenDataDirsOptions, directory: string, clusterId: stri
   const directoryId = (holdsMetadata ? ownDirectoryId(options) : undefined) ?? randomUuid(random);
   const nowMs = clock.nowMs();
   try {
-    if (holdsMetadata && newQuorum.kind !== 'none') {
-      writeBootstrapCheckpoint(fileSystem, {
-        directory: join(directory, METADATA_DIRECTORY),
-        kraftVersion: newQuorum.kind === 'static' ? 0 : 1,
-        voters: votersOf(newQuorum, nodeId, directoryId),
-        values: [...(options.featureLevels ?? BOOTSTRAP_FEATURE_LEVELS)].map(([name, featureLevel]) =>
-          encodeMetadataRecord(metadataRecord('FeatureLevelRecord', { name, featureLevel })),
-        ),
-        timestampMs: nowMs,
-      });
-    }
+    if (holdsMetadata && newQuorum.kind !== 'none') writeBootstrap(options, directory, directoryId);
     // This file is written last: after a crash during the format, the directory is formatted again.
     writeMetaProperties(fileSystem, directory, { clusterId, nodeId, directoryId }, nowMs);
   } catch (error) {
     throw storageError(directory, error);
   }
   return directoryId;
+}
+
+function writeBootstrap(options: OpenDataDirsOptions, directory: string, directoryId: Uuid): void {
+  const { fileSystem, clock, nodeId, newQuorum } = options;
+  writeBootstrapCheckpoint(fileSystem, {
+    directory: join(directory, METADATA_DIRECTORY),
+    kraftVersion: newQuorum.kind === 'static' ? 0 : 1,
+    voters: votersOf(newQuorum, nodeId, directoryId),
+    values: [...(options.featureLevels ?? BOOTSTRAP_FEATURE_LEVELS)].map(([name, featureLevel]) =>
+      encodeMetadataRecord(metadataRecord('FeatureLevelRecord', { name, featureLevel })),
+    ),
+    timestampMs: clock.nowMs(),
+  });
 }
 
 function votersOf(newQuorum: NewQuorum, nodeId: number, directoryId: Uuid): readonly BootstrapVoter[] | undefined {

@@ -14,11 +14,12 @@ import type {
   FetchSnapshotResponse,
   FetchSnapshotResponseInput,
 } from '../../protocol/messages/59-fetch-snapshot.ts';
+import { baseOffset } from '../../records/record-batch.ts';
 import { logUnexpectedError } from '../election/elections.ts';
 import type { FollowerState, SnapshotDownload } from '../election/epoch-state.ts';
 import { handleCommonResponse, hasValidClusterId, leaderNodeEndpoints } from '../leader-discovery.ts';
 import type { RaftCore } from '../raft-core.ts';
-import type { OffsetAndEpoch, RaftRequestContext } from '../raft-types.ts';
+import type { OffsetAndEpoch, RaftDestination, RaftRequestContext } from '../raft-types.ts';
 import type { FetchPosition } from '../storage/metadata-log.ts';
 import { isBootstrapSnapshot, parseSnapshot } from '../storage/snapshot-format.ts';
 import { replicaKey } from '../voters/voter-set.ts';
@@ -223,10 +224,11 @@ export function handleFetchSnapshot(
 export function buildFetchRequest(core: RaftCore): FetchRequestInput {
   const { config, directoryId, clusterId } = core.options;
   const { offset, epoch } = core.log.end;
+  const { probe } = core.logMatch;
   const partition = {
     partition: 0,
     currentLeaderEpoch: core.epoch,
-    fetchOffset: offset,
+    fetchOffset: probe === undefined ? offset : baseOffset(probe, 0),
     lastFetchedEpoch: epoch,
     replicaDirectoryId: directoryId,
     highWatermark: core.state.highWatermark ?? -1,
@@ -262,7 +264,8 @@ export function noteSuccessfulFetch(core: RaftCore, state: FollowerState): void 
   state.hasFetchedFromLeader = true;
 }
 
-export function handleFetchResponse(core: RaftCore, response: FetchResponse): boolean {
+export function handleFetchResponse(core: RaftCore, source: RaftDestination, response: FetchResponse): boolean {
+  core.logMatch.checkEpoch(source, response);
   if (response.errorCode !== ErrorCode.NONE) {
     logUnexpectedError(core, 'Fetch', response.errorCode);
     return false;
@@ -285,6 +288,8 @@ export function handleFetchResponse(core: RaftCore, response: FetchResponse): bo
   const { divergingEpoch, snapshotId, highWatermark } = partition;
   if (divergingEpoch.epoch >= 0) {
     if (!truncate(core, state, { offset: divergingEpoch.endOffset, epoch: divergingEpoch.epoch })) return false;
+  } else if (core.logMatch.compare(partition.records)) {
+    return true;
   } else if (snapshotId.epoch >= 0 || snapshotId.endOffset >= 0) {
     if (snapshotId.epoch < 0 || snapshotId.endOffset < 0) return false;
     const id: OffsetAndEpoch = { offset: snapshotId.endOffset, epoch: snapshotId.epoch };
@@ -301,6 +306,7 @@ function truncate(core: RaftCore, state: FollowerState, leaderEnd: OffsetAndEpoc
   const { logger } = core.options;
   const committed = Math.max(state.highWatermark ?? 0, core.log.highWatermark);
   const offset = core.log.truncationOffset(leaderEnd);
+  core.logMatch.checkTruncation(offset);
   if (offset < committed) {
     logger.error(
       `leader ${state.leaderId} requests to remove records from offset ${offset} on, but they are committed up to ${committed}`,

@@ -1,0 +1,79 @@
+import { KafkaError } from '../../base/kafka-error.ts';
+import { ErrorCode } from '../../protocol/error-codes.ts';
+import type { FetchResponse } from '../../protocol/messages/01-fetch.ts';
+import * as batch from '../../records/record-batch.ts';
+import type { RaftCore } from '../raft-core.ts';
+import type { RaftDestination } from '../raft-types.ts';
+
+/** @param directory the path of `__cluster_metadata-0` */
+export function logMismatchError(directory: string): KafkaError {
+  return new KafkaError(
+    'KAFKA_STORAGE_ERROR',
+    `${directory} does not match the controllers' metadata log: they have lost their data, or cluster.id was edited. Restore the controllers' data. Or move ${directory} away to join them: topics that they do not know are set aside`,
+  );
+}
+
+/**
+ * Checks at the start of a broker that its metadata log is a copy of the controllers' log. Raft compares only offsets and epochs,
+ * which repeat when controllers are formatted again. So the broker first fetches its last batch once more, and compares the bytes.
+ * The methods throw {@link logMismatchError}.
+ */
+export class LogMatch {
+  readonly #core: Pick<RaftCore, 'log' | 'control' | 'options'>;
+  /** The latest epoch that is known to have had a leader. A majority of the voters has reached it. */
+  readonly #electedEpoch: number;
+  readonly #votersBehind = new Set<number>();
+  #isPending: boolean;
+  /** The log end whose last batch the leader does not have. The next ordinary fetch truncates or replaces it. */
+  #unmatchedEnd = -1;
+
+  constructor(core: Pick<RaftCore, 'log' | 'control' | 'options' | 'state'>) {
+    this.#core = core;
+    this.#electedEpoch = core.state.leaderId === undefined ? core.log.lastEpoch : core.state.epoch;
+    this.#isPending = !core.options.canBecomeVoter;
+  }
+
+  /** The batch to fetch again; undefined for an ordinary fetch. */
+  get probe(): Buffer | undefined {
+    const { log } = this.#core;
+    if (!this.#isPending || log.endOffset === log.startOffset || log.endOffset === this.#unmatchedEnd) return undefined;
+    return log.read(log.endOffset - 1, 1, log.endOffset).chunks[0];
+  }
+
+  /** Sees every Fetch response. */
+  checkEpoch({ host, port }: RaftDestination, response: FetchResponse): void {
+    const partition = response.responses[0]?.partitions[0];
+    if (!this.#isPending || partition?.errorCode !== ErrorCode.UNKNOWN_LEADER_EPOCH) return;
+    const { leaderId, leaderEpoch } = partition.currentLeader;
+    if (leaderId < 0 || leaderEpoch >= this.#electedEpoch) return;
+    const { voters } = this.#core.control;
+    const id = voters.ids.find((each) => voters.endpoints(each).some((at) => at.host === host && at.port === port));
+    if (id !== undefined && this.#votersBehind.add(id).size > voters.size / 2) this.#fail();
+  }
+
+  /** Called before the leader truncates the log. The records of a snapshot were committed. */
+  checkTruncation(offset: number): void {
+    if (this.#isPending && offset < (this.#core.log.snapshots.latest?.offset ?? 0)) this.#fail();
+  }
+
+  /** Sees the leader's records. Returns true when they answer a {@link probe}, and must not be appended. */
+  compare(records: Buffer | null): boolean {
+    const own = this.probe;
+    if (own === undefined) {
+      this.#isPending = false;
+      return false;
+    }
+    const isSameEpoch =
+      records !== null &&
+      records.length >= batch.BATCH_HEADER_SIZE &&
+      batch.partitionLeaderEpoch(records, 0) === batch.partitionLeaderEpoch(own, 0);
+    if (!isSameEpoch) this.#unmatchedEnd = this.#core.log.endOffset;
+    else if (batch.storedCrc(records, 0) === batch.storedCrc(own, 0)) this.#isPending = false;
+    else this.#fail();
+    return true;
+  }
+
+  #fail(): never {
+    throw logMismatchError(this.#core.options.directory);
+  }
+}
