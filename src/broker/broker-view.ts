@@ -18,6 +18,7 @@ import type { ConnectionInfo, ListenerInfo } from './listeners/connection-info.t
 import type { RequestObserver } from './listeners/listeners.ts';
 import type { DataLoss } from './partitions/replication/data-loss.ts';
 import type { ReplicaLoss } from './partitions/replication/lost-replicas.ts';
+import type { StorageDamage } from './partitions/storage-damage.ts';
 import type { TopicTraffic } from './partitions/topic-traffic.ts';
 import type { Written } from './partitions/writer-history.ts';
 import type { RecentView } from './recent-view.ts';
@@ -37,6 +38,7 @@ export type {
   ReplicaLoss,
   ReportingClient,
   RequestObserver,
+  StorageDamage,
   UnwrittenRecords,
 };
 
@@ -74,6 +76,8 @@ export interface BrokerView {
   lostReplicas(): ReplicaLoss[];
   /** The unclean elections, and the acknowledged records that this broker's replicas have truncated. */
   dataLosses(): DataLoss[];
+  /** The damage that this node has found in its files. */
+  storageDamage(): StorageDamage[];
   /** The records that this broker has rejected with a retriable error, and that are not in their topics. */
   unwrittenRecords(): Promise<UnwrittenRecords[]>;
   /** True when this process has created the topic because a client named it. */

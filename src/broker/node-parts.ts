@@ -35,6 +35,7 @@ import { followQuotas } from './security/quotas.ts';
 import { ShareDelivery } from './share/share-delivery.ts';
 import { ShareState } from './share/share-state.ts';
 import { openLogs } from './storage/open-logs.ts';
+import { LostMarkers } from './transactions/lost-markers.ts';
 import { Transactions } from './transactions/transactions.ts';
 
 export interface NodePartsOptions extends Pick<KraftOptions, 'dataDirs' | 'onUnfenced' | 'onFatal'> {
@@ -84,7 +85,12 @@ export function buildParts(context: NodeContext, options: NodePartsOptions) {
   });
   const watched = { ...context, fileSystem: logManager.fileSystem };
   const replicaManager = buildReplicaManager(watched, logManager, network, kraft);
-  const features = buildFeatures(watched, listeners, network, kraft, replicaManager);
+  const lostMarkers = new Lazy(() => new LostMarkers(context, logManager));
+  // This listener comes first, so that a coordinator loads the restored markers.
+  replicaManager.onLeadership((partition, isLeader) => {
+    if (isLeader) lostMarkers.ifBuilt?.restore(partition);
+  });
+  const features = buildFeatures(watched, listeners, network, kraft, replicaManager, logManager);
   const { groups, shareState, shareDelivery, internalReplicas, coordinatorPartitions } = features;
   const publisher = new MetadataPublisher({
     nodeId,
@@ -100,6 +106,7 @@ export function buildParts(context: NodeContext, options: NodePartsOptions) {
 
   addressesOfNode.bind((id) => addressesOf(id, raft, image));
   startPartitions.bind(() => {
+    if ([...logManager.logs()].some((log) => log.ongoingTransactions().length > 0)) lostMarkers.get().find();
     publisher.start(image);
     internalReplicas.start();
     features.rejections.writes.start();
@@ -154,6 +161,7 @@ function buildFeatures(
   network: NodeNetwork,
   { channel, lifecycle }: KraftParts,
   replicaManager: ReplicaManager,
+  { damage }: LogManager,
 ) {
   const { nodeId, node, config, image, clock, logger } = context;
   const { purgatory } = replicaManager;
@@ -167,7 +175,7 @@ function buildFeatures(
     handleFrame: (...request) => listeners.handleFrame(...request),
   });
   const coordinatorPartitions = new CoordinatorPartitions({ image, logger });
-  const coordinators = new CoordinatorHost({ clock, logger, replicaManager, coordinatorPartitions });
+  const coordinators = new CoordinatorHost({ clock, logger, replicaManager, coordinatorPartitions, damage });
   const producerIds = producerIdsFrom(
     channel,
     nodeId,

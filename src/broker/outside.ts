@@ -7,6 +7,7 @@ import type { NodeContext } from './config/node-context.ts';
 import type { HttpGateway } from './http-gateway.ts';
 import { clientAddress, firstListener } from './listeners/listener-config.ts';
 import type { NodeParts } from './node-parts.ts';
+import { storageDamage } from './partitions/storage-damage.ts';
 import { ownConnection } from './peers/broker-channel.ts';
 import { recentView } from './recent-view.ts';
 
@@ -41,6 +42,12 @@ export function brokerView(context: NodeContext, parts: NodeParts): BrokerView {
     isAutoCreated: (topic) => parts.autoTopics.hasCreated(topic),
     lostReplicas: () => replicaManager.replication.lost.list(),
     dataLosses: () => replicaManager.replication.dataLoss.list(),
+    storageDamage: () =>
+      storageDamage(
+        context,
+        logManager,
+        raft.status.voters.every(({ id }) => id === node.nodeId),
+      ),
     unwrittenRecords: () => parts.rejections.writes.unwritten(),
     traffic: replicaManager.traffic,
     recent: recentView(image, parts),

@@ -2,7 +2,7 @@ import { coordinatorPartition } from '../base/java/hash.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { errorCodeOf } from '../protocol/error-codes.ts';
 import { ReplyQueue } from './reply-queue.ts';
-import { CoordinatorShard, type ShardOptions } from './shard.ts';
+import { CoordinatorShard, type ShardOptions, type SkipListener } from './shard.ts';
 import type { CoordinatorState, Reply } from './types.ts';
 
 /** Loads the state of one partition from its log, before the partition serves requests. */
@@ -10,7 +10,9 @@ export interface PartitionLoader {
   /** False when the partition moved away or was elected again. The caller must stop reading then. */
   readonly isActive: boolean;
   /** Replays whole record batches from the log, control batches included, in offset order. */
-  replayBatches(batches: Buffer): void;
+  replayBatches(batches: Buffer, onSkipped?: SkipListener): void;
+  /** Must be called where batches of the log cannot be read. */
+  skipDamage(): void;
   /** Completes the loading after everything below the log end offset was replayed. The partition now serves requests. */
   finish(): void;
   /** Reports that the log cannot be read. The partition answers NOT_COORDINATOR until the next election. */
@@ -68,9 +70,10 @@ export class CoordinatorRuntime<S extends CoordinatorState> {
       get isActive() {
         return isActive();
       },
-      replayBatches: (batches) => {
-        if (isActive()) shard.replayBatches(batches);
+      replayBatches: (batches, onSkipped) => {
+        if (isActive()) shard.replayBatches(batches, onSkipped);
       },
+      skipDamage: () => shard.skipDamage(),
       finish: () => {
         if (isActive()) shard.activate();
       },

@@ -10,6 +10,9 @@ import type { ReplyQueue } from './reply-queue.ts';
 import { TimerStarter } from './timer-slot.ts';
 import type { AppendRecords, CoordinatorRecord, CoordinatorState, Decision, Done } from './types.ts';
 
+/** Called for a stored record that cannot be decoded. */
+export type SkipListener = (offset: number, message: string) => void;
+
 /** The largest batch for records that may be split over several batches. */
 const MAX_BATCH_BYTES = 512 * 1024;
 
@@ -55,6 +58,8 @@ export class CoordinatorShard<S extends CoordinatorState> implements ShardServic
   readonly #options: ShardOptions<S>;
   readonly #writer: RecordWriter;
   readonly #replies: ReplyQueue;
+  /** The producers with an open transaction in the replayed part of the log. */
+  readonly #openProducers = new Set<number>();
   #status: ShardStatus = 'loading';
 
   constructor(partition: number, options: ShardOptions<S>, replies: ReplyQueue) {
@@ -128,7 +133,7 @@ export class CoordinatorShard<S extends CoordinatorState> implements ShardServic
   }
 
   /** Replays whole batches of the partition's log. */
-  replayBatches(batches: Buffer): void {
+  replayBatches(batches: Buffer, onSkipped?: SkipListener): void {
     const cursor = new RecordCursor();
     for (let at = 0; at + batch.BATCH_HEADER_SIZE <= batches.length; at += batch.batchSizeBytes(batches, at)) {
       cursor.open(batches, at);
@@ -136,32 +141,48 @@ export class CoordinatorShard<S extends CoordinatorState> implements ShardServic
       const isControl = batch.isControl(batches, at);
       while (cursor.next()) {
         if (isControl) this.#replayMarker(producerId, controlRecordType(cursor));
-        else this.#replayRecord(cursor, producerId);
+        else this.#replayRecord(cursor, producerId, onSkipped);
       }
     }
   }
 
-  #replayRecord(cursor: RecordCursor, producerId: number): void {
+  #replayRecord(cursor: RecordCursor, producerId: number, onSkipped?: SkipListener): void {
+    if (producerId !== batch.NO_PRODUCER_ID) this.#openProducers.add(producerId);
     const key = cursor.key();
     if (key === null) {
-      this.#options.logger.warn(`skipped the record at offset ${cursor.offset} of ${this}: it has no key`);
+      const message = `skipped the record at offset ${cursor.offset} of ${this}: it has no key`;
+      this.#options.logger.warn(message);
+      onSkipped?.(cursor.offset, message);
       return;
     }
-    this.#apply({ key, value: cursor.value() }, cursor.offset, producerId)?.();
+    this.#apply({ key, value: cursor.value() }, cursor.offset, producerId, onSkipped)?.();
+  }
+
+  /** Drops the records of open transactions. Their markers may be in the damage, and a later marker must not commit them. */
+  skipDamage(): void {
+    for (const producerId of this.#openProducers) this.#replayMarker(producerId, CONTROL_RECORD_TYPES.abort);
   }
 
   #replayMarker(producerId: number, type: number): void {
+    this.#openProducers.delete(producerId);
     if (type === CONTROL_RECORD_TYPES.commit) this.state.endTransaction(producerId, true);
     else if (type === CONTROL_RECORD_TYPES.abort) this.state.endTransaction(producerId, false);
   }
 
   // A record that cannot be read is skipped, so that the rest of the partition can still be served.
-  #apply(record: CoordinatorRecord, recordOffset: number, producerId: number): (() => void) | undefined {
+  #apply(
+    record: CoordinatorRecord,
+    recordOffset: number,
+    producerId: number,
+    onSkipped?: SkipListener,
+  ): (() => void) | undefined {
     try {
       return this.state.apply(record, recordOffset, producerId);
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;
-      this.#options.logger.error(`skipped the record at offset ${recordOffset} of ${this}: it cannot be read`, error);
+      const message = `skipped the record at offset ${recordOffset} of ${this}: it cannot be read`;
+      this.#options.logger.error(message, error);
+      onSkipped?.(recordOffset, message);
       return undefined;
     }
   }

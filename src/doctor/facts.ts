@@ -3,6 +3,7 @@ import type {
   DataLoss,
   RejectionSummary,
   ReplicaLoss,
+  StorageDamage,
   UnwrittenRecords,
 } from '../broker/broker-view.ts';
 import type { FaultState } from '../broker/faults/types.ts';
@@ -79,6 +80,7 @@ export interface InsideFacts {
   /** The replicas that the broker has found without records that they had. */
   lostReplicas(): readonly ReplicaLoss[];
   dataLosses(): readonly DataLoss[];
+  storageDamage(): readonly StorageDamage[];
   unwrittenRecords(): Promise<readonly UnwrittenRecords[]>;
   /** The fault injection rules. */
   faults(): readonly FaultState[];

@@ -1,5 +1,6 @@
 import { messageOf } from '../base/errors.ts';
 import { KafkaError } from '../base/kafka-error.ts';
+import type { Uuid } from '../base/uuid.ts';
 import type { LogConfig } from '../configs/topic-configs.ts';
 import type { ValidationRules } from '../records/batch-validator.ts';
 import type { PartitionMetadata } from './directories/partition-metadata.ts';
@@ -9,6 +10,7 @@ import { SegmentReader } from './log-reader.ts';
 import type { LogEnvironment, OpenLogOptions } from './partition-log-types.ts';
 import type { ProducerAppendContext } from './producers/producer-append.ts';
 import type { ProducerStates } from './producers/producer-state.ts';
+import { DamageRegistry, type DamageReport } from './recovery/damage-registry.ts';
 import { areEpochsRight, epochsInRecords } from './recovery/epoch-check.ts';
 import type { LoadedLog } from './recovery/log-loader.ts';
 import { LEADER_EPOCH_CHECKPOINT } from './segments/log-files.ts';
@@ -27,6 +29,7 @@ export class LogCore {
   readonly environment: LogEnvironment;
   readonly verifiesTransactions: () => boolean;
   readonly metadata: PartitionMetadata;
+  readonly damageRegistry: DamageRegistry;
   readonly segments: SegmentList;
   readonly flusher: LogFlusher;
   readonly epochs: LeaderEpochCache;
@@ -44,6 +47,8 @@ export class LogCore {
   /** True when the files differ from those that a clean stop left. */
   isChanged: boolean;
   isClosed = false;
+  /** True when a scan has met a transaction. Its producer may have expired. */
+  hasSeenTransactions = false;
   readonly #wasKilled: boolean;
   #directory: DirectoryState;
   /** Called when damage is found. */
@@ -79,7 +84,16 @@ export class LogCore {
     this.onRecordsReplaced = options.onRecordsReplaced;
     const active = loaded.segments.at(-1);
     if (active === undefined) throw new RangeError(`${options.directory} has no segment`);
-    this.segments = new SegmentList(environment, options.directory, loaded.segments, active);
+    this.damageRegistry = options.damageRegistry ?? new DamageRegistry(environment);
+    this.damageRegistry.forget(this, ({ topicId = this.topicId }) => topicId !== (this.topicId ?? topicId));
+    const report = (damage: DamageReport): void =>
+      this.damageRegistry.report(
+        this,
+        damage,
+        damage.kind === 'damaged' || damage.kind === 'missing' ? 'error' : 'warn',
+      );
+    loaded.damage.forEach(report);
+    this.segments = new SegmentList(environment, options.directory, loaded.segments, active, report);
     this.segments.onDamage = (segment, stretch) => {
       const isAtEnd = stretch.nextOffset === undefined && segment === this.segments.active;
       if (isAtEnd) segment.health.endAt(stretch, this.logEndOffset);
@@ -121,6 +135,28 @@ export class LogCore {
     if (!this.isWatched) return;
     this.isWatched = false;
     this.onChanged?.();
+  }
+
+  get topicId(): Uuid | undefined {
+    return this.metadata.topicId;
+  }
+
+  /** Makes read_committed fetches fail within a transaction whose outcome is lost. */
+  markUndecided(producerId: number, firstOffset: number, nextOffset: number): void {
+    const known = this.damageRegistry.of(this).find((it) => it.kind === 'undecided' && it.nextOffset === nextOffset);
+    if (known !== undefined && known.firstOffset <= firstOffset) return;
+    this.damageRegistry.forget(this, (entry) => entry === known);
+    const message = `${this.directory} has no marker for the transaction of producer ${producerId} at offsets ${firstOffset} to ${nextOffset - 1}, and its outcome is unknown`;
+    this.damageRegistry.report(this, { kind: 'undecided', firstOffset, nextOffset, message });
+  }
+
+  /** Removes the recorded damage that was repaired, truncated or deleted. */
+  forgetObsoleteDamage(): void {
+    this.damageRegistry.forget(this, ({ kind, firstOffset, nextOffset = firstOffset }) => {
+      if (kind === 'damaged' || kind === 'missing')
+        return !this.segments.damage.some((damage) => damage.kind === kind && damage.firstOffset === firstOffset);
+      return nextOffset < this.logStartOffset || (kind === 'undecided' && nextOffset > this.logEndOffset);
+    });
   }
 
   get clientRules(): ValidationRules {
@@ -188,7 +224,9 @@ export class LogCore {
   /** True when the log has traces of transactions. */
   get hasTransactions(): boolean {
     return (
-      this.producers.hasTransactions || this.segments.all.some(({ transactionIndex }) => !transactionIndex.isEmpty)
+      this.hasSeenTransactions ||
+      this.producers.hasTransactions ||
+      this.segments.all.some(({ transactionIndex }) => !transactionIndex.isEmpty)
     );
   }
 

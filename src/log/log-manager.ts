@@ -17,6 +17,7 @@ import type { LogManagerOptions } from './log-manager-options.ts';
 import { FutureLogs } from './moves/future-logs.ts';
 import { PartitionLog } from './partition-log.ts';
 import type { LogEnvironment } from './partition-log-types.ts';
+import { DamageRegistry } from './recovery/damage-registry.ts';
 import { isDeleteDirectory, topicPartitionOfDirectory } from './segments/log-files.ts';
 import { syncForStop } from './upkeep/last-syncs.ts';
 import { LogUpkeep } from './upkeep/log-upkeep.ts';
@@ -39,6 +40,7 @@ export class LogManager {
   readonly cleaner: LogCleaner;
   readonly futures: FutureLogs;
   readonly lost: LostLogs;
+  readonly damage: DamageRegistry;
 
   /** Locks the data directories and opens every partition directory. Throws KAFKA_STORAGE_ERROR when one is in use. */
   static open(options: LogManagerOptions): LogManager {
@@ -46,12 +48,14 @@ export class LogManager {
     const directories = manager.#directories;
     try {
       for (const path of options.directories) directories.open(path);
+      if (directories.first !== undefined) manager.damage.load(directories.first.path);
       manager.cleaner.adopt(directories.online.flatMap((directory) => [...directory.found.cleanerOffsets]));
       for (const directory of [...directories.online]) manager.#openAllOrNone(directory);
       manager.lost.find(directories.online, (name) => manager.#logs.get(name)?.log);
       manager.#writeLosses();
       return manager;
     } catch (error) {
+      manager.damage.close();
       for (const directory of directories.online) directory.closeUncleanly();
       throw error;
     }
@@ -62,6 +66,7 @@ export class LogManager {
     this.#directories = new DataDirectories(options, (...failure) => this.#directoryFailed(...failure));
     this.#environment = this.#directories.environment;
     const { clock, logger } = this.#environment;
+    this.damage = new DamageRegistry(this.#environment);
     this.lost = new LostLogs(this.#environment, options.directories[0] ?? '');
     this.#syncs = new SyncQueue(clock, logger, () => this.#forEachDirectory((dir) => dir.checkpointOffsets()));
     this.#upkeep = new LogUpkeep(options, {
@@ -186,6 +191,7 @@ export class LogManager {
         known.home.checkpointAll(this.cleaner.checkpointOf);
       },
       environment: this.#environment,
+      damageRegistry: this.damage,
       producerIdExpirationMs: this.#options.producerIdExpirationMs,
       verifyTransactions: this.#options.verifyTransactions,
     });
@@ -228,6 +234,7 @@ export class LogManager {
   }
 
   #writeLosses(): void {
+    this.damage.save();
     this.#attempt('recording the lost logs', () => this.lost.write());
   }
 
@@ -365,6 +372,7 @@ export class LogManager {
     this.#attempt(`ending the move of ${log.topicPartition}`, () => this.futures.cancel(log));
     const path = log.retireDirectory(kind, this.#directories.renames);
     this.#forget(log);
+    this.damage.forget(log);
     return path;
   }
 
@@ -428,6 +436,7 @@ export class LogManager {
   close(brokerEpoch: number): void {
     this.#stopTimers();
     this.#writeLosses();
+    this.damage.close();
     for (const directory of this.#directories.online) {
       try {
         for (const log of directory.logs.values()) log.close(!directory.hasFailed);
@@ -444,6 +453,7 @@ export class LogManager {
 
   /** Closes everything without writing, as if the process was killed. This is for simulated crashes. */
   abandon(): void {
+    this.damage.close();
     this.#stopTimers();
     for (const directory of this.#directories.online) {
       for (const log of directory.logs.values()) this.#attempt(`closing ${log.topicPartition}`, () => log.close(false));

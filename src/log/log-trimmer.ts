@@ -153,6 +153,7 @@ export class LogTrimmer {
   }
 
   #afterTruncation(): void {
+    this.#core.forgetObsoleteDamage();
     this.#core.generation++;
     const { recoveryPoint } = this.#core.flusher;
     this.#core.flusher.truncated(this.#core.logEndOffset);

@@ -4,6 +4,7 @@ import type { Random } from '../base/random.ts';
 import type { FileSystem } from '../base/system/files/file-system.ts';
 import type { Uuid } from '../base/uuid.ts';
 import type { LogConfig } from '../configs/topic-configs.ts';
+import type { DamageRegistry } from './recovery/damage-registry.ts';
 import type { FilePool } from './segments/file-pool.ts';
 
 /**
@@ -91,6 +92,13 @@ export interface ActiveProducer {
   readonly currentTransactionStartOffset: number;
 }
 
+/** A transaction that has no marker in a log. */
+export interface OngoingTransaction extends Omit<ActiveProducer, 'lastSequence' | 'currentTransactionStartOffset'> {
+  readonly firstOffset: number;
+  /** The offset after its last record. */
+  readonly nextOffset: number;
+}
+
 /** A leader epoch and the offset where it ends. */
 export interface EpochAndOffset {
   readonly leaderEpoch: number;
@@ -147,5 +155,7 @@ export interface OpenLogOptions {
   readonly syncRecoveryPoint?: () => void;
   /** Called before records from `offset` on are replaced by those of another replica, which may be less compacted. */
   readonly onRecordsReplaced?: (offset: number) => void;
+  /** Default: a registry for this log alone, in memory. */
+  readonly damageRegistry?: DamageRegistry;
   readonly environment: LogEnvironment;
 }

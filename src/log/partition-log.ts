@@ -19,12 +19,14 @@ import type {
   AppendResult,
   EpochAndOffset,
   LogPlace,
+  OngoingTransaction,
   OpenLogOptions,
   ReadResult,
   TimestampAndOffset,
   VerificationGuard,
 } from './partition-log-types.ts';
-import type { LogDamage } from './recovery/log-damage.ts';
+import { findHoles } from './recovery/holes.ts';
+import type { DoubtfulRange, LogDamage } from './recovery/log-damage.ts';
 import { LogRepairer } from './recovery/log-repairer.ts';
 import { openLogCore } from './recovery/open-log.ts';
 
@@ -128,6 +130,16 @@ export class PartitionLog {
   /** The damaged parts of the log in ascending order. */
   get damage(): readonly LogDamage[] {
     return this.#repairer.damage;
+  }
+
+  /** The offsets at which read_committed fetches fail. */
+  get doubtfulRanges(): readonly DoubtfulRange[] {
+    return this.#repairer.doubtfulRanges;
+  }
+
+  /** Looks for lost records between the segments. Must be called when the topic's config is known. */
+  findHoles(cleanedOffset = 0): void {
+    if (this.hasSealedSegments) this.#core.guarded('reading', () => findHoles(this.#core, cleanedOffset));
   }
 
   /**
@@ -256,9 +268,9 @@ export class PartitionLog {
     return { segmentBaseOffset: segments.active.baseOffset, position: segments.active.sizeBytes };
   }
 
-  /** The limit for a read_committed read. Throws CORRUPT_MESSAGE within a transaction whose marker may be damaged. */
-  stableEndFrom(fetchOffset: number): number {
-    return this.#repairer.stableEndFrom(fetchOffset);
+  /** The limit for a read_committed read of `maxBytes`. Throws CORRUPT_MESSAGE within a transaction whose marker may be damaged. */
+  stableEndFrom(fetchOffset: number, maxBytes = 1024 * 1024): number {
+    return this.#repairer.stableEndFrom(fetchOffset, maxBytes);
   }
 
   /** Finds the aborted transactions for a read of [fetchOffset, upperBoundOffset). */
@@ -386,6 +398,15 @@ export class PartitionLog {
   hasOngoingTransaction(producerId: number, producerEpoch: number): boolean {
     const entry = this.#core.producers.get(producerId);
     return entry?.transactionFirstOffset !== undefined && entry.producerEpoch === producerEpoch;
+  }
+
+  ongoingTransactions(): OngoingTransaction[] {
+    return this.#core.producers.ongoingTransactions();
+  }
+
+  /** Makes read_committed fetches fail within a transaction whose outcome is lost. */
+  markUndecided({ producerId, firstOffset, nextOffset }: OngoingTransaction): void {
+    this.#core.markUndecided(producerId, firstOffset, nextOffset);
   }
 
   activeProducers(): ActiveProducer[] {

@@ -178,6 +178,7 @@ function insideFacts(broker: BrokerView, context: PageContext, addresses: Addres
     rejections: async () => (await readAccounts(accountSource(context), { wantsRefusals: true })).refusals ?? [],
     lostReplicas: broker.lostReplicas,
     dataLosses: broker.dataLosses,
+    storageDamage: broker.storageDamage,
     unwrittenRecords: broker.unwrittenRecords,
     faults: () => context.own?.operations.faults() ?? [],
     deliveries: broker.shareDeliveries,

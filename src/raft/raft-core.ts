@@ -76,6 +76,7 @@ export class RaftCore {
     this.control = new ControlState(VoterSet.fromStatic(options.staticVoters, options.listenerName));
     this.#loadControlState();
     checkLoss(this.log, this.control.voters, this.localKey, options);
+    if (this.log.truncation !== undefined) options.onDamage?.(this.log.truncation);
     checkIdentity(this.log, this.control.voters, this.localKey, options);
     const { transport, config, random, clock } = options;
     const sources = leaderSources(options, this.control);

@@ -3,6 +3,7 @@ import type { Logger } from '../base/logger.ts';
 import type { Random } from '../base/random.ts';
 import type { FileSystem } from '../base/system/files/file-system.ts';
 import type { Uuid } from '../base/uuid.ts';
+import type { DamageReport } from '../log/recovery/damage-registry.ts';
 import type { RaftConfig } from './raft-config.ts';
 import type { RaftEndpoint, RaftTransport } from './raft-types.ts';
 
@@ -32,6 +33,8 @@ export interface RaftNodeOptions {
   readonly bootstrap?: (() => void) | undefined;
   /** Called before the log is truncated, because the recorded recovery point must not be above the new end. */
   readonly onTruncation?: () => void;
+  /** Called at the start when damage has cost records of the log. It is already logged. */
+  readonly onDamage?: (damage: DamageReport) => void;
   readonly fileSystem: FileSystem;
   readonly clock: Clock;
   readonly random: Random;

@@ -373,7 +373,8 @@ export class FetchCall {
   #abortedTransactions(partition: Partition, fetchOffset: number, records: ReadResult | undefined) {
     if (this.#isolation !== 'lastStableOffset') return null;
     if (records === undefined || records.sizeBytes === 0) return [];
-    return partition.log.abortedTransactions(fetchOffset, records.nextOffset);
+    // A consumer would wait in vain for an abort marker in a gap before the records.
+    return partition.log.abortedTransactions(Math.max(fetchOffset, records.baseOffset), records.nextOffset);
   }
 
   #failure(requested: FetchPartition, error: unknown): Answer {

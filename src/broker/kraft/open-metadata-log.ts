@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { METADATA_TOPIC } from '../../base/internal-topics.ts';
 import type { Logger } from '../../base/logger.ts';
 import { systemErrorOf } from '../../base/system/files/disk-error.ts';
 import { storageError } from '../../base/system/files/storage-error.ts';
@@ -112,6 +113,7 @@ export function openMetadataLog(context: NodeContext, options: MetadataLogOption
     transport: new NetworkRaftTransport(node.nodeId, network, (known) => ({ ...known, ...moved.get(keyOf(known)) })),
     recoveryPoint: logManager.metadataRecoveryPoint,
     bootstrap: dataDirs.bootstrap,
+    onDamage: (damage) => logManager.damage.record({ topic: METADATA_TOPIC, partition: 0 }, damage),
     onTruncation: () => logManager.checkpointMetadataLog(),
     fileSystem,
     clock,

@@ -4,6 +4,7 @@ import type { Logger } from '../../base/logger.ts';
 import { buildCoordinatorBatch } from '../../coordinator/batch.ts';
 import type { CoordinatorRuntime, PartitionLoader } from '../../coordinator/runtime.ts';
 import type { AppendRecords, CoordinatorRecord, CoordinatorState, VerifiedProducer } from '../../coordinator/types.ts';
+import type { DamageRegistry } from '../../log/recovery/damage-registry.ts';
 import { codecName } from '../../records/compression.ts';
 import type { CoordinatorPartitions } from './coordinator-partitions.ts';
 import type { Partition } from './partition.ts';
@@ -26,6 +27,7 @@ export interface CoordinatorHostOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly replicaManager: ReplicaManager;
+  readonly damage: DamageRegistry;
   readonly coordinatorPartitions: Pick<CoordinatorPartitions, 'countOf'>;
 }
 
@@ -177,6 +179,11 @@ export class CoordinatorHost {
     const { clock } = this.#options;
     const skipsDamageAtMs = clock.monotonicMs() + REPAIR_WAIT_MS;
     let offset = partition.log.logStartOffset;
+    let firstOffset: number | undefined;
+    const onSkipped = (skippedOffset: number, message: string): void => {
+      firstOffset ??= skippedOffset;
+      this.#options.damage.record(partition, { kind: 'skipped', firstOffset, nextOffset: skippedOffset + 1, message });
+    };
     const loadChunk = (): void => {
       try {
         for (let bytes = 0; bytes < BYTES_PER_TURN && loader.isActive; ) {
@@ -193,7 +200,9 @@ export class CoordinatorHost {
             else finish();
             return;
           }
-          for (const chunk of read.chunks) loader.replayBatches(chunk);
+          if (log.damage.some((it) => !it.mayBeCompacted && it.nextOffset > offset && it.firstOffset < read.baseOffset))
+            loader.skipDamage();
+          for (const chunk of read.chunks) loader.replayBatches(chunk, onSkipped);
           bytes += read.sizeBytes;
           offset = read.nextOffset;
         }

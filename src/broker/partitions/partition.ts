@@ -270,7 +270,8 @@ export class Partition {
     this.traffic.reads++;
     const divergingEpoch = this.divergingEpoch(fetchOffset, lastFetchedEpoch);
     const { highWatermark, lastStableOffset, logStartOffset } = log;
-    const endOffset = isolation === 'lastStableOffset' ? log.stableEndFrom(fetchOffset) : this.endOffset(isolation);
+    const endOffset =
+      isolation === 'lastStableOffset' ? log.stableEndFrom(fetchOffset, maxBytes) : this.endOffset(isolation);
     const records =
       divergingEpoch === undefined
         ? log.read(fetchOffset, maxBytes, endOffset, minOneMessage, allocate, cutsLastBatch)

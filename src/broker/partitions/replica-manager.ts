@@ -1,4 +1,5 @@
 import type { Timer } from '../../base/clock.ts';
+import { messageOf } from '../../base/errors.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { UNASSIGNED_DIRECTORY, type Uuid } from '../../base/uuid.ts';
 import type { LogManager } from '../../log/log-manager.ts';
@@ -332,8 +333,7 @@ export class ReplicaManager {
         partition = this.#create(topic, topicId, index, registration);
       } catch (error) {
         const isInTheWay = this.#options.logManager.disks.renames.isWaiting(`${topic}-${index}`);
-        if (!isInTheWay)
-          this.diskErrors.report(`the log of ${topic}-${index} cannot be opened, trying again later`, error);
+        if (!isInTheWay) this.#reportUnopened(topicImage, index, error);
         this.#retryLater(topicId, index, isInTheWay ? RENAME_BACKOFF_MS : STORAGE_BACKOFF_MS);
         return;
       }
@@ -348,6 +348,14 @@ export class ReplicaManager {
     this.replication.moves.report(partition);
     this.replication.repair.consider(partition);
     this.replication.lost.consider(partition);
+  }
+
+  #reportUnopened({ name: topic, id: topicId }: TopicImage, partition: number, error: unknown): void {
+    this.diskErrors.report(`the log of ${topic}-${partition} cannot be opened, trying again later`, error);
+    this.#options.logManager.damage.record(
+      { topic, partition, topicId },
+      { kind: 'unopened', firstOffset: 0, message: messageOf(error) },
+    );
   }
 
   #lead(partition: Partition, registration: PartitionRegistration): void {
@@ -384,6 +392,8 @@ export class ReplicaManager {
       );
     }
     const log = logManager.getOrCreate(topic, index, topicId, assignedDirectory);
+    log.findHoles(logManager.cleaner.checkpointOf(log));
+    logManager.damage.forget(log, ({ kind }) => kind === 'unopened');
     const partition = new Partition(this.#environment, topic, topicId, index, log, registration);
     log.onDamage = () => this.replication.repair.consider(partition);
     log.onStartMoved = () => partition.moved();

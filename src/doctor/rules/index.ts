@@ -9,11 +9,13 @@ import { LOST_RECORD_RULES } from './lost-records.ts';
 import { OFFSET_RULE, PASSED_RECORD_RULES } from './records.ts';
 import { REJECTION_RULES } from './rejections.ts';
 import { SHARE_GROUP_RULES } from './share-groups.ts';
+import { STORAGE_RULE } from './storage.ts';
 import { STREAMS_RULES } from './streams.ts';
 
 /** Findings of one severity keep this order, so causes come before their effects. */
 export const RULES: readonly Rule[] = [
   ...CLUSTER_RULES,
+  STORAGE_RULE,
   ...LOST_RECORD_RULES,
   ...CLIENT_RULES,
   ...REJECTION_RULES,

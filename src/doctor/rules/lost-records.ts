@@ -36,7 +36,7 @@ export const LOST_RECORD_RULES: readonly Rule[] = [
     names: ['records-lost'],
     needs: ['inside'],
     healthy: 'no broker has lost records from its disk',
-    *find({ inside }) {
+    *find({ inside, prefix }) {
       if (inside === undefined) return;
       // Each topic gets its own findings, so that --topic can select them.
       for (const losses of groupBy(inside.lostReplicas(), ({ topic, state }) => `${topic} ${state}`).values()) {
@@ -54,7 +54,7 @@ export const LOST_RECORD_RULES: readonly Rule[] = [
               ? []
               : `${topic}-${partition} had records up to offset ${formerEndOffset - 1}`;
           }),
-          command: null,
+          ...describeTopic(prefix, topic),
         };
       }
     },

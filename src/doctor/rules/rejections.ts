@@ -31,6 +31,9 @@ function findingsOf(facts: Facts): Finding[] {
     const { clientId, topic, group, isDenial, ground, host } = rejection;
     // The rule `not-allowed` has the command that grants the permission.
     if (isDenial) return [];
+    // The rule `storage-damaged` has the offsets, from the broker that has rejected the fetch.
+    const isDamage = rejection.error === 'CORRUPT_MESSAGE' && !rejection.apis.includes('Produce');
+    if (isDamage && facts.inside?.storageDamage().some((damage) => damage.topic === topic)) return [];
     // The topic may have been created since the brokers were asked.
     const isLookup = rejection.apis.join() === 'Metadata' && rejection.error === 'UNKNOWN_TOPIC_OR_PARTITION';
     if (isLookup && facts.cluster.topics.has(topic ?? '')) return [];

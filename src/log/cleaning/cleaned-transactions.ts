@@ -55,8 +55,7 @@ export class CleanedTransactions {
     this.#lastMarkerOffsets.set(producerId, offset);
     if (this.#withBatches.delete(producerId)) return false;
     // A repair may bring back batches of this transaction.
-    if (this.#doubtfulRanges.some(({ damage }) => previousOffset < damage.firstOffset && damage.firstOffset < offset))
-      return false;
+    if (this.#doubtfulRanges.some(({ endOffset }) => previousOffset < endOffset && endOffset < offset)) return false;
     const entry = this.#abortOf(bytes, at);
     if (entry !== undefined) this.#emptied.add(entry);
     return true;
@@ -72,6 +71,6 @@ export class CleanedTransactions {
 
   #isDoubtful(bytes: Buffer, at: number): boolean {
     const offset = batch.baseOffset(bytes, at);
-    return this.#doubtfulRanges.some(({ firstOffset, damage }) => firstOffset <= offset && offset < damage.firstOffset);
+    return this.#doubtfulRanges.some(({ firstOffset, endOffset }) => firstOffset <= offset && offset < endOffset);
   }
 }

@@ -6,6 +6,7 @@ import type { LogEnvironment } from '../partition-log-types.ts';
 import type { LastRecord } from '../producers/producer-state.ts';
 import type { DoubtfulRange } from '../recovery/log-damage.ts';
 import type { LogRepairer } from '../recovery/log-repairer.ts';
+import { noteLostEnd } from '../recovery/lost-end.ts';
 import type { LogSegment } from '../segments/log-segment.ts';
 import type { AbortedTransactionEntry } from '../segments/transaction-index.ts';
 import { type FilterRules, filterBatch } from './batch-filter.ts';
@@ -28,6 +29,8 @@ export interface CleanableLog {
   readonly doubtfulRanges: readonly DoubtfulRange[];
   /** True while the segments still belong to the log, and no new damage has hidden the outcome of a transaction. */
   isValid(): boolean;
+  /** Checks the outcomes of some transactions from `offset` on. Returns the offset at which to continue. */
+  checkOutcomes(offset: number): number;
   /** Completes a replacement that a disk error has interrupted. */
   finishRenames(): void;
   replace(former: readonly LogSegment[], cleaned: LogSegment): void;
@@ -48,6 +51,7 @@ export function cleanableLog(core: LogCore, repairer: LogRepairer): CleanableLog
     doubtfulRanges,
     isValid: () =>
       !core.isClosed && generation === core.generation && repairer.doubtfulRanges.length <= doubtfulRanges.length,
+    checkOutcomes: (offset) => repairer.outcomes.check(Math.max(offset, core.logStartOffset), BYTES_PER_STEP),
     finishRenames: () => core.guarded('replacing compacted segments', () => core.segments.finishRenames()),
     replace: (former, cleaned) => {
       core.guarded('replacing compacted segments', () => {
@@ -144,6 +148,10 @@ export function* compact(
 ): Generator<CompactionPause, number | undefined, undefined> {
   // A start removes `.swap` files that it finds beside `.cleaned` ones.
   log.finishRenames();
+  for (let offset = log.checkOutcomes(0); offset < range.endOffset; offset = log.checkOutcomes(offset)) {
+    yield 'turn';
+    if (!log.isValid()) return undefined;
+  }
   const offsets = new OffsetMap(maxMapBytes);
   yield* buildMap(log, range, offsets);
   if (!log.isValid()) return undefined;
@@ -228,6 +236,7 @@ function groupSegments(segments: readonly LogSegment[], log: CleanableLog): LogS
     const endsAt = nextBaseOffset(segment, log) - 1;
     const fits =
       first !== undefined &&
+      holeAfter(group?.at(-1)) === undefined &&
       bytes + segment.sizeBytes <= segmentBytes &&
       indexBytes + nextIndexBytes <= segmentIndexBytes &&
       endsAt - first.baseOffset <= MAX_RELATIVE_OFFSET;
@@ -242,6 +251,12 @@ function groupSegments(segments: readonly LogSegment[], log: CleanableLog): LogS
     }
   }
   return groups;
+}
+
+/** The first offset of the records that are lost after a segment. Such a hole stays at the end of a segment. */
+function holeAfter(segment: LogSegment | undefined): number | undefined {
+  const last = segment?.health.stretches.at(-1);
+  return last?.position === last?.endPosition && last?.mayBeCompacted !== true ? last?.firstOffset : undefined;
 }
 
 function nextBaseOffset(segment: LogSegment, log: CleanableLog): number {
@@ -276,6 +291,8 @@ function* cleanGroup(
       }
     }
     writer.flush();
+    const lostOffset = holeAfter(group.at(-1));
+    if (lostOffset !== undefined) noteLostEnd(cleaned, lostOffset);
     cleaned.transactionIndex.replace(abortedIn(group).filter((entry) => rules.transactions.isNeeded(entry)));
     cleaned.seal();
     if (waitsForDisk) yield* background((done) => cleaned.syncInBackground(true, done));

@@ -1,6 +1,6 @@
 import type { Logger } from '../../base/logger.ts';
 import type { FileSystem } from '../../base/system/files/file-system.ts';
-import type { ActiveProducer, VerificationGuard } from '../partition-log-types.ts';
+import type { ActiveProducer, OngoingTransaction, VerificationGuard } from '../partition-log-types.ts';
 import { DELETED_SUFFIX, offsetFileName, SNAPSHOT_SUFFIX } from '../segments/log-files.ts';
 import {
   type CompletedTransaction,
@@ -231,6 +231,16 @@ export class ProducerStates {
       coordinatorEpoch: entry.coordinatorEpoch,
       currentTransactionStartOffset: entry.transactionFirstOffset ?? -1,
     }));
+  }
+
+  ongoingTransactions(): OngoingTransaction[] {
+    return [...this.#sortedOngoing()].flatMap(({ producerId, firstOffset }) => {
+      const entry = this.#producers.get(producerId);
+      if (entry === undefined) return [];
+      const { producerEpoch, coordinatorEpoch, lastTimestamp, batches } = entry;
+      const nextOffset = (batches.at(-1)?.lastOffset ?? firstOffset) + 1;
+      return { producerId, producerEpoch, coordinatorEpoch, lastTimestamp, firstOffset, nextOffset };
+    });
   }
 
   /**

@@ -16,11 +16,14 @@ export interface LogDamage {
   readonly firstOffset: number;
   readonly nextOffset: number;
   readonly kind: 'damaged' | 'missing';
+  /** See {@link DamagedStretch.mayBeCompacted}. */
+  readonly mayBeCompacted?: true;
 }
 
-/** Damage in a log with transactions. It may hide the markers of the transactions that were open before it. */
+/** Offsets with transactions whose markers may be lost. */
 export interface DoubtfulRange {
-  /** The start of the first of these transactions, or of the damage when there is none. */
+  /** The start of the first of these transactions; `endOffset` when there is none. */
   readonly firstOffset: number;
-  readonly damage: LogDamage;
+  /** Exclusive: the start of the damage, or the end of an undecided transaction. */
+  readonly endOffset: number;
 }

@@ -23,9 +23,11 @@ import { LogSegment } from '../segments/log-segment.ts';
 import { createSegment, emptySegment, randomJitterMs } from '../segments/new-segment.ts';
 import type { SegmentScanner } from '../segments/segment-scanner.ts';
 import type { AbortedTransactionEntry } from '../segments/transaction-index.ts';
+import type { DamageReport } from './damage-registry.ts';
 import { type EpochSource, epochsInRecords } from './epoch-check.ts';
+import { hasCompactionTraces } from './holes.ts';
 import { areIndexesWhole, isCut, isTransactionIndexRight } from './index-check.ts';
-import { distrustFrom, noteLostEnd } from './lost-end.ts';
+import { distrustFrom, isPreallocatedEnd, noteLostEnd } from './lost-end.ts';
 
 export const DEFAULT_PRODUCER_ID_EXPIRATION_MS = 24 * 3_600_000;
 const INDEX_SUFFIXES = [OFFSET_INDEX_SUFFIX, TIME_INDEX_SUFFIX, TRANSACTION_INDEX_SUFFIX];
@@ -39,6 +41,8 @@ export interface LoadedLog {
   readonly logStartOffset: number;
   readonly logEndOffset: number;
   readonly recoveryPoint: number;
+  /** The damage that the segments no longer show. */
+  readonly damage: readonly DamageReport[];
 }
 
 /**
@@ -57,6 +61,10 @@ export class LogLoader {
   readonly #broken = new Set<LogSegment>();
   /** Segments that have lost records at their end, as the indexes show. */
   readonly #cut = new Set<LogSegment>();
+  #hasCompactionTraces = false;
+  readonly #damage: DamageReport[] = [];
+  /** The base offsets of the files that were being deleted or replaced. */
+  #leftovers: readonly number[] = [];
 
   constructor(options: OpenLogOptions) {
     this.#options = options;
@@ -95,6 +103,7 @@ export class LogLoader {
       producers,
       logStartOffset,
       logEndOffset,
+      damage: this.#damage,
       recoveryPoint: this.#options.hadCleanShutdown
         ? logEndOffset
         : Math.min(this.#options.recoveryPoint ?? 0, logEndOffset),
@@ -105,7 +114,15 @@ export class LogLoader {
   withoutFiles(): LoadedLog {
     const segments = [emptySegment(this.#environment, this.#options.directory, 0, this.#options.config)];
     const producers = this.#newProducers([]);
-    return { segments, epochs: this.#epochs, producers, logStartOffset: 0, logEndOffset: 0, recoveryPoint: 0 };
+    return {
+      segments,
+      epochs: this.#epochs,
+      producers,
+      logStartOffset: 0,
+      logEndOffset: 0,
+      recoveryPoint: 0,
+      damage: [],
+    };
   }
 
   #newProducers(snapshotOffsets: readonly number[]): ProducerStates {
@@ -125,6 +142,9 @@ export class LogLoader {
     const names = fileSystem.list(directory);
     const isLeftover = (name: string): boolean => /\.(deleted|cleaned|swap|tmp)$/.test(name);
     if (!names.some(isLeftover)) return names;
+    this.#leftovers = names
+      .filter((name) => name.includes(`${LOG_SUFFIX}.`))
+      .flatMap((name) => offsetOfFileName(name) ?? []);
     for (const name of names) if (name.endsWith(DELETED_SUFFIX) || name.endsWith('.tmp')) this.#remove(name);
     const cleaned = names.filter((name) => name.endsWith(CLEANED_SUFFIX));
     const minCleaned = Math.min(...cleaned.map((name) => offsetOfFileName(name) ?? Number.POSITIVE_INFINITY));
@@ -203,7 +223,8 @@ export class LogLoader {
       const baseOffset = offsetOfFileName(name);
       if (baseOffset === undefined) continue;
       if (INDEX_SUFFIXES.some((s) => name.endsWith(s)) && !present.has(offsetFileName(baseOffset, LOG_SUFFIX))) {
-        this.#foundWithoutLog(name, baseOffset);
+        this.#remove(name);
+        if (name.endsWith(OFFSET_INDEX_SUFFIX)) this.#foundWithoutLog(baseOffset, names);
       }
       if (!name.endsWith(LOG_SUFFIX)) continue;
       const files = {
@@ -222,17 +243,20 @@ export class LogLoader {
     }
   }
 
-  // A kill during a deletion can also leave an index without its log; a clean stop cannot.
-  #foundWithoutLog(index: string, baseOffset: number): void {
-    const { hadCleanShutdown, directory } = this.#options;
-    this.#remove(index);
-    if (!index.endsWith(OFFSET_INDEX_SUFFIX)) return;
-    const why = hadCleanShutdown ? 'its records are lost' : 'it was being deleted, or its records are lost';
-    this.#environment.logger.warn(
-      `${directory}/${offsetFileName(baseOffset, LOG_SUFFIX)} is missing, though its index was there: ${why}`,
-    );
+  // A kill during a deletion can also leave an index without its log, but then the renamed log is there.
+  #foundWithoutLog(firstOffset: number, names: readonly string[]): void {
+    const { hadCleanShutdown, directory, logStartOffset = 0 } = this.#options;
+    if (!hadCleanShutdown && this.#leftovers.includes(firstOffset)) return;
+    const name = offsetFileName(firstOffset, LOG_SUFFIX);
+    const message = `${directory}/${name} is missing, though its index was there: its records are lost`;
+    const nextOffset = offsetOfFileName(names.find((other) => other > name && other.endsWith(LOG_SUFFIX)) ?? '');
     const before = this.#segments.at(-1);
-    if (hadCleanShutdown && before !== undefined) this.#cut.add(before);
+    if (before !== undefined && (hadCleanShutdown || nextOffset !== undefined)) {
+      this.#environment.logger.warn(message);
+      this.#cut.add(before);
+    } else if (nextOffset === undefined) this.#damage.push({ kind: 'truncated', firstOffset, message });
+    else if (nextOffset > logStartOffset && this.#damage.length === 0)
+      this.#damage.push({ kind: 'deleted', firstOffset, nextOffset, message });
   }
 
   // Scans the segments that may be damaged. Returns the log end offset.
@@ -274,8 +298,10 @@ export class LogLoader {
     const isRight =
       !this.#broken.has(segment) &&
       (!segment.transactionIndex.isFound || isTransactionIndexRight(segment, this.#segments));
-    if (!isRight) this.#environment.logger.warn(`an index of ${segment.path} is wrong; all its indexes are rebuilt`);
-    return !isRight;
+    if (isRight) return false;
+    const message = `an index of ${segment.path} is wrong; all its indexes are rebuilt`;
+    this.#damage.push({ kind: 'rebuilt', firstOffset: segment.baseOffset, message });
+    return true;
   }
 
   // After a power failure the next segment's file may exist although earlier records are missing. Compaction leaves such
@@ -285,7 +311,10 @@ export class LogLoader {
     const { recoveryPoint = 0, cleanedOffset = 0 } = this.#options;
     const isCompacted = next.baseOffset <= Math.max(recoveryPoint, cleanedOffset) && !this.#cut.has(segment);
     const nextOffset = segment.readNextOffset();
-    if (nextOffset < next.baseOffset && !isCompacted) noteLostEnd(segment, nextOffset);
+    if (nextOffset >= next.baseOffset || isCompacted) return;
+    const isUnproven = recoveryPoint === 0 && !this.#cut.has(segment);
+    this.#hasCompactionTraces ||= isUnproven && hasCompactionTraces(this.#segments);
+    noteLostEnd(segment, nextOffset, isUnproven && this.#hasCompactionTraces);
   }
 
   #endOffset(producers: ProducerStates, logStartOffset: number): number {
@@ -299,16 +328,10 @@ export class LogLoader {
       else distrustFrom(last, end);
       last.seal();
       this.#startAt(end);
-    } else if (this.#options.mayCutAt?.(end) !== false && last.cutDamagedEnd() > 0) {
-      const { path, sizeBytes } = last;
-      this.#environment.logger.warn(
-        `Corruption found in segment ${path}, truncating to offset ${end} at byte ${sizeBytes}`,
-      );
-    }
+    } else if (this.#options.mayCutAt?.(end) !== false) this.#cutDamagedEnd(last, end);
     if (!this.#options.hadCleanShutdown && end < (this.#options.recoveryPoint ?? 0)) {
-      this.#environment.logger.warn(
-        `${last.path} ends at byte ${last.sizeBytes} with offset ${end}, but was synced up to ${this.#options.recoveryPoint}`,
-      );
+      const message = `${last.path} ends at byte ${last.sizeBytes} with offset ${end}, but was synced up to ${this.#options.recoveryPoint}`;
+      this.#damage.push({ kind: 'truncated', firstOffset: end, message });
     }
     if (end >= logStartOffset) return end;
     this.#environment.logger.warn(
@@ -318,6 +341,14 @@ export class LogLoader {
     this.#epochs.clear();
     producers.truncateFullyAndStartAt(logStartOffset);
     return this.#startAt(logStartOffset);
+  }
+
+  #cutDamagedEnd(last: LogSegment, endOffset: number): void {
+    const isPadding = isPreallocatedEnd(last);
+    if (last.cutDamagedEnd() === 0) return;
+    const message = `Corruption found in segment ${last.path}, truncating to offset ${endOffset} at byte ${last.sizeBytes}`;
+    if (isPadding) this.#environment.logger.warn(message);
+    else this.#damage.push({ kind: 'truncated', firstOffset: endOffset, message });
   }
 
   // Returns the end of the log at a clean stop. Two files must agree on it, because one of the numbers may be damaged.

@@ -10,6 +10,7 @@ import type { LogSegment } from '../segments/log-segment.ts';
 import type { DamagedStretch } from '../segments/segment-health.ts';
 import type { DoubtfulRange, LogDamage } from './log-damage.ts';
 import { noteLostEnd } from './lost-end.ts';
+import { OutcomeCheck } from './outcome-check.ts';
 
 /**
  * Knows the damaged parts of a log, and replaces them with batches from other replicas.
@@ -20,12 +21,14 @@ import { noteLostEnd } from './lost-end.ts';
  * batches, the log is replayed from there.
  */
 export class LogRepairer {
+  readonly outcomes: OutcomeCheck;
   readonly #core: LogCore;
   /** The starts of the doubtful ranges by the offsets of their damage, for one generation of the log. */
   #doubts: { readonly generation: number; readonly starts: Map<number, number> } | undefined;
 
   constructor(core: LogCore) {
     this.#core = core;
+    this.outcomes = new OutcomeCheck(core, (baseOffset) => this.#rebuildAbortedFrom(baseOffset));
   }
 
   /** The damaged parts of the log in ascending order. */
@@ -34,37 +37,46 @@ export class LogRepairer {
     return segments.damage.map((damage) => ({ ...damage, nextOffset: Math.min(damage.nextOffset, logEndOffset) }));
   }
 
-  /** The ranges in which the outcome of transactions is not certain, in ascending order. */
+  /** The ranges in which the outcome of transactions is not certain. */
   get doubtfulRanges(): readonly DoubtfulRange[] {
+    const ranges = this.#rangesBeforeDamage();
+    for (const { kind, firstOffset, nextOffset = firstOffset } of this.#core.damageRegistry.of(this.#core))
+      if (kind === 'undecided') ranges.push({ firstOffset, endOffset: nextOffset });
+    return ranges;
+  }
+
+  #rangesBeforeDamage(): DoubtfulRange[] {
     const { segments, generation } = this.#core;
     if (segments.all.every(({ health }) => health.stretches.length === 0) || !this.#core.hasTransactions) return [];
     if (this.#doubts?.generation !== generation) this.#doubts = { generation, starts: new Map() };
     const { starts } = this.#doubts;
-    return this.damage.map((damage) => {
-      const findStart = (): number => this.#producersAt(damage.firstOffset).firstUnstableOffset ?? damage.firstOffset;
-      return {
-        firstOffset: getOrInsert(starts, damage.firstOffset, () => this.#core.guarded('reading', findStart)),
-        damage,
-      };
-    });
+    const isCompacted = this.#core.config.cleanupPolicy.includes('compact');
+    return this.damage
+      .filter(({ mayBeCompacted }) => !(mayBeCompacted && isCompacted))
+      .map((damage) => {
+        const findStart = (): number => this.#producersAt(damage.firstOffset).firstUnstableOffset ?? damage.firstOffset;
+        return {
+          firstOffset: getOrInsert(starts, damage.firstOffset, () => this.#core.guarded('reading', findStart)),
+          endOffset: damage.firstOffset,
+        };
+      });
   }
 
   /** See {@link PartitionLog.stableEndFrom}. */
-  stableEndFrom(fetchOffset: number): number {
-    let endOffset = this.#core.lastStableOffset;
-    for (const { firstOffset, damage } of this.doubtfulRanges) {
-      const isSkipped = damage.kind === 'missing' && this.#core.config.cleanupPolicy.includes('compact');
-      if (isSkipped || fetchOffset >= damage.firstOffset || fetchOffset < this.#core.logStartOffset) continue;
-      if (fetchOffset >= firstOffset) {
-        const where = `${damage.path}, byte ${damage.position}`;
+  stableEndFrom(fetchOffset: number, maxBytes: number): number {
+    const { lastStableOffset, logStartOffset, directory } = this.#core;
+    let stableEnd = lastStableOffset;
+    if (fetchOffset < stableEnd) stableEnd = Math.min(stableEnd, this.outcomes.check(fetchOffset, maxBytes));
+    for (const { firstOffset, endOffset } of this.doubtfulRanges) {
+      if (fetchOffset >= endOffset || fetchOffset < logStartOffset) continue;
+      if (fetchOffset >= firstOffset)
         throw new KafkaError(
           'CORRUPT_MESSAGE',
-          `The end of the transaction at offset ${firstOffset} may be damaged: ${where}`,
+          `The end of the transaction at offset ${firstOffset} may be damaged: ${directory}`,
         );
-      }
-      if (firstOffset < damage.firstOffset) endOffset = Math.min(endOffset, firstOffset);
+      if (firstOffset < endOffset) stableEnd = Math.min(stableEnd, firstOffset);
     }
-    return endOffset;
+    return stableEnd;
   }
 
   /** The offset at which readable records continue after damage at `offset`; undefined when `offset` is readable. */
@@ -102,6 +114,7 @@ export class LogRepairer {
       this.#restoreState(segment, batches);
     });
     this.#core.reader.reset();
+    this.#core.forgetObsoleteDamage();
     this.#core.isChanged = true;
     this.#core.reportChange();
     const last = batches.at(-1);
@@ -170,7 +183,13 @@ export class LogRepairer {
   // A batch of a transaction changes the meaning of later markers, so all that follows it is read again. The state of
   // the log is replaced only after that, because a disk error must not leave it in the past.
   #replayFrom(baseOffset: number): void {
-    const { producers, replication, segments, logEndOffset } = this.#core;
+    this.#core.producers.replaceFrom(baseOffset, this.#rebuildAbortedFrom(baseOffset));
+    this.#core.environment.fileSystem.syncDirectory(this.#core.directory);
+  }
+
+  /** Rebuilds the transaction indexes from a segment on. Returns the producers at the end of the log. */
+  #rebuildAbortedFrom(baseOffset: number): ProducerStates {
+    const { replication, segments, logEndOffset } = this.#core;
     const replayed = this.#producersAt(baseOffset);
     const aborts = segments.all.slice(segments.floorIndex(baseOffset)).map((segment) => {
       const endOffset = segment.following?.baseOffset ?? logEndOffset;
@@ -180,8 +199,7 @@ export class LogRepairer {
       rebuildAborted(segments.all, segment, segment.transactionIndex.entries, entries);
       if (!segment.transactionIndex.isEmpty) segment.transactionIndex.file.handle().sync();
     }
-    producers.replaceFrom(baseOffset, replayed);
-    this.#core.environment.fileSystem.syncDirectory(this.#core.directory);
+    return replayed;
   }
 
   #producersAt(offset: number): ProducerStates {

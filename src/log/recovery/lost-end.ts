@@ -2,9 +2,18 @@ import * as batch from '../../records/record-batch.ts';
 import type { LogSegment } from '../segments/log-segment.ts';
 
 /** Marks records after the last valid batch of a segment as missing. */
-export function noteLostEnd({ health, sizeBytes }: LogSegment, firstOffset: number): void {
+export function noteLostEnd({ health, sizeBytes }: LogSegment, firstOffset: number, mayBeCompacted = false): void {
   if (health.stretchOf(firstOffset) !== undefined) return;
-  health.add({ position: sizeBytes, endPosition: sizeBytes, firstOffset, nextOffset: undefined });
+  health.add({ position: sizeBytes, endPosition: sizeBytes, firstOffset, nextOffset: undefined, mayBeCompacted });
+}
+
+/** True when zeros fill the file up to a whole number of MiB, as a killed Apache Kafka leaves it with `preallocate=true`. */
+export function isPreallocatedEnd({ health, sizeBytes, file }: LogSegment): boolean {
+  const end = health.stretches.at(-1);
+  if (end === undefined || sizeBytes % (1024 * 1024) !== 0) return false;
+  const header = Buffer.alloc(batch.BATCH_HEADER_SIZE);
+  file.handle().read(header, 0, header.length, end.position);
+  return header.every((byte) => byte === 0);
 }
 
 /** Marks the batches from `offset` on as damaged. */

@@ -2,6 +2,20 @@ import { PartitionMetadata } from '../directories/partition-metadata.ts';
 import { guarded, LogCore } from '../log-core.ts';
 import type { OpenLogOptions } from '../partition-log-types.ts';
 import { LogLoader } from './log-loader.ts';
+import { noteLostEnd } from './lost-end.ts';
+
+/** Looks where an earlier run has found damage. The files decide, because they may have been restored. */
+function findRecordedDamage(core: LogCore): void {
+  const { segments, damageRegistry } = core;
+  for (const { kind, firstOffset, nextOffset } of damageRegistry.of(core)) {
+    const segment = segments.all[segments.floorIndex(firstOffset)];
+    if (segment === undefined || (kind !== 'damaged' && kind !== 'missing')) continue;
+    const isAbsent = segment.findBatch(Math.max(firstOffset, segment.baseOffset)) === undefined;
+    if (isAbsent && nextOffset !== undefined && segment.following?.baseOffset === nextOffset)
+      noteLostEnd(segment, firstOffset);
+  }
+  core.forgetObsoleteDamage();
+}
 
 /** Opens or creates the files of a log, and recovers them after an unclean stop. Throws KAFKA_STORAGE_ERROR. */
 export function openLogCore(options: OpenLogOptions): LogCore {
@@ -24,6 +38,7 @@ export function openLogCore(options: OpenLogOptions): LogCore {
         : PartitionMetadata.read(fileSystem, directory, isUnused);
     if (topicId !== undefined) metadata.assign(topicId);
     const core = new LogCore(options, loaded, isNew ? 'new' : 'found', metadata);
+    findRecordedDamage(core);
     // A recovery by Apache Kafka cuts a segment at the first bad bytes. New records go to a new segment, so they are not lost.
     if (core.segments.active.health.stretches.at(-1)?.nextOffset !== undefined) core.rollAt(core.logEndOffset);
     return core;

@@ -7,6 +7,8 @@ export interface DamagedStretch {
   readonly firstOffset: number;
   /** The offset at which valid records continue; undefined when none follow in this segment. */
   readonly nextOffset: number | undefined;
+  /** True for missing bytes that compaction may have removed, in a log without a recovery point. */
+  readonly mayBeCompacted?: boolean;
 }
 
 /** Receives the problems of a segment's files. */

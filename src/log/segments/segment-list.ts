@@ -2,6 +2,7 @@ import { isDiskFull } from '../../base/system/files/disk-error.ts';
 import type { LogConfig } from '../../configs/topic-configs.ts';
 import { scheduleRemoval } from '../directories/retired-directory.ts';
 import type { LogEnvironment } from '../partition-log-types.ts';
+import type { DamageReport } from '../recovery/damage-registry.ts';
 import type { LogDamage } from '../recovery/log-damage.ts';
 import {
   CLEANED_SUFFIX,
@@ -18,6 +19,7 @@ import type { DamagedStretch } from './segment-health.ts';
 /** The segments of a log, sorted by base offset; the last one is active. Manages files, not the meaning of offsets. */
 export class SegmentList {
   readonly #environment: LogEnvironment;
+  readonly #report: (damage: DamageReport) => void;
   #directory: string;
   #segments: LogSegment[];
   #active: LogSegment;
@@ -29,15 +31,33 @@ export class SegmentList {
   /** Called when damage is found. */
   onDamage: ((segment: LogSegment, stretch: DamagedStretch) => void) | undefined;
 
-  constructor(environment: LogEnvironment, directory: string, segments: readonly LogSegment[], active: LogSegment) {
+  constructor(
+    environment: LogEnvironment,
+    directory: string,
+    segments: readonly LogSegment[],
+    active: LogSegment,
+    report: (damage: DamageReport) => void,
+  ) {
+    this.#report = report;
     this.#environment = environment;
     this.#directory = directory;
     this.#segments = [...segments];
     this.#active = active;
     this.#recount();
     for (const segment of segments) {
-      for (const stretch of segment.health.stretches) this.#logDamage(segment, stretch);
+      for (const stretch of segment.health.stretches)
+        if (stretch.mayBeCompacted !== true) this.#logDamage(segment, stretch);
       this.#watch(segment);
+    }
+  }
+
+  /** Reports the gaps that compaction may have left, because the topic turns out not to be compacted. */
+  confirmGaps(): void {
+    for (const { health } of this.#segments) {
+      for (const stretch of health.stretches.filter(({ mayBeCompacted }) => mayBeCompacted)) {
+        health.remove(stretch);
+        health.add({ ...stretch, mayBeCompacted: false });
+      }
     }
   }
 
@@ -48,18 +68,18 @@ export class SegmentList {
         this.onDamage?.(segment, stretch);
       },
       indexRebuilt: (path) => {
-        this.#environment.logger.warn(`${path} contradicts the records and was rebuilt`);
+        const message = `${path} contradicts the records and was rebuilt`;
+        this.#report({ kind: 'rebuilt', firstOffset: segment.baseOffset, message });
       },
     };
   }
 
   #logDamage(segment: LogSegment, stretch: DamagedStretch): void {
-    const { path, position, sizeBytes, firstOffset, nextOffset } = this.#describe(segment, stretch);
+    const { path, position, sizeBytes, firstOffset, nextOffset, kind } = this.#describe(segment, stretch);
     const until = nextOffset === Number.POSITIVE_INFINITY ? 'on' : `to ${nextOffset - 1}`;
     const cost = nextOffset > firstOffset ? `offsets from ${firstOffset} ${until} cannot be read` : 'no record is lost';
-    this.#environment.logger.error(
-      `${path} is damaged at byte ${position} (${sizeBytes === 0 ? 'the rest is missing' : `${sizeBytes} bytes`}): ${cost}`,
-    );
+    const message = `${path} is damaged at byte ${position} (${sizeBytes === 0 ? 'the rest is missing' : `${sizeBytes} bytes`}): ${cost}`;
+    this.#report({ kind, firstOffset, nextOffset: Number.isFinite(nextOffset) ? nextOffset : undefined, message });
   }
 
   #describe(segment: LogSegment, stretch: DamagedStretch): LogDamage {
@@ -67,7 +87,15 @@ export class SegmentList {
     const next = this.#segments[this.#segments.indexOf(segment) + 1];
     const nextOffset = stretch.nextOffset ?? next?.baseOffset ?? Number.POSITIVE_INFINITY;
     const kind = endPosition > position ? 'damaged' : 'missing';
-    return { path: segment.path, position, sizeBytes: endPosition - position, firstOffset, nextOffset, kind };
+    return {
+      path: segment.path,
+      position,
+      sizeBytes: endPosition - position,
+      firstOffset,
+      nextOffset,
+      kind,
+      ...(stretch.mayBeCompacted === true && { mayBeCompacted: true }),
+    };
   }
 
   /** The damaged parts in ascending order. At the end of the log `nextOffset` is infinite. */

@@ -77,6 +77,12 @@ export class SegmentScanner {
     return false;
   }
 
+  /** Reads all bytes of the current batch in a scan of headers. */
+  loadWhole(): void {
+    this.#ensureLoaded(this.sizeBytes);
+    this.at = this.position - this.#chunkPosition;
+  }
+
   /** Gives the scan bytes that were already read from its position on. They are not changed. */
   borrow(buffer: Buffer): void {
     this.buffer = buffer;

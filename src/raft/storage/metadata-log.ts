@@ -6,6 +6,7 @@ import { PartitionMetadata } from '../../log/directories/partition-metadata.ts';
 import { LeaderEpochCache } from '../../log/leader-epoch-cache.ts';
 import { PartitionLog } from '../../log/partition-log.ts';
 import type { LogEnvironment, ReadResult } from '../../log/partition-log-types.ts';
+import { DamageRegistry, type DamageReport } from '../../log/recovery/damage-registry.ts';
 import { LEADER_EPOCH_CHECKPOINT, LOG_SUFFIX, offsetFileName, offsetOfFileName } from '../../log/segments/log-files.ts';
 import * as batch from '../../records/record-batch.ts';
 import type { RaftConfig } from '../raft-config.ts';
@@ -44,6 +45,7 @@ export class MetadataLog {
   readonly #environment: LogEnvironment;
   readonly #config: RaftConfig;
   readonly #directory: string;
+  readonly #damage: DamageRegistry;
   #loss: MetadataLoss | undefined;
   #formerEnd: OffsetAndEpoch | undefined;
   /** The active file, with its modification time after the last append or look. */
@@ -56,6 +58,7 @@ export class MetadataLog {
     this.#directory = directory;
     this.#config = config;
     this.#environment = environment;
+    this.#damage = new DamageRegistry(environment);
     const { fileSystem } = environment;
     fileSystem.makeDirectory(directory);
     const epochsPath = join(directory, LEADER_EPOCH_CHECKPOINT);
@@ -100,6 +103,7 @@ export class MetadataLog {
       },
       // Kafka also recovers the whole metadata log at every start.
       hadCleanShutdown: false,
+      damageRegistry: this.#damage,
       mayCutAt: (endOffset) => endOffset >= keptUpTo,
       environment: this.#environment,
     });
@@ -110,10 +114,16 @@ export class MetadataLog {
     return this.#loss;
   }
 
+  /** The damage at which the log was cut when it was opened. */
+  get truncation(): DamageReport | undefined {
+    return this.#damage.all.findLast(({ kind }) => kind === 'truncated');
+  }
+
   /** Continues with the undamaged part of the log. The lost records must come from a leader. */
   giveUpLost(): void {
     if (this.#loss === undefined) return;
-    const { offset, formerEnd } = this.#loss;
+    const { offset, formerEnd, what } = this.#loss;
+    this.#damage.record(this.#log, { kind: 'truncated', firstOffset: offset, message: what });
     this.#loss = undefined;
     this.#formerEnd = formerEnd;
     this.#log.close(false);
@@ -182,7 +192,8 @@ export class MetadataLog {
    */
   #continueFrom(offset: number): void {
     if (offset < this.#log.logEndOffset) {
-      this.#environment.logger.warn(`the metadata log has a gap at offset ${offset}: the records after it are removed`);
+      const message = `${this.#damageAt(offset)}; the metadata log has a gap at offset ${offset}: the records after it are removed`;
+      this.#damage.report(this.#log, { kind: 'truncated', firstOffset: offset, message }, 'warn');
       this.truncateTo(offset);
     }
     // The data of damaged snapshots is also in an older snapshot and the log, or comes from a leader.

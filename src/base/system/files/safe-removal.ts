@@ -64,7 +64,7 @@ const FILES_BESIDE_LOCK: OwnFiles = [
   [/^meta\.properties(\.tmp)?$/],
   [/^.+-\d+(\.[0-9a-f]{32}-(delete|stray|future))?$/, PARTITION_FILES, ownPartitionTest],
   [/^(recovery-point|log-start|replication|cleaner|lost)-offset-checkpoint(\.tmp)?$/],
-  [/^(data-loss-checkpoint|ottla-rejected-writes\.json)(\.tmp)?$/],
+  [/^(data-loss-checkpoint|ottla-(damage|rejected-writes)\.json)(\.tmp)?$/],
   ...SECURITY_FILES,
   ...SEEDS_FILES,
   [/^ottla-brokers\.properties(\.tmp)?$/],

@@ -193,7 +193,13 @@ export class LostReplicas {
     logManager.forgetLoss(topicPartition);
     if (known.isReported && isRestored) logger.warn(`${partition} is in sync again after the loss of its records`);
     else if (known.isReported) {
-      logger.error(`${partition} goes on at offset ${logEndOffset}, because no replica has the lost records`);
+      const message = `${partition} goes on at offset ${logEndOffset}, because no replica has the lost records`;
+      logManager.damage.report(partition, {
+        kind: 'truncated',
+        firstOffset: logEndOffset,
+        nextOffset: formerEndOffset,
+        message,
+      });
     }
     this.onReleased(partition);
   }

@@ -1,0 +1,155 @@
+/** One finding for each damage that a broker has found in its files. */
+import {
+  METADATA_TOPIC,
+  OFFSETS_TOPIC,
+  SCHEMAS_TOPIC,
+  SHARE_STATE_TOPIC,
+  TRANSACTIONS_TOPIC,
+} from '../../base/internal-topics.ts';
+import { offeredCommand } from '../../base/text/offered-command.ts';
+import type { StorageDamage } from '../../broker/broker-view.ts';
+import { type OptionalSuggestion, suggest } from '../../inspect/suggestion.ts';
+import { commandLine, consumeLine, nameText, subcommandLine } from '../../inspect/words.ts';
+import type { Facts } from '../facts.ts';
+import { type Draft, rule } from '../rule.ts';
+
+/** A loss that makes no request fail cannot be fixed, so it becomes a note after this time. */
+const RECENT_MS = 24 * 3_600_000;
+
+/** The topics that the broker itself loads. It continues without the records that it cannot read. */
+const STATE_TOPICS = new Map<string, { effect: string; purpose: string; command: readonly string[] }>([
+  [
+    OFFSETS_TOPIC,
+    {
+      effect: 'Groups may have fallen back to older offsets, and consume records again.',
+      purpose: 'To check the lag of the groups',
+      command: ['groups'],
+    },
+  ],
+  [
+    TRANSACTIONS_TOPIC,
+    {
+      effect: 'Transactional ids may have fallen back to an older state: restart their producers.',
+      purpose: 'To check the transactions',
+      command: ['kafka-transactions', 'list'],
+    },
+  ],
+  [
+    SHARE_STATE_TOPIC,
+    {
+      effect: 'Share groups may get acknowledged records again.',
+      purpose: 'To check the lag of the groups',
+      command: ['groups'],
+    },
+  ],
+  [
+    METADATA_TOPIC,
+    {
+      effect:
+        'Later changes of topics, configs and ACLs are undone. The records of lost topics are in directories named *-stray.',
+      purpose: 'To see which topics are left',
+      command: ['topics'],
+    },
+  ],
+]);
+
+export const STORAGE_RULE = rule({
+  names: ['storage-damaged'],
+  needs: ['inside'],
+  healthy: 'no broker has found damaged files',
+  *find(facts) {
+    const { inside, nowMs } = facts;
+    if (inside === undefined) return;
+    const lost = new Set(inside.lostReplicas().map(({ topic, partition }) => `${topic}-${partition}`));
+    for (const damage of inside.storageDamage()) {
+      const { topic, partition, kind, message } = damage;
+      // The rule `records-lost` reports it until the next restart.
+      if (kind === 'truncated' && lost.has(`${topic}-${partition}`)) continue;
+      yield {
+        severity: severityOf(damage, nowMs),
+        about: { ...(topic !== METADATA_TOPIC && { topic, partition }), node: inside.nodeId },
+        sentence: `${topic}-${partition} on broker ${inside.nodeId} ${stateOf(damage)}. ${effectOf(damage)}`,
+        evidence: [message],
+        ...suggestionFor(damage, facts),
+      };
+    }
+  },
+});
+
+/** A known end means that no replica had the records. */
+function isRefetched({ kind, isReplicated, nextOffset }: StorageDamage): boolean {
+  return kind === 'truncated' && isReplicated && nextOffset === undefined;
+}
+
+function isHarmless({ kind, firstOffset, nextOffset }: StorageDamage): boolean {
+  return kind === 'rebuilt' || (kind === 'damaged' && firstOffset === nextOffset);
+}
+
+function blocksConsumers({ topic, failsFetches, undecidedOffset }: StorageDamage): boolean {
+  return !STATE_TOPICS.has(topic) && (failsFetches === true || undecidedOffset !== undefined);
+}
+
+function severityOf(damage: StorageDamage, nowMs: number): Draft['severity'] {
+  if (isHarmless(damage) || isRefetched(damage)) return 'note';
+  if (damage.kind === 'unopened' || blocksConsumers(damage)) return 'problem';
+  return nowMs - damage.foundMs < RECENT_MS ? 'warning' : 'note';
+}
+
+function offsetsOf({ firstOffset, nextOffset }: StorageDamage): string {
+  if (nextOffset === undefined) return `offsets from ${firstOffset} on`;
+  return nextOffset > firstOffset + 1 ? `offsets ${firstOffset} to ${nextOffset - 1}` : `offset ${firstOffset}`;
+}
+
+function stateOf(damage: StorageDamage): string {
+  const { kind, firstOffset } = damage;
+  if (kind === 'unopened') return 'cannot be opened';
+  if (kind === 'rebuilt') return `had a wrong index in the segment at offset ${firstOffset}`;
+  if (kind === 'undecided') return `has lost the outcome of the transaction at ${offsetsOf(damage)}`;
+  return `${kind === 'damaged' || kind === 'skipped' ? 'is corrupt at' : 'has lost'} ${offsetsOf(damage)}`;
+}
+
+function effectOf(damage: StorageDamage): string {
+  const { topic, kind, failsFetches, undecidedOffset, isReplicated } = damage;
+  if (kind === 'unopened') return 'No offset of this replica can be read or written.';
+  if (isHarmless(damage)) return 'No record is lost.';
+  if (isRefetched(damage)) return 'It fetches them again if the leader has them.';
+  const repair = isReplicated && failsFetches !== undefined ? ' An in-sync replica that has them will repair it.' : '';
+  const stateEffect = STATE_TOPICS.get(topic)?.effect;
+  if (stateEffect !== undefined) return stateEffect + repair;
+  if (topic === SCHEMAS_TOPIC)
+    return (
+      (failsFetches ? 'The schema registry cannot load its schemas.' : 'Their schemas are gone: register them again.') +
+      repair
+    );
+  if (kind === 'truncated') return 'New records reuse these offsets.';
+  const undecided = `A read_committed fetch fails from offset ${undecidedOffset}, because a transaction there has no known outcome.`;
+  if (kind === 'undecided') return 'A read_committed fetch fails there with CORRUPT_MESSAGE.';
+  const effect = failsFetches ? 'A fetch fails there with CORRUPT_MESSAGE.' : 'Consumers skip these offsets.';
+  return `${effect}${undecidedOffset === undefined ? '' : ` ${undecided}`}${repair}`;
+}
+
+function suggestionFor(damage: StorageDamage, { prefix, groups }: Facts): OptionalSuggestion {
+  const { topic, partition, topicId, metadataPath, firstOffset, nextOffset, undecidedOffset = firstOffset } = damage;
+  if (metadataPath !== undefined) {
+    const write = offeredCommand('printf', [`version: 0\\ntopic_id: ${topicId}`]);
+    return suggest('If its records belong to the current topic', offeredCommand(`${write} >`, [metadataPath]));
+  }
+  const state = STATE_TOPICS.get(topic);
+  if (state !== undefined) return suggest(state.purpose, commandLine(prefix, ...state.command));
+  if (nextOffset === undefined || !blocksConsumers(damage) || isHarmless(damage))
+    return suggest('To see the offsets and groups of the topic', subcommandLine(prefix, 'topic', 'describe', topic));
+  const blocked = groups.find(({ partitions }) =>
+    partitions.some((it) => {
+      const offset = it.committed ?? -1;
+      return it.topic === topic && it.partition === partition && offset >= undecidedOffset && offset < nextOffset;
+    }),
+  );
+  const [index, offset] = [String(partition), String(nextOffset)];
+  if (blocked === undefined)
+    return suggest(
+      'To read the records after the damage',
+      consumeLine(prefix, topic, '-p', index, '-o', offset, '-e'),
+    );
+  const reset = subcommandLine(prefix, 'group', 'reset', blocked.groupId, '-t', topic, '-p', index, '--to', offset);
+  return suggest(`To move group ${nameText(blocked.groupId)} past the damage, with its consumers stopped`, reset);
+}

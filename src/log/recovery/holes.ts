@@ -1,0 +1,43 @@
+/** Tells lost records between two segments from the gaps that compaction leaves. */
+import * as batch from '../../records/record-batch.ts';
+import type { LogCore } from '../log-core.ts';
+import type { LogSegment } from '../segments/log-segment.ts';
+import { noteLostEnd } from './lost-end.ts';
+
+/** The search for traces of compaction reads this much of each segment. */
+const MAX_SEARCHED_BYTES = 1024 * 1024;
+
+/**
+ * Marks each gap after a segment as missing, unless compaction can explain it. The log must have its topic's config.
+ * @param cleanedOffset the value in cleaner-offset-checkpoint, which stays when cleanup.policy changes
+ */
+export function findHoles({ segments, config, logStartOffset }: LogCore, cleanedOffset: number): void {
+  let mayBeCompacted = config.cleanupPolicy.includes('compact') ? true : undefined;
+  if (mayBeCompacted !== true) segments.confirmGaps();
+  for (const segment of segments.all) {
+    const { following, timeIndex } = segment;
+    if (following === undefined || following.baseOffset <= logStartOffset) continue;
+    const endOffset = segment.readNextOffset();
+    if (endOffset >= following.baseOffset) continue;
+    // A follower copies the gaps of its leader, and has no checkpoint for them.
+    mayBeCompacted ??= hasCompactionTraces(segments.all.slice(segments.floorIndex(cleanedOffset)));
+    const indexedOffset = timeIndex.entries.count > 0 ? timeIndex.lastOffset : -1;
+    const isIndexed = indexedOffset >= endOffset && indexedOffset < following.baseOffset;
+    if (isIndexed || (!mayBeCompacted && following.baseOffset > cleanedOffset)) noteLostEnd(segment, endOffset);
+  }
+}
+
+/** True when offsets are absent where no lost or shortened file explains it. */
+export function hasCompactionTraces(segments: readonly LogSegment[]): boolean {
+  return segments.some((segment) => {
+    if (segment.sizeBytes === 0) return segment.following !== undefined && segment.health.stretches.length === 0;
+    let nextOffset = segment.baseOffset;
+    for (const scanner = segment.scan(0, 'headers'); scanner.position < MAX_SEARCHED_BYTES && scanner.next(); ) {
+      const { buffer, at, skipped } = scanner;
+      if (skipped.length === 0 && batch.baseOffset(buffer, at) > nextOffset) return true;
+      if (batch.recordCount(buffer, at) <= batch.lastOffsetDelta(buffer, at)) return true;
+      nextOffset = batch.lastOffset(buffer, at) + 1;
+    }
+    return false;
+  });
+}
