@@ -27,7 +27,8 @@ test('a single broker whose folder was removed, until the topic is deleted', asy
       sentence:
         'Broker 1 has lost records of orders-0: files were removed from its data directory, or its disk lost them. No other replica has them, and new records reuse their offsets.',
       evidence: ['orders-0 had records up to offset 1'],
-      command: null,
+      command: expect.stringContaining('topics describe orders'),
+      commandPurpose: 'To see the replicas and configs of the topic',
     },
   ]);
   await broker.deleteTopic('orders');
@@ -41,7 +42,10 @@ test.each<[ReplicaLoss['state'], number[], string, string]>([
   ['restored', [], 'warning', 'It is back in sync.'],
 ])('in a cluster: %s, for the brokers %j', (state, awaited, severity, outcome) => {
   const losses = [4, 0].map((partition) => ({ topic: 't', partition, formerEndOffset: undefined, state, awaited }));
-  const facts = { inside: { nodeId: 2, lostReplicas: () => losses } } as unknown as Facts;
+  const facts = {
+    prefix: { command: 'ottla', bootstrapServers: 'localhost:9092' },
+    inside: { nodeId: 2, lostReplicas: () => losses },
+  } as unknown as Facts;
   const [finding, ...others] = foundBy('records-lost', facts);
   expect(others).toEqual([]);
   expect(finding).toMatchObject({ severity, about: { topic: 't', node: 2 }, evidence: [] });

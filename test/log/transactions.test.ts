@@ -18,7 +18,7 @@ import { committedValues } from '../support/raw-transactions.ts';
 import { seedsOf } from '../support/seeds.ts';
 import { setUp } from './harness.ts';
 
-const SEEDS = seedsOf(1, 12);
+const SEEDS = [...seedsOf(1, 12, 'OTTLA_HISTORY_SEEDS'), 777002, 190726241, 313755036, 236841538, 388570671];
 const SMALL = { segmentBytes: 400, deleteRetentionMs: 1000 };
 
 const marker = (producerId: number, isCommit: boolean): Buffer =>
@@ -127,6 +127,18 @@ describe.each(SEEDS)('history %i', (seed) => {
       follower.appendAsFollower(Buffer.concat(log.read(follower.logEndOffset, 400, 40, true).chunks), 0);
     follower.updateHighWatermark(40);
     expect(readCommitted(follower)).toEqual({ values: committed, offset: 40 });
+  });
+
+  test.each(['a reader', 'the cleaner'])('%s finds that the indexes were deleted after a clean stop', (who) => {
+    const { log: first, disk, directory, start, clock } = replica(SMALL);
+    const { committed } = writeHistory(first, seed);
+    first.close();
+    for (const name of disk.list(directory)) if (name.endsWith('.txnindex')) disk.remove(`${directory}/${name}`);
+    const log = start(true);
+    if (who === 'the cleaner') compactOften(log, clock);
+    expect(readCommitted(log)).toEqual({ values: committed, offset: 40 });
+    log.close();
+    expect(readCommitted(start(true))).toEqual({ values: committed, offset: 40 });
   });
 
   test.each(['without the index', 'before a restart', 'before a compaction'])(

@@ -146,10 +146,7 @@ function suggestionFor(damage: StorageDamage, { prefix, groups }: Facts): Option
   );
   const [index, offset] = [String(partition), String(nextOffset)];
   if (blocked === undefined)
-    return suggest(
-      'To read the records after the damage',
-      consumeLine(prefix, topic, '-p', index, '-o', offset, '-e'),
-    );
+    return suggest('To read the records after the damage', consumeLine(prefix, topic, '-p', index, '-o', offset, '-e'));
   const reset = subcommandLine(prefix, 'group', 'reset', blocked.groupId, '-t', topic, '-p', index, '--to', offset);
   return suggest(`To move group ${nameText(blocked.groupId)} past the damage, with its consumers stopped`, reset);
 }

@@ -15,7 +15,7 @@ const STORED_KINDS: readonly DamageKind[] = ['damaged', 'missing', 'undecided', 
  * - `unopened`: the log cannot be opened
  * - `rebuilt`: an index was wrong
  */
-export type DamageKind =
+type DamageKind =
   | 'damaged'
   | 'missing'
   | 'undecided'

@@ -1,11 +1,13 @@
 /** Tells lost records between two segments from the gaps that compaction leaves. */
 import * as batch from '../../records/record-batch.ts';
 import type { LogCore } from '../log-core.ts';
+import { headAt } from '../segments/batch-search.ts';
 import type { LogSegment } from '../segments/log-segment.ts';
 import { noteLostEnd } from './lost-end.ts';
 
 /** The search for traces of compaction reads this much of each segment. */
 const MAX_SEARCHED_BYTES = 1024 * 1024;
+const header = Buffer.alloc(batch.BATCH_HEADER_SIZE);
 
 /**
  * Marks each gap after a segment as missing, unless compaction can explain it. The log must have its topic's config.
@@ -17,6 +19,7 @@ export function findHoles({ segments, config, logStartOffset }: LogCore, cleaned
   for (const segment of segments.all) {
     const { following, timeIndex } = segment;
     if (following === undefined || following.baseOffset <= logStartOffset) continue;
+    if (!mayEndBefore(segment, following.baseOffset, config.segmentBytes)) continue;
     const endOffset = segment.readNextOffset();
     if (endOffset >= following.baseOffset) continue;
     // A follower copies the gaps of its leader, and has no checkpoint for them.
@@ -25,6 +28,18 @@ export function findHoles({ segments, config, logStartOffset }: LogCore, cleaned
     const isIndexed = indexedOffset >= endOffset && indexedOffset < following.baseOffset;
     if (isIndexed || (!mayBeCompacted && following.baseOffset > cleanedOffset)) noteLostEnd(segment, endOffset);
   }
+}
+
+/** Reads only the headers of a segment's last batches. Corrupt ones are left to the first read. */
+function mayEndBefore({ file, offsetIndex, sizeBytes }: LogSegment, offset: number, maxBatchBytes: number): boolean {
+  for (let position = Math.max(0, offsetIndex.lastPosition); position + header.length <= sizeBytes; ) {
+    file.handle().read(header, 0, header.length, position);
+    const head = headAt(header, 0, Math.max(sizeBytes, maxBatchBytes), 0);
+    if (head === undefined) return false;
+    position += head.sizeBytes;
+    if (position === sizeBytes) return head.lastOffset + 1 < offset;
+  }
+  return true;
 }
 
 /** True when offsets are absent where no lost or shortened file explains it. */

@@ -91,6 +91,17 @@ test.each(DAMAGE)('a follower restores $what from its leader and stays in sync',
   expect(cluster.registration().isr).toEqual([1, 2]);
 });
 
+test.each([1, 2])('broker %i restores a missing middle segment, and forgets the damage', async (id) => {
+  const cluster = await clusterWithRecords([1, 2]);
+  cluster.kill(id);
+  for (const suffix of ['log', 'index', 'timeindex', 'snapshot'])
+    cluster.disk(id).remove(`/simulated-${id}/t-0/00000000000000000002.${suffix}`);
+  cluster.start(id);
+  await untilBack(cluster, id);
+  await cluster.until('the damage is repaired', () => cluster.get(id).logManager.damage.all.length === 0);
+  expect(cluster.get(id).values()).toEqual(VALUES);
+});
+
 // Found by the simulation: the fetch started at the first offset of the batch, which no replica has any more.
 test('a damaged batch is restored even when its first records were deleted', async () => {
   const cluster = await clusterWithRecords([1, 2], [['a'], ['b'], ['c', 'd'], ['e'], ['f'], ['g']]);
@@ -157,6 +168,7 @@ test.each([
   const loader = {
     isActive: true,
     replayBatches: (batches: Buffer) => forEachRecord(batches, (cursor) => values.push(cursor.value())),
+    skipDamage: vi.fn(),
     finish: vi.fn(),
     fail: vi.fn(),
   };
@@ -164,6 +176,7 @@ test.each([
     clock: leader.clock,
     logger: silentLogger,
     replicaManager: leader.replicaManager,
+    damage: leader.logManager.damage,
     coordinatorPartitions: { countOf: () => 1 },
   });
   host.add('t', { onElection: () => loader, onResignation: vi.fn(), shutdown: vi.fn(), onTransactionMarker: vi.fn() });
