@@ -12,6 +12,7 @@ import { createTopicsRequest, createTopicsResponse } from '../src/protocol/messa
 import { openPage, startBrowser } from '../test/support/browser.ts';
 import { repository, run } from '../test/support/processes.ts';
 import { connectTo, produceBatch } from '../test/support/raw-client.ts';
+import { againstOtherClone, OTHER_CLONE } from './other-clone.ts';
 import { type Broker, median, type Row, startBroker } from './support.ts';
 
 const RECORD_BYTES = 1000;
@@ -21,9 +22,6 @@ const LOOKUP_CONNECTIONS = 8;
 const LOOKUP_MS = 3000;
 /** The first screen is complete when it shows a record with this text. */
 const MARK = 'a-live-record';
-
-/** Another built clone of ottla. With it, `first-screen` and `flow` compare this clone with that one. */
-const OTHER_CLONE = process.env['BENCH_AGAINST'];
 
 type Stop = () => unknown;
 
@@ -98,33 +96,12 @@ async function firstScreen(browser: Browser, runs: number): Promise<Row[]> {
   ];
 }
 
-/** Measures this clone and the other one in pairs, in changing order. The first pair only fills the caches of compiled code. */
-async function againstOtherClone(
-  otherClone: string,
-  runs: number,
-  { name, unit }: Pick<Row, 'name' | 'unit'>,
-  measure: (broker: Broker) => Promise<number>,
-): Promise<Row[]> {
-  const own: number[] = [];
-  const other: number[] = [];
-  const sides = [
-    { clone: repository, values: own },
-    { clone: otherClone, values: other },
-  ];
-  for (let i = 0; i <= runs; i++) {
-    for (const { clone, values } of sides.reverse()) {
-      const broker = await startBroker('ottla', { clone });
-      const value = await measure(broker).finally(() => broker.stop());
-      if (i > 0) values.push(value);
-    }
-  }
-  const ratios = own.map((value, i) => value / (other[i] ?? Number.NaN));
-  const note = `lower in ${ratios.filter((ratio) => ratio < 1).length} of ${runs} pairs`;
-  return [
-    { name, unit, ottla: median(own) },
-    { name: 'the same in the other clone', unit, ottla: median(other) },
-    { name: 'this clone to the other, median of the pairs', unit: 'ratio', ottla: median(ratios), note },
-  ];
+/** Measures on a new broker of a clone. */
+function onNewBroker(measure: (broker: Broker) => Promise<number>): (clone: string) => Promise<number> {
+  return async (clone) => {
+    const broker = await startBroker('ottla', { clone });
+    return measure(broker).finally(() => broker.stop());
+  };
 }
 
 /** The flow as the first page of a new broker. It is complete when it shows its boxes. */
@@ -312,7 +289,9 @@ export async function firstScreenAlone(runs: number): Promise<Row[]> {
     return timeToShow(browser, urlOf(broker), 'painted').finally(stopWriting);
   };
   const rows =
-    OTHER_CLONE === undefined ? firstScreen(browser, runs) : againstOtherClone(OTHER_CLONE, runs, row, measure);
+    OTHER_CLONE === undefined
+      ? firstScreen(browser, runs)
+      : againstOtherClone(OTHER_CLONE, runs, row, onNewBroker(measure));
   return rows.finally(() => browser.close());
 }
 
@@ -347,7 +326,7 @@ export async function pageAndFriends(runs: number): Promise<Row[]> {
 export async function flow(runs: number): Promise<Row[]> {
   const unwatched = { name: 'unwatched broker: processor time for a small Produce', unit: 'µs' };
   if (OTHER_CLONE !== undefined)
-    return [noteOfWriter(), ...(await againstOtherClone(OTHER_CLONE, runs, unwatched, costOfSmallWrite))];
+    return [noteOfWriter(), ...(await againstOtherClone(OTHER_CLONE, runs, unwatched, onNewBroker(costOfSmallWrite)))];
   const browser = await startBrowser();
   const rows = [await firstFlow(browser, runs).finally(() => browser.close()), noteOfWriter()];
   for (const watcher of FLOW_WATCHERS) rows.push(...(await watched(runs, watcher)));

@@ -4,9 +4,11 @@ import { produceRequest, produceResponse } from '../src/protocol/messages/00-pro
 import { listOffsetsRequest, listOffsetsResponse } from '../src/protocol/messages/02-list-offsets.ts';
 import { createTopicsRequest, createTopicsResponse } from '../src/protocol/messages/19-create-topics.ts';
 import { batchOf } from '../test/support/batches.ts';
+import { repository } from '../test/support/processes.ts';
 import { connectTo, type KafkaConnection } from '../test/support/raw-client.ts';
 import { until } from '../test/support/wait.ts';
 import { range, succeeded } from './coordinators/harness.ts';
+import { againstOtherClone, OTHER_CLONE } from './other-clone.ts';
 import { inTurns, type Row, type System, startBroker } from './support.ts';
 
 const PER_TOPIC = 500;
@@ -52,15 +54,19 @@ async function withAdmin(bootstrap: string, work: (admin: KafkaConnection) => Pr
 }
 
 /** The times from SIGTERM to the end of the process, and from there until each partition is served again. */
-async function restart(system: System, partitions: number): Promise<{ stopMs: number; startMs: number }> {
+async function restart(
+  system: System,
+  partitions: number,
+  clone = repository,
+): Promise<{ stopMs: number; startMs: number }> {
   const names = range(partitions / PER_TOPIC).map((i) => `restart-${i}`);
-  let broker = await startBroker(system, { overrides });
+  let broker = await startBroker(system, { overrides, clone });
   try {
     await withAdmin(broker.bootstrap, (admin) => fill(admin, names));
     const told = performance.now();
     await broker.stop({ keepFolder: true });
     const stopped = performance.now();
-    broker = await startBroker(system, { folder: broker.folder, overrides });
+    broker = await startBroker(system, { folder: broker.folder, overrides, clone });
     await withAdmin(broker.bootstrap, (admin) => untilServed(admin, names, 1));
     return { stopMs: stopped - told, startMs: performance.now() - stopped };
   } finally {
@@ -69,6 +75,13 @@ async function restart(system: System, partitions: number): Promise<{ stopMs: nu
 }
 
 export async function restartTimes(runs: number): Promise<Row[]> {
+  if (OTHER_CLONE !== undefined) {
+    const row = { name: 'stop and start with new records in each of 1000 partitions', unit: 'ms' };
+    return againstOtherClone(OTHER_CLONE, runs, row, async (clone) => {
+      const { stopMs, startMs } = await restart('ottla', 1000, clone);
+      return stopMs + startMs;
+    });
+  }
   const rows: Row[] = [];
   for (const partitions of [1000, 10_000]) {
     const medians = await inTurns(runs, 0, (system) => restart(system, partitions));

@@ -275,6 +275,7 @@ export class PartitionLog {
 
   /** Finds the aborted transactions for a read of [fetchOffset, upperBoundOffset). */
   abortedTransactions(fetchOffset: number, upperBoundOffset: number): AbortedTransaction[] {
+    this.#repairer.outcomes.check(fetchOffset, 0);
     const first = this.#core.segments.floorIndex(fetchOffset);
     return this.#core.guarded('reading the transaction index', () =>
       collectAborted(this.#core.segments.all, first, fetchOffset, upperBoundOffset),

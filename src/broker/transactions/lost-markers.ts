@@ -64,8 +64,16 @@ export class LostMarkers {
     if (isWhole && first?.isComplete === true && isPrepared(first.record)) {
       if (isCertain(first, open, history, markerMs)) return first.record;
     }
-    if (candidates.some(({ isComplete }) => !isComplete)) return undefined;
+    // An unfinished candidate is the open transaction, unless the log has lost an end that may have had the marker of another.
+    const mayBeEarlier = first?.isComplete === true && this.#hasLostEnd(log);
+    if (!mayBeEarlier && candidates.some(({ isComplete }) => !isComplete)) return undefined;
     return this.#hasAllState || history.latest.producerEpoch > open.producerEpoch ? 'unknown' : undefined;
+  }
+
+  #hasLostEnd(log: PartitionLog): boolean {
+    const { lost, damage } = this.#logManager;
+    if (lost.endOffsetOf(log.topicPartition) !== undefined) return true;
+    return damage.of(log).some(({ kind, firstOffset }) => kind === 'truncated' && firstOffset === log.logEndOffset);
   }
 
   /** True when no other broker has a part of `__transaction_state`. */

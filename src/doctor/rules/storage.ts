@@ -13,7 +13,7 @@ import { commandLine, consumeLine, nameText, subcommandLine } from '../../inspec
 import type { Facts } from '../facts.ts';
 import { type Draft, rule } from '../rule.ts';
 
-/** A loss that makes no request fail cannot be fixed, so it becomes a note after this time. */
+/** A loss that makes no request fail cannot be fixed, so it becomes a note after this time. Damage without a loss is then left out. */
 const RECENT_MS = 24 * 3_600_000;
 
 /** The topics that the broker itself loads. It continues without the records that it cannot read. */
@@ -65,8 +65,10 @@ export const STORAGE_RULE = rule({
       const { topic, partition, kind, message } = damage;
       // The rule `records-lost` reports it until the next restart.
       if (kind === 'truncated' && lost.has(`${topic}-${partition}`)) continue;
+      const isRecent = nowMs - damage.foundMs < RECENT_MS;
+      if (!isRecent && (isHarmless(damage) || isRefetched(damage))) continue;
       yield {
-        severity: severityOf(damage, nowMs),
+        severity: severityOf(damage, isRecent),
         about: { ...(topic !== METADATA_TOPIC && { topic, partition }), node: inside.nodeId },
         sentence: `${topic}-${partition} on broker ${inside.nodeId} ${stateOf(damage)}. ${effectOf(damage)}`,
         evidence: [message],
@@ -89,10 +91,10 @@ function blocksConsumers({ topic, failsFetches, undecidedOffset }: StorageDamage
   return !STATE_TOPICS.has(topic) && (failsFetches === true || undecidedOffset !== undefined);
 }
 
-function severityOf(damage: StorageDamage, nowMs: number): Draft['severity'] {
+function severityOf(damage: StorageDamage, isRecent: boolean): Draft['severity'] {
   if (isHarmless(damage) || isRefetched(damage)) return 'note';
   if (damage.kind === 'unopened' || blocksConsumers(damage)) return 'problem';
-  return nowMs - damage.foundMs < RECENT_MS ? 'warning' : 'note';
+  return isRecent ? 'warning' : 'note';
 }
 
 function offsetsOf({ firstOffset, nextOffset }: StorageDamage): string {

@@ -54,12 +54,11 @@ export class OutcomeCheck {
     const endOffset = Math.min(this.#foundEndOffset, logEndOffset);
     if (offset >= endOffset || offset < logStartOffset) return Number.POSITIVE_INFINITY;
     const scan = this.#scanAt(offset);
-    if (checkedEndOf(scan) < endOffset && scan.nextOffset < logEndOffset)
-      this.#core.guarded('reading', () => this.#advance(scan, minBytes));
     // At the end of the log, the last stable offset holds back the transactions that are still open.
-    return checkedEndOf(scan) < endOffset && scan.nextOffset < logEndOffset
-      ? checkedEndOf(scan)
-      : Number.POSITIVE_INFINITY;
+    const isDone = (): boolean => checkedEndOf(scan) >= endOffset || scan.nextOffset >= logEndOffset;
+    if (!isDone() && (minBytes > 0 || checkedEndOf(scan) <= offset))
+      this.#core.guarded('reading', () => this.#advance(scan, minBytes));
+    return isDone() ? Number.POSITIVE_INFINITY : checkedEndOf(scan);
   }
 
   #scanAt(offset: number): Scan {

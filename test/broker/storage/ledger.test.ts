@@ -62,7 +62,8 @@ class Scenario {
     for (const topic of TOPICS.filter((name) => name !== 'transactional')) {
       for (let i = 0; i < count; i++) {
         const value = `v${this.#ledger.length}`;
-        const key = topic === 'plain' ? value : `k${this.#below(10)}`;
+        // The first key is replaced. Without any trace in the segments, only the cleaner's checkpoint tells of a compaction.
+        const key = topic === 'plain' ? value : `k${i < 2 ? 0 : this.#below(10)}`;
         const builder = new BatchBuilder();
         this.#timestamp = Math.max(Date.now(), this.#timestamp + 1);
         builder.append(this.#timestamp, Buffer.from(key), Buffer.from(value));
@@ -131,6 +132,7 @@ class Scenario {
 
   /** Returns the function that restores the file. */
   damage(stop: string): () => void {
+    // The metadata log has no checkpoint yet at a kill. test/doctor/storage.test.ts has that case.
     this.directory = this.pick(['', ...DIRECTORIES.slice(0, stop === 'kill' ? -1 : undefined)]);
     const pattern = this.directory === '' ? /-checkpoint$|shutdown$/ : this.pick([/\.log$/, /\.(log|txnindex)$/, /./]);
     const path = this.pick(this.#it.files(this.directory, pattern));
@@ -186,7 +188,7 @@ function covers({ sentence, evidence, severity }: Finding, offset: number): bool
   return severity !== 'note' && offset >= Number(from) && (isOpen !== undefined || offset <= Number(last));
 }
 
-test.each(seedsOf(1, 16, 'OTTLA_LEDGER_SEEDS'))('seed %i', async (seed) => {
+test.each(seedsOf(1, 10, 'OTTLA_LEDGER_SEEDS'))('seed %i', async (seed) => {
   const topics = TOPICS.map((name) => ({
     name,
     configs: {

@@ -44,6 +44,17 @@ describe.each([1, 2])('transaction.version %i', (version) => {
     expect(await it.findings()).toEqual([]);
   });
 
+  test('a torn marker in a log without its start does not get the outcome of an open transaction', async () => {
+    const it = await DamagedBroker.start(['t']);
+    await transact(it, 'commit1');
+    await it.broker.clear();
+    const producer = await transact(it, 'abort', 'open');
+    await it.restart('kill', () => truncateSync(it.files('t-0')[0] ?? '', 100));
+    await producer.end(true);
+    const { values, errors } = await it.read('t');
+    expect([values, errors.get(2)]).toEqual([[], version < 2 ? 'CORRUPT_MESSAGE' : undefined]);
+  });
+
   test.each([-3, -4])('the coordinator has lost the transaction too (%i): its fetch fails', async (index) => {
     const it = await DamagedBroker.start(['t']);
     await transact(it, 'commit1', 'abort');

@@ -1,0 +1,33 @@
+import { repository } from '../test/support/processes.ts';
+import { median, type Row } from './support.ts';
+
+/** Another built clone of ottla. With it, `first-screen`, `flow` and `restart` compare this clone with that one. */
+export const OTHER_CLONE = process.env['BENCH_AGAINST'];
+
+/** Measures this clone and the other one in pairs, in changing order. The first pair only fills the caches of compiled code. */
+export async function againstOtherClone(
+  otherClone: string,
+  runs: number,
+  { name, unit }: Pick<Row, 'name' | 'unit'>,
+  measure: (clone: string) => Promise<number>,
+): Promise<Row[]> {
+  const own: number[] = [];
+  const other: number[] = [];
+  const sides = [
+    { clone: repository, values: own },
+    { clone: otherClone, values: other },
+  ];
+  for (let i = 0; i <= runs; i++) {
+    for (const { clone, values } of sides.reverse()) {
+      const value = await measure(clone);
+      if (i > 0) values.push(value);
+    }
+  }
+  const ratios = own.map((value, i) => value / (other[i] ?? Number.NaN));
+  const note = `lower in ${ratios.filter((ratio) => ratio < 1).length} of ${runs} pairs`;
+  return [
+    { name, unit, ottla: median(own) },
+    { name: 'the same in the other clone', unit, ottla: median(other) },
+    { name: 'this clone to the other, median of the pairs', unit: 'ratio', ottla: median(ratios), note },
+  ];
+}
