@@ -15,15 +15,7 @@ const STORED_KINDS: readonly DamageKind[] = ['damaged', 'missing', 'undecided', 
  * - `unopened`: the log cannot be opened
  * - `rebuilt`: an index was wrong
  */
-type DamageKind =
-  | 'damaged'
-  | 'missing'
-  | 'undecided'
-  | 'truncated'
-  | 'deleted'
-  | 'skipped'
-  | 'unopened'
-  | 'rebuilt';
+type DamageKind = 'damaged' | 'missing' | 'undecided' | 'truncated' | 'deleted' | 'skipped' | 'unopened' | 'rebuilt';
 
 /** Damage in one log. */
 export interface DamageReport {

@@ -172,7 +172,13 @@ class Scenario {
     const isReplaced = ({ key }: Written, i: number) =>
       key !== undefined && committed.slice(i + 1).some((it) => it.key === key);
     const absent = committed.filter((it, i) => !values.includes(it.value) && !isReplaced(it, i));
-    const offsets = [...absent.map(({ offset }) => offset), ...errors.keys()];
+    // A fetch in a gap of compaction fails with the damage that follows it.
+    const mayBeGap = (offset: number) =>
+      errors.has(offset + 1) && committed.some((it, i) => it.offset === offset && isReplaced(it, i));
+    const offsets = [
+      ...absent.map(({ offset }) => offset),
+      ...[...errors.keys()].filter((offset) => !mayBeGap(offset)),
+    ];
     if (offsets.length === 0) return;
     const findings = (await this.#it.findings()).filter(({ about }) => about.topic === topic);
     const uncovered = offsets.filter((offset) => !findings.some((finding) => covers(finding, offset)));
