@@ -26,7 +26,7 @@ import { Listeners } from './listeners/listeners.ts';
 import { NodeLife } from './node-life.ts';
 import { buildParts, type NodeParts } from './node-parts.ts';
 import { type BrokerOperations, brokerOperations } from './operations.ts';
-import { brokerView, httpGateway } from './outside.ts';
+import { brokerView, httpGateway, requiresLoginWith } from './outside.ts';
 import { createInitialTopics, type TopicDefinition } from './peers/topic-creation.ts';
 import type { RegisteredHandler } from './requests/handler.ts';
 import { type NodeSecurity, openSecurity } from './security/node-security.ts';
@@ -65,6 +65,8 @@ export interface BrokerServerOptions {
   readonly onOpened?: (broker: BrokerServer) => void;
   /** Users who are stored or removed before the first client is served. */
   readonly userChanges?: UserChanges | undefined;
+  /** Called when the properties are known to be valid, before anything is opened. It may reject the start. */
+  readonly onConfigured?: ((view: Pick<BrokerView, 'node' | 'requiresLogin'>) => void) | undefined;
   /** Called when the directory is locked, before any listener is open. A failure ends the start. */
   readonly beforeOpening?: (broker: BrokerServer) => void;
   /** Called when the node has the metadata and the users, before clients are served. A failure ends the start. */
@@ -106,6 +108,7 @@ export class BrokerServer {
     const foreign = options.faults?.rules?.find((rule) => (rule.node ?? node.nodeId) !== node.nodeId);
     if (foreign !== undefined)
       throw new KafkaError('INVALID_CONFIG', `a fault names the node ${foreign.node}, and this is node ${node.nodeId}`);
+    options.onConfigured?.({ node, requiresLogin: requiresLoginWith(config) });
     const loader = new MetadataLoader();
     let server: BrokerServer | undefined;
     const users = (): ScramUsers => {

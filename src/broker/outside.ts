@@ -1,6 +1,6 @@
 /** Implements `BrokerView` and `HttpGateway`, the interfaces for code outside the broker. No other file connects them with the parts of a node. */
-
 import type { StreamsGroup } from '../groups/streams/streams-group.ts';
+import type { BrokerConfig } from '../metadata/configs/broker-config.ts';
 import type { BrokerView } from './broker-view.ts';
 import { listenerSettings } from './config/listener-settings.ts';
 import type { NodeContext } from './config/node-context.ts';
@@ -23,10 +23,7 @@ export function brokerView(context: NodeContext, parts: NodeParts): BrokerView {
     port,
     firstListener: first,
     addressOf: (listener) => clientAddress(listener, port),
-    requiresLogin: ({ name, securityProtocol }) =>
-      securityProtocol.startsWith('SASL') ||
-      (securityProtocol === 'SSL' &&
-        listenerSettings(context.config, name).string('ssl.client.auth').toLowerCase() === 'required'),
+    requiresLogin: requiresLoginWith(context.config),
     isSecured:
       authorizer !== undefined ||
       node.listeners.some(({ type, securityProtocol }) => type === 'broker' && securityProtocol !== 'PLAINTEXT'),
@@ -142,4 +139,11 @@ export function httpGateway(context: NodeContext, { listeners, network }: NodePa
     },
     brokerRoute: network.brokerRoute,
   };
+}
+
+export function requiresLoginWith(config: BrokerConfig): BrokerView['requiresLogin'] {
+  return ({ name, securityProtocol }) =>
+    securityProtocol.startsWith('SASL') ||
+    (securityProtocol === 'SSL' &&
+      listenerSettings(config, name).string('ssl.client.auth').toLowerCase() === 'required');
 }

@@ -1,13 +1,16 @@
 import { realpathSync } from 'node:fs';
+import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../base/clock.ts';
 import type { Random } from '../base/random.ts';
 import { prepareLocks } from '../base/system/files/file-lock.ts';
 import type { FileSystem } from '../base/system/files/file-system.ts';
-import { realDirectory } from '../base/system/files/real-directory.ts';
 import { OWNER_ONLY } from '../base/system/files/safe-removal.ts';
+import { settleAll } from '../base/waiting/settle-all.ts';
 import { unregisterBroker } from '../client/admin/cluster/cluster.ts';
 import { propertiesText } from '../configs/properties.ts';
 import type { UserChanges } from '../security/setup/user-changes.ts';
+import { userChangesVariable } from '../security/setup/user-changes.ts';
+import { start } from '../tools/ottla/serve/start.ts';
 import { clientOf } from './cluster-client.ts';
 import { writePermission } from './control-permission.ts';
 import { Cuts } from './faults/cuts.ts';
@@ -20,7 +23,7 @@ import { NodeProcess } from './processes/node-process.ts';
 import type { OttlaCommand } from './processes/ottla-command.ts';
 import { isWorking, waitUntilReady } from './readiness.ts';
 import { checkRemovable, moveReplicasAway } from './removal.ts';
-import { prepareDirectory, withSecurity } from './security/access.ts';
+import { certificatesOf, withSecurity, writeFilesForClients } from './security/access.ts';
 import { storeUsers, usersWithOtherPassword } from './security/users.ts';
 import { changeSpec, movedPort } from './spec/changes.ts';
 import { withContainerPortLike } from './spec/container-ports.ts';
@@ -35,8 +38,10 @@ export interface ClusterEnvironment {
   readonly random: Random;
   /** The command that runs a node. */
   readonly command: OttlaCommand;
-  /** Called with the real path of a cluster's directory after the cluster has been removed. */
-  readonly onRemoved?: (directory: string) => void;
+  /** The KAFKA_* variables that the cluster remembers for later starts. */
+  readonly variables?: Readonly<Record<string, string>>;
+  /** Throws for a port that is free, but must not be taken. */
+  readonly checkPorts?: (ports: readonly number[], clusterId: string) => void;
   /** Writes a line of `ottla cluster` that means the cluster in a directory, for advice. By default it names none. */
   readonly lineFor?: (directory: string, words: readonly string[]) => string;
   /** True when the nodes must stop when this process ends; default false. */
@@ -100,6 +105,10 @@ export class Cluster {
   /** Stores a cluster that was planned elsewhere (from a compose file). */
   static fromSpec(directory: string, spec: ClusterSpec, environment: ClusterEnvironment): Cluster {
     const layout = new ClusterLayout(directory, environment.fileSystem);
+    if (!layout.exists() && layout.hasMetadata())
+      throw new ClusterError(
+        `${directory} has the data of nodes, but no cluster.json; restore it, or move the directory away`,
+      );
     layout.writeSpec(spec);
     return new Cluster(layout, spec, environment);
   }
@@ -169,11 +178,11 @@ export class Cluster {
    * @param fileUsers the changes of the users of a compose file
    */
   async start(isCancelled: () => boolean = () => false, fileUsers?: UserChanges): Promise<string[]> {
-    await Promise.all(this.#ids.map((id) => this.process(id).state() === 'running' && isWorking(this, id)));
+    await Promise.all(this.#ids.map((id) => !this.process(id).isPausedOnPurpose() && isWorking(this, id)));
     const stopped = this.nodes.filter((node) => this.process(node.id).state() === 'stopped');
     this.#noteIdleness(stopped.length);
-    // A user who starts a stopped cluster does not expect old cuts, so they are removed.
-    if (stopped.length === this.nodes.length) this.cuts.forget(this.#ids);
+    this.#environment.checkPorts?.(stopped.flatMap(portsOf), this.#spec.clusterId);
+    if (stopped.length === this.nodes.length) this.#prepareColdStart();
     writeFirstRules(this.layout, this.nodes, this.firstRules.splice(0), stopped.length < this.nodes.length);
     writePermission(this.layout, this.allowsControl, stopped.length < this.nodes.length, this.#environment.random);
     const unavailable = unavailableNodes(this);
@@ -186,6 +195,8 @@ export class Cluster {
       const isRestart = stopped.some(({ id }) => this.layout.fileSystem.exists(this.layout.dataDir(id)));
       const ids = this.#ids.filter((id) => !unavailable.has(id));
       await this.#launch(stopped, fileUsers ?? this.#userChanges(), ids, isCancelled);
+      if (stopped.length === this.nodes.length && !isDeepStrictEqual(this.#variables, this.#spec.variables ?? {}))
+        this.#writeSpec({ ...this.#spec, variables: this.#variables });
       const resetNames = await this.#finishUserChanges(stopped.filter(({ id }) => !unavailable.has(id)));
       if (isRestart) await spreadLeaders(this, isCancelled);
       return resetNames;
@@ -194,6 +205,19 @@ export class Cluster {
       await settleAll(stopped.map((node) => this.stopNode(node.id))).catch(() => {});
       throw error;
     }
+  }
+
+  /** The variables of this shell add to those of earlier starts. */
+  get #variables(): Record<string, string> {
+    return { ...this.#spec.variables, ...this.#environment.variables };
+  }
+
+  /** Old faults end with a stop. Users must be stored again when the metadata log is gone. */
+  #prepareColdStart(): void {
+    const { security } = this.#spec;
+    this.layout.removeFaults();
+    if (security?.storedNames?.length && !this.layout.hasMetadata())
+      this.#writeSpec({ ...this.#spec, security: { ...security, storedNames: [] } });
   }
 
   /** Starts nodes, and waits for those with the ids in `awaited`. */
@@ -273,11 +297,17 @@ export class Cluster {
     return changes;
   }
 
+  /** The generated properties of a node. Creates the certificates that they name. */
+  propertiesOf(node: NodeSpec, spec = this.#spec): Readonly<Record<string, string>> {
+    const open = nodeProperties(spec, node, this.layout.dataDir(node.id));
+    return withSecurity(open, spec.security, certificatesOf(spec, this.layout, this.#environment));
+  }
+
   #startNode(node: NodeSpec, userChanges: UserChanges | undefined): Launch {
     const { fileSystem, command, endsWithUs = false, skipsSyncs = false } = this.#environment;
     fileSystem.makeDirectory(this.layout.nodeDirectory(node.id));
-    const open = nodeProperties(this.#spec, node, this.layout.dataDir(node.id));
-    const properties = withSecurity(open, this.#spec.security, prepareDirectory(this, this.#environment));
+    writeFilesForClients(this);
+    const properties = this.propertiesOf(node);
     fileSystem.writeFileAtomically(this.layout.propertiesPath(node.id), propertiesText(properties), OWNER_ONLY);
     const controllers = initialControllers(this.#spec);
     const voters = node.isInitialVoter ? ['--initial-controllers', controllers] : [];
@@ -301,13 +331,17 @@ export class Cluster {
         ? this.weakeningFlags
         : ['--no-users', '--no-acls', '--no-tls']),
     ];
-    return this.process(node.id).start(command, args, endsWithUs, userChanges);
+    return this.process(node.id).start(command, args, endsWithUs, {
+      ...this.#variables,
+      ...userChangesVariable(userChanges),
+    });
   }
 
   /** Starts one node. Resolves when it is ready; a node that is cut off from the controllers is not waited for. */
   async startNode(id: number): Promise<void> {
     const node = this.node(id);
     this.#noteIdleness(1);
+    this.#environment.checkPorts?.(portsOf(node), this.#spec.clusterId);
     if (this.process(id).state() === 'stopped') await claimPorts(portsOf(node));
     const awaited = unavailableNodes(this).has(id) ? [] : [id];
     await this.#launch([node], this.#userChanges(), awaited, () => false);
@@ -327,8 +361,7 @@ export class Cluster {
         .map((node) => this.stopNode(node.id));
     await settleAll(byRole(false));
     await settleAll(byRole(true));
-    this.cuts.forget(this.#ids);
-    this.layout.fileSystem.remove(this.layout.faultRulesPath);
+    this.layout.removeFaults();
   }
 
   /** Stops a node cleanly and starts it again. */
@@ -428,22 +461,11 @@ export class Cluster {
    */
   static async purgeDirectory(directory: string, environment: ClusterEnvironment): Promise<string[]> {
     const { fileSystem, clock } = environment;
-    const real = realDirectory(directory);
     const layout = new ClusterLayout(directory, fileSystem);
     layout.checkIsOwn();
     const processes = layout.nodeIds().map((id) => new NodeProcess(id, layout, fileSystem, clock));
     const running = processes.filter((process) => process.state() !== 'stopped');
     await settleAll(running.map((node) => node.kill()));
-    for (const { id } of processes) layout.removeData(id);
-    const others = layout.remove();
-    environment.onRemoved?.(real);
-    return others;
+    return layout.purge();
   }
-}
-
-/** Waits for all promises, then throws the first failure. One node that fails to stop does not keep the others running. */
-async function settleAll(promises: readonly Promise<void>[]): Promise<void> {
-  const results = await Promise.allSettled(promises);
-  const failed = results.find((result) => result.status === 'rejected');
-  if (failed !== undefined) throw failed.reason;
 }

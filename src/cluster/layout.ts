@@ -104,6 +104,8 @@ export interface ClusterSpec {
   readonly replicationFactor: number;
   /** The user's properties for every node. */
   readonly overrides: Readonly<Record<string, string>>;
+  /** The KAFKA_* variables of its starts. */
+  readonly variables?: Readonly<Record<string, string>> | undefined;
   /** The origin of these properties in messages, when it is not `--override`. */
   readonly configOrigin?: string | undefined;
   /** The variable, file or option of a compose file that sets each property, by node id. */
@@ -268,6 +270,7 @@ export class ClusterLayout {
 
   /** The ids of the nodes that have a directory. cluster.json need not be readable. */
   nodeIds(): number[] {
+    if (!this.fileSystem.isDirectory(this.directory)) return [];
     const names = this.fileSystem.list(this.directory).filter((name) => /^node-\d+$/.test(name));
     return names.filter(ownNodeTest(this.fileSystem, this.directory)).map((name) => Number(name.slice('node-'.length)));
   }
@@ -329,6 +332,23 @@ export class ClusterLayout {
     return removeOwnFiles(this.fileSystem, this.directory, [...notes, ...CLUSTER_FILES]);
   }
 
+  /** Like {@link remove}, but throws ClusterError when a process outside this cluster uses the data. */
+  purge(): string[] {
+    for (const id of this.nodeIds()) this.removeData(id);
+    return this.remove();
+  }
+
+  /** Removes the network partitions and fault rules of a stopped cluster. */
+  removeFaults(): void {
+    const cuts = this.nodeIds().flatMap((id) => [this.faultsPath(id), `${this.faultsPath(id)}.applied`]);
+    for (const path of [...cuts, this.faultRulesPath]) if (this.fileSystem.exists(path)) this.fileSystem.remove(path);
+  }
+
+  /** True when a node has a metadata log. */
+  hasMetadata(): boolean {
+    return this.nodeIds().some((id) => this.fileSystem.exists(join(this.dataDir(id), '__cluster_metadata-0')));
+  }
+
   sizeBytes(): number {
     return diskUsageBytes(this.directory, CLUSTER_FILES);
   }
@@ -358,7 +378,7 @@ function upgraded({ isLikeKafka, ...spec }: ClusterSpec & { readonly isLikeKafka
   return isLikeKafka === true ? { ...spec, nodeFlags: { '--like-kafka': true } } : spec;
 }
 
-function isClusterSpec(value: unknown): value is ClusterSpec {
+export function isClusterSpec(value: unknown): value is ClusterSpec {
   if (typeof value !== 'object' || value === null) return false;
   const spec = value as Partial<ClusterSpec>;
   return (

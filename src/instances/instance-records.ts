@@ -2,16 +2,20 @@
  * The records of the brokers and clusters that this user has started: one private file for each data directory. They let ottla find
  * a stopped one in any directory, and keep its name.
  */
-
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { attempt } from '../base/errors.ts';
 import { parseObject } from '../base/json-object.ts';
 import { nodeFileSystem } from '../base/system/files/file-system.ts';
 import { realDirectory } from '../base/system/files/real-directory.ts';
 import { OWNER_ONLY } from '../base/system/files/safe-removal.ts';
 import { defaultDirectory } from '../base/system/files/user-directories.ts';
+import { isUuid } from '../base/uuid.ts';
+import { isClusterSpec } from '../cluster/layout.ts';
+import { metaPropertiesIn } from '../configs/log-dirs.ts';
+import type { ClusterOptions } from './instance.ts';
+import type { LastStart } from './options/last-start.ts';
 import { isNodeEntry, type RunningNode } from './running-nodes.ts';
 
 export interface InstanceRecord {
@@ -27,9 +31,11 @@ export interface InstanceRecord {
     readonly bootstrapServers?: string | undefined;
   };
   /** The entry of a broker's last process; undefined for a cluster. */
-  readonly node?: RunningNode;
-  /** The data that `ottla serve` keeps of a broker's last start. */
-  readonly start?: unknown;
+  readonly node?: RunningNode | undefined;
+  /** The options of a broker. Releases before 0.5.0 recorded none. */
+  readonly start?: LastStart | undefined;
+  /** A copy of the options in a cluster's directory. Releases before 0.7.0 recorded none. */
+  readonly clusterOptions?: ClusterOptions | undefined;
 }
 
 /** A name is also the name of a directory and of a log, on every system. */
@@ -45,30 +51,67 @@ export function entriesOf(parent: string | undefined): string[] {
   return (attempt(() => readdirSync(parent)) ?? []).sort().map((name) => join(parent, name));
 }
 
+function readRecord(file: string): InstanceRecord | undefined {
+  // Another process may have removed the file just now.
+  const record: Partial<InstanceRecord> = attempt(() => parseObject(readFileSync(file, 'utf8'))) ?? {};
+  const { name, directory, node, start, clusterOptions } = record;
+  const isValid = typeof name === 'string' && INSTANCE_NAME.test(name) && typeof directory === 'string';
+  if (!isValid || (node !== undefined && !isNodeEntry(node))) return undefined;
+  return {
+    ...record,
+    name,
+    directory: realDirectory(directory),
+    start: start?.options && typeof start.cwd === 'string' ? start : undefined,
+    clusterOptions: isClusterSpec(clusterOptions?.spec) ? clusterOptions : undefined,
+  };
+}
+
+const jsonFiles = (env: NodeJS.ProcessEnv): string[] =>
+  entriesOf(defaultDirectory('instances', env)).filter((file) => file.endsWith('.json'));
+
+/** The files of the records that are cut off or otherwise unreadable. */
+export function damagedRecords(env: NodeJS.ProcessEnv): string[] {
+  return jsonFiles(env).filter((file) => readRecord(file) === undefined && existsSync(file));
+}
+
+export function recordPath(directory: string, env: NodeJS.ProcessEnv): string | undefined {
+  const parent = defaultDirectory('instances', env);
+  return parent && join(parent, `${digestOf(directory).slice(0, 16)}.json`);
+}
+
 /** Every record with its file. 0.5.0 wrote one for each spelling of a directory; the one of the last start comes first. */
 function recordFiles(env: NodeJS.ProcessEnv): { file: string; record: InstanceRecord }[] {
-  const files = entriesOf(defaultDirectory('instances', env)).filter((file) => file.endsWith('.json'));
-  return files
-    .flatMap((file) => {
-      // Another process may have removed the file just now.
-      const record: Partial<InstanceRecord> = attempt(() => parseObject(readFileSync(file, 'utf8'))) ?? {};
-      const { name, directory, node } = record;
-      const isValid = typeof name === 'string' && INSTANCE_NAME.test(name) && typeof directory === 'string';
-      if (!isValid || (node !== undefined && !isNodeEntry(node))) return [];
-      return { file, record: { ...record, name, directory: realDirectory(directory) } };
-    })
+  return jsonFiles(env)
+    .flatMap((file) => [readRecord(file) ?? []].flat().map((record) => ({ file, record })))
     .sort((a, b) => (b.record.node?.startedAtMs ?? 0) - (a.record.node?.startedAtMs ?? 0));
 }
 
-/** True when a data directory is one of this cluster. Apache Kafka or a later broker may have formatted the directory anew. */
-export function holdsCluster(dataDir: string, clusterId: string): boolean {
-  const text = attempt(() => readFileSync(join(dataDir, 'meta.properties'), 'latin1')) ?? '';
-  return text.replaceAll('\\', '').includes(`=${clusterId}`);
+/** The cluster id in meta.properties; undefined when that file is missing or cut off. */
+export function clusterIdIn(dataDir: string): string | undefined {
+  const meta = metaPropertiesIn(dataDir);
+  // A broker that used ZooKeeper may have written no id.
+  const id = meta?.get('cluster.id')?.trim() ?? (meta?.get('version') === '0' ? '' : undefined);
+  return meta?.size === 1 && !isUuid(id ?? '') ? undefined : id;
+}
+
+/**
+ * True when a data directory is one of this cluster, or of any. Apache Kafka or a later broker may have formatted it anew.
+ * Without meta.properties, a partition is enough.
+ */
+export function holdsCluster(dataDir: string, clusterId: string | undefined): boolean {
+  const found = clusterIdIn(dataDir);
+  if (found !== undefined) return found === (clusterId ?? found);
+  return entriesOf(dataDir).some(
+    (path) => /-\d+$/.test(path) && entriesOf(path).some((file) => /\d{20}\.log$/.test(file)),
+  );
 }
 
 /** True while the directory of a record holds its broker or cluster. It may be unmounted, renamed or deleted. */
-export function hasData({ directory, node }: InstanceRecord): boolean {
-  return node === undefined ? existsSync(join(directory, 'cluster.json')) : holdsCluster(directory, node.clusterId);
+export function hasData({ directory, node, cluster }: InstanceRecord): boolean {
+  if (node !== undefined) return holdsCluster(directory, node.clusterId);
+  const isNode = (path: string): boolean =>
+    /node-\d+$/.test(path) && holdsCluster(join(path, 'data'), cluster?.clusterId);
+  return existsSync(join(directory, 'cluster.json')) || entriesOf(directory).some(isNode);
 }
 
 /** One record for each directory, also for a missing one. */
@@ -97,21 +140,25 @@ export function recordOf(directory: string, env: NodeJS.ProcessEnv): InstanceRec
   return readRecords(env).find((record) => record.directory === directory);
 }
 
-/** A failure is ignored, because a broker must also run with a read-only home directory. It is then listed only while it runs. */
-export function writeRecord(record: InstanceRecord, env: NodeJS.ProcessEnv): void {
-  const parent = defaultDirectory('instances', env);
-  if (parent === undefined) return;
-  const path = join(parent, `${digestOf(record.directory).slice(0, 16)}.json`);
-  attempt(() => {
-    nodeFileSystem.makeDirectory(parent);
+/** Returns false after a failure. A broker must also run with a read-only home directory; it is then listed only while it runs. */
+export function writeRecord(record: InstanceRecord, env: NodeJS.ProcessEnv): boolean {
+  const path = recordPath(record.directory, env);
+  if (path === undefined) return false;
+  try {
+    nodeFileSystem.makeDirectory(dirname(path));
     writeFileSync(`${path}.${process.pid}`, JSON.stringify(record), { mode: OWNER_ONLY });
     renameSync(`${path}.${process.pid}`, path);
     removeRecord(record.directory, env, path);
-  });
+    return true;
+  } catch {
+    attempt(() => rmSync(`${path}.${process.pid}`));
+    return false;
+  }
 }
 
 /** @param except a file that stays */
 export function removeRecord(directory: string, env: NodeJS.ProcessEnv, except?: string): void {
-  for (const { file, record } of recordFiles(env))
-    if (record.directory === directory && file !== except) rmSync(file, { force: true });
+  for (const file of jsonFiles(env))
+    if (file !== except && (file === recordPath(directory, env) || readRecord(file)?.directory === directory))
+      rmSync(file, { force: true });
 }

@@ -1,37 +1,47 @@
 /** Keeps the records of `instance-records.ts` in step with the brokers and clusters that exist. */
-
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { isDeepStrictEqual } from 'node:util';
 import { systemClock } from '../base/clock.ts';
 import { attempt } from '../base/errors.ts';
+import { parseObject } from '../base/json-object.ts';
 import { nodeFileSystem } from '../base/system/files/file-system.ts';
 import { removeLog } from '../base/system/files/log-file.ts';
 import { realDirectory } from '../base/system/files/real-directory.ts';
 import { removeAbandonedScopes } from '../base/system/files/runtime-directory.ts';
 import { defaultDirectory } from '../base/system/files/user-directories.ts';
-import { ClusterLayout } from '../cluster/layout.ts';
+import { environmentOf } from '../base/system/processes/proc-files.ts';
+import { ClusterError, ClusterLayout } from '../cluster/layout.ts';
+import { brokerVariablesIn } from '../configs/variables.ts';
+import type { InstanceNode, LocalCluster, LocalInstance } from './instance.ts';
+import { clustersOf, instanceOf } from './instance.ts';
 import {
+  clusterIdIn,
   hasData,
-  holdsCluster,
   type InstanceRecord,
   readRecords,
+  recordedSpelling,
   recordOf,
   removeRecord,
   writeRecord,
 } from './instance-records.ts';
-import { type LocalInstance, localInstances } from './instances.ts';
+import { localInstances } from './instances.ts';
+import { keptVariables } from './options/last-start.ts';
 import { adoptNode, type RunningNode, startedNodes, stillRuns } from './running-nodes.ts';
 
-/** The log of a broker; undefined for a user without a home directory. */
-export function logOfName(name: string, env: NodeJS.ProcessEnv): string | undefined {
+function logOfName(name: string, env: NodeJS.ProcessEnv): string | undefined {
   const parent = defaultDirectory('logs', env);
   return parent && join(parent, `${name}.log`);
 }
 
 /** False for the log in LOG_DIR, which other nodes may share. */
-export function isOwnLog(path: string | undefined, env: NodeJS.ProcessEnv): path is string {
+function isOwnLog(path: string | undefined, env: NodeJS.ProcessEnv): path is string {
   return path !== undefined && dirname(path) === defaultDirectory('logs', env);
+}
+
+/** The log of a broker; undefined without a home directory. It keeps its last one, unless 0.6.0 has given that to another broker too. */
+export function logOf(name: string, last: string | undefined, env: NodeJS.ProcessEnv): string | undefined {
+  const isKept = isOwnLog(last, env) && readRecords(env).filter(({ node }) => node?.logPath === last).length < 2;
+  return isKept ? last : logOfName(name, env);
 }
 
 /** Removes a record, and the logs of its broker that no other broker has taken over. */
@@ -42,6 +52,12 @@ export function forget({ name, directory, node }: InstanceRecord, env: NodeJS.Pr
     if (isOwnLog(path, env) && !used.includes(path)) removeLog(path);
 }
 
+/** Frees a name of the records whose data is missing. */
+export function forgetMissing(name: string, env: NodeJS.ProcessEnv): void {
+  for (const record of readRecords(env))
+    if (record.name === name && !hasData(record)) attempt(() => forget(record, env));
+}
+
 /** Gives a name to the directory that now holds its instance's data, after the user has moved or renamed the former one. */
 export function followMove(name: string, path: string, env: NodeJS.ProcessEnv): void {
   const record = readRecords(env).find((other) => other.name === name && !hasData(other));
@@ -49,7 +65,7 @@ export function followMove(name: string, path: string, env: NodeJS.ProcessEnv): 
   const { node, cluster } = record;
   const directory = realDirectory(path);
   const spec = attempt(() => new ClusterLayout(directory, nodeFileSystem).readSpec());
-  const isSame = node ? holdsCluster(directory, node.clusterId) : spec && spec.clusterId === cluster?.clusterId;
+  const isSame = node ? clusterIdIn(directory) === node.clusterId : spec && spec.clusterId === cluster?.clusterId;
   // The nodes of one cluster share its id.
   if (!isSame || recordOf(directory, env) !== undefined) return;
   const dataDirs = [path, ...(node?.dataDirs?.slice(1) ?? [])];
@@ -73,30 +89,104 @@ export function forgetEphemeral(env: NodeJS.ProcessEnv): void {
   for (const record of ephemeral) if (record.node && !runs(record.node)) attempt(() => forget(record, env));
 }
 
-/** The records that an instance needs. A broker of 0.5.0 or later writes its own. */
-function recordsOf(instance: LocalInstance): InstanceRecord[] {
-  const { name, kind, directory, node, clusters, clusterId, bootstrapServers } = instance;
-  if (kind === 'broker')
-    return node?.dataDir !== undefined && node.name === undefined && node.roles.length > 0
-      ? [{ name, directory, node: { ...node, name } }]
-      : [];
-  const cluster = { kind, ...(clusterId && { clusterId }), ...(bootstrapServers && { bootstrapServers }) };
-  return clusters.map(({ layout, path }) => ({ name, directory: layout.directory, path, cluster }));
+/** The variables of a running node of an earlier release, which did not record them. Only Linux tells them. */
+function variablesOf(nodes: readonly InstanceNode[]): Record<string, string> | undefined {
+  const env = nodes.map(({ pid }) => pid && environmentOf(pid)).find(Boolean);
+  return env ? brokerVariablesIn(env) : undefined;
+}
+
+/** A broker writes its own record. This completes those of earlier releases, and returns true if it did. */
+function syncBroker(node: InstanceNode, record: InstanceRecord | undefined, env: NodeJS.ProcessEnv): boolean {
+  const { name = '', directory, entry, lastStart } = node;
+  if (record === undefined)
+    return (
+      !!entry?.dataDir &&
+      entry.roles.length > 0 &&
+      !entry.isEphemeral &&
+      !entry.isStarting &&
+      writeRecord({ name, directory, node: { ...entry, name } }, env)
+    );
+  const variables = lastStart && !lastStart.environment && variablesOf([node]);
+  return (
+    !!variables &&
+    writeRecord(
+      { ...record, start: { ...lastStart, environment: keptVariables(variables, lastStart.hasSecrets) } },
+      env,
+    )
+  );
+}
+
+/** Copies the options of a cluster to its record, and back to a file that is missing or cut off. */
+function syncCluster(
+  instance: LocalInstance,
+  cluster: LocalCluster,
+  former: InstanceRecord | undefined,
+  env: NodeJS.ProcessEnv,
+): void {
+  const { name, kind, clusterId, bootstrapServers, isMissing, nodes } = partOf(instance, cluster.layout.directory);
+  const { layout, path, spec: stored, composeNotes, allowControl } = cluster;
+  if (isMissing || kind === 'broker') return;
+  const variables = stored?.variables ?? variablesOf(nodes) ?? {};
+  const spec = stored && !stored.variables && Object.keys(variables).length > 0 ? { ...stored, variables } : stored;
+  const isLost = (file: string): boolean => !attempt(() => parseObject(readFileSync(file, 'utf8')));
+  // A purge removes the data first, and is not undone here.
+  if (nodes.some(({ dataDirs }) => dataDirs.some(existsSync)))
+    attempt(() => {
+      if (spec && (spec !== stored || isLost(layout.specPath))) layout.writeSpec(spec);
+      if (composeNotes?.['serviceNames'] && isLost(layout.composeNotesPath))
+        nodeFileSystem.writeFileAtomically(layout.composeNotesPath, JSON.stringify(composeNotes));
+    });
+  const record = {
+    name,
+    directory: layout.directory,
+    path,
+    cluster: { kind, clusterId, bootstrapServers },
+    clusterOptions: { spec, composeNotes, allowControl },
+  };
+  if (!former || (spec && JSON.stringify(former.clusterOptions) !== JSON.stringify(record.clusterOptions)))
+    writeRecord(record, env);
 }
 
 /**
- * Lists the instances, and writes the missing records, so that each keeps its name and stays in the list when it is stopped.
+ * Lists the instances, and brings their records up to date, so that each keeps its name and options. Never throws.
  * @param newClusters the directories of clusters that may not be known yet
  */
 export function syncInstances(env: NodeJS.ProcessEnv, newClusters: readonly string[] = []): LocalInstance[] {
   forgetEphemeral(env);
   for (const node of startedNodes(env)) adoptNode(node, env);
-  const recorded = new Map(readRecords(env).map((record) => [record.directory, record]));
   const all = localInstances(env, newClusters);
-  for (const record of all.flatMap(recordsOf)) {
-    const former = recorded.get(record.directory);
-    const isOutdated = record.cluster?.clusterId !== undefined && !isDeepStrictEqual(former?.cluster, record.cluster);
-    if (former === undefined || isOutdated) writeRecord(record, env);
-  }
-  return all;
+  const records = new Map(readRecords(env).map((record) => [record.directory, record]));
+  for (const instance of all)
+    for (const cluster of clustersOf(instance))
+      syncCluster(instance, cluster, records.get(cluster.layout.directory), env);
+  const completed = all
+    .flatMap(({ nodes }) => nodes)
+    .filter((node) => !node.cluster && syncBroker(node, records.get(node.directory), env));
+  return completed.length > 0 ? localInstances(env, newClusters) : all;
+}
+
+function partOf({ name, kind, nodes }: LocalInstance, directory: string): LocalInstance {
+  return instanceOf(
+    name,
+    kind,
+    nodes.filter((node) => node.directory === directory),
+  );
+}
+
+/** The instance of a cluster's directory, with only the nodes there. The cluster of a test gets no record by this. */
+export function findInstanceIn(path: string, env: NodeJS.ProcessEnv): LocalInstance | undefined {
+  const directory = recordedSpelling(path, readRecords(env));
+  const isThere = ({ nodes }: LocalInstance): boolean =>
+    nodes.some((node) => node.cluster && node.directory === directory);
+  const instance =
+    syncInstances(env).find(isThere) ?? (existsSync(path) ? localInstances(env, [path]).find(isThere) : undefined);
+  return instance && partOf(instance, directory);
+}
+
+/** Like {@link findInstanceIn}, but throws ClusterError. */
+export function instanceIn(path: string, env: NodeJS.ProcessEnv): LocalInstance {
+  const instance = findInstanceIn(path, env);
+  if (instance !== undefined) return instance;
+  new ClusterLayout(path, nodeFileSystem).checkIsOwn();
+  throw new ClusterError(`the cluster in ${path} cannot be read`);
 }

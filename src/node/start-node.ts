@@ -1,5 +1,4 @@
 /** The one place that assembles a node: its directory, its protection, the broker and its HTTP side. */
-
 import { type Clock, systemClock } from '../base/clock.ts';
 import { settingsIn, withOrigins } from '../base/setting-origins.ts';
 import { ephemeralFileSystem, nodeFileSystem } from '../base/system/files/file-system.ts';
@@ -36,6 +35,8 @@ export interface NodeOptions extends Omit<BrokerServerOptions, 'beforeOpening' |
   readonly allowsControl?: boolean;
   /** Set to let clients in containers in. */
   readonly containers?: ContainerOptions | undefined;
+  /** True when the start will end before it locks its directory. */
+  readonly isDryRun?: boolean;
   /** True for a broker of tests, whose groups get short heartbeats by default. */
   readonly isForTests?: boolean;
   /** The directory of the cluster that this node belongs to, when a launcher has started it. */
@@ -133,6 +134,7 @@ export async function startNode(options: NodeOptions): Promise<StartedNode> {
       ...options,
       properties,
       ...secured?.options,
+      onConfigured: options.isDryRun ? secured?.check : undefined,
       faults: faultsOptions(options, allowsControl),
       userChanges: secured?.options.userChanges ?? options.userChanges,
       environment: isAllRemoved ? { ...environment, fileSystem: ephemeralFileSystem } : environment,

@@ -7,7 +7,7 @@ import { planCluster } from '../../src/cluster/spec/plan.ts';
 import { nodeProperties } from '../../src/cluster/spec/server-properties.ts';
 import { dataDirsOf } from '../../src/configs/log-dirs.ts';
 import { type StartBrokerOptions, startBroker } from '../../src/index.ts';
-import { brokerProperties } from '../../src/tools/ottla/serve/properties.ts';
+import { brokerProperties } from '../../src/instances/options/broker-options.ts';
 import { removeFolder, temporaryFolder } from '../support/processes.ts';
 import { TestIo } from '../support/tool-io.ts';
 

@@ -42,14 +42,6 @@ export class Cuts {
     await this.#waitForConfirmation(ids);
   }
 
-  /** Removes the cuts of stopped nodes. */
-  forget(ids: readonly number[]): void {
-    for (const id of ids) {
-      const path = this.#layout.faultsPath(id);
-      for (const file of [path, `${path}.applied`]) if (this.#fileSystem.exists(file)) this.#fileSystem.remove(file);
-    }
-  }
-
   #write(id: number, cutOffFrom: readonly number[]): void {
     this.#fileSystem.writeFileAtomically(this.#layout.faultsPath(id), JSON.stringify({ cutOffFrom }));
   }

@@ -3,7 +3,6 @@
  *
  * The ready event also goes to the log as JSON, because scripts and launchers of earlier releases wait for it.
  */
-
 import type { ChildProcess } from 'node:child_process';
 import { closeSync, fstatSync } from 'node:fs';
 import { readFrom } from '../../base/system/files/log-file.ts';
@@ -51,7 +50,7 @@ export class Launch<Ready = unknown, Code = string> {
   /** Undefined when the process could not be spawned, or has ended at once. */
   readonly identity: ProcessIdentity | undefined;
   readonly #child: ChildProcess;
-  readonly #logPath: string;
+  readonly logPath: string;
   readonly #logStart: number;
   /** The events up to the first `ready` or `failed`. */
   readonly #events: StartEvent<Ready, Code>[] = [];
@@ -59,7 +58,7 @@ export class Launch<Ready = unknown, Code = string> {
   ending: string | undefined;
 
   constructor({ command, args, env, cwd, logPath, log, input, endsWithUs = false }: LaunchOptions) {
-    this.#logPath = logPath;
+    this.logPath = logPath;
     const all = [...command.args, ...args, '--log-file', logPath, ...(endsWithUs ? ['--until-stdin-ends'] : [])];
     const stdin = endsWithUs || input !== undefined ? 'pipe' : 'ignore';
     try {
@@ -103,7 +102,7 @@ export class Launch<Ready = unknown, Code = string> {
 
   /** The {@link ending} with all output of the process, because only that has the runtime's report of a crash. */
   crashReport(): string {
-    return `${this.ending}\n${readFrom(this.#logPath, this.#logStart)}`.trim();
+    return `${this.ending}\n${readFrom(this.logPath, this.#logStart)}`.trim();
   }
 
   /** Ends the connection, which would keep this process alive. The node keeps running. */

@@ -10,7 +10,6 @@ import { holdsLock } from '../../base/system/processes/lock-proof.ts';
 import { printsTo } from '../../base/system/processes/proc-files.ts';
 import { findProcess, type ProcessIdentity } from '../../base/system/processes/process-identity.ts';
 import { CAN_PAUSE, pauseProcess, resumeProcess } from '../../base/system/processes/signals.ts';
-import { type UserChanges, userChangesVariable } from '../../security/setup/user-changes.ts';
 import { ClusterError, type ClusterLayout } from '../layout.ts';
 import { Launch } from './launch.ts';
 import { isReadyEvent } from './log-lines.ts';
@@ -59,12 +58,12 @@ export class NodeProcess {
    * Starts the node in its own session, with its output in its log file. With `endsWithUs` the node stops when this process
    * ends for any reason, because its stdin ends then. Throws ClusterError when the node is already running.
    */
-  start(command: OttlaCommand, args: readonly string[], endsWithUs = false, userChanges?: UserChanges): Launch {
+  start(command: OttlaCommand, args: readonly string[], endsWithUs = false, variables: NodeJS.ProcessEnv = {}): Launch {
     if (this.state() !== 'stopped') throw new ClusterError(`node ${this.id} is running already`);
     const logPath = this.#layout.logPath(this.id);
     const log = openLog(logPath);
     this.#noteInLog(`node ${this.id} starts`);
-    const env = { ...process.env, ...userChangesVariable(userChanges) };
+    const env = { ...process.env, ...variables };
     // Node.js reads all root certificates when this is set. That takes longer than a start, and only an identity provider needs them.
     if (env['NODE_EXTRA_CA_CERTS'] !== undefined && !this.#asksOverHttps()) env['NODE_EXTRA_CA_CERTS'] = undefined;
     let launch: Launch | undefined;
@@ -97,7 +96,12 @@ export class NodeProcess {
   state(): NodeState {
     const found = this.#find();
     if (found === undefined) return 'stopped';
-    return found.isPaused ? 'paused' : 'running';
+    return found.isPaused || findProcess(found)?.isSuspended ? 'paused' : 'running';
+  }
+
+  /** True after {@link pause}, and false for a node that another program has suspended. */
+  isPausedOnPurpose(): boolean {
+    return this.#find()?.isPaused === true;
   }
 
   // A killed launcher may not have written the process file. The lock of the data directory then names the process.
@@ -132,7 +136,6 @@ export class NodeProcess {
       this.#removeFile();
       return;
     }
-    if (found.isPaused && CAN_PAUSE) this.resume();
     this.#noteInLog('stopped');
     const isClean = await stopNode(this.#proven(found), this.#clock);
     this.#forget(found);

@@ -1,5 +1,4 @@
 /** Stops and kills the processes of nodes, whoever has started them. */
-
 import type { Clock } from '../../base/clock.ts';
 import { holdsLock } from '../../base/system/processes/lock-proof.ts';
 import { findProcess, type ProcessIdentity } from '../../base/system/processes/process-identity.ts';
@@ -19,8 +18,6 @@ export interface ProvenNode {
   readonly identity: ProcessIdentity;
   /** The lock of its data directory, if that is known. */
   readonly lockPath: string | undefined;
-  /** True when Ctrl-Z may have suspended it, so that it handles no signal. */
-  readonly mayBeSuspended?: boolean;
   /** Repeats the proof, because the id may be another process's after a long wait. */
   isStillNode(): boolean;
 }
@@ -45,13 +42,15 @@ async function waitForEnd({ identity, lockPath }: ProvenNode, clock: Clock, time
 /** Ends a node at once, like a crash, and waits until it is gone. */
 export async function killNode(node: ProvenNode, clock: Clock): Promise<void> {
   signalNode(node, killProcess);
-  await waitForEnd(node, clock, KILL_TIMEOUT_MS);
+  if (!(await waitForEnd(node, clock, KILL_TIMEOUT_MS)) && node.isStillNode())
+    throw new ClusterError(`${node.title} (pid ${node.identity.pid}) is still running after SIGKILL`);
 }
 
 /** Asks a node for a controlled shutdown, and waits for it. Returns false when the node is still running after the time limit. */
 export async function shutDownNode(node: ProvenNode, clock: Clock): Promise<boolean> {
   signalNode(node, askToStop);
-  if (CAN_PAUSE && node.mayBeSuspended === true) signalNode(node, resumeProcess);
+  // A suspended process handles no signal.
+  if (CAN_PAUSE) signalNode(node, resumeProcess);
   return (await waitForEnd(node, clock, STOP_TIMEOUT_MS)) || !node.isStillNode();
 }
 

@@ -102,23 +102,28 @@ export function launcherServers({ nodes }: ClusterSpec): string {
   return nodes.flatMap((node) => (node.port === undefined ? [] : launcherAddress(node))).join(',');
 }
 
-/** Writes the certificates and the files for clients. Throws ClusterError. */
-export function prepareDirectory(cluster: Cluster, environment: ClusterEnvironment): KeptCertificates | undefined {
+/** Throws ClusterError. */
+export function writeFilesForClients(cluster: Cluster): void {
   const { spec, layout } = cluster;
-  const { security } = spec;
-  if (security === undefined) return undefined;
-  const { fileSystem, clock, random } = environment;
-  const { directory } = layout;
-  return asClusterError(() => {
-    const forClients = security.isInternal
-      ? { ...launcherAccess(cluster), mechanism: 'PLAIN' as const }
-      : userAccess(cluster);
-    writeClientFiles(fileSystem, directory, { ...forClients, bootstrapServers: launcherServers(spec) });
-    if (!security.tls) return undefined;
-    const hosts = hostsOf(new Map(Object.entries(spec.overrides)));
-    if (containerPortsOf(spec.nodes).length > 0) hosts.push(...CONTAINER_HOSTS);
-    return keepCertificates({ fileSystem, random, nowMs: clock.nowMs(), directory, hosts });
-  });
+  if (spec.security === undefined) return;
+  const access = spec.security.isInternal
+    ? { ...launcherAccess(cluster), mechanism: 'PLAIN' as const }
+    : userAccess(cluster);
+  asClusterError(() =>
+    writeClientFiles(layout.fileSystem, layout.directory, { ...access, bootstrapServers: launcherServers(spec) }),
+  );
+}
+
+/** Creates or renews them if needed. Throws ClusterError. */
+export function certificatesOf(
+  spec: ClusterSpec,
+  { directory }: ClusterLayout,
+  { fileSystem, clock, random }: ClusterEnvironment,
+): KeptCertificates | undefined {
+  if (!spec.security?.tls) return undefined;
+  const hosts = hostsOf(new Map(Object.entries(spec.overrides)));
+  if (containerPortsOf(spec.nodes).length > 0) hosts.push(...CONTAINER_HOSTS);
+  return asClusterError(() => keepCertificates({ fileSystem, random, nowMs: clock.nowMs(), directory, hosts }));
 }
 
 /** Adds the protection of the cluster to the properties of a node. Throws ClusterError. */

@@ -1,6 +1,7 @@
 import type { Random } from '../../base/random.ts';
 import { counted } from '../../base/text/counts.ts';
 import { isSecretProperty } from '../../base/text/secret-names.ts';
+import { variablesOfProperties } from '../../configs/variables.ts';
 import { ClusterError, type ClusterSpec, isBroker, type NodeSpec } from '../layout.ts';
 import { changedSecurity } from '../security/access.ts';
 import { containerPortsOf, withContainerPorts } from './container-ports.ts';
@@ -38,6 +39,13 @@ export async function changeSpec(spec: ClusterSpec, plan: ClusterPlan, random: R
     if (isSecretProperty(name)) changes.push(`${name} ${value === '' ? 'is not set' : 'has a new value'}`);
     else changes.push(`${name} is ${value === '' ? 'not set' : value} (before: ${before ?? 'not set'})`);
   }
+  // A remembered variable would win over the new override.
+  const replaced = [...variablesOfProperties(spec.variables ?? {})].flatMap(([name, variable]) =>
+    name in overrides && !(variable in process.env) ? variable : [],
+  );
+  changes.push(...replaced.map((variable) => `${variable} no longer applies`));
+  const variables =
+    spec.variables && Object.fromEntries(Object.entries(spec.variables).filter(([name]) => !replaced.includes(name)));
   const { hasPage: hadPage = true } = spec;
   const { page: hasPage = hadPage } = plan;
   if (hasPage !== hadPage) changes.push(`the brokers serve ${hasPage ? 'the web UI again' : 'no web UI any more'}`);
@@ -57,6 +65,7 @@ export async function changeSpec(spec: ClusterSpec, plan: ClusterPlan, random: R
       nodes,
       replicationFactor,
       overrides: Object.fromEntries(properties),
+      variables,
       hasPage,
       security,
       nodeFlags: withFlags(spec.nodeFlags, plan.nodeFlags),

@@ -10,7 +10,8 @@ import type { StartOptions } from './table.ts';
 
 /** The choices in which `ottla serve` and `startBroker` differ. */
 interface OwnChoices extends Omit<NodeOptions, 'security'> {
-  readonly security: Pick<AllowedWeakening, 'namesListeners' | 'wording'> & Pick<SecurityRequest, 'ownListener'>;
+  readonly security: Pick<AllowedWeakening, 'namesListeners' | 'wording'> &
+    Pick<SecurityRequest, 'ownListener' | 'repeatedUsers'>;
 }
 
 /** The names that clients may use for a node, beside those of its listeners. */
@@ -21,7 +22,7 @@ export function otherHostsOf({ allowedHosts = [], containers }: StartOptions): r
 /** Gives the options of a start their effect on a node. Every node passes here, also that of a cluster. */
 export function nodeOptionsOf(options: StartOptions, own: OwnChoices): NodeOptions {
   const { clusterId, directoryId, initialControllers, topics = [], noUsers = false, tls, acls } = options;
-  const { ownListener, ...wording } = own.security;
+  const { ownListener, repeatedUsers, ...wording } = own.security;
   return {
     ...own,
     clusterId,
@@ -37,6 +38,7 @@ export function nodeOptionsOf(options: StartOptions, own: OwnChoices): NodeOptio
       weakening: { noUsers, noTls: tls === false, noAcls: acls === false, ...wording },
       otherHosts: otherHostsOf(options),
       ownListener,
+      repeatedUsers,
     },
     environment: {
       ...own.environment,

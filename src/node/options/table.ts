@@ -140,6 +140,7 @@ const TABLE = {
   }),
   allowControl: option('switch', '--allow-control', ['serve', 'cluster', 'compose', ...LIBRARY], {
     help: 'Let tests clear data, inject faults and force actions on persistent data',
+    off: { cluster: 'Turn off --allow-control' },
   }),
   likeKafka: option('switch', '--like-kafka', ALL, {
     help: 'Behave like Apache Kafka where ottla is more lenient',
@@ -257,6 +258,14 @@ export type OptionName = keyof typeof TABLE;
 
 /** The options that a start was given. */
 export type StartOptions = { readonly [Name in OptionName]?: Values[(typeof TABLE)[Name]['type']] };
+
+/** The options of a command line. `start-values.ts` reads the four that are still texts. */
+export interface StartFlags extends Omit<StartOptions, 'topics' | 'faults' | 'users' | 'seed'> {
+  readonly topics?: readonly string[];
+  readonly faults?: readonly string[];
+  readonly users?: readonly string[];
+  readonly seed?: string;
+}
 
 export const START_OPTIONS = Object.entries(TABLE) as [OptionName, StartOption][];
 

@@ -1,5 +1,4 @@
 /** A data directory remembers its protection, so that a start with forgotten options does not open it to everybody. */
-
 import { join } from 'node:path';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { FileSystem } from '../../base/system/files/file-system.ts';
@@ -97,7 +96,10 @@ export function writeState(fileSystem: FileSystem, directory: string, state: Sec
 }
 
 /** @param ownListener a listener that only ottla itself uses */
-export function protectionOf({ node, requiresLogin }: BrokerView, ownListener: string | undefined): Protection {
+export function protectionOf(
+  { node, requiresLogin }: Pick<BrokerView, 'node' | 'requiresLogin'>,
+  ownListener: string | undefined,
+): Protection {
   const type = node.roles.has('broker') ? 'broker' : 'controller';
   const listeners = node.listeners.filter((listener) => listener.type === type && listener.name !== ownListener);
   return {

@@ -1,5 +1,4 @@
 /** The protection of a broker that `ottla serve` or `startBroker` starts. An open broker in an open directory loads no more than this. */
-
 import { join } from 'node:path';
 import { SECURITY_FILE_NAMES } from '../../base/system/files/safe-removal.ts';
 import type { BrokerView } from '../../broker/broker-view.ts';
@@ -12,6 +11,8 @@ import type { SecuredBroker } from './secure-broker.ts';
 export interface SecurityRequest {
   readonly choice: SecurityChoice;
   readonly weakening: AllowedWeakening;
+  /** The users of `choice` who keep the credentials that the metadata log has for them, or stay deleted. */
+  readonly repeatedUsers?: readonly string[] | undefined;
   /** More names for the certificate than those of the listeners. */
   readonly otherHosts?: readonly string[];
   /** A listener that only the launcher of a cluster uses. */

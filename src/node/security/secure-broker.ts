@@ -1,10 +1,11 @@
 /** `--user`, `--tls` and `--acls` for a single broker. It is loaded only for a broker that is protected, or was before. */
-
 import { join, resolve } from 'node:path';
 import { configError } from '../../base/kafka-error.ts';
 import { isForeignFile, OWN_FILE_MARK, OWNER_ONLY, SECURITY_FILE_NAMES } from '../../base/system/files/safe-removal.ts';
 import { storageError } from '../../base/system/files/storage-error.ts';
+import type { BrokerView } from '../../broker/broker-view.ts';
 import type { BrokerServer, BrokerServerOptions } from '../../broker/index.ts';
+import { METADATA_DIRECTORY } from '../../broker/storage/data-dir.ts';
 import { dataDirsOf } from '../../configs/log-dirs.ts';
 import { listOf, propertiesText } from '../../configs/properties.ts';
 import { keepCertificates } from '../../security/certificates/kept-certificates.ts';
@@ -32,6 +33,8 @@ export interface SecuredBroker {
   readonly options: Pick<BrokerServerOptions, 'properties' | 'userChanges' | 'beforeOpening' | 'beforeServing'>;
   /** The settings for the clients of the started broker; undefined when none of the three options is used. */
   accessOf(server: BrokerServer): Access | undefined;
+  /** Throws KafkaError INVALID_CONFIG for a start without the authentication or ACLs that the directory had. */
+  check(view: Pick<BrokerView, 'node' | 'requiresLogin'>): void;
   /** The warning for a started broker that is less protected than before. */
   warning(): string | undefined;
 }
@@ -42,7 +45,7 @@ export interface SecuredBroker {
  */
 export function secureBroker(
   given: ReadonlyMap<string, string>,
-  { choice, weakening, otherHosts = [], ownListener }: SecurityRequest,
+  { choice, weakening, otherHosts = [], ownListener, repeatedUsers = [] }: SecurityRequest,
   environment: SecurityEnvironment,
 ): SecuredBroker {
   checkChoice(choice);
@@ -88,8 +91,11 @@ export function secureBroker(
     return { nodePassword, userNames, ...remembered(former, now, weakening), isByProperties };
   };
   let warning: string | undefined;
+  const check: SecuredBroker['check'] = (view) => {
+    warning = former && checkProtection(stateDirectory, former, protectionOf(view, ownListener), weakening);
+  };
   const beforeOpening = (server: BrokerServer): void => {
-    warning = former && checkProtection(stateDirectory, former, protectionOf(server.view, ownListener), weakening);
+    check(server.view);
     // After a crash, the next start must know every user that may be in the log.
     if (names.some((name) => !storedNames.includes(name))) remember(stateOf(server, [...names, ...droppedNames]));
   };
@@ -110,10 +116,16 @@ export function secureBroker(
       writeClientFiles(fileSystem, directory, { ...accessOf(server), bootstrapServers: server.bootstrapServers });
     });
   };
-  const userChanges = users.length === 0 ? undefined : { users, droppedNames, storedNames };
+  const hasMetadata = fileSystem.exists(join(given.get('metadata.log.dir') ?? directory, METADATA_DIRECTORY));
+  const toStore = users.filter(
+    ({ name }) =>
+      !(hasMetadata && repeatedUsers.includes(name) && (former === undefined || storedNames.includes(name))),
+  );
+  const userChanges = users.length === 0 ? undefined : { users: toStore, droppedNames, storedNames };
   return {
     options: { properties, userChanges, beforeOpening, beforeServing },
     accessOf: (server) => (hasOptions ? accessOf(server) : undefined),
+    check,
     warning: () => warning,
   };
 }

@@ -5,6 +5,7 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import { TextError } from '../../base/text/decode.ts';
 import { endedWaitOf } from '../../client/waits.ts';
 import { ClusterError, NotFoundError, PortError } from '../../cluster/layout.ts';
+import { InstanceError } from '../../instances/error.ts';
 import { hasReason, TlsError } from '../../network/errors.ts';
 import { NAME_MISMATCH_HINT, nameMismatchText } from '../connection/security/authentication-errors.ts';
 import { CommandError, type ErrorCode } from './error.ts';
@@ -43,6 +44,7 @@ function explainedError(error: unknown): CommandError | undefined {
 /** Converts any thrown value. A client's timeout gets its cause, so call this before the client is closed. */
 export async function classifyError(error: unknown): Promise<CommandError> {
   if (error instanceof CommandError) return error;
+  if (error instanceof InstanceError) return new CommandError(error.code as ErrorCode, error.message, error.details);
   if (hasReason(error, 'no-broker'))
     return new CommandError('BROKER_UNREACHABLE', error.message, { outcome: 'refused' });
   const explained = explainedError(error);

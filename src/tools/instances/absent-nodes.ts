@@ -1,18 +1,16 @@
 /** Finds the node of a local cluster to which an unanswered address belongs. Another broker there would keep that node from starting. */
-
-import { basename, dirname } from 'node:path';
 import { systemClock } from '../../base/clock.ts';
 import { attempt } from '../../base/errors.ts';
 import { nodeFileSystem } from '../../base/system/files/file-system.ts';
 import { realDirectory } from '../../base/system/files/real-directory.ts';
 import { defaultDirectory } from '../../base/system/files/user-directories.ts';
-import { offeredCommand } from '../../base/text/offered-command.ts';
 import type { ControllerCount } from '../../client/environment.ts';
 import { countControllers } from '../../cluster/faults/unavailable-nodes.ts';
 import { ClusterLayout, type NodeSpec } from '../../cluster/layout.ts';
 import { NodeProcess } from '../../cluster/processes/node-process.ts';
-import { DEFAULT_CLUSTER, type LocalInstance, localInstances } from '../../instances/instances.ts';
-import { selectedProfile } from '../../instances/profile-directory.ts';
+import { clusterCommand } from '../../instances/cluster-command.ts';
+import type { LocalInstance } from '../../instances/instance.ts';
+import { localInstances } from '../../instances/instances.ts';
 import { clusterDirectoryOf, EXEC_DIRECTORY_VARIABLE, runningNodes } from '../../instances/running-nodes.ts';
 import { LOCAL_HOST, protectionReminder, serveCommand } from './local-broker.ts';
 
@@ -27,25 +25,10 @@ export interface AbsentNode {
   readonly command: string;
 }
 
-/** A line of `ottla cluster` for the cluster in a directory. */
-export function clusterCommand(directory: string, words: readonly string[], env: NodeJS.ProcessEnv): string {
-  if (directory === env[EXEC_DIRECTORY_VARIABLE]) return offeredCommand('ottla cluster', words);
-  const isUsual = directory === defaultDirectory('cluster', env);
-  // A line without a name is rejected while another instance is selected.
-  const selected = attempt(() => selectedProfile(env)) || DEFAULT_CLUSTER;
-  if (isUsual && selected === DEFAULT_CLUSTER && !env[EXEC_DIRECTORY_VARIABLE])
-    return offeredCommand('ottla cluster', words);
-  const isNamed = isUsual || dirname(directory) === defaultDirectory('clusters', env);
-  return offeredCommand('ottla cluster', [
-    ...words,
-    ...(isNamed ? ['--name', basename(directory)] : ['--data-dir', directory]),
-  ]);
-}
-
 function startCommand(layout: ClusterLayout, nodeIds: readonly number[], env: NodeJS.ProcessEnv): string {
   const directory = realDirectory(layout.directory);
   const isWhole = nodeIds.length === 0 || layout.hasComposeNotes();
-  const owns = ({ clusters }: LocalInstance): boolean => clusters.some((own) => own.layout.directory === directory);
+  const owns = ({ nodes }: LocalInstance): boolean => nodes.some((node) => node.directory === directory);
   const instance = isWhole ? localInstances(env).find(owns) : undefined;
   return instance?.startCommand ?? clusterCommand(layout.directory, ['start', ...nodeIds.map(String)], env);
 }

@@ -1,9 +1,8 @@
 /** The one place that decides which local instance a lifecycle command acts on. No command guesses in silence. */
-
 import { closestName } from '../../base/text/closest.ts';
 import { safeLine } from '../../base/text/escape.ts';
-import { withMembers } from '../../instances/classic-clusters.ts';
-import type { LocalInstance } from '../../instances/instances.ts';
+import type { LocalInstance } from '../../instances/instance.ts';
+import { clustersOf, isGone, KIND_TEXT, titleOf, withMembers } from '../../instances/instance.ts';
 import { selectedProfile, selectionOrigin } from '../../instances/profile-directory.ts';
 import type { CommandContext } from '../framework/context.ts';
 import { CommandError, usageError } from '../framework/error.ts';
@@ -12,14 +11,7 @@ import { reportError } from '../framework/run-command.ts';
 import { printOnce } from '../framework/warnings.ts';
 import { askChoice, canAsk } from '../terminal/terminal.ts';
 
-const KIND_TEXT = { broker: 'broker', cluster: 'cluster', compose: 'compose project' } as const;
-
 const namesOf = (instances: readonly LocalInstance[]): string => instances.map(({ name }) => name).join(', ');
-
-/** Such as `broker "shop"`. */
-export function titleOf({ kind, name }: LocalInstance): string {
-  return `${KIND_TEXT[kind]} "${name}"`;
-}
 
 export function noInstanceError(): CommandError {
   const hint = 'Start a broker with: ottla start';
@@ -36,7 +28,7 @@ export function instanceNamed(name: string, all: readonly LocalInstance[], advic
   if (found !== undefined) return found;
   const names = known.map((instance) => instance.name);
   const nearest = name === '' ? undefined : closestName(name, names);
-  const isNodeId = /^\d+$/.test(name) && all.some(({ clusters }) => clusters.length > 0);
+  const isNodeId = /^\d+$/.test(name) && all.flatMap(clustersOf).length > 0;
   const others = isNodeId
     ? `For one node of a cluster, run ottla cluster stop ${name} or ottla cluster start ${name}`
     : (advice ?? `Instances: ${namesOf(all) || 'none'}`);
@@ -83,6 +75,8 @@ interface Choice {
   readonly preferred?: LocalInstance | undefined;
   /** True for a command that changes nothing. It takes the selected instance if `accepts` allows that, and else a default. */
   readonly isReading?: boolean;
+  /** True for a command that deletes data. It needs a name while another instance is selected. */
+  readonly isDestructive?: boolean;
   /** Tells if the command can act on an instance at all; by default it can on each. */
   readonly accepts?: (instance: LocalInstance) => boolean;
   /** The command line with a name, for a hint; by default the name follows the command. */
@@ -112,7 +106,7 @@ function pointedElsewhere(selected: LocalInstance, target: LocalInstance, choice
 
 /**
  * Without a name it takes the only candidate, or asks. Throws CommandError for a wrong name, when it cannot ask, and when the
- * command would change one instance while the user has selected another.
+ * command would delete one instance while the user has selected another.
  */
 export async function chooseInstances(choice: Choice, io: CommandContext): Promise<readonly LocalInstance[]> {
   const { names, all, candidates, preferred, isReading = false, accepts = () => true } = choice;
@@ -124,10 +118,15 @@ export async function chooseInstances(choice: Choice, io: CommandContext): Promi
   const target = toRead ?? (candidates.length > 1 ? preferred : candidates[0]);
   if (target === undefined && candidates.length === 0) return [];
   if (target === undefined) throw usageError('missing instance name', `Name one of: ${namesOf(candidates)}`);
-  const other = isReading ? undefined : otherSelected(target, all, io.env);
+  const other = choice.isDestructive ? otherSelected(target, all, io.env) : undefined;
   if (other !== undefined) throw pointedElsewhere(other, target, choice, io);
   await announceInstance(target, all, io);
   return [target];
+}
+
+/** A command without a name means a missing instance only when there is no other. */
+export function existingOrAll(all: readonly LocalInstance[]): readonly LocalInstance[] {
+  return all.every(isGone) ? all : all.filter((instance) => !isGone(instance));
 }
 
 /** The instance of a command that changes nothing: the named or the selected one, else the only one that runs. */
@@ -137,7 +136,7 @@ export async function instanceToRead(
   io: CommandContext,
 ): Promise<LocalInstance> {
   const running = all.filter(({ isRunning }) => isRunning);
-  const candidates = running.length === 1 ? running : all;
+  const candidates = running.length === 1 ? running : existingOrAll(all);
   const [instance] = await chooseInstances(
     { names, all, candidates, question: 'Select an instance', isReading: true },
     io,

@@ -1,20 +1,23 @@
 /** Advice on going from one broker to several, or back. Each line works when it is pasted, and says where the old topics stay. */
-
+import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
 import { attempt } from '../../base/errors.ts';
+import { realDirectory } from '../../base/system/files/real-directory.ts';
 import { isBroker } from '../../cluster/layout.ts';
+import type { LocalInstance } from '../../instances/instance.ts';
+import { DEFAULT_BROKER, DEFAULT_CLUSTER, isAlive, isEphemeral, titleOf } from '../../instances/instance.ts';
 import { entriesOf } from '../../instances/instance-records.ts';
-import { DEFAULT_BROKER, DEFAULT_CLUSTER, type LocalInstance, localInstances } from '../../instances/instances.ts';
+import { localInstances } from '../../instances/instances.ts';
 import { profileNames, selectionOrigin } from '../../instances/profile-directory.ts';
+import { syncInstances } from '../../instances/registry.ts';
 import type { CommandContext } from '../framework/context.ts';
+import { CommandError } from '../framework/error.ts';
 import { isAmong } from '../targeting/local-default.ts';
-import { otherSelected, selectedInstance, titleOf } from './choose-instance.ts';
-import { statusOf } from './instance-status.ts';
+import { otherSelected, selectedInstance } from './choose-instance.ts';
 
 const USUAL_ADDRESS = 'localhost:9092';
 
-const brokerCountOf = (instance: LocalInstance): number =>
-  statusOf(instance).nodes.filter(({ address }) => address).length;
+const brokerCountOf = (instance: LocalInstance): number => instance.nodes.filter(({ address }) => address).length;
 
 function unusedName(wanted: string, all: readonly LocalInstance[], env: NodeJS.ProcessEnv): string {
   const taken = [...all.map(({ name }) => name), ...profileNames(env)].map((name) => name.toLowerCase());
@@ -50,17 +53,17 @@ export function replacementAdvice(from: LocalInstance, brokers: number, env: Nod
   const hasRival = all.some((other) => other.isRunning && other.name !== from.name && other.name !== name);
   const needsSelection = hasRival || selectedInstance(all, env) !== undefined;
   const steps = [`ottla stop ${from.name}`, line, ...(needsSelection ? [`ottla profile use ${name}`] : [])];
-  const topics = from.node?.isEphemeral
+  const topics = isEphemeral(from)
     ? `The topics of ${titleOf(from)} are deleted when it stops, because it is ephemeral.`
     : `The topics of ${titleOf(from)} stay there, and are back after "${from.startCommand}".`;
   return `${topics} To run ${brokers === 1 ? 'one broker' : `${brokers} brokers`} instead: ${steps.join(' && ')}`;
 }
 
 /** The way to another number of brokers for an instance of any kind. A cluster keeps its topics where its controllers allow that. */
-export function resizeAdvice(instance: LocalInstance, brokers: number, env: NodeJS.ProcessEnv): string {
-  const { kind, name, clusters, isRunning, startCommand } = instance;
+function resizeAdvice(instance: LocalInstance, brokers: number, env: NodeJS.ProcessEnv): string {
+  const { kind, name, nodes, startCommand } = instance;
   if (kind === 'compose') return 'For more brokers, add services to the compose file, and run: ottla compose up -d';
-  const spec = clusters[0]?.spec;
+  const spec = nodes[0]?.cluster?.spec;
   if (spec === undefined && kind === 'cluster')
     return 'For another broker, copy a properties file with a new broker.id, port and log.dirs, and give it to kafka-server-start.';
   const present = spec?.nodes.filter(isBroker) ?? [];
@@ -72,12 +75,20 @@ export function resizeAdvice(instance: LocalInstance, brokers: number, env: Node
     surplus > 0
       ? removable.slice(0, surplus).map(({ id }) => `remove-broker ${id}`)
       : Array<string>(-surplus).fill('add-broker');
-  const isWhole = isRunning && clusters[0]?.runningIds.length === spec.nodes.length;
   const steps = [
-    ...(isWhole ? [] : [startCommand]),
+    ...(nodes.every(isAlive) ? [] : [startCommand]),
     ...changes.map((words) => `ottla cluster ${words} --name ${name}`),
   ];
   return `To have ${brokers} with the same topics, run: ${steps.join(' && ')}`;
+}
+
+/** Throws CommandError with the way to the wanted number of brokers. */
+export function checkBrokerCount(directory: string, wanted: number | undefined, env: NodeJS.ProcessEnv): void {
+  if (wanted === undefined || !existsSync(directory)) return;
+  const instance = syncInstances(env, [directory]).find((each) => each.directory === realDirectory(directory));
+  if (!instance?.nodes[0]?.cluster?.spec || instance.isMissing || brokerCountOf(instance) === wanted) return;
+  const message = `the cluster has --brokers ${brokerCountOf(instance)}; a start does not change that`;
+  throw new CommandError('INSTANCE_ERROR', message, { hint: resizeAdvice(instance, wanted, env) });
 }
 
 /** The hint for a replication factor that a cluster is too small for; undefined unless the cluster is a local one. */
@@ -94,11 +105,8 @@ export function moreBrokersAdvice(
 }
 
 /** True when an instance has a partition of a topic that is not internal. */
-function hasTopics({ kind, dataDirs, clusters }: LocalInstance): boolean {
-  const ofNodes = clusters.flatMap(
-    ({ layout }) => attempt(() => layout.nodeIds().map((id) => layout.dataDir(id))) ?? [],
-  );
-  const entries = (kind === 'broker' || clusters.length === 0 ? dataDirs : ofNodes).flatMap((path) => entriesOf(path));
+function hasTopics({ nodes }: LocalInstance): boolean {
+  const entries = nodes.flatMap(({ dataDirs }) => dataDirs.flatMap(entriesOf));
   return entries.some((path) => /^(?!__|_schemas-).+-\d+$/.test(basename(path)));
 }
 

@@ -1,14 +1,13 @@
 /** Binds a command to one cluster, and the credentials of a local instance to its running nodes. */
-
 import { resolve } from 'node:path';
 import { realDirectory } from '../../base/system/files/real-directory.ts';
 import { safeLine } from '../../base/text/escape.ts';
 import { AddressWatch } from '../../client/connections/address-watch.ts';
 import { parseHostPort } from '../../client/connections/bootstrap.ts';
 import { ClusterGuard, type GuardOptions } from '../../client/connections/cluster-guard.ts';
-import { launcherAddress } from '../../cluster/layout.ts';
-import { withMembers } from '../../instances/classic-clusters.ts';
-import { type LocalInstance, localInstances } from '../../instances/instances.ts';
+import type { LocalInstance } from '../../instances/instance.ts';
+import { isAlive, withMembers } from '../../instances/instance.ts';
+import { localInstances } from '../../instances/instances.ts';
 import { type RunningNode, startedNodes } from '../../instances/running-nodes.ts';
 import { warn } from '../framework/warnings.ts';
 import { isPartOf } from './local-default.ts';
@@ -28,28 +27,15 @@ export function portsOf({ bootstrapServers, addresses = [], ports = [] }: Runnin
 
 /** The instances of a cluster. KRaft nodes that were started one by one are several. */
 export function instancesOf(clusterId: string | undefined, env: Env): LocalInstance[] {
-  return localInstances(env).filter(
-    (instance) =>
-      instance.clusterId === clusterId || instance.clusters.some(({ spec }) => spec?.clusterId === clusterId),
-  );
+  return localInstances(env).filter(({ nodes }) => nodes.some((node) => node.clusterId === clusterId));
 }
 
 /** The ports of a local cluster's nodes, whether they run or not. */
 export function localPortsOf(clusterId: string, env: Env): { port: number; isRunning: boolean }[] {
-  const instances = withMembers(instancesOf(clusterId, env));
-  const ofBrokers = instances.flatMap(({ node, isRunning }) =>
-    (node === undefined ? [] : portsOf(node)).map((port) => ({ port, isRunning })),
+  const nodes = localInstances(env).flatMap((instance) =>
+    instance.nodes.filter((node) => node.clusterId === clusterId),
   );
-  const ofClusters = instances
-    .flatMap(({ clusters }) => clusters)
-    .flatMap(({ spec, runningIds }) =>
-      (spec?.clusterId === clusterId ? spec.nodes : []).flatMap((node) =>
-        [node.port ?? [], portsIn([launcherAddress(node)])]
-          .flat()
-          .map((port) => ({ port, isRunning: runningIds.includes(node.id) })),
-      ),
-    );
-  return [...ofBrokers, ...ofClusters];
+  return nodes.flatMap((node) => node.ports.map((port) => ({ port, isRunning: isAlive(node) })));
 }
 
 /** @param allowsForeign true when a program that the registry does not know may serve the cluster */

@@ -1,8 +1,8 @@
 /** Finds the cluster that a name stands for: a profile, or a broker, cluster or compose project of `ottla ps`. */
-
 import { closestName } from '../../base/text/closest.ts';
-import { withMembers } from '../../instances/classic-clusters.ts';
-import { type LocalInstance, localInstances } from '../../instances/instances.ts';
+import type { LocalInstance } from '../../instances/instance.ts';
+import { isAlive, withMembers } from '../../instances/instance.ts';
+import { localInstances } from '../../instances/instances.ts';
 import { profileNames } from '../../instances/profile-directory.ts';
 import { addressIn } from '../../security/client-settings/addresses.ts';
 import type { SettingsLayer } from '../../security/client-settings/layers.ts';
@@ -44,7 +44,7 @@ function localCluster(instance: LocalInstance, io: Place): NamedCluster {
   // Another broker may have the port of a stopped one.
   if (!isRunning || bootstrapServers === undefined)
     throw new AbsentCluster(`${description} is stopped`, `To start it, run: ${startCommand}`);
-  if (instance.members.length > 0 && !instance.members.some((member) => member.isRunning && member.bootstrapServers))
+  if (!instance.nodes.some((node) => isAlive(node) && node.address))
     throw new AbsentCluster(`the brokers of ${description} are stopped`, `To start them, run: ${startCommand}`);
   const layer = commandConfig === undefined ? undefined : fileLayer(commandConfig, io);
   return { name, description, bootstrapServers, clusterId, layer, isReadOnly: false };

@@ -1,6 +1,8 @@
 import { lstatSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { attempt } from '../../errors.ts';
+import { isDiskFull } from './disk-error.ts';
+import type { FileLock } from './file-lock.ts';
 import type { FileSystem } from './file-system.ts';
 import { type KnownTopics, ownPartitionTest } from './own-partitions.ts';
 
@@ -127,6 +129,22 @@ function removeOwnFilesIn(
   return kept.sort();
 }
 
+/** On a full disk, the lock file cannot name its holder, or cannot even be created. Then no broker can start there either. */
+function lockForRemoval(fileSystem: FileSystem, path: string): Pick<FileLock, 'release'> {
+  try {
+    return fileSystem.lock(path);
+  } catch (error) {
+    if (!isDiskFull(error)) throw error;
+    const lock = fileSystem.exists(path) ? fileSystem.lockAsItIs(path) : undefined;
+    return {
+      release() {
+        if (lock !== undefined) fileSystem.remove(path);
+        lock?.release();
+      },
+    };
+  }
+}
+
 /**
  * Removes the files of a data directory that no broker uses. Returns the remaining paths. Throws FileInUseError.
  * @param topics those of the node's metadata log, when that may be in another directory
@@ -134,7 +152,7 @@ function removeOwnFilesIn(
 export function removeDataDir(fileSystem: FileSystem, directory: string, topics?: KnownTopics): string[] {
   if (!fileSystem.isDirectory(directory)) return [];
   // The lock is held to the end, because another broker may be about to start on this directory.
-  const lock = fileSystem.lock(join(directory, '.lock'));
+  const lock = lockForRemoval(fileSystem, join(directory, '.lock'));
   let kept: string[];
   try {
     kept = removeOwnFilesIn(fileSystem, directory, FILES_BESIDE_LOCK, '.lock', topics);

@@ -17,6 +17,19 @@ export function startTicksOf(pid: number): string | undefined {
   return hasEnded ? undefined : fields[19];
 }
 
+/** True after SIGSTOP or Ctrl-Z. */
+export function isSuspended(pid: number): boolean {
+  return statFieldsOf(pid)?.[0] === 'T';
+}
+
+/** The variables with which a process was started. */
+export function environmentOf(pid: number): Record<string, string> | undefined {
+  const text = attempt(() => readFileSync(`/proc/${pid}/environ`, 'utf8'));
+  return text
+    ? Object.fromEntries([...text.matchAll(/([^\0=]*)=?([^\0]*)/g)].map((match) => match.slice(1)))
+    : undefined;
+}
+
 /** The place of a process in job control. */
 export interface JobStatus {
   readonly session: number;

@@ -5,7 +5,7 @@
  */
 import { type ChildProcess, execFileSync } from 'node:child_process';
 import { systemClock } from '../../clock.ts';
-import { commandLineOf, startTicksOf } from './proc-files.ts';
+import { commandLineOf, isSuspended, startTicksOf } from './proc-files.ts';
 import { isMarkHeld, markSelf, markText, parseMark } from './process-mark.ts';
 
 /**
@@ -27,6 +27,8 @@ export interface FoundProcess {
   readonly isProven: boolean;
   /** The program and its arguments, joined by spaces; undefined when the system does not tell. */
   readonly commandLine: string | undefined;
+  /** Set after SIGSTOP or Ctrl-Z. */
+  readonly isSuspended?: true;
 }
 
 const MAX_PID = 2 ** 31 - 1;
@@ -106,13 +108,22 @@ export function findProcess({ pid, startedAt }: ProcessIdentity): FoundProcess |
   if (Number.isNaN(seenMs) && startTicksOfSelf() !== undefined) {
     const ticks = startTicksOf(pid);
     if (ticks === undefined || (startedAt !== '' && ticks !== startedAt)) return undefined;
-    return { isProven: startedAt !== '', commandLine: commandLineOf(pid) };
+    return {
+      isProven: startedAt !== '',
+      commandLine: commandLineOf(pid),
+      ...(isSuspended(pid) && { isSuspended: true }),
+    };
   }
   const isOwn = children.get(pid) === startedAt || (pid === self?.pid && startedAt === self.startedAt);
   const listed = isOwn ? undefined : askPs(pid);
   if (listed === undefined) return isIdInUse(pid) ? { isProven: isOwn, commandLine: commandLineOf(pid) } : undefined;
-  if (listed.isZombie || listed.startMs > seenMs + PS_PRECISION_MS) return undefined;
-  return { isProven: !Number.isNaN(seenMs), commandLine: listed.commandLine };
+  // An `l` says that other threads of a zombie still run; they hold the process's files and locks.
+  if (/^Z[^l]*$/.test(listed.state) || listed.startMs > seenMs + PS_PRECISION_MS) return undefined;
+  return {
+    isProven: !Number.isNaN(seenMs),
+    commandLine: listed.commandLine,
+    ...(listed.state.startsWith('T') && { isSuspended: true }),
+  };
 }
 
 /** True when the identified process is proven to run. */
@@ -124,7 +135,7 @@ export function isSameProcess(identity: ProcessIdentity): boolean {
 const PS_PRECISION_MS = 1000;
 
 /** Asks `ps` about a process; undefined when there is no answer. */
-function askPs(pid: number): { isZombie: boolean; startMs: number; commandLine: string } | undefined {
+function askPs(pid: number): { state: string; startMs: number; commandLine: string } | undefined {
   if (process.platform === 'win32') return undefined;
   // The time must have a known form, and the command line must keep the user's letters.
   const { LC_ALL, LC_CTYPE } = process.env;
@@ -134,8 +145,7 @@ function askPs(pid: number): { isZombie: boolean; startMs: number; commandLine: 
     const text = execFileSync('ps', args, { encoding: 'utf8', env, stdio: ['ignore', 'pipe', 'ignore'] });
     const [, state = '', start, commandLine = ''] = /^(\S+) +(\w+ \w+ +\d+ [\d:]+ \d+) *(.*)$/s.exec(text.trim()) ?? [];
     const startMs = Date.parse(`${start} UTC`);
-    // An `l` says that other threads still run; they hold the process's files and locks.
-    return Number.isNaN(startMs) ? undefined : { isZombie: /^Z[^l]*$/.test(state), startMs, commandLine };
+    return Number.isNaN(startMs) ? undefined : { state, startMs, commandLine };
   } catch {
     return undefined;
   }

@@ -1,10 +1,12 @@
 /** Finds the brokers that the `--zookeeper` of an old command line stands for. */
 import { isZooKeeperNode } from '../../../instances/classic-clusters.ts';
+import { isAlive } from '../../../instances/instance.ts';
 import { localInstances } from '../../../instances/instances.ts';
+import type { Address } from '../../../instances/node-addresses.ts';
+import { addressOf, parseConnect, ZOOKEEPER_PORT } from '../../../instances/node-addresses.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { LOCAL_BROKER } from '../../instances/local-broker.ts';
 import { portsOf } from '../../targeting/identity.ts';
-import { type Address, addressOf, parseConnect, ZOOKEEPER_PORT } from '../../targeting/node-addresses.ts';
 import { isOnThisMachine } from '../../targeting/read-only-cluster.ts';
 import { TargetError } from '../../targeting/words.ts';
 
@@ -31,7 +33,7 @@ function isRemote({ host, port }: Address): boolean {
 
 function localOwners({ env }: CommandContext): ZooKeeperOwner[] {
   return localInstances(env).map((instance) => {
-    const nodes = [instance, ...instance.members].flatMap(({ node, isRunning }) => (node ? { node, isRunning } : []));
+    const nodes = instance.nodes.flatMap((own) => (own.entry ? { node: own.entry, isRunning: isAlive(own) } : []));
     const controller = nodes.find(({ node }) => isZooKeeperNode(node));
     const running = nodes.filter((each) => each !== controller && each.isRunning);
     return {

@@ -5,17 +5,16 @@ import { realDirectory } from '../../../base/system/files/real-directory.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { STOP_TIMEOUT_MS, shutDownNode } from '../../../cluster/processes/termination.ts';
 import { isZooKeeperNode } from '../../../instances/classic-clusters.ts';
+import type { LocalInstance } from '../../../instances/instance.ts';
+import { titleOf } from '../../../instances/instance.ts';
 import { recordOf } from '../../../instances/instance-records.ts';
-import type { LocalInstance } from '../../../instances/instances.ts';
+import { provenNode } from '../../../instances/lifecycle/stop.ts';
 import { syncInstances } from '../../../instances/registry.ts';
 import { isBrokerProcess, type RunningNode, startedNodes } from '../../../instances/running-nodes.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import { examplesText } from '../../framework/options/examples.ts';
 import { pastedWordIn, strayWordIn, strayWordMessage } from '../../framework/options/stray-words.ts';
-import { titleOf } from '../../instances/choose-instance.ts';
-import { provenNode } from '../../instances/stop-nodes.ts';
-import { keptStartIn } from '../../ottla/serve/kept-start.ts';
 import { KAFKA_VERSION } from '../java/kafka-version.ts';
 import { JoptError } from '../parsers/jopt-error.ts';
 import { tokenize } from '../parsers/jopt-tokens.ts';
@@ -47,7 +46,7 @@ interface Choice {
 
 /** A node of 0.5.0 has its file only in the record of its last start. */
 function configFileOf({ configFile, dataDir }: RunningNode, { env }: CommandContext): string | undefined {
-  const path = configFile ?? (dataDir && keptStartIn(recordOf(realDirectory(dataDir), env))?.options.configFile);
+  const path = configFile ?? (dataDir && recordOf(realDirectory(dataDir), env)?.start?.options.configFile);
   return path && realDirectory(path);
 }
 
@@ -87,11 +86,7 @@ async function stop(node: RunningNode, io: CommandContext): Promise<boolean> {
 
 /** Tells a person what has ended. Kafka's script takes every node on the machine, which may be more than the user has meant. */
 function reportStopped(nodes: readonly RunningNode[], instances: readonly LocalInstance[], io: CommandContext): void {
-  const owners = nodes.map(({ pid, clusterId }) =>
-    instances.find(
-      ({ node, clusters }) => node?.pid === pid || clusters.some(({ spec }) => spec?.clusterId === clusterId),
-    ),
-  );
+  const owners = nodes.map(({ pid }) => instances.find((instance) => instance.nodes.some((node) => node.pid === pid)));
   for (const [i, { nodeId, pid }] of nodes.entries()) {
     const owner = owners[i];
     io.stderr.write(`Stopped node ${nodeId} (process ${pid})${owner === undefined ? '' : ` of ${titleOf(owner)}`}.\n`);

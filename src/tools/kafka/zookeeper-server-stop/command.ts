@@ -1,12 +1,14 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { realDirectory } from '../../../base/system/files/real-directory.ts';
-import { isZooKeeperNode, withMembers } from '../../../instances/classic-clusters.ts';
+import { isZooKeeperNode } from '../../../instances/classic-clusters.ts';
+import { isAlive } from '../../../instances/instance.ts';
 import { localInstances } from '../../../instances/instances.ts';
+import { endNode } from '../../../instances/lifecycle/stop.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import { examplesText } from '../../framework/options/examples.ts';
-import { stopBroker } from '../../instances/stop-nodes.ts';
+import { lifecycleOf } from '../../instances/lifecycle-context.ts';
 import { KAFKA_VERSION } from '../java/kafka-version.ts';
 import type { Tool } from '../runner/tool.ts';
 
@@ -40,17 +42,16 @@ async function run(argv: readonly string[], io: CommandContext): Promise<number>
       'Name a zookeeper.properties, or nothing to stop all.',
     );
   const files = words.map((word) => realDirectory(resolve(io.cwd, word)));
-  const controllers = withMembers(localInstances(io.env)).filter(
-    ({ isRunning, node }) =>
-      isRunning && isZooKeeperNode(node) && (files.length === 0 || files.includes(node?.configFile ?? '')),
-  );
+  const controllers = localInstances(io.env)
+    .flatMap(({ nodes }) => nodes.filter(isAlive))
+    .filter(({ entry }) => isZooKeeperNode(entry) && (files.length === 0 || files.includes(entry?.configFile ?? '')));
   if (controllers.length === 0) {
     io.stdout.write('No zookeeper server to stop\n');
     return 1;
   }
   for (const controller of controllers) {
-    await stopBroker(controller, io);
-    if (io.terminal.stderr) io.stderr.write(`Stopped the controller on ${controller.node?.bootstrapServers}.\n`);
+    await endNode(controller, 'stop', lifecycleOf(io));
+    if (io.terminal.stderr) io.stderr.write(`Stopped the controller on ${controller.entry?.bootstrapServers}.\n`);
   }
   return 0;
 }

@@ -1,27 +1,20 @@
 /** Finds the directory of the cluster that a line of `ottla cluster` means. */
-import { join, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import { realDirectory } from '../../../base/system/files/real-directory.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { requireDefaultDirectory } from '../../../cluster/layout.ts';
-import { withMembers } from '../../../instances/classic-clusters.ts';
-import { DEFAULT_CLUSTER, type LocalInstance, localInstances, nameOfDirectory } from '../../../instances/instances.ts';
-import { followMove } from '../../../instances/registry.ts';
+import type { LocalInstance } from '../../../instances/instance.ts';
+import { DEFAULT_CLUSTER, titleOf } from '../../../instances/instance.ts';
+import { directoryOfCluster, isManagedCluster } from '../../../instances/instance-names.ts';
+import { localInstances } from '../../../instances/instances.ts';
+import type { ClusterLocation } from '../../../instances/lifecycle/start-cluster.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError, usageError } from '../../framework/error.ts';
-import {
-  announceInstance,
-  chooseInstances,
-  instanceNamed,
-  selectedInstance,
-  titleOf,
-} from '../../instances/choose-instance.ts';
-import { checkNewName, isMadeUpName, takenError } from '../../instances/instance-names.ts';
+import { announceInstance, chooseInstances, instanceNamed, selectedInstance } from '../../instances/choose-instance.ts';
+import { lifecycleOf } from '../../instances/lifecycle-context.ts';
 import { execDirectory } from './inside-exec.ts';
 
-export interface ClusterPlace {
-  readonly directory: string;
-  /** The value of `--name`. */
-  readonly name?: string | undefined;
+export interface ClusterPlace extends ClusterLocation {
   /** True when the cluster is that of an `ottla exec` around this command. */
   readonly isOfExec?: boolean;
 }
@@ -32,14 +25,9 @@ export interface ClusterLine {
   /** The subcommand with its arguments, for hints. */
   readonly words: readonly string[];
   /** `create` starts a whole cluster, which need not exist yet. */
-  readonly effect: 'read' | 'change' | 'create';
+  readonly effect: 'read' | 'change' | 'create' | 'delete';
   /** True when the line may mean the cluster of `ottla exec`. */
   readonly isForNodes: boolean;
-}
-
-/** A classic cluster has members instead, each with its own properties file. */
-function isManagedCluster({ kind, clusters, members, isMissing, directory }: LocalInstance): boolean {
-  return kind === 'cluster' && (clusters.length > 0 || (isMissing && members[0]?.directory !== directory));
 }
 
 function otherKindError(instance: LocalInstance): CommandError {
@@ -53,35 +41,11 @@ function otherKindError(instance: LocalInstance): CommandError {
   return usageError(`${titleOf(instance)} was not created by ottla cluster`, hint);
 }
 
-/** A name and a directory belong together for good. Only a name that ottla has made up gives way to one of the user's. */
 function namedDirectory(name: string, { dataDir, effect }: ClusterLine, io: CommandContext): string {
-  const given = dataDir === undefined ? undefined : resolve(io.cwd, dataDir);
-  if (given !== undefined) followMove(name, given, io.env);
-  const all = withMembers(localInstances(io.env));
-  const isKnown = all.some((instance) => instance.name === name);
-  if (isKnown || (effect !== 'create' && name !== DEFAULT_CLUSTER)) {
-    const instance = instanceNamed(name, localInstances(io.env));
-    const { directory, dataDirs } = instance;
-    if (!isManagedCluster(instance))
-      throw effect === 'create' ? takenError(`${titleOf(instance)} already exists`) : otherKindError(instance);
-    if (given === undefined || realDirectory(given) === directory) return given ?? dataDirs[0] ?? directory;
-    throw takenError(
-      `${titleOf(instance)} keeps its data in ${directory}`,
-      'Leave out --data-dir, or choose another name.',
-    );
-  }
-  checkNewName(name, 'cluster', all, io.env);
-  const own =
-    name === DEFAULT_CLUSTER
-      ? requireDefaultDirectory('cluster', io.env)
-      : join(requireDefaultDirectory('clusters', io.env), name);
-  if (given === undefined) return own;
-  const directory = realDirectory(given);
-  const owner = all.find((instance) => instance.directory === directory)?.name ?? nameOfDirectory(directory, io.env);
-  if (name === DEFAULT_CLUSTER && owner !== name)
-    throw takenError(`the name "${name}" is reserved for the cluster in the default directory`);
-  if (owner === name || isMadeUpName(owner, directory, io.env)) return given;
-  throw takenError(`${directory} belongs to "${owner}"`, 'Use that name, or another --data-dir.');
+  const instance =
+    effect === 'create' || name === DEFAULT_CLUSTER ? undefined : instanceNamed(name, localInstances(io.env));
+  if (instance !== undefined && !isManagedCluster(instance)) throw otherKindError(instance);
+  return directoryOfCluster(name, dataDir, lifecycleOf(io));
 }
 
 /** The default cluster, unless the user chooses another one at a prompt, or has selected one for a command that reads. */
@@ -108,11 +72,20 @@ async function unnamedDirectory({ words, effect }: ClusterLine, io: CommandConte
   const isReading = effect === 'read';
   // A script never gets another cluster than the default one, unless it only reads.
   const candidates = preferred !== undefined || clusters.length > 1 ? clusters : [];
-  const choice = { names: [], all, candidates, preferred, isReading, accepts: isManagedCluster, lineFor };
+  const choice = {
+    names: [],
+    all,
+    candidates,
+    preferred,
+    isReading,
+    isDestructive: effect === 'delete',
+    accepts: isManagedCluster,
+    lineFor,
+  };
   const [chosen] = await chooseInstances({ ...choice, question: 'Select a cluster' }, io);
   if (chosen !== undefined && chosen !== preferred) return chosen.dataDirs[0] ?? chosen.directory;
   const [only] = clusters;
-  const classic = all.find(({ members }) => members.length > 0);
+  const classic = all.find(({ kind }) => kind === 'cluster');
   if (only === undefined && classic !== undefined) throw otherKindError(classic);
   if (chosen !== undefined || only === undefined) return usual;
   const hint = `For ${titleOf(only)}, run: ${lineFor(only.name)}`;

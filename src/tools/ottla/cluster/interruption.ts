@@ -1,8 +1,6 @@
 import { within } from '../../../base/waiting/deadline.ts';
 import type { CommandContext } from '../../framework/context.ts';
 
-/** The reason why a command still runs after Ctrl-C. */
-export const NODES_TO_STOP = 'the nodes to stop cleanly';
 const POLL_MS = 100;
 
 interface Interruption {

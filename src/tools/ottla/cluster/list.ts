@@ -2,12 +2,13 @@ import { dirname, sep } from 'node:path';
 import { realDirectory } from '../../../base/system/files/real-directory.ts';
 import { defaultDirectory, homeDirectory } from '../../../base/system/files/user-directories.ts';
 import { Cluster } from '../../../cluster/cluster.ts';
-import { localInstances } from '../../../instances/instances.ts';
+import { clusterEnvironment } from '../../../instances/context.ts';
+import { clustersOf } from '../../../instances/instance.ts';
+import { syncInstances } from '../../../instances/registry.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { option } from '../../framework/options/option.ts';
 import { notEmpty } from '../../framework/options/values.ts';
 import { instanceNamed } from '../../instances/choose-instance.ts';
-import { clusterEnvironment } from '../../instances/stop-nodes.ts';
 
 export const list = defineCommand({
   name: 'list',
@@ -17,12 +18,13 @@ export const list = defineCommand({
   json: 'lines',
   async run(_args, { name }: { readonly name?: string }, io) {
     const environment = clusterEnvironment(io);
-    const known = localInstances(io.env);
+    const known = syncInstances(io.env);
     const all = name === undefined ? known : [instanceNamed(name, known)];
     const home = dirname(defaultDirectory('cluster', io.env) ?? '') + sep;
-    const paths = all.flatMap(({ clusters }) =>
-      clusters.flatMap(({ path, spec }) => (spec && (name || path.startsWith(home)) ? path : [])),
-    );
+    const paths = all
+      .filter(({ isMissing }) => !isMissing)
+      .flatMap(clustersOf)
+      .flatMap(({ path, spec }) => (spec && (name || path.startsWith(home)) ? path : []));
     const json = paths
       .sort()
       .map((path) => Cluster.open(path, environment))

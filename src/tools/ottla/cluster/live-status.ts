@@ -1,10 +1,11 @@
 import type { Clock } from '../../../base/clock.ts';
 import { Cluster } from '../../../cluster/cluster.ts';
 import { type ClusterStatus, clusterStatus, withProcesses } from '../../../cluster/status.ts';
+import { NODES_TO_STOP } from '../../../instances/lifecycle/start-cluster.ts';
 import { CommandError } from '../../framework/error.ts';
 import { printResult } from '../../framework/render.ts';
 import { LiveView } from '../../terminal/live-view.ts';
-import { interruptible, NODES_TO_STOP } from './interruption.ts';
+import { interruptible } from './interruption.ts';
 import { exitNotice, liveText, printNotes, statusJson, statusTable } from './print.ts';
 import type { ClusterContext } from './subcommand.ts';
 
@@ -52,7 +53,7 @@ class LiveStatus {
 }
 
 /** Prints each new status until Ctrl-C. A terminal gets it in place. */
-export function watchStatus({ io, open }: ClusterContext): Promise<undefined> {
+export function watchStatus({ io, open }: Pick<ClusterContext, 'io' | 'open'>): Promise<undefined> {
   const view = new LiveView(io);
   const live = new LiveStatus(io.clock);
   return interruptible(io, undefined, async ({ isRequested, pause }): Promise<undefined> => {

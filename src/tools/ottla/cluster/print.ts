@@ -7,16 +7,11 @@ import { isBroker, type NodeSpec, pageUrlOf } from '../../../cluster/layout.ts';
 import { userAccess } from '../../../cluster/security/access.ts';
 import { type ClusterStatus, NO_ANSWER, type NodeStatus } from '../../../cluster/status.ts';
 import { diskProblemText, majorityOf, quorumText } from '../../../inspect/problems/facts.ts';
+import type { ClientAccess } from '../../../instances/client-access.ts';
+import { exportLine, otherClientsText, protectionJson, protectionText } from '../../../instances/client-access.ts';
+import { clusterCommand } from '../../../instances/cluster-command.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import type { Result } from '../../framework/render.ts';
-import { clusterCommand } from '../../instances/absent-nodes.ts';
-import {
-  type ClientAccess,
-  exportLine,
-  otherClientsText,
-  protectionJson,
-  protectionText,
-} from '../../instances/client-access.ts';
 import { containersText } from '../../instances/container-access.ts';
 import { plainTable, shortenTo, type TableColumn, wrapped } from '../../terminal/table-width.ts';
 import { type Cell, loadChalk, terminalTable } from '../../terminal/terminal.ts';

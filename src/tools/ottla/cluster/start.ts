@@ -1,22 +1,52 @@
-import { realDirectory } from '../../../base/system/files/real-directory.ts';
+import { sleep } from '../../../base/clock.ts';
 import { counted, plural } from '../../../base/text/counts.ts';
-import { readPermission } from '../../../cluster/control-permission.ts';
+import type { Cluster } from '../../../cluster/cluster.ts';
 import { spreadLeaders } from '../../../cluster/leaders.ts';
 import { isWorking } from '../../../cluster/readiness.ts';
+import { clusterCommand } from '../../../instances/cluster-command.ts';
+import { restartInstance } from '../../../instances/lifecycle/start.ts';
+import { NODES_TO_STOP, startCluster } from '../../../instances/lifecycle/start-cluster.ts';
+import { killLostNodes } from '../../../instances/lifecycle/stop.ts';
+import { instanceIn } from '../../../instances/registry.ts';
+import type { StartFlags } from '../../../node/options/table.ts';
 import { flagOf, type OptionName, optionsTakenBy } from '../../../node/options/table.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import { option, storedAs } from '../../framework/options/option.ts';
 import { wholeNumber } from '../../framework/options/values.ts';
+import { printResult } from '../../framework/render.ts';
 import { warn } from '../../framework/warnings.ts';
-import { clusterCommand } from '../../instances/absent-nodes.ts';
-import { killLostNodes } from '../../instances/missing-data.ts';
-import { writeClusterSeed } from '../start-options/cluster-seed.ts';
-import { type StartFlags, startOptions } from '../start-options/start-options.ts';
+import { checkBrokerCount, printStartAdvice } from '../../instances/resize-advice.ts';
+import { startOptions } from '../start-options/start-options.ts';
 import { restartByExec } from './inside-exec.ts';
-import { type EventJson, eventResult, printNotes, type ReadyJson } from './print.ts';
-import { type Flags, startCluster } from './start-cluster.ts';
+import { interruptible } from './interruption.ts';
+import { superviseInForeground } from './live-status.ts';
+import { clientsText, type EventJson, eventResult, printNotes, type ReadyJson, readyJson, readyText } from './print.ts';
 import { type ClusterContext, defineSubcommand, nodeId } from './subcommand.ts';
+
+type Flags = StartFlags & { readonly detach?: true };
+
+async function printReady(cluster: Cluster, wasRunning: boolean, io: CommandContext): Promise<undefined> {
+  // Earlier notices go out first. Otherwise they would take later lines of stderr along, before the ready line.
+  await sleep(io.clock, 0);
+  await printResult(io, { json: readyJson(cluster), view: () => readyText(cluster, wasRunning) });
+  if (io.output === 'text') io.stderr.write(clientsText(cluster));
+}
+
+async function startAll(context: ClusterContext, flags: Flags): Promise<undefined> {
+  const { io, directory, lifecycle } = context;
+  const options = await lifecycle.readValues(flags, () => directory);
+  checkBrokerCount(directory, flags.brokers, io.env);
+  // Ctrl-C stays handled between the ready line and the foreground. Otherwise it would leave the nodes running.
+  await interruptible(io, NODES_TO_STOP, async ({ isRequested }) => {
+    const { cluster, instance, runningBefore } = await startCluster(context, options, lifecycle);
+    await printReady(cluster, runningBefore === cluster.nodes.length, io);
+    if (io.output === 'text') printStartAdvice(instance.name, runningBefore === 0, io);
+    // Nodes that ran before belong to another command, which stops them.
+    if (!flags.detach && runningBefore === 0)
+      await (isRequested() ? cluster.stop() : superviseInForeground(cluster, context));
+  });
+}
 
 const clusterOptions = () => [
   option('-d, --detach', 'Run in the background'),
@@ -34,7 +64,7 @@ export const up = defineSubcommand<Flags, ReadyJson>({
     'ottla cluster up --name lab -d': 'Run a second cluster, with its own data directory and ports',
   },
   effect: () => 'create',
-  run: (context, _args, flags) => startCluster(context, flags),
+  run: (context, _args, flags) => startAll(context, flags),
 });
 
 export const start = defineSubcommand<Flags, ReadyJson | EventJson>({
@@ -49,11 +79,11 @@ export const start = defineSubcommand<Flags, ReadyJson | EventJson>({
   },
   effect: ([node]) => (node === undefined ? 'create' : 'change'),
   async run(context, [node], flags) {
-    if (node === undefined) return startCluster(context, flags);
+    if (node === undefined) return startAll(context, flags);
     // This comes before the node is read, because that word may be the password in `--user alice secret`.
     checkOptionsOfOneNode(flags, context.io);
     const id = nodeId(node);
-    await killLostNodes((path) => path === realDirectory(context.directory), context.io);
+    await killLostNodes(instanceIn(context.directory, context.io.env), context.lifecycle);
     if (await isWorking(context.open(), id)) return eventResult(`node ${id} runs already`);
     await restartNode(context, id);
     return eventResult(`node ${id} started`);
@@ -67,10 +97,8 @@ export const startAgain = defineSubcommand<object, ReadyJson | EventJson>({
   examples: { 'ottla cluster restart 2': 'Do one step of a rolling restart' },
   async run(context, [node]) {
     if (node === undefined) {
-      const cluster = context.open();
-      const allowControl = readPermission(cluster.layout)?.isForAll === true;
-      await cluster.stop();
-      return startCluster(context, { allowControl, detach: true });
+      await restartInstance(instanceIn(context.directory, context.io.env), context.lifecycle);
+      return printReady(context.open(), false, context.io);
     }
     await restartNode(context, nodeId(node));
     await spreadLeaders(context.open());
@@ -101,7 +129,7 @@ function checkOptionsOfOneNode(flags: StartFlags, io: CommandContext): void {
 }
 
 /** Without a majority of the controllers a node cannot become ready, so the user learns what it waits for. */
-async function restartNode({ io, isOfExec, directory, open }: ClusterContext, id: number): Promise<void> {
+async function restartNode({ io, isOfExec, directory, lifecycle, open }: ClusterContext, id: number): Promise<void> {
   const cluster = open();
   const running = [cluster.node(id).id, ...cluster.runningIds()];
   const controllers = cluster.nodes.filter(({ roles }) => roles.includes('controller'));
@@ -114,7 +142,5 @@ async function restartNode({ io, isOfExec, directory, open }: ClusterContext, id
   }
   // The tests of `ottla exec` have seen a failed seed themselves, so it is not continued.
   if (isOfExec) return restartByExec(io, id);
-  const startedMs = io.clock.nowMs();
-  await cluster.restartNode(id);
-  await writeClusterSeed(cluster, { seed: undefined, startedMs }, io);
+  await restartInstance(instanceIn(directory, io.env), lifecycle, [id]);
 }

@@ -1,21 +1,16 @@
-import { realDirectory } from '../../../base/system/files/real-directory.ts';
 import { leftAlone } from '../../../base/system/files/safe-removal.ts';
-import { Cluster, type ClusterEnvironment } from '../../../cluster/cluster.ts';
 import { ClusterLayout } from '../../../cluster/layout.ts';
+import type { LifecycleContext } from '../../../instances/context.ts';
+import { isGone } from '../../../instances/instance.ts';
+import { purgeInstance } from '../../../instances/lifecycle/purge.ts';
+import { stopInstance } from '../../../instances/lifecycle/stop.ts';
+import { findInstanceIn, instanceIn } from '../../../instances/registry.ts';
 import { usageError } from '../../framework/error.ts';
 import { option } from '../../framework/options/option.ts';
 import type { Result } from '../../framework/render.ts';
-import { killLostNodes } from '../../instances/missing-data.ts';
 import { askBeforeDeletion, canAsk } from '../../terminal/terminal.ts';
 import { type EventJson, eventResult, printNotes } from './print.ts';
-import { type ClusterContext, defineSubcommand, nodeId } from './subcommand.ts';
-
-/** Kills the nodes whose data was deleted. Returns true when it killed some, and the whole cluster is gone. */
-async function endWithoutData({ io, directory, environment, open }: ClusterContext): Promise<boolean> {
-  const layout = new ClusterLayout(directory, environment.fileSystem);
-  if (layout.exists() && open().nodes.every(({ id }) => layout.fileSystem.exists(layout.lockPath(id)))) return false;
-  return (await killLostNodes((path) => path === realDirectory(directory), io)) > 0 && !layout.exists();
-}
+import { defineSubcommand, nodeId } from './subcommand.ts';
 
 export const stop = defineSubcommand({
   name: 'stop',
@@ -25,19 +20,12 @@ export const stop = defineSubcommand({
     'ottla cluster stop': 'Stop all nodes',
     'ottla cluster stop 2': 'Stop node 2 with a controlled shutdown',
   },
-  async run(context, [node]) {
-    const { io, directory, open } = context;
-    if (node !== undefined) {
-      const cluster = open();
-      await cluster.stopNode(cluster.node(nodeId(node)).id);
-      return eventResult(`node ${nodeId(node)} stopped`);
-    }
-    if (await endWithoutData(context)) return eventResult('stopped');
-    const cluster = open();
-    if (cluster.runningIds().length === 0)
+  async run({ io, directory, lifecycle }, [node]) {
+    const instance = instanceIn(directory, io.env);
+    if (node === undefined && !instance.isRunning)
       printNotes(io, `the cluster in ${directory} was not running; --name selects another one`);
-    await cluster.stop();
-    return eventResult('stopped');
+    await stopInstance(instance, lifecycle, node === undefined ? undefined : [nodeId(node)]);
+    return eventResult(node === undefined ? 'stopped' : `node ${nodeId(node)} stopped`);
   },
 });
 
@@ -47,12 +35,13 @@ export const stopAndPurge = defineSubcommand({
   options: () => [option('-y, --yes', 'Do not ask for confirmation')],
   examples: { 'ottla cluster purge --yes': 'Delete the cluster in a script' },
   writes: true,
-  async run({ io, directory, environment }, _args, { yes }: { readonly yes?: true }) {
-    new ClusterLayout(directory, environment.fileSystem).checkIsOwn();
+  effect: () => 'delete',
+  async run({ io, directory, lifecycle }, _args, { yes }: { readonly yes?: true }) {
+    instanceIn(directory, io.env);
     const what = `the cluster in ${directory} with all its data`;
     if (!yes && !canAsk(io)) throw usageError(`purge deletes ${what}`, 'Confirm with --yes.');
     if (!yes) await askBeforeDeletion(io, `Delete ${what}?`);
-    return remove(directory, environment);
+    return remove(directory, lifecycle);
   },
 });
 
@@ -65,18 +54,21 @@ export const down = defineSubcommand({
     'ottla cluster down -v --name lab': 'Remove the cluster named lab',
   },
   writes: true,
-  async run(context, _args, { volumes }: { readonly volumes?: true }) {
-    const { directory, environment, open } = context;
-    if (await endWithoutData(context)) return eventResult('stopped');
+  effect: (_args, { volumes }: { readonly volumes?: true }) => (volumes ? 'delete' : 'change'),
+  async run({ io, directory, lifecycle, environment }, _args, { volumes }) {
+    const instance = (new ClusterLayout(directory, environment.fileSystem).exists() ? instanceIn : findInstanceIn)(
+      directory,
+      io.env,
+    );
+    if (volumes && instance?.isMissing === false) return remove(directory, lifecycle);
+    if (instance !== undefined) await (volumes ? purgeInstance : stopInstance)(instance, lifecycle);
     // A script may clean up twice, as with Docker.
-    if (!new ClusterLayout(directory, environment.fileSystem).exists()) return eventResult('there is nothing to stop');
-    if (volumes) return remove(directory, environment);
-    await open().stop();
-    return eventResult('stopped');
+    return eventResult(instance === undefined || isGone(instance) ? 'there is nothing to stop' : 'stopped');
   },
 });
 
-async function remove(directory: string, environment: ClusterEnvironment): Promise<Result<EventJson>> {
-  const left = leftAlone(directory, await Cluster.purgeDirectory(directory, environment));
+async function remove(directory: string, context: LifecycleContext): Promise<Result<EventJson>> {
+  const kept = await purgeInstance(instanceIn(directory, context.env), context);
+  const left = leftAlone(directory, [...kept.values()].flat());
   return eventResult(left === undefined ? `removed ${directory}` : `removed the cluster; ${left}`);
 }

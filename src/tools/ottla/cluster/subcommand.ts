@@ -1,17 +1,21 @@
 import { Cluster, type ClusterEnvironment } from '../../../cluster/cluster.ts';
-import { PortError } from '../../../cluster/layout.ts';
+import type { LifecycleContext } from '../../../instances/context.ts';
+import { clusterEnvironment } from '../../../instances/context.ts';
+import { throwWithHolder } from '../../../instances/ports.ts';
+import { syncInstances } from '../../../instances/registry.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import type { CommandDeclaration } from '../../framework/declaration.ts';
 import { usageError } from '../../framework/error.ts';
 import { option } from '../../framework/options/option.ts';
 import { notEmpty } from '../../framework/options/values.ts';
 import type { Result } from '../../framework/render.ts';
-import { clusterEnvironment } from '../../instances/stop-nodes.ts';
+import { lifecycleOf } from '../../instances/lifecycle-context.ts';
 import { type ClusterLine, type ClusterPlace, chooseCluster } from './choose-cluster.ts';
 
 export interface ClusterContext extends ClusterPlace {
   readonly io: CommandContext;
   readonly environment: ClusterEnvironment;
+  readonly lifecycle: LifecycleContext;
   /** Throws ClusterError when the directory has no cluster. */
   open(): Cluster;
 }
@@ -20,13 +24,8 @@ interface Subcommand<Options, Json> extends Omit<CommandDeclaration, 'run'> {
   /** True when a test may use the subcommand on the cluster of `ottla exec`. By default it may when it names a node. */
   readonly isForNodes?: boolean;
   /** The effect of the subcommand on its cluster; by default `change`. */
-  readonly effect?: (args: readonly string[]) => ClusterLine['effect'];
+  readonly effect?: (args: readonly string[], options: Options) => ClusterLine['effect'];
   run(context: ClusterContext, args: readonly string[], options: Options): Promise<Result<Json> | undefined>;
-}
-
-export function clusterContext(place: ClusterPlace, io: CommandContext): ClusterContext {
-  const environment = clusterEnvironment(io);
-  return { ...place, io, environment, open: () => Cluster.open(place.directory, environment) };
 }
 
 interface PlaceOptions {
@@ -50,15 +49,18 @@ export function defineSubcommand<Options = object, Json = never>(
     async run(args, options, io) {
       const { isForNodes = args.length > 0 } = own;
       const { name, dataDir } = options;
-      const effect = own.effect?.(args) ?? 'change';
+      const effect = own.effect?.(args, options) ?? 'change';
       // A stray word may be a password, so hints repeat only node IDs.
       const words = [own.name, ...args.filter((word) => /^[\d,/]+$/.test(word))];
       const place = await chooseCluster({ name, dataDir, effect, isForNodes, words }, io);
-      try {
-        return await own.run(clusterContext(place, io), args, options);
-      } catch (error) {
-        throw error instanceof PortError ? (await import('./port-error.ts')).portError(error, io, isForNodes) : error;
-      }
+      const environment = clusterEnvironment(io);
+      // This restores a lost cluster.json before, and records a changed one afterwards.
+      syncInstances(io.env);
+      const open = (): Cluster => Cluster.open(place.directory, environment);
+      return own
+        .run({ ...place, io, environment, lifecycle: lifecycleOf(io, io.name), open }, args, options)
+        .catch((error: unknown) => throwWithHolder(error, isForNodes, io.env))
+        .finally(() => syncInstances(io.env));
     },
   };
 }

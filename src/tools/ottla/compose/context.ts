@@ -1,13 +1,17 @@
 import { realDirectory } from '../../../base/system/files/real-directory.ts';
 import { safeLine } from '../../../base/text/escape.ts';
+import { groupBy } from '../../../client/admin/by-topic.ts';
 import type { ClusterEnvironment } from '../../../cluster/cluster.ts';
 import { kindOf } from '../../../cluster/compose/container/images.ts';
 import type { ComposeFile } from '../../../cluster/compose/project/file.ts';
 import { portsOf } from '../../../cluster/layout.ts';
+import type { LifecycleContext } from '../../../instances/context.ts';
+import type { LocalInstance } from '../../../instances/instance.ts';
+import { localInstances } from '../../../instances/instances.ts';
+import { instanceIn } from '../../../instances/registry.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
 import { warn } from '../../framework/warnings.ts';
-import { killLostNodes } from '../../instances/missing-data.ts';
 import type { ComposeProject, ProjectCluster } from './project.ts';
 
 export interface ComposeOptions {
@@ -25,6 +29,7 @@ export interface ComposeContext {
   /** True when -f, --data-dir or --output follows the subcommand. `ps` and `down` then print the JSON of the release 0.1.0. */
   readonly hasLateOptions: boolean;
   readonly environment: ClusterEnvironment;
+  readonly lifecycle: LifecycleContext;
   readonly project: ComposeProject;
   /** Undefined when only the name of the project is known (-p). */
   readonly file: ComposeFile | undefined;
@@ -113,10 +118,26 @@ export function isRunning({ id, of }: ServiceNode): boolean {
   return of.cluster.process(id).state() !== 'stopped';
 }
 
-/** Kills the project's brokers that run without their data, and returns their number. */
-export function killLostServices({ project, io }: ComposeContext): Promise<number> {
+/** The project as `ottla ps` lists it. */
+export function instanceOfProject({ project, io }: ComposeContext): LocalInstance | undefined {
   const base = realDirectory(project.directory);
-  return killLostNodes((path) => path === base || path.startsWith(`${base}.`), io);
+  return localInstances(io.env).find(
+    ({ kind, directory }) => kind === 'compose' && (directory === base || directory.startsWith(`${base}.`)),
+  );
+}
+
+/** Calls a function of the lifecycle for each cluster of some nodes. It gets no ids for a whole cluster. */
+export async function forEachCluster(
+  nodes: readonly ServiceNode[],
+  { lifecycle }: ComposeContext,
+  action: (instance: LocalInstance, context: LifecycleContext, ids: number[] | undefined) => Promise<unknown>,
+): Promise<void> {
+  for (const [{ directory, spec }, own] of groupBy(nodes, ({ of }) => of))
+    await action(
+      instanceIn(directory, lifecycle.env),
+      lifecycle,
+      own.length < spec.nodes.length ? own.map(({ id }) => id) : undefined,
+    );
 }
 
 /** The clusters of the project that its file does not contain any more. */

@@ -1,9 +1,12 @@
 import { safeLine } from '../../../base/text/escape.ts';
+import { purgeInstance } from '../../../instances/lifecycle/purge.ts';
+import { hasLostData, killLostNodes, stopInstance } from '../../../instances/lifecycle/stop.ts';
 import { option } from '../../framework/options/option.ts';
 import type { Result } from '../../framework/render.ts';
 import { askBeforeDeletion } from '../../terminal/terminal.ts';
 import { type EventJson, eventResult, printNotes } from '../cluster/print.ts';
-import { allNodes, type ComposeContext, isRunning, killLostServices, orphansOf, processesOf } from './context.ts';
+import type { ComposeContext } from './context.ts';
+import { allNodes, forEachCluster, instanceOfProject, isRunning, orphansOf, processesOf } from './context.ts';
 import { type ProjectCluster, removeClusters } from './project.ts';
 import { defineSubcommand, SERVICES } from './subcommand.ts';
 
@@ -45,8 +48,9 @@ async function takeDown(
   services: readonly string[],
   { volumes, removeOrphans }: { readonly volumes?: true; readonly removeOrphans?: true },
 ): Promise<Result<EventJson>> {
-  const { io, project, hasLateOptions } = context;
-  const lostCount = services.length === 0 ? await killLostServices(context) : 0;
+  const { io, project, lifecycle, hasLateOptions } = context;
+  const instance = services.length === 0 ? instanceOfProject(context) : undefined;
+  await (instance?.isMissing && volumes ? purgeInstance(instance, lifecycle) : killLostNodes(instance, lifecycle));
   const all = project.clusters();
   const named = processesOf(context, services);
   const nodesIn = ({ directory }: ProjectCluster) => named.filter(({ of }) => of.directory === directory);
@@ -58,14 +62,16 @@ async function takeDown(
   const whole = all.filter(isWhole);
   const shared = all.filter((cluster) => !isWhole(cluster)).flatMap(nodesIn);
   const keptData = hasLateOptions && io.output === 'json' ? 'its data' : undefined;
-  const results = whole.length === 0 ? [] : [await removeClusters(whole, volumes === true, keptData)];
+  const results = whole.length === 0 ? [] : [await removeClusters(whole, volumes === true, lifecycle, keptData)];
   if (shared.length > 0) {
     // The rest of the cluster belongs to another file and may need the data of these nodes.
-    await Promise.all(shared.map(({ id, of }) => of.cluster.stopNode(id)));
+    await forEachCluster(shared, context, stopInstance);
     results.push(`${shared.map(({ service }) => service).join(', ')} stopped; the data stays with the cluster`);
   }
   const running = allNodes(all).flatMap((node) => (isRunning(node) ? node.service : []));
   if (running.length > 0 && services.length === 0)
     printNotes(io, `left running, not in these files: ${running.join(', ')} (--remove-orphans)`);
-  return eventResult(results.join('; ') || (lostCount > 0 ? 'stopped' : 'there is nothing to stop'));
+  return eventResult(
+    results.join('; ') || (instance?.nodes.some(hasLostData) ? 'stopped' : 'there is nothing to stop'),
+  );
 }

@@ -5,9 +5,11 @@ import { Reading } from '../../../cluster/compose/document/reading.ts';
 import { projectVariables } from '../../../cluster/compose/document/variables.ts';
 import { normalProjectName, type ProjectOptions, readComposeFile } from '../../../cluster/compose/project/file.ts';
 import { ClusterError } from '../../../cluster/layout.ts';
+import { clusterEnvironment } from '../../../instances/context.ts';
+import { syncInstances } from '../../../instances/registry.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
-import { clusterEnvironment } from '../../instances/stop-nodes.ts';
+import { lifecycleOf } from '../../instances/lifecycle-context.ts';
 import type { ComposeContext, ComposeOptions } from './context.ts';
 import { ComposeProject, projectsDirectory } from './project.ts';
 
@@ -84,10 +86,13 @@ export function openProject(options: ComposeOptions, io: CommandContext, readsFi
   return {
     io,
     environment,
+    lifecycle: lifecycleOf(io, io.name),
     hasLateOptions,
     file,
     // `config` needs no data directory, so it also works for a user without a home directory.
     get project() {
+      // This restores a lost cluster.json or compose.json.
+      if (project === undefined) syncInstances(io.env);
       project ??= new ComposeProject(
         file ?? normalProjectName(projectName),
         projectsDirectory(dataDir, io),

@@ -7,6 +7,10 @@ import type { FormerCluster, PlannedCluster, ServiceAddress } from '../../../clu
 import type { ComposeFile } from '../../../cluster/compose/project/file.ts';
 import { ClusterError, ClusterLayout, requireDefaultDirectory } from '../../../cluster/layout.ts';
 import { launcherServers } from '../../../cluster/security/access.ts';
+import type { LifecycleContext } from '../../../instances/context.ts';
+import { purgeInstance } from '../../../instances/lifecycle/purge.ts';
+import { stopInstance } from '../../../instances/lifecycle/stop.ts';
+import { instanceIn } from '../../../instances/registry.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { areSameServices, hasSameBroker, plainProjectName } from './first-release.ts';
 
@@ -175,14 +179,18 @@ export class ComposeProject {
 export async function removeClusters(
   clusters: readonly ProjectCluster[],
   removesVolumes: boolean,
+  context: LifecycleContext,
   keptData = 'data of volumes',
 ): Promise<string> {
   const kept: string[] = [];
   const left: (string | undefined)[] = [];
-  for (const { cluster, notes, directory } of clusters) {
-    await cluster.stop();
+  for (const { notes, directory } of clusters) {
+    await stopInstance(instanceIn(directory, context.env), context);
     if (notes.keepsData === 'always' || (notes.keepsData && !removesVolumes)) kept.push(directory);
-    else left.push(leftAlone(directory, await cluster.purge()));
+    else
+      left.push(
+        leftAlone(directory, [...(await purgeInstance(instanceIn(directory, context.env), context)).values()].flat()),
+      );
   }
   // Docker never deletes bind mounts and external volumes, not even with `down -v`.
   const why =

@@ -1,10 +1,8 @@
 /** Starts the brokers of a compose project. */
-
 import { lookup } from 'node:dns/promises';
 import { basename } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { nodeFileSystem } from '../../../base/system/files/file-system.ts';
-import { realDirectory } from '../../../base/system/files/real-directory.ts';
 import { shellWord } from '../../../base/system/shell-word.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { groupBy } from '../../../client/admin/by-topic.ts';
@@ -14,38 +12,35 @@ import {
   planCompose,
   quorumSettings,
 } from '../../../cluster/compose/planning/plan.ts';
-import { PortChoice } from '../../../cluster/compose/planning/port-choice.ts';
 import { type ComposeFile, normalProjectName } from '../../../cluster/compose/project/file.ts';
 import { selectServices } from '../../../cluster/compose/project/selection.ts';
-import { ClusterError, type ClusterSpec, portsOf } from '../../../cluster/layout.ts';
+import { ClusterError, type ClusterSpec } from '../../../cluster/layout.ts';
 import { withLauncherLock } from '../../../cluster/processes/launcher-lock.ts';
-import { isWorking, waitForMetadata } from '../../../cluster/readiness.ts';
+import { waitForMetadata } from '../../../cluster/readiness.ts';
 import { withFlags } from '../../../cluster/spec/plan.ts';
-import { localInstances } from '../../../instances/instances.ts';
+import { reportFreshStart } from '../../../instances/lifecycle/missing-data.ts';
+import { checkNodes, launchNodes, NODES_TO_STOP } from '../../../instances/lifecycle/start-cluster.ts';
+import { killLostNodes } from '../../../instances/lifecycle/stop.ts';
 import { syncInstances } from '../../../instances/registry.ts';
 import { nodeFlagsOf } from '../../../node/options/cluster-plan.ts';
+import type { StartFlags } from '../../../node/options/table.ts';
 import type { UserChanges } from '../../../security/setup/user-changes.ts';
-import type { CommandContext } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
 import { printResult } from '../../framework/render.ts';
-import { reportFreshStart } from '../../instances/missing-data.ts';
-import { interruptible, NODES_TO_STOP } from '../cluster/interruption.ts';
+import { interruptible } from '../cluster/interruption.ts';
 import { printNotes, readyJson } from '../cluster/print.ts';
-import { writeClusterSeed } from '../start-options/cluster-seed.ts';
-import type { StartFlags } from '../start-options/start-options.ts';
 import { setCompatibilityLevels } from './compatibility-levels.ts';
 import { composeContainers } from './containers.ts';
+import type { ComposeContext, ServiceNode } from './context.ts';
 import {
   allNodes,
-  type ComposeContext,
+  instanceOfProject,
   isRunning,
-  killLostServices,
   nodesOf,
   orphansOf,
   portsInUse,
   registriesOf,
   requireFile,
-  type ServiceNode,
   warnAll,
 } from './context.ts';
 import { createGrants, formerUserChanges } from './grants.ts';
@@ -137,30 +132,9 @@ async function planFor(
   return { file, plan };
 }
 
-/** Starts the stopped ones among some nodes, with their former settings. */
-export async function startStopped(nodes: readonly ServiceNode[], io: CommandContext): Promise<void> {
-  for (const [{ cluster }, own] of groupBy(nodes, ({ of }) => of)) {
-    await Promise.all(own.map(({ id }) => isWorking(cluster, id)));
-    const stopped = own.filter((node) => !isRunning(node));
-    const ports = new PortChoice(new Set());
-    for (const { id, service } of stopped)
-      for (const port of portsOf(cluster.node(id))) await ports.claim(port, service);
-    const start = { seed: undefined, startedMs: io.clock.nowMs() };
-    if (own.length === cluster.nodes.length) await cluster.start();
-    else await Promise.all(stopped.map(({ id }) => cluster.startNode(id)));
-    await writeClusterSeed(cluster, start, io);
-  }
-}
-
-/** Does the same for `start`. A restarted container would read its mounted files again, so a change gets a warning. */
-export async function startNodes(
-  nodes: readonly ServiceNode[],
-  context: ComposeContext,
-  services: readonly string[],
-): Promise<void> {
+/** A restarted container would read its mounted files again, and a broker here does not. */
+export async function warnOfChanges(context: ComposeContext, services: readonly string[]): Promise<void> {
   const { io } = context;
-  await killLostServices(context);
-  await startStopped(nodes, io);
   if (context.file === undefined) return;
   const isChanged = await planFor(context, context.file, services, [], () => {}).then(
     ({ plan }) =>
@@ -187,12 +161,9 @@ async function startAll(
 ): Promise<ProjectCluster[]> {
   const { io, project } = context;
   const whole = requireFile(context);
-  await killLostServices(context);
-  if (project.clusters().length === 0)
-    reportFreshStart(
-      localInstances(io.env).find(({ directory }) => directory === realDirectory(project.directory)),
-      io,
-    );
+  const known = instanceOfProject(context);
+  await killLostNodes(known, context.lifecycle);
+  reportFreshStart(known, context.lifecycle);
   const orphans = options.removeOrphans === true ? orphansOf(context) : [];
   const warnOfFile = (text: string): void => warnAll(io, [text]);
   const { file, plan } = await planFor(context, whole, services, orphans, warnOfFile, options.containers);
@@ -206,7 +177,7 @@ async function startAll(
     throw new ClusterError(`no service of the file is a Kafka broker to start: ${found.join(', ')}`);
   }
   printNotes(io, ...notesOnOldData(context, plan.clusters));
-  await removeClusters(orphans, false);
+  await removeClusters(orphans, false, context.lifecycle);
   const started: Started[] = [];
   const usersOf = (found: ProjectCluster): UserChanges | undefined =>
     formerUserChanges(found, plan, whole, project.clusters());
@@ -277,7 +248,8 @@ async function startOne(
 ): Promise<Started> {
   const { former } = planned;
   const spec = { ...planned.spec, nodeFlags: withFlags(former?.spec.nodeFlags, nodeFlagsOf(options)) };
-  const textOf = (version: ClusterSpec): string => JSON.stringify({ ...version, nodeOrigins: undefined });
+  const textOf = (version: ClusterSpec): string =>
+    JSON.stringify({ ...version, nodeOrigins: undefined, variables: undefined });
   const isNew = former === undefined || textOf(former.spec) !== textOf(spec);
   const running = former?.cluster.runningIds() ?? [];
   const isChanged = (id: number): boolean => {
@@ -288,7 +260,24 @@ async function startOne(
     );
   };
   const restarting = options.forceRecreate === true ? running : running.filter(isChanged);
+  const paused = running.filter((id) => !restarting.includes(id) && former?.cluster.process(id).state() === 'paused');
+  if (paused.length > 0) {
+    const names = paused.map((id) => shellWord(former?.serviceNames.get(id) ?? '')).join(' ');
+    const hint = `Resume them with: ottla compose unpause ${safeLine(names)}`;
+    throw new CommandError('INSTANCE_ERROR', 'paused services do not start', { hint });
+  }
+  const weakeningFlags = [
+    ...(options.noUsers === true ? ['--no-users'] : []),
+    ...(options.acls === false ? ['--no-acls'] : []),
+  ];
   if (former !== undefined && restarting.length > 0) {
+    former.cluster.weakeningFlags = weakeningFlags;
+    await checkNodes(
+      former.cluster,
+      spec,
+      spec.nodes.map(({ id }) => id).filter((id) => restarting.includes(id) || !running.includes(id)),
+      context.lifecycle,
+    );
     const why = options.forceRecreate === true ? '' : 'the settings have changed: ';
     const names = restarting.map((id) => former.serviceNames.get(id)).join(', ');
     const what = restarting.length === 1 ? 'restarts and keeps its' : 'restart and keep their';
@@ -296,29 +285,14 @@ async function startOne(
     if (restarting.length === former.spec.nodes.length) await former.cluster.stop();
     else await Promise.all(restarting.map((id) => former.cluster.stopNode(id)));
   }
-  const paused = running.filter((id) => former?.cluster.process(id).state() === 'paused');
-  if (paused.length > 0) {
-    const names = paused.map((id) => shellWord(former?.serviceNames.get(id) ?? '')).join(' ');
-    const hint = `Resume them with: ottla compose unpause ${safeLine(names)}`;
-    throw new CommandError('INSTANCE_ERROR', 'paused services do not start', { hint });
-  }
-  const found = context.project.write({ ...planned, spec });
+  // Like the file, the variables are read anew when all nodes start.
+  const variables = running.length > restarting.length ? former?.spec.variables : undefined;
+  const found = context.project.write({ ...planned, spec: { ...spec, variables } });
   const wasRunning = running.length === spec.nodes.length && restarting.length === 0;
   if (options.start === false) return { found, isNew, wasRunning };
   found.cluster.allowsControl = options.allowControl === true;
-  found.cluster.weakeningFlags = [
-    ...(options.noUsers === true ? ['--no-users'] : []),
-    ...(options.acls === false ? ['--no-acls'] : []),
-  ];
-  const start = { seed: undefined, startedMs: context.io.clock.nowMs() };
-  try {
-    await found.cluster.start(isCancelled, usersOf(found));
-  } catch (error) {
-    // A new cluster that failed to start holds no data.
-    if (former === undefined) await found.cluster.purge();
-    throw error;
-  }
-  await writeClusterSeed(found.cluster, start, context.io);
+  found.cluster.weakeningFlags = weakeningFlags;
+  await launchNodes(found.cluster, { isNew: !former, users: usersOf(found), isCancelled }, context.lifecycle);
   return { found, isNew, wasRunning };
 }
 

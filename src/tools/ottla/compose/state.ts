@@ -1,7 +1,10 @@
 /** The subcommands that change the state of existing services. */
 import { groupBy } from '../../../client/admin/by-topic.ts';
+import { restartInstance, startInstance } from '../../../instances/lifecycle/start.ts';
+import { killLostNodes, stopInstance } from '../../../instances/lifecycle/stop.ts';
 import { eventResult } from '../cluster/print.ts';
-import { type ComposeContext, killLostServices, type ServiceNode, startedNodes } from './context.ts';
+import type { ComposeContext, ServiceNode } from './context.ts';
+import { forEachCluster, instanceOfProject, startedNodes } from './context.ts';
 import { defineSubcommand, SERVICES } from './subcommand.ts';
 
 type Change = (nodes: readonly ServiceNode[], context: ComposeContext, names: readonly string[]) => Promise<unknown>;
@@ -15,8 +18,9 @@ function defineChange(name: string, summary: string, done: string, change: Chang
     ...(ignored && { ignored }),
     examples: { [`ottla compose ${name} kafka`]: 'Only the service kafka' },
     async run(context, names) {
-      const isLost = name === 'stop' && names.length === 0 && (await killLostServices(context)) > 0;
-      if (isLost && context.project.clusters().length === 0) return eventResult(done);
+      const instance = name === 'stop' && names.length === 0 ? instanceOfProject(context) : undefined;
+      await killLostNodes(instance, context.lifecycle);
+      if (instance?.isMissing && instance.isRunning) return eventResult(done);
       const nodes = startedNodes(context, names);
       await change(nodes, context, names);
       return eventResult(`${[...new Set(nodes.map(({ service }) => service))].join(', ')} ${done}`);
@@ -28,18 +32,16 @@ function signal(method: 'kill' | 'pause' | 'resume'): Change {
   return (nodes) => Promise.all(nodes.map(({ id, of }) => of.cluster.process(id)[method]()));
 }
 
-/** A whole cluster stops at once, because brokers need controllers to stop cleanly. */
-async function stopNodes(nodes: readonly ServiceNode[]): Promise<void> {
-  for (const [{ cluster }, own] of groupBy(nodes, ({ of }) => of))
-    await (own.length === cluster.nodes.length
-      ? cluster.stop()
-      : Promise.all(own.map(({ id }) => cluster.stopNode(id))));
-}
+const stopNodes: Change = (nodes, context) => forEachCluster(nodes, context, stopInstance);
 
-const startNodes: Change = async (...all) => (await import('./start-project.ts')).startNodes(...all);
-const restartNodes: Change = async (nodes, ...rest) => {
-  await stopNodes(nodes);
-  await startNodes(nodes, ...rest);
+const startNodes: Change = async (nodes, context, names) => {
+  await forEachCluster(nodes, context, (instance, lifecycle, ids) => startInstance(instance, lifecycle, { ids }));
+  await (await import('./start-project.ts')).warnOfChanges(context, names);
+};
+
+const restartNodes: Change = async (nodes, context, names) => {
+  await forEachCluster(nodes, context, restartInstance);
+  await (await import('./start-project.ts')).warnOfChanges(context, names);
   const { spreadLeaders } = await import('../../../cluster/leaders.ts');
   // The start of a whole cluster has done this.
   for (const [{ cluster }, own] of groupBy(nodes, ({ of }) => of))

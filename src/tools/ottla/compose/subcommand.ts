@@ -63,8 +63,8 @@ export function defineSubcommand<Options = object, Json = never>(
         if (lines !== undefined) throw new CommandError('INVALID_INPUT', lines.map(safeLine).join('\n  '));
         const held =
           error instanceof PortError &&
-          (await import('../../instances/port-holder.ts')).heldPortError(error.port, error.remedy, io.env);
-        const { code, message, details } = held || (await classifyError(error));
+          (await import('../../../instances/ports.ts')).heldPortError(error.port, error.remedy, io.env);
+        const { code, message, details } = await classifyError(held || error);
         throw new CommandError(code, message.replaceAll('\n', '\n  '), details);
       }
     },

@@ -1,7 +1,7 @@
 import { startCommand } from '../../../base/system/processes/user-command.ts';
+import type { StartFlags } from '../../../node/options/table.ts';
 import { type CommandContext, EXIT_CODE_OF, type Interrupt } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
-import type { StartFlags } from '../start-options/start-options.ts';
 import { readStartValues } from '../start-options/start-values.ts';
 import { type PrivateCluster, startPrivateCluster } from './private-cluster.ts';
 

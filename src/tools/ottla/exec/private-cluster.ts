@@ -6,6 +6,7 @@ import { launchCluster } from '../../../cluster/running-cluster.ts';
 import { userAccess } from '../../../cluster/security/access.ts';
 import { checkOverrides } from '../../../cluster/spec/plan.ts';
 import { clusterTarget } from '../../../control/cluster-target.ts';
+import { writeStartSeed } from '../../../instances/lifecycle/start-seed.ts';
 import { EXEC_CLUSTER_VARIABLE, EXEC_DIRECTORY_VARIABLE } from '../../../instances/running-nodes.ts';
 import { planOf } from '../../../node/options/cluster-plan.ts';
 import type { StartOptions } from '../../../node/options/table.ts';
@@ -13,7 +14,7 @@ import { NO_SECURITY } from '../../../security/setup/choice.ts';
 import { clientVariables } from '../../../security/setup/client-settings.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { missingBridgeText } from '../../instances/container-access.ts';
-import { writeStartSeed } from '../start-options/start-seed.ts';
+import { lifecycleOf } from '../../instances/lifecycle-context.ts';
 import { openControlPort, report } from './control-port.ts';
 import { addressVariables } from './variables.ts';
 
@@ -45,7 +46,8 @@ export async function startPrivateCluster(
   const folder = running.dataDir;
   try {
     const target = clusterTarget(cluster, running);
-    if (seed !== undefined && !isCancelled()) await writeStartSeed(target, { seed, startedMs: 0 }, io);
+    if (seed !== undefined && !isCancelled())
+      await writeStartSeed(target, { seed, startedMs: 0 }, lifecycleOf(io, io.name));
     const keyStore = security.tls ? nodeFileSystem.readFile(join(folder, SECURITY_FILE_NAMES.keyStore)) : undefined;
     const control = await openControlPort({ target, security, keyStore, brokerUrl: () => running.url }, io);
     for (const warning of cluster.startWarnings()) report(io, warning);

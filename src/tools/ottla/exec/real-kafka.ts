@@ -3,11 +3,12 @@ import { resolve } from 'node:path';
 import { runCall } from '../../../control/calls.ts';
 import { joinRealKafka, settingsOf } from '../../../control/use/real-kafka.ts';
 import { notWithRealKafka } from '../../../control/use/refusal.ts';
+import { writeStartSeed } from '../../../instances/lifecycle/start-seed.ts';
 import { EXEC_CLUSTER_VARIABLE, EXEC_DIRECTORY_VARIABLE } from '../../../instances/running-nodes.ts';
 import { flagOf, type StartOptions, unfitForRealKafka } from '../../../node/options/table.ts';
 import { clientVariables } from '../../../security/setup/client-settings.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { writeStartSeed } from '../start-options/start-seed.ts';
+import { lifecycleOf } from '../../instances/lifecycle-context.ts';
 import { openControlPort, report } from './control-port.ts';
 import type { PrivateCluster } from './private-cluster.ts';
 import { addressVariables, REGISTRY_VARIABLES } from './variables.ts';
@@ -36,7 +37,7 @@ export async function useRealKafka(options: StartOptions, io: CommandContext): P
   const leave = () => run.close().catch((error: Error) => warn(`the run's topics are not removed: ${error.message}`));
   try {
     for (const topic of topics) await runCall(run.session, 'createTopic', topic);
-    if (seed !== undefined) await writeStartSeed(target, { seed, startedMs: 0 }, io);
+    if (seed !== undefined) await writeStartSeed(target, { seed, startedMs: 0 }, lifecycleOf(io, io.name));
     // The calls work with the credentials of OTTLA_COMMAND_CONFIG, so a caller must know them.
     const security = { users: target.forClients().access.users, tls: false, acls: false };
     const control = await openControlPort({ target, security, keyStore: undefined, brokerUrl: () => '' }, io);

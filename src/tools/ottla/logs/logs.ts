@@ -1,8 +1,11 @@
-import { existsSync } from 'node:fs';
 import { safeLine } from '../../../base/text/escape.ts';
-import { type LocalCluster, type LocalInstance, localInstances } from '../../../instances/instances.ts';
+import type { LocalInstance } from '../../../instances/instance.ts';
+import { titleOf } from '../../../instances/instance.ts';
+import { localInstances } from '../../../instances/instances.ts';
+import type { NodeLog } from '../../../instances/lifecycle/status.ts';
+import { logFilesOf } from '../../../instances/lifecycle/status.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { instanceToRead, titleOf } from '../../instances/choose-instance.ts';
+import { instanceToRead } from '../../instances/choose-instance.ts';
 import { type LogOptions, labelledLogs, printLogs, ShownLog } from '../../instances/follow-logs.ts';
 
 export interface LogLine {
@@ -11,26 +14,6 @@ export interface LogLine {
   /** The service of a compose project. */
   readonly service?: string | undefined;
   readonly line: string;
-}
-
-interface NodeLog {
-  readonly path: string;
-  readonly nodeId: number;
-  readonly label: string;
-}
-
-/** The nodes of a compose project are labelled with their services. */
-function logsOfCluster({ layout }: LocalCluster): NodeLog[] {
-  const services = new Map(Object.entries(layout.readComposeNotes()?.['serviceNames'] ?? {}));
-  const labelOf = (nodeId: number): string => String(services.get(String(nodeId)) ?? `node ${nodeId}`);
-  const nodeIds = layout.nodeIds().sort((a, b) => a - b);
-  return nodeIds.map((nodeId) => ({ path: layout.logPath(nodeId), nodeId, label: labelOf(nodeId) }));
-}
-
-function logsOf({ name, node, clusters, members }: LocalInstance): NodeLog[] {
-  if (members.length > 0) return members.flatMap(logsOf);
-  if (node?.logPath === undefined) return clusters.flatMap(logsOfCluster);
-  return existsSync(node.logPath) ? [{ path: node.logPath, nodeId: node.nodeId, label: name }] : [];
 }
 
 function shownLogs({ name, kind }: LocalInstance, all: readonly NodeLog[], { output }: CommandContext): ShownLog[] {
@@ -43,7 +26,7 @@ function shownLogs({ name, kind }: LocalInstance, all: readonly NodeLog[], { out
 
 export async function logs(names: readonly string[], options: LogOptions, io: CommandContext): Promise<undefined> {
   const instance = await instanceToRead(names, localInstances(io.env), io);
-  const found = logsOf(instance);
+  const found = logFilesOf(instance);
   const ofRunning = instance.isRunning ? '; it prints only where it was started' : '';
   const why = instance.isMissing ? `; its directory is missing: ${safeLine(instance.directory)}` : ofRunning;
   if (found.length === 0) io.stderr.write(`${io.name}: ${titleOf(instance)} has no log${why}\n`);

@@ -10,7 +10,7 @@ import { isSecretProperty, quotedAddress } from '../../../base/text/secret-names
 import { parseHostPort } from '../../../client/connections/bootstrap.ts';
 import { READ_ONLY_SETTING } from '../../../client/read-only.ts';
 import { type Properties, propertiesText } from '../../../configs/properties.ts';
-import { withMembers } from '../../../instances/classic-clusters.ts';
+import { isGone, withMembers } from '../../../instances/instance.ts';
 import { localInstances } from '../../../instances/instances.ts';
 import { PROFILE_NAME, profileNames, profilePath } from '../../../instances/profile-directory.ts';
 import { CONNECT_TO_SETTING, tunnelText } from '../../../network/tunnels.ts';
@@ -74,7 +74,7 @@ function checkName(name: string, io: CommandContext): void {
   const rule = 'Use up to 64 letters, digits, dots, dashes and underscores, with a letter or a digit first.';
   if (!PROFILE_NAME.test(name)) throw usageError(`${JSON.stringify(name)} cannot be the name of a profile`, rule);
   const hint = 'It works with --profile already. Choose another name.';
-  if (withMembers(localInstances(io.env)).some((instance) => instance.name === name))
+  if (withMembers(localInstances(io.env)).some((instance) => instance.name === name && !isGone(instance)))
     throw new CommandError('ALREADY_EXISTS', `${name} is a local instance`, { hint });
 }
 

@@ -5,12 +5,15 @@ import { DATA_DIR_FILES, diskUsageBytes } from '../../../base/system/files/safe-
 import { homeDirectory } from '../../../base/system/files/user-directories.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { sizeText } from '../../../base/text/sizes.ts';
-import type { LocalInstance } from '../../../instances/instances.ts';
+import type { LocalInstance } from '../../../instances/instance.ts';
+import { clustersOf, isAlive, isEphemeral, isGone, withMembers } from '../../../instances/instance.ts';
+import { damagedRecordsText } from '../../../instances/instance-names.ts';
+import { statusOf } from '../../../instances/lifecycle/status.ts';
 import { selectedProfile } from '../../../instances/profile-directory.ts';
 import { syncInstances } from '../../../instances/registry.ts';
-import { type RunningNode, startedNodes } from '../../../instances/running-nodes.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import type { Result } from '../../framework/render.ts';
+import { warn } from '../../framework/warnings.ts';
 import { plainTable, type TableColumn } from '../../terminal/table-width.ts';
 import { terminalTable } from '../../terminal/terminal.ts';
 
@@ -25,48 +28,37 @@ const COLUMNS: readonly TableColumn[] = [
   { title: 'DATA', leaveOut: 1, shorten: 'middle' },
 ];
 
-/** The addresses for the user's programs. A protected compose project has further ones for ottla's tools. */
-function addressesOf({ bootstrapServers, clusters }: LocalInstance): string | undefined {
-  if (clusters.length === 0) return bootstrapServers;
-  const nodes = clusters.flatMap(({ spec }) => spec?.nodes ?? []);
-  return nodes.flatMap(({ host, port }) => (port === undefined ? [] : `${host}:${port}`)).join(',');
-}
-
 const sum = (numbers: readonly number[]): number => numbers.reduce((total, each) => total + each, 0);
 
 const compareVersions = (a: string, b: string): number => a.localeCompare(b, 'en', { numeric: true });
 
-/** The oldest version among the running nodes of an instance. It is empty for releases before 0.6.0, which recorded none. */
-function versionOf({ node, isRunning, clusters, members }: LocalInstance, running: readonly RunningNode[]) {
-  const ofClusters = running.filter(({ clusterId }) => clusters.some(({ spec }) => spec?.clusterId === clusterId));
-  const ofBrokers = [{ node, isRunning }, ...members].flatMap((each) => (each.isRunning && each.node) || []);
-  return [...ofClusters, ...ofBrokers].map(({ version = '' }) => version).sort(compareVersions)[0];
-}
-
-function rowOf(instance: LocalInstance, running: readonly RunningNode[], selected: string | undefined) {
-  const { name, kind, isRunning, isMissing, node, clusters, members, dataDirs } = instance;
-  const brokers = kind === 'broker' ? [instance] : members;
-  const version = isRunning ? versionOf(instance, running) : undefined;
-  const usedDirs = brokers.flatMap((broker) => (broker.isMissing ? [] : broker.dataDirs));
+function rowOf(instance: LocalInstance, selected: string | undefined) {
+  const { name, kind, state, nodes, clusterId, bootstrapServers, url, commandConfig, dataDirs, isMissing } =
+    statusOf(instance);
+  const alive = instance.nodes.filter(isAlive);
+  // The oldest version. It is empty for releases before 0.6.0, which recorded none.
+  const [version] = alive.flatMap(({ entry }) => (entry ? (entry.version ?? '') : [])).sort(compareVersions);
+  const usedDirs = instance.nodes.flatMap((node) => (node.isMissing || node.cluster ? [] : node.dataDirs));
   return {
     name,
     kind,
-    state: !isRunning ? (isMissing ? 'missing' : 'stopped') : node?.isStarting ? 'starting' : 'running',
-    nodes: brokers.length + sum(clusters.map(({ layout, spec }) => (spec?.nodes ?? layout.nodeIds()).length)),
-    running: brokers.filter((each) => each.isRunning).length + sum(clusters.map(({ runningIds }) => runningIds.length)),
-    pid: (isRunning && node?.pid) || null,
-    clusterId: instance.clusterId ?? null,
-    bootstrapServers: addressesOf(instance) || null,
-    url: instance.url ?? null,
-    commandConfig: instance.commandConfig ?? null,
+    state: isGone(instance) ? 'missing' : state,
+    nodes: nodes.length,
+    running: alive.length,
+    paused: nodes.filter((node) => node.state === 'paused').length,
+    pid: (kind === 'broker' && nodes[0]?.pid) || null,
+    clusterId,
+    bootstrapServers,
+    url,
+    commandConfig,
     dataDir: dataDirs[0] ?? null,
     dataDirs,
     sizeBytes:
       sum(usedDirs.map((directory) => diskUsageBytes(directory, DATA_DIR_FILES))) +
-      sum(clusters.map(({ layout }) => layout.sizeBytes())),
-    startCommand: node?.isEphemeral ? null : instance.startCommand,
+      sum(clustersOf(instance).map(({ layout }) => layout.sizeBytes())),
+    startCommand: isEphemeral(instance) ? null : instance.startCommand,
     isMissing,
-    isSelected: [instance, ...members].some((each) => each.name === selected),
+    isSelected: withMembers([instance]).some((each) => each.name === selected),
     version: version || null,
     isOlderVersion: version !== undefined && compareVersions(version, packageVersion()) < 0,
   };
@@ -75,8 +67,9 @@ function rowOf(instance: LocalInstance, running: readonly RunningNode[], selecte
 type Row = ReturnType<typeof rowOf>;
 
 function cellsOf(row: Row): string[] {
-  const { name, kind, state, running, nodes, bootstrapServers, url, sizeBytes, dataDirs } = row;
-  const stateText = running > 0 && running < nodes ? `${running}/${nodes} running` : state;
+  const { name, kind, state, running, paused, nodes, bootstrapServers, url, sizeBytes, dataDirs } = row;
+  const count = paused || running;
+  const stateText = count > 0 && count < nodes ? `${count}/${nodes} ${paused ? 'paused' : 'running'}` : state;
   const ui = (running > 0 && url) || '-';
   return [name, kind, stateText, bootstrapServers ?? '-', ui, sizeText(sizeBytes), dataDirs.join(',') || '-'].map(
     safeLine,
@@ -110,10 +103,10 @@ function noticesOf(row: Row, io: CommandContext): string[] {
 
 export function list(io: CommandContext): Result<Row[]> {
   const instances = syncInstances(io.env);
-  const running = startedNodes(io.env);
   // A list must also work when the file of `profile use` cannot be read.
   const selected = attempt(() => selectedProfile(io.env));
-  const json = instances.map((instance) => rowOf(instance, running, selected));
+  const json = instances.map((instance) => rowOf(instance, selected));
+  for (const text of damagedRecordsText(io.env)) warn(io, text);
   if (json.length === 0) return { json, text: 'No local instances. Start a broker with: ottla start' };
   const head = COLUMNS.map(({ title }) => title);
   return {

@@ -1,6 +1,6 @@
 import { defineCommand } from '../../framework/declaration.ts';
 import { option } from '../../framework/options/option.ts';
-import type { StartedEvent } from '../start/start.ts';
+import type { StartedEvent } from '../../instances/started-result.ts';
 
 export const command = defineCommand<{ readonly yes?: true }, StartedEvent>({
   name: 'restart',

@@ -1,19 +1,13 @@
 import { basename, dirname } from 'node:path';
 import { safeLine } from '../../../base/text/escape.ts';
-import type { ContainerAddresses } from '../../../cluster/container-addresses.ts';
 import { commandName } from '../../../cluster/processes/command-name.ts';
+import type { Announcement, ReadyEvent } from '../../../instances/announcement.ts';
+import { exportLine, otherClientsText, protectionJson, protectionText } from '../../../instances/client-access.ts';
+import type { ServeOptions } from '../../../instances/options/broker-options.ts';
 import type { StartedNode } from '../../../node/start-node.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import {
-  type ClientAccess,
-  exportLine,
-  otherClientsText,
-  protectionJson,
-  protectionText,
-} from '../../instances/client-access.ts';
 import { isAmong } from '../../targeting/local-default.ts';
 import { findTarget } from '../../targeting/target.ts';
-import type { ServeOptions } from './properties.ts';
 
 /** The file of client settings that the tools need: none, the one that ottla has written, or one of the user's. */
 type SettingsFile = 'none' | 'written' | 'missing';
@@ -49,38 +43,6 @@ async function firstCommands(
 export const ZOOKEEPER_STAND_IN = "a KRaft controller in ZooKeeper's place is";
 export const ZOOKEEPER_EFFECT =
   "New brokers whose zookeeper.connect names it join one cluster. ZooKeeper's own protocol is not served.";
-
-export interface ReadyEvent {
-  readonly event: 'ready';
-  readonly nodeId: number;
-  readonly clusterId: string;
-  readonly bootstrapServers: string;
-  readonly dataDir: string;
-  /** The address of the web UI. */
-  readonly url?: string | undefined;
-  readonly registryUrl?: string | undefined;
-  readonly pid: number;
-  /** The name in `ottla ps`. */
-  readonly name?: string | undefined;
-  readonly security?: ReturnType<typeof protectionJson> | undefined;
-  readonly containers?: ContainerAddresses | undefined;
-  /** Set when the broker was already running. */
-  readonly wasRunning?: true;
-  /** The options that differ from those of the running broker. */
-  readonly otherOptions?: readonly string[];
-}
-
-/** All that a start prints, as plain data without passwords. The launcher of `--detach` prints it for the broker. */
-export interface Announcement {
-  readonly ready: ReadyEvent;
-  readonly clientAccess?: ClientAccess | undefined;
-  /** The lines about the web UI, the registry and containers. */
-  readonly details?: string;
-  readonly securityProtocol?: string;
-  readonly wrongAddress?: string | undefined;
-  /** The owner of a broker with topics needs no first commands. */
-  readonly hasTopics?: boolean;
-}
 
 async function containersOf(started: StartedNode) {
   const { containerAddressesOfNode } = await import('../../../node/containers.ts');

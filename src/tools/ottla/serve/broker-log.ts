@@ -4,13 +4,12 @@ import { dirname, join, resolve } from 'node:path';
 import { attempt, messageOf } from '../../../base/errors.ts';
 import { logDate } from '../../../base/java/log-date.ts';
 import { nodeFileSystem } from '../../../base/system/files/file-system.ts';
-import { limitLog, openLog } from '../../../base/system/files/log-file.ts';
-import { OWNER_ONLY } from '../../../base/system/files/safe-removal.ts';
-import { safeText } from '../../../base/text/escape.ts';
+import { limitLog } from '../../../base/system/files/log-file.ts';
 import type { WarningSubject } from '../../../cluster/processes/launch.ts';
+import { beginLog } from '../../../instances/lifecycle/detached-broker.ts';
+import type { ServeOptions } from '../../../instances/options/broker-options.ts';
 import { type CommandContext, ioWith, type ToolOutput } from '../../framework/context.ts';
-import { addAdvice } from '../../framework/warnings.ts';
-import type { ServeOptions } from './properties.ts';
+import { messageLine } from '../../instances/lifecycle-context.ts';
 
 /** The size of a log is checked after so much output, and at the first output after so much time. */
 const CHECK_BYTES = 64 * 1024;
@@ -20,34 +19,9 @@ export function timePrefix(io: CommandContext): string {
   return `[${logDate(io.clock.nowMs())}]`;
 }
 
-/** The further lines of a message are indented, so none looks like a new entry. */
-function entry(message: string, prefix = 'ottla:'): string {
-  return `${prefix} ${safeText(message).replaceAll(/\n(?=\S)/g, '\n  ')}`;
-}
-
-export function printMessage(io: CommandContext, message: string, prefix?: string): void {
-  io.stderr.write(`${entry(message, prefix)}\n`);
-}
-
-/** Prints the warnings of a failed start. At a terminal they follow the error, because a person reads that first. */
-export function printWarningsOfFailure(io: CommandContext, warnings: readonly string[]): void {
-  for (const warning of warnings) {
-    if (io.terminal.stderr) addAdvice(io, entry(warning));
-    else printMessage(io, warning);
-  }
-}
-
 /** The directory of Apache Kafka's logs, on which scripts around `kafka-server-start` depend. */
 export function serverLogDirectory({ env, cwd }: CommandContext): string | undefined {
   return env['LOG_DIR'] ? resolve(cwd, env['LOG_DIR']) : undefined;
-}
-
-/** Opens the log of a broker that starts, and returns its descriptor. */
-export function beginLog(path: string, io: CommandContext): number {
-  nodeFileSystem.makeDirectory(dirname(path));
-  const descriptor = openLog(path, OWNER_ONLY);
-  attempt(() => writeSync(descriptor, `${timePrefix(io)} ---- the broker starts ----\n`));
-  return descriptor;
 }
 
 /** Keeps the log of this process within its limit. In the foreground it also writes that log, as a copy of the output. */
@@ -76,7 +50,7 @@ export class BrokerLog {
     const onInterrupt: CommandContext['onInterrupt'] = (run, waitsFor) => io.onInterrupt(run, waitsFor);
     this.io = ioWith(io, { onInterrupt, stdout: this.#logged(io.stdout), stderr: this.#logged(io.stderr) });
     this.report = (message, subject) => {
-      printMessage(this.io, message, options.logTimes === true ? timePrefix(io) : undefined);
+      this.io.stderr.write(`${messageLine(message, options.logTimes === true ? timePrefix(io) : undefined)}\n`);
       onMessage(message, subject);
     };
   }
@@ -109,7 +83,7 @@ export class BrokerLog {
     const early = this.#early ?? [];
     this.#early = undefined;
     if (path === undefined || this.path !== undefined) return;
-    this.#copy = attempt(() => beginLog(path, this.io));
+    this.#copy = attempt(() => beginLog(path, this.io.clock));
     if (this.#copy !== undefined) this.path = path;
     for (const data of early) this.#appendToOwnLog(data);
   }

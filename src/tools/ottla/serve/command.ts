@@ -1,9 +1,9 @@
+import type { ReadyEvent } from '../../../instances/announcement.ts';
+import type { ServeOptions } from '../../../instances/options/broker-options.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { option } from '../../framework/options/option.ts';
 import { notEmpty } from '../../framework/options/values.ts';
 import { startOptions } from '../start-options/start-options.ts';
-import type { ReadyEvent } from './announcement.ts';
-import type { ServeOptions } from './properties.ts';
 
 export const command = defineCommand<ServeOptions, ReadyEvent>({
   name: 'serve',
@@ -30,7 +30,7 @@ other options.`,
   json: 'lines',
   hints: {
     '-p': 'Did you mean --port?',
-    '--brokers': 'For several brokers, use ottla cluster up --brokers N',
+    '--brokers': 'For several brokers, use ottla start --brokers N, or ottla cluster up --brokers N',
     ARGUMENT: 'To name a broker, use --name NAME. For a properties file, use --config FILE.',
   },
   run: async (_args, options, io) => ({ exitCode: await (await import('./start.ts')).start(options, io) }),

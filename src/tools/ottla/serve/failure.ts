@@ -4,11 +4,11 @@ import { KafkaError } from '../../../base/kafka-error.ts';
 import { FileInUseError } from '../../../base/system/files/file-lock.ts';
 import { TEMPORARY_DIRECTORY_VARIABLE } from '../../../base/system/files/temporary-directory.ts';
 import { whyPortIsTaken } from '../../../base/system/listen.ts';
+import type { ServeOptions } from '../../../instances/options/broker-options.ts';
 import { runningNodes } from '../../../instances/running-nodes.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
 import { systemFailure, systemFailureOf } from '../../framework/system-failure.ts';
-import type { ServeOptions } from './properties.ts';
 
 /** The message of an expected error, or the stack of a bug. */
 export function causeText(error: unknown): string {
@@ -17,7 +17,7 @@ export function causeText(error: unknown): string {
   return systemFailureOf(error) ?? (isExpected ? error.message : (error.stack ?? error.message));
 }
 
-export function temporaryDirectoryError(cause: unknown): CommandError {
+function temporaryDirectoryError(cause: unknown): CommandError {
   const why = systemFailure({ ...(cause as NodeJS.ErrnoException), path: tmpdir(), message: String(cause) });
   const hint = `Set ${TEMPORARY_DIRECTORY_VARIABLE} to a writable directory.`;
   return new CommandError('FILE_ERROR', `cannot write to the temporary directory: ${why}`, { hint });
@@ -36,13 +36,13 @@ async function portError(error: unknown, options: ServeOptions, io: CommandConte
   const forListener = options.isZooKeeper
     ? 'change clientPort in the file'
     : `${isOfFile ? 'change listeners in the file, or ' : ''}use --port 0 for any free port`;
-  const { heldPortError } = await import('../../instances/port-holder.ts');
+  const { heldPortError } = await import('../../../instances/ports.ts');
   const held = heldPortError(taken.port, flag === undefined ? forListener : `choose another port with ${flag}`, io.env);
   const usual = options.isZooKeeper
     ? 'Stop the program on that port, or change clientPort.'
     : 'Use --port 0 for any free port.';
   const hint = flag === undefined ? usual : undefined;
-  return held ?? new CommandError('PORT_IN_USE', message, { hint });
+  return new CommandError('PORT_IN_USE', held?.message ?? message, held?.details ?? { hint });
 }
 
 /** Gives an error of the broker its code and hint. */

@@ -2,21 +2,25 @@
 import { text } from 'node:stream/consumers';
 import { parseObject } from '../../../base/json-object.ts';
 import { sendToLauncher as send } from '../../../cluster/processes/launch.ts';
+import type { ServeOptions } from '../../../instances/options/broker-options.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
-import type { ServeOptions } from './properties.ts';
 import { serve } from './serve.ts';
 
 /** Runs the broker with the options that arrive on stdin. They are not on the command line, because they may hold passwords. */
 export async function serveLaunched({ logFile }: ServeOptions, io: CommandContext): Promise<number> {
   const given = parseObject(await text(io.stdin));
   if (given === undefined) throw new CommandError('FAILED', 'the launcher exited before it sent the options');
-  return serve({ ...given, logFile, logTimes: true, launched: true }, io, async (event) => {
-    if (event.type === 'ready') {
-      await io.stdout.drained();
-      const { failure } = io.stdout;
-      if (failure) await send({ type: 'message', message: `cannot write the log ${logFile}: ${failure.message}` });
-    }
-    await send(event);
-  });
+  return serve(
+    { ...given, logFile: given['dryRun'] ? undefined : logFile, logTimes: true, launched: true },
+    io,
+    async (event) => {
+      if (event.type === 'ready') {
+        await io.stdout.drained();
+        const { failure } = io.stdout;
+        if (failure) await send({ type: 'message', message: `cannot write the log ${logFile}: ${failure.message}` });
+      }
+      await send(event);
+    },
+  );
 }

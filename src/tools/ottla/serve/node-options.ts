@@ -6,13 +6,14 @@ import { commandName } from '../../../cluster/processes/command-name.ts';
 import type { WarningSubject } from '../../../cluster/processes/launch.ts';
 import { INTERNAL_LISTENER } from '../../../cluster/spec/server-properties.ts';
 import { isBrokerProperty } from '../../../configs/config-tables.ts';
+import type { ServeOptions } from '../../../instances/options/broker-options.ts';
+import { brokerProperties, DEFAULT_HOST } from '../../../instances/options/broker-options.ts';
+import { isClassicBroker, ZOOKEEPER_ERA_PROPERTY } from '../../../instances/options/zookeeper-files.ts';
 import { nodeOptionsOf, otherHostsOf } from '../../../node/options/node-options.ts';
 import type { StartOptions } from '../../../node/options/table.ts';
 import type { NodeOptions } from '../../../node/start-node.ts';
 import { userChangesIn } from '../../../security/setup/user-changes.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { isClassicBroker, ZOOKEEPER_ERA_PROPERTY } from './placement/zookeeper-files.ts';
-import { brokerProperties, DEFAULT_HOST } from './properties.ts';
 
 /** A logger that also tells the launcher of a cluster what it must pass on. */
 export interface StartLogger extends Logger {
@@ -31,7 +32,7 @@ function warnOfUnknownProperty(name: string, origin: string | undefined, logger:
  * @param logsChanges true to log the changes of topics and groups, also without `--verbose`
  */
 export function nodeOptions(
-  options: StartOptions,
+  options: StartOptions & Pick<ServeOptions, 'repeatedUsers'>,
   logger: StartLogger,
   io: CommandContext,
   logsChanges: boolean,
@@ -52,7 +53,12 @@ export function nodeOptions(
     properties,
     folder: options.ephemeral === true ? { isEphemeral: true } : undefined,
     isForTests: options.ephemeral === true,
-    security: { namesListeners, wording: 'command', ownListener: INTERNAL_LISTENER },
+    security: {
+      namesListeners,
+      wording: 'command',
+      ownListener: INTERNAL_LISTENER,
+      repeatedUsers: options.repeatedUsers,
+    },
     userChanges: userChanges && { ...userChanges, onPasswordReset: logger.onPasswordReset },
     javaOptions: io.env['KAFKA_OPTS'],
     http: options.page === false ? undefined : httpOptions(options, io),

@@ -3,15 +3,20 @@ import type { Timer } from '../../../base/clock.ts';
 import { attempt } from '../../../base/errors.ts';
 import { realDirectory } from '../../../base/system/files/real-directory.ts';
 import { INTERNAL_LISTENER } from '../../../cluster/spec/server-properties.ts';
+import type { Announcement } from '../../../instances/announcement.ts';
 import {
   type InstanceRecord,
   readRecords,
   recordedSpelling,
   recordOf,
+  recordPath,
   writeRecord,
 } from '../../../instances/instance-records.ts';
 import { nameOfDirectory } from '../../../instances/instances.ts';
-import { forget, forgetEphemeral, isOwnLog, logOfName } from '../../../instances/registry.ts';
+import type { ServeOptions } from '../../../instances/options/broker-options.ts';
+import type { LastStart } from '../../../instances/options/last-start.ts';
+import { lastStartOf } from '../../../instances/options/last-start.ts';
+import { forget, forgetEphemeral, forgetMissing, logOf } from '../../../instances/registry.ts';
 import {
   clusterDirectoryOf,
   entryOfThisProcess,
@@ -20,10 +25,9 @@ import {
 } from '../../../instances/running-nodes.ts';
 import type { StartedNode } from '../../../node/start-node.ts';
 import { clientFilesIn } from '../../../security/setup/client-settings.ts';
-import { type Announcement, announce, announcementOf } from './announcement.ts';
+import { lifecycleOf } from '../../instances/lifecycle-context.ts';
+import { announce, announcementOf } from './announcement.ts';
 import { type BrokerLog, timePrefix } from './broker-log.ts';
-import { keptStartOf } from './kept-start.ts';
-import type { ServeOptions } from './properties.ts';
 
 /** The entry is written again after this time, because one that is a few days old counts as abandoned. */
 const RENEWAL_MS = 60 * 60 * 1000;
@@ -94,6 +98,19 @@ export class Registration {
     });
   }
 
+  #lastStart(announcement?: Announcement): LastStart {
+    return lastStartOf(this.#options, announcement, lifecycleOf(this.#log.io));
+  }
+
+  #store(record: InstanceRecord): void {
+    const { env } = this.#log.io;
+    if (writeRecord(record, env)) forgetMissing(record.name, env);
+    else if (recordOf(record.directory, env) !== undefined)
+      this.#log.report(
+        `cannot write ${recordPath(record.directory, env)}, so "ottla start ${record.name}" will repeat earlier options`,
+      );
+  }
+
   #publish(entry: RunningNode): void {
     const { env, clock } = this.#log.io;
     const renew = (): (() => void) => {
@@ -120,15 +137,14 @@ export class Registration {
     const directory = recordedSpelling(resolve(broker.node.logDirs[0] ?? ''), readRecords(env));
     const isAlone = this.#isKnown && clusterDir === undefined && cutsFile === undefined;
     const former = isAlone ? recordOf(directory, env) : undefined;
-    if (isAlone) this.#record = { ...former, name: name ?? former?.name ?? nameOfDirectory(directory, env), directory };
+    if (isAlone) this.#record = { name: name ?? former?.name ?? nameOfDirectory(directory, env), directory };
     const record = this.#isRecorded ? this.#record : undefined;
-    const formerLog = former?.node?.logPath;
-    this.#log.copyTo(record && (isOwnLog(formerLog, env) ? formerLog : logOfName(record.name, env)));
+    this.#log.copyTo(record && logOf(record.name, former?.node?.logPath, env));
     if (!this.#isKnown) return;
     const entry = this.#entryOf(broker, { isStarting: true });
     // The start may still fail, and `ottla purge` must find the new data then.
     if (record !== undefined && former?.node?.clusterId !== broker.clusterId)
-      writeRecord({ ...record, node: entry }, env);
+      writeRecord({ ...record, node: entry, start: former?.start ?? this.#lastStart() }, env);
     // A node that waits for its controllers is not announced, and it must be possible to stop it all the same.
     const { quorumVoters, quorumBootstrapServers } = broker.node;
     if (quorumVoters.length + quorumBootstrapServers.length > 0 || this.#options.seed !== undefined || entry.zooKeeper)
@@ -145,9 +161,8 @@ export class Registration {
     const entry = this.#entryOf(broker, { url, registryUrl, isStarting: false }, access !== undefined);
     const registryPorts = http?.registryUrls.map((address) => Number(new URL(address).port)) ?? [];
     const node = { ...entry, ports: [...(entry.ports ?? []), ...registryPorts] };
-    if (this.#record !== undefined)
-      this.#record = { ...this.#record, node, start: keptStartOf(this.#options, announcement, io) };
-    if (this.#record !== undefined && this.#isRecorded) writeRecord(this.#record, io.env);
+    if (this.#record !== undefined) this.#record = { ...this.#record, node, start: this.#lastStart(announcement) };
+    if (this.#record !== undefined && this.#isRecorded) this.#store(this.#record);
     if (this.#isKnown) this.#publish(node);
     await announce(announcement, this.#options, io);
     if (this.#options.isServerScript === true) {

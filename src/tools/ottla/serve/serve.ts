@@ -9,43 +9,28 @@ import { releaseWorkingDirectory } from '../../../base/system/processes/working-
 import { safeLine } from '../../../base/text/escape.ts';
 import { type StartEvent, sendToLauncher } from '../../../cluster/processes/launch.ts';
 import { ottlaCommand } from '../../../cluster/processes/ottla-command.ts';
-import { listOf } from '../../../configs/properties.ts';
 import { hasPending } from '../../../control/seeds/keeping/pending.ts';
-import { runningNodes } from '../../../instances/running-nodes.ts';
+import type { Announcement } from '../../../instances/announcement.ts';
+import { writeStartSeed } from '../../../instances/lifecycle/start-seed.ts';
+import type { ServeOptions } from '../../../instances/options/broker-options.ts';
+import { readInputs } from '../../../instances/options/broker-options.ts';
 import { markSeeding } from '../../../instances/seeding.ts';
 import type { NodeOptions, StartedNode } from '../../../node/start-node.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError, type ErrorCode } from '../../framework/error.ts';
 import { errorSentences } from '../../framework/render.ts';
-import { writeStartSeed } from '../start-options/start-seed.ts';
-import type { Announcement } from './announcement.ts';
-import { BrokerLog, printWarningsOfFailure } from './broker-log.ts';
+import { lifecycleOf } from '../../instances/lifecycle-context.ts';
+import { BrokerLog } from './broker-log.ts';
 import { brokerError, causeText } from './failure.ts';
 import { watchFaultFile } from './fault-file.ts';
 import { nodeOptions, type StartLogger } from './node-options.ts';
-import { startInCluster } from './placement/placement.ts';
-import { readInputs, type ServeOptions } from './properties.ts';
+import { checkInCluster, startInCluster } from './placement/placement.ts';
 import { Registration } from './registration.ts';
 
 /** Opening stdin takes 2 ms, so it waits until most brokers are ready. */
 const USUAL_START_MS = 100;
 
 type OnEvent = (event: StartEvent<Announcement, ErrorCode>) => void | Promise<void>;
-
-/** Warns before the broker takes the port of a stopped node, whose cluster still runs. */
-async function warnOfClusterPorts(properties: NodeOptions['properties'], { io, report }: BrokerLog): Promise<void> {
-  const ports = listOf(properties.get('listeners')).flatMap((listener) => Number(/:(\d+)$/.exec(listener)?.[1]) || []);
-  if (ports.length === 0 || runningNodes(io.env).length === 0) return;
-  const { absentNodeAt } = await import('../../instances/absent-nodes.ts');
-  for (const port of ports) {
-    const node = absentNodeAt({ host: 'localhost', port }, io.env);
-    if (node?.state !== 'stopped') continue;
-    const effect = 'This broker has other data, and keeps the node from starting.';
-    const remedy = `To get the node back, stop this broker and run: ${node.command}`;
-    report(`${node.text}, and port ${port} is its port.\n${effect}\n${remedy}`);
-    await io.stderr.drained();
-  }
-}
 
 /** Runs a broker until it is interrupted. Throws CommandError when it cannot run; if its output is a log, it returns 1 instead. */
 export async function serve(
@@ -74,7 +59,7 @@ export async function serve(
   } catch (thrown) {
     const error = await brokerError(thrown, options, io);
     await onEvent({ type: 'failed', code: error.code, message: error.message, hint: error.details.hint });
-    printWarningsOfFailure(io, held ?? []);
+    lifecycleOf(io).reportWithError(held ?? []);
     if (options.logTimes === true) {
       log.report(errorSentences(error));
       return 1;
@@ -120,13 +105,13 @@ async function runBroker(
 ): Promise<string | undefined> {
   const { io } = log;
   const startedMs = io.clock.nowMs();
-  const { values, complete } = await readInputs(options, io);
+  const { values, complete } = await readInputs(options, lifecycleOf(io));
   const registration = new Registration(complete, log);
   const { seed } = values;
   const translated = nodeOptions(values, logger, io, log.isOnlyFile);
   if (seed !== undefined && translated.properties.get('process.roles')?.includes('broker') === false)
     throw new KafkaError('INVALID_CONFIG', '--seed needs a broker, and this node is only a controller');
-  if (options.clusterDir === undefined) await warnOfClusterPorts(translated.properties, log);
+  if (options.dryRun) return void (await checkInCluster(translated, complete, io));
   let fatal: string | undefined;
   let finish = (): void => {};
   const finished = new Promise<void>((resolve) => {
@@ -150,7 +135,11 @@ async function runBroker(
   const needsSeeding = ({ node }: StartedNode['broker']): boolean => seed !== undefined || hasPending(node.logDirs[0]);
   const prepare: NodeOptions['prepare'] = async (view, target) => {
     if (needsSeeding(view))
-      await writeStartSeed(await target(), { seed, startedMs, stopped: finished }, io, log.report);
+      await writeStartSeed(
+        await target(),
+        { seed, startedMs, stopped: finished },
+        { ...lifecycleOf(io), report: log.report },
+      );
     endSeeding();
   };
   const onOpened: NodeOptions['onOpened'] = (node) => {

@@ -13,14 +13,6 @@ import {
 import { option, storedAs } from '../../framework/options/option.ts';
 import { collect, collectPairs, notEmpty, wholeNumber } from '../../framework/options/values.ts';
 
-/** The options of a command line. `start-values.ts` reads the four that are still texts. */
-export interface StartFlags extends Omit<StartOptions, 'topics' | 'faults' | 'users' | 'seed'> {
-  readonly topics?: readonly string[];
-  readonly faults?: readonly string[];
-  readonly users?: readonly string[];
-  readonly seed?: string;
-}
-
 const CONTROLLER = /^(\d+)@(?:\[([^\]]+)\]|([^[\]:@]+)):(\d+):(.+)$/;
 
 /** Reads `ID@HOST:PORT:DIRECTORY_ID,...`, the format of `kafka-storage format --initial-controllers`. */

@@ -1,13 +1,11 @@
 /** Reads the values of start options that need files, variables or the terminal. */
-
 import { parseTopicSpec, plainConfigs } from '../../../configs/topic-spec.ts';
 import { parseRules } from '../../../control/faults/rule.ts';
-import type { StartOptions } from '../../../node/options/table.ts';
+import type { StartFlags, StartOptions } from '../../../node/options/table.ts';
 import type { User } from '../../../security/setup/choice.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import { warnOfDoubt } from '../../framework/options/duration.ts';
-import type { StartFlags } from './start-options.ts';
 
 const USERS_VARIABLE = 'OTTLA_USERS';
 

@@ -1,30 +1,34 @@
+import type { ServeOptions } from '../../../instances/options/broker-options.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { option } from '../../framework/options/option.ts';
-import { notEmpty } from '../../framework/options/values.ts';
-import type { ServeOptions } from '../serve/properties.ts';
+import { notEmpty, wholeNumber } from '../../framework/options/values.ts';
+import type { StartedEvent } from '../../instances/started-result.ts';
 import { startOptions } from '../start-options/start-options.ts';
-import type { StartedEvent } from './start.ts';
 
 export const command = defineCommand<ServeOptions, StartedEvent>({
   name: 'start',
   summary: 'Start a local broker, cluster or compose project in the background',
-  description: `An instance starts with the options that it had. For a broker, options of
-ottla serve add to them. To create one with a name, use ottla serve -d --name NAME
-or ottla cluster up -d --name NAME.`,
+  description: `An instance starts with the options that it had. Options of ottla serve or
+ottla cluster up add to them. To create a broker with a name, use
+ottla serve -d --name NAME.`,
   arguments: { '[instance...]': 'Names from ottla ps (default: the default broker, which is created if needed)' },
   options: () => [
     option('-d, --detach'),
     option('--name <instance>', undefined, notEmpty),
-    startOptions('serve').map((hidden) => hidden.hideHelp()),
+    option('--brokers <n>', 'Start a cluster of this many brokers, and create it if needed', wholeNumber(1, 100)),
+    [...startOptions('serve'), ...startOptions('cluster')]
+      .filter(({ long }, i, all) => long !== '--brokers' && all.findIndex((other) => other.long === long) === i)
+      .map((hidden) => hidden.hideHelp()),
   ],
   examples: {
     'ottla start': 'Run the default broker on 127.0.0.1:9092',
+    'ottla start --brokers 3': 'Run a cluster on 9092, 9093 and 9094',
     'ottla start shop': 'Start the instance named shop again',
   },
   json: 'lines',
   hints: {
     '-p': 'Did you mean --port?',
-    '--brokers --nodes -n': 'For several brokers, use ottla cluster up --brokers N -d',
+    '--nodes -n': 'Did you mean --brokers?',
     '--all -a': 'Name the instances; ottla ps lists them.',
   },
   run: async (names, options, io) => (await import('./start.ts')).start(names, options, io),

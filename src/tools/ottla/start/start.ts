@@ -1,48 +1,38 @@
+import { resolve } from 'node:path';
 import { offeredCommand } from '../../../base/text/offered-command.ts';
 import { groupBy } from '../../../client/admin/by-topic.ts';
+import type { LocalInstance } from '../../../instances/instance.ts';
+import { DEFAULT_BROKER, DEFAULT_CLUSTER, isAlive, titleOf } from '../../../instances/instance.ts';
+import { damagedRecordsText, directoryOfCluster, isManagedCluster } from '../../../instances/instance-names.ts';
 import { INSTANCE_NAME } from '../../../instances/instance-records.ts';
-import { DEFAULT_BROKER, DEFAULT_CLUSTER, type LocalInstance, localInstances } from '../../../instances/instances.ts';
+import { startInstance } from '../../../instances/lifecycle/start.ts';
+import { hasLostData } from '../../../instances/lifecycle/stop.ts';
+import type { ServeOptions } from '../../../instances/options/broker-options.ts';
 import { profileNames } from '../../../instances/profile-directory.ts';
 import { syncInstances } from '../../../instances/registry.ts';
+import type { Starter } from '../../../node/options/table.ts';
+import { flagOf, START_OPTIONS } from '../../../node/options/table.ts';
 import type { CommandContext } from '../../framework/context.ts';
+import { usageError } from '../../framework/error.ts';
 import type { Result } from '../../framework/render.ts';
-import { forEachInstance, instanceNamed, titleOf } from '../../instances/choose-instance.ts';
-import { type InstanceStatus, statusOf } from '../../instances/instance-status.ts';
-import { printStartAdvice } from '../../instances/resize-advice.ts';
-import type { ServeOptions } from '../serve/properties.ts';
-import { prepareStart, startBroker } from './kinds.ts';
-
-export interface StartedEvent extends InstanceStatus {
-  readonly event: 'ready';
-  /** True when all its nodes were running before the command. */
-  readonly wasRunning: boolean;
-}
-
-function isComplete(instance: LocalInstance): boolean {
-  const { nodes, isMissing } = statusOf(instance);
-  return !isMissing && nodes.every(({ state }) => state !== 'stopped');
-}
-
-/** Looks at the instance again, because its start may have changed its addresses. */
-export function startedResult(
-  name: string,
-  verb: string,
-  wasRunning: boolean,
-  io: CommandContext,
-): Result<StartedEvent> {
-  const instance = instanceNamed(name, localInstances(io.env));
-  const status = statusOf(instance);
-  const { bootstrapServers, url, commandConfig } = status;
-  const text = [
-    `${verb} ${titleOf(instance)}${bootstrapServers ? ` on ${bootstrapServers}` : ''}.`,
-    ...(url ? [`Web UI: ${url}`] : []),
-    ...(commandConfig ? [`Credentials: ${commandConfig}`] : []),
-  ];
-  return { json: { event: 'ready', ...status, wasRunning }, text };
-}
+import { forEachInstance, instanceNamed } from '../../instances/choose-instance.ts';
+import { lifecycleOf } from '../../instances/lifecycle-context.ts';
+import { checkBrokerCount, printStartAdvice } from '../../instances/resize-advice.ts';
+import type { StartedEvent } from '../../instances/started-result.ts';
+import { startedResult } from '../../instances/started-result.ts';
 
 function resultOfStart(name: string, wasRunning: boolean, io: CommandContext): Result<StartedEvent> {
+  printStartAdvice(name, !wasRunning, io);
   return startedResult(name, wasRunning ? 'Already running:' : 'Started', wasRunning, io);
+}
+
+/** The first given option that a command does not take. */
+function flagOutside(starter: Starter | undefined, flags: ServeOptions): string | undefined {
+  const [, option] =
+    START_OPTIONS.find(
+      ([name, { takenBy }]) => flags[name] !== undefined && !takenBy.some((each) => each === starter),
+    ) ?? [];
+  return option && flagOf(option);
 }
 
 async function startOne(
@@ -50,14 +40,49 @@ async function startOne(
   flags: ServeOptions,
   io: CommandContext,
 ): Promise<Result<StartedEvent>> {
-  const wasRunning = isComplete(instance);
-  await (await prepareStart(instance, flags, io))();
-  printStartAdvice(instance.name, !wasRunning, io);
-  return resultOfStart(instance.name, wasRunning, io);
+  const { kind, name, nodes, isMissing } = instance;
+  const flag = flagOutside(undefined, flags);
+  if (flag !== undefined && isManagedCluster(instance)) return startWithOptions(name, flags, io);
+  if (flag !== undefined && kind !== 'broker') {
+    const hint =
+      kind === 'compose'
+        ? 'Edit its compose file, and run: ottla compose up -d'
+        : 'Edit the properties files of its nodes.';
+    throw usageError(`${flag} is for a single broker, and not for ${titleOf(instance)}`, hint);
+  }
+  await startInstance(instance, lifecycleOf(io), { flags });
+  return resultOfStart(name, !isMissing && nodes.every((node) => isAlive(node) && !hasLostData(node)), io);
+}
+
+/** Starts a cluster, and creates it if needed. */
+async function startWithOptions(
+  name: string | undefined,
+  flags: ServeOptions,
+  io: CommandContext,
+): Promise<Result<StartedEvent>> {
+  const { dataDir, ...others } = flags;
+  const flag = flagOutside('cluster', others);
+  if (flag !== undefined)
+    throw usageError(`${flag} is for a single broker, and not for a cluster`, 'See ottla cluster up --help');
+  const context = lifecycleOf(io);
+  const directory =
+    name === undefined && dataDir
+      ? resolve(io.cwd, dataDir)
+      : directoryOfCluster(name ?? DEFAULT_CLUSTER, dataDir, context);
+  checkBrokerCount(directory, flags.brokers, io.env);
+  const { startCluster } = await import('../../../instances/lifecycle/start-cluster.ts');
+  const { instance, runningBefore } = await startCluster(
+    { directory, name },
+    await context.readValues(flags, () => directory),
+    context,
+  );
+  return resultOfStart(instance.name, runningBefore === instance.nodes.length, io);
 }
 
 /** The hint for a name that no instance has. */
 function creationAdvice(name: string, { env }: CommandContext): string | undefined {
+  const [damaged] = damagedRecordsText(env);
+  if (damaged !== undefined) return damaged;
   if (name === DEFAULT_CLUSTER) return 'To create it, run: ottla cluster up -d';
   if (profileNames(env).includes(name)) return 'It is a profile; ottla starts only the local instances of ottla ps.';
   if (/\.properties$/.test(name))
@@ -74,6 +99,10 @@ export async function start(
 ): Promise<Result<StartedEvent>> {
   const all = syncInstances(io.env);
   const names = [...new Set([...words, ...(ofOption === undefined ? [] : [ofOption])])];
+  const ofCluster = flagOutside('serve', flags);
+  if (ofCluster !== undefined && names.length > 1)
+    throw usageError(`${ofCluster} is for one cluster`, 'Give one name, or none.');
+  if (ofCluster !== undefined) return startWithOptions(names[0], flags, io);
   // These options may choose another directory than that of the default broker.
   const isElsewhere = names.length === 0 && (flags.dataDir ?? flags.ephemeral ?? flags.configFile) !== undefined;
   if (names.length === 0) names.push(DEFAULT_BROKER);
@@ -81,9 +110,9 @@ export async function start(
   if (flags.port === 0 && io.terminal.stderr)
     io.stderr.write('A broker keeps its port until a start has another --port.\n');
   if (isElsewhere || isNew) {
-    const { name, wasRunning = false } = await startBroker(flags, io);
-    printStartAdvice(name, !wasRunning, io);
-    return resultOfStart(name, wasRunning, io);
+    const { startQuietly } = await import('../../../instances/lifecycle/start-broker.ts');
+    const { name, announcement } = await startQuietly(flags, lifecycleOf(io));
+    return resultOfStart(name, announcement.ready.wasRunning === true, io);
   }
   const chosen = names.map((name) => instanceNamed(name, all, creationAdvice(name, io)));
   let exitCode = 0;

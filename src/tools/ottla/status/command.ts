@@ -1,5 +1,5 @@
+import type { InstanceStatus } from '../../../instances/lifecycle/status.ts';
 import { defineCommand } from '../../framework/declaration.ts';
-import type { InstanceStatus } from '../../instances/instance-status.ts';
 
 export const command = defineCommand<object, InstanceStatus>({
   name: 'status',

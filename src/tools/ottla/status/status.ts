@@ -1,9 +1,10 @@
 import { safeLine } from '../../../base/text/escape.ts';
 import { localInstances } from '../../../instances/instances.ts';
+import type { InstanceStatus } from '../../../instances/lifecycle/status.ts';
+import { statusOf } from '../../../instances/lifecycle/status.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import type { Result } from '../../framework/render.ts';
 import { instanceToRead } from '../../instances/choose-instance.ts';
-import { type InstanceStatus, statusOf } from '../../instances/instance-status.ts';
 import { plainTable } from '../../terminal/table-width.ts';
 import { terminalTable } from '../../terminal/terminal.ts';
 

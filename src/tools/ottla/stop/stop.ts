@@ -1,12 +1,14 @@
 import { ClusterError } from '../../../cluster/layout.ts';
 import { STOP_TIMEOUT_MS } from '../../../cluster/processes/termination.ts';
-import type { LocalInstance } from '../../../instances/instances.ts';
+import type { LocalInstance } from '../../../instances/instance.ts';
+import { isEphemeral, titleOf } from '../../../instances/instance.ts';
+import { stopInstance } from '../../../instances/lifecycle/stop.ts';
 import { syncInstances } from '../../../instances/registry.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import type { Result } from '../../framework/render.ts';
-import { chooseInstances, forEachInstance, titleOf } from '../../instances/choose-instance.ts';
-import { stopInstance } from '../../instances/stop-instance.ts';
+import { chooseInstances, forEachInstance } from '../../instances/choose-instance.ts';
+import { lifecycleOf } from '../../instances/lifecycle-context.ts';
 
 export interface StoppedEvent {
   readonly event: 'stopped';
@@ -17,14 +19,13 @@ export interface StoppedEvent {
 }
 
 async function stopOne(instance: LocalInstance, io: CommandContext): Promise<Result<StoppedEvent>> {
-  const { name, kind, isRunning, node, startCommand } = instance;
+  const { name, kind, isRunning, nodes, startCommand } = instance;
   const title = titleOf(instance);
-  if (!(await stopInstance(instance, io)))
+  if (!(await stopInstance(instance, lifecycleOf(io))))
     throw new ClusterError(`${title} did not stop within ${STOP_TIMEOUT_MS / 1000} s and was killed`);
-  // An earlier release has kept no options, so a start by name would lack its properties and its further data directories.
-  const isOfEarlierRelease = node !== undefined && node.dataDirs === undefined;
-  const again = isOfEarlierRelease ? ', repeat its command line.' : `: ${startCommand}`;
-  const next = node?.isEphemeral ? 'It was ephemeral, so its data is gone.' : `To start it again${again}`;
+  const hasOptions = nodes.every(({ cluster, lastStart }) => cluster ?? lastStart);
+  const again = hasOptions ? `: ${startCommand}` : ', repeat its command line.';
+  const next = isEphemeral(instance) ? 'It was ephemeral, so its data is gone.' : `To start it again${again}`;
   const text = isRunning ? `Stopped ${title}. ${next}` : `Already stopped: ${title}.`;
   return { json: { event: 'stopped', name, kind, wasRunning: isRunning }, text };
 }

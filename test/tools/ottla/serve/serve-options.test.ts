@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { defaultDirectory } from '../../../../src/base/system/files/user-directories.ts';
 import { parseTopicSpec } from '../../../../src/configs/topic-spec.ts';
+import { propertiesFromEnvironment } from '../../../../src/configs/variables.ts';
+import { brokerProperties } from '../../../../src/instances/options/broker-options.ts';
 import type { StartOptions } from '../../../../src/node/options/table.ts';
-import { propertiesFromEnvironment } from '../../../../src/tools/ottla/serve/environment.ts';
-import { brokerProperties } from '../../../../src/tools/ottla/serve/properties.ts';
 import { TestIo } from '../../../support/tool-io.ts';
 
 describe('KAFKA_* variables', () => {

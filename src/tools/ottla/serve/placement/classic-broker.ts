@@ -1,23 +1,28 @@
 /** A broker with `zookeeper.connect`. It joins the controller that runs at that address; without one it is standalone. */
-
 import { basename, dirname, resolve } from 'node:path';
 import { realDirectory } from '../../../../base/system/files/real-directory.ts';
 import { type RecentProcess, recentProcesses } from '../../../../base/system/processes/recent-processes.ts';
 import { pollUntil } from '../../../../base/waiting/deadline.ts';
 import { isClassicClusterId, isZooKeeperNode } from '../../../../instances/classic-clusters.ts';
 import { holdsCluster } from '../../../../instances/instance-records.ts';
-import { type RunningNode, startedNodes } from '../../../../instances/running-nodes.ts';
-import { isThisMachine } from '../../../../network/this-machine.ts';
-import type { CommandContext } from '../../../framework/context.ts';
+import type { ZooKeeperConnect } from '../../../../instances/node-addresses.ts';
 import {
   addressOf,
   hostAndPort,
   keyOf,
   parseConnect,
   resolvesToThisMachine,
-  type ZooKeeperConnect,
-} from '../../../targeting/node-addresses.ts';
-import { brokerProperties, DEFAULT_HOST, DEFAULT_PORT } from '../properties.ts';
+} from '../../../../instances/node-addresses.ts';
+import { brokerProperties, DEFAULT_HOST, DEFAULT_PORT } from '../../../../instances/options/broker-options.ts';
+import {
+  CONTROLLER_ID,
+  CONTROLLER_LISTENER,
+  configProblem,
+  ZOOKEEPER_ERA_PROPERTY,
+} from '../../../../instances/options/zookeeper-files.ts';
+import { type RunningNode, startedNodes } from '../../../../instances/running-nodes.ts';
+import { isThisMachine } from '../../../../network/this-machine.ts';
+import type { CommandContext } from '../../../framework/context.ts';
 import { shareSettings } from './classic-controller.ts';
 import {
   dataOf,
@@ -28,7 +33,6 @@ import {
   type Properties,
   type Start,
 } from './local-nodes.ts';
-import { CONTROLLER_ID, CONTROLLER_LISTENER, configProblem, ZOOKEEPER_ERA_PROPERTY } from './zookeeper-files.ts';
 
 /** Kafka's default of zookeeper.connection.timeout.ms. */
 const CONNECT_TIMEOUT_MS = 18_000;
@@ -87,10 +91,10 @@ async function awaitController({ connect, io }: ClassicStart): Promise<RunningNo
 }
 
 /** The brokers that a real ZooKeeper would have put into one cluster with this one. */
-function withSameConnect({ connect, io }: ClassicStart, others: readonly LocalNode[]): LocalNode[] {
+function withSameConnect({ connect }: ClassicStart, others: readonly LocalNode[]): LocalNode[] {
   const keysOf = (other: LocalNode): readonly string[] => {
     if (other.node.zooKeeper !== undefined) return other.node.zooKeeper;
-    const last = lastPropertiesOf(other, io.env);
+    const last = lastPropertiesOf(other);
     return last.has('process.roles') || other.node.isEphemeral
       ? []
       : parseConnect(last.get('zookeeper.connect') ?? '').keys;

@@ -1,5 +1,4 @@
 /** The controller in ZooKeeper's place. */
-
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { attempt } from '../../../../base/errors.ts';
@@ -8,8 +7,8 @@ import { BROKER_SETTINGS_FILE_NAME, OWNER_ONLY } from '../../../../base/system/f
 import { BOOTSTRAP_FEATURE_LEVELS, ELR_VERSION } from '../../../../configs/features.ts';
 import { propertiesText, readPropertiesFile } from '../../../../configs/properties.ts';
 import { isClassicClusterId, newClassicClusterId } from '../../../../instances/classic-clusters.ts';
+import { configProblem } from '../../../../instances/options/zookeeper-files.ts';
 import { dataOf, otherNodes, type Placement, type Properties, type Start } from './local-nodes.ts';
-import { configProblem } from './zookeeper-files.ts';
 
 /** The properties that a KRaft controller reads. With ZooKeeper, a broker was the controller, so they are in the brokers' files. */
 const CONTROLLER_PROPERTY =

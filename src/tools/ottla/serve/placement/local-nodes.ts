@@ -1,18 +1,16 @@
 /** The other nodes on this machine, among which a node that starts looks for its cluster. */
-
 import { resolve } from 'node:path';
 import { attempt } from '../../../../base/errors.ts';
 import { realDirectory } from '../../../../base/system/files/real-directory.ts';
 import { dataDirsOf, metaPropertiesIn } from '../../../../configs/log-dirs.ts';
 import { readPropertiesFile } from '../../../../configs/properties.ts';
-import { withMembers } from '../../../../instances/classic-clusters.ts';
-import { holdsCluster, recordOf } from '../../../../instances/instance-records.ts';
-import { type LocalInstance, localInstances } from '../../../../instances/instances.ts';
+import type { LocalInstance } from '../../../../instances/instance.ts';
+import { isGone, withMembers } from '../../../../instances/instance.ts';
+import { localInstances } from '../../../../instances/instances.ts';
+import type { ServeOptions } from '../../../../instances/options/broker-options.ts';
 import type { RunningNode } from '../../../../instances/running-nodes.ts';
 import type { NodeOptions } from '../../../../node/start-node.ts';
 import type { CommandContext } from '../../../framework/context.ts';
-import { keptStartIn } from '../kept-start.ts';
-import type { ServeOptions } from '../properties.ts';
 
 export type Properties = ReadonlyMap<string, string>;
 
@@ -48,14 +46,14 @@ export function dataOf({ node: { properties }, io }: Start): { directory: string
 /** The nodes that run or have data, apart from the one in `directory`. Running ones come first, and then the latest. */
 export function otherNodes(directory: string, env: NodeJS.ProcessEnv): LocalNode[] {
   return withMembers(localInstances(env))
-    .filter((instance): instance is LocalNode => instance.node !== undefined && instance.directory !== directory)
-    .filter((other) => other.isRunning || holdsCluster(other.directory, other.node.clusterId))
+    .filter((other) => other.kind === 'broker' && other.directory !== directory && !isGone(other))
+    .flatMap((other) => other.nodes.flatMap(({ entry }) => (entry ? { ...other, node: entry } : [])))
     .sort((a, b) => Number(b.isRunning) - Number(a.isRunning) || b.node.startedAtMs - a.node.startedAtMs);
 }
 
 /** The properties of a node's last start. The notes of releases before 0.6.0 do not tell its ZooKeeper or its quorum. */
-export function lastPropertiesOf({ directory }: LocalNode, env: NodeJS.ProcessEnv): Properties {
-  const { configFile, fileProperties, isFilePiped, config = {} } = keptStartIn(recordOf(directory, env))?.options ?? {};
+export function lastPropertiesOf({ nodes }: LocalNode): Properties {
+  const { configFile, fileProperties, isFilePiped, config = {} } = nodes[0]?.lastStart?.options ?? {};
   const inFile =
     configFile === undefined || isFilePiped ? undefined : attempt(() => readPropertiesFile(configFile, '.'));
   return new Map([...(inFile ?? Object.entries(fileProperties ?? {})), ...Object.entries(config)]);

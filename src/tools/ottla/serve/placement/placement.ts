@@ -1,13 +1,18 @@
 /** Finds the cluster of a node that is started from its own properties, and starts the node in it. */
-
 import type { Logger } from '../../../../base/logger.ts';
 import { defaultDirectory } from '../../../../base/system/files/user-directories.ts';
 import { takeLauncherLock } from '../../../../cluster/processes/launcher-lock.ts';
+import { listOf } from '../../../../configs/properties.ts';
+import { portIn } from '../../../../instances/nodes.ts';
+import type { ServeOptions } from '../../../../instances/options/broker-options.ts';
+import { isClassicBroker } from '../../../../instances/options/zookeeper-files.ts';
+import { checkNotReserved } from '../../../../instances/ports.ts';
+import { startedNodes } from '../../../../instances/running-nodes.ts';
 import { type NodeOptions, type StartedNode, startNode } from '../../../../node/start-node.ts';
+import type { CommandContext } from '../../../framework/context.ts';
 import type { Placement, Start } from './local-nodes.ts';
-import { isClassicBroker } from './zookeeper-files.ts';
 
-async function place(start: Start): Promise<Placement> {
+async function placementOf(start: Start): Promise<Placement> {
   const { node, options } = start;
   if (options.isZooKeeper === true) return (await import('./classic-controller.ts')).placeController(start);
   if (isClassicBroker(node.properties, options)) return (await import('./classic-broker.ts')).placeClassicBroker(start);
@@ -15,6 +20,32 @@ async function place(start: Start): Promise<Placement> {
   // A launcher chooses the id of its cluster.
   if (!hasQuorum || options.clusterDir !== undefined) return {};
   return (await import('./quorum.ts')).placeInQuorum(start);
+}
+
+async function place(start: Start): Promise<Placement> {
+  const placement = await placementOf(start);
+  const { env } = start.io;
+  // The launcher of a cluster checks its ports itself.
+  if (start.options.clusterDir !== undefined || startedNodes(env).length === 0) return placement;
+  const { properties, clusterId, http } = { ...start.node, ...placement.node };
+  const ports = [
+    ...listOf(properties.get('listeners')).map(portIn),
+    ...(http?.registryPorts ?? []).map(({ port }) => port),
+  ];
+  const { directory, meta } = (await import('./local-nodes.ts')).dataOf(start);
+  checkNotReserved(
+    ports.flatMap((port) => port || []),
+    { clusterId: meta?.get('cluster.id') ?? clusterId, directory },
+    env,
+  );
+  return placement;
+}
+
+/** Throws what {@link startInCluster} is known to throw. */
+export async function checkInCluster(node: NodeOptions, options: ServeOptions, io: CommandContext): Promise<void> {
+  const placement = await place({ node, options, io, lock: async () => {}, warn: () => {} });
+  const { dryRunNode } = await import('../../../../node/dry-run.ts');
+  await dryRunNode({ ...node, ...placement.node }, options.dryRun?.ownPorts ?? []);
 }
 
 /** @param describe gets the fields for the node's note, before the node is open */

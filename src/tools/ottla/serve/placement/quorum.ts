@@ -1,5 +1,4 @@
 /** The cluster id of a KRaft node whose directories are not formatted. All nodes of one quorum must get the same. */
-
 import { createHash } from 'node:crypto';
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,10 +6,12 @@ import type { Clock } from '../../../../base/clock.ts';
 import { attempt } from '../../../../base/errors.ts';
 import { listOf } from '../../../../configs/properties.ts';
 import { entriesOf } from '../../../../instances/instance-records.ts';
+import type { Address } from '../../../../instances/node-addresses.ts';
+import { addressOf, keyOf } from '../../../../instances/node-addresses.ts';
+import { configProblem } from '../../../../instances/options/zookeeper-files.ts';
 import { tcpConnector } from '../../../../network/connector.ts';
 import { PeerConnection } from '../../../../network/peer-connection.ts';
 import { describeClusterRequest, describeClusterResponse } from '../../../../protocol/messages/60-describe-cluster.ts';
-import { type Address, addressOf, keyOf } from '../../../targeting/node-addresses.ts';
 import {
   dataOf,
   type LocalNode,
@@ -20,7 +21,6 @@ import {
   type Properties,
   type Start,
 } from './local-nodes.ts';
-import { configProblem } from './zookeeper-files.ts';
 
 const ASK_TIMEOUT_MS = 1000;
 const CONTROLLER_ENDPOINT = 2;
@@ -100,8 +100,7 @@ export async function placeInQuorum(start: Start): Promise<Placement> {
   const isOnlyVoter =
     roles.includes('controller') && (isStatic ? voters.length === 1 : named.every((key) => own.includes(key)));
   await start.lock();
-  const keysOf = (other: LocalNode) =>
-    other.node.quorum ?? Object.values(quorumKeys(lastPropertiesOf(other, io.env))).flat();
+  const keysOf = (other: LocalNode) => other.node.quorum ?? Object.values(quorumKeys(lastPropertiesOf(other))).flat();
   const peers = otherNodes(directory, io.env).filter((other) => keysOf(other).some((key) => voters.includes(key)));
   const derived = derivedId(voters);
   // Nearly all single nodes name the same voter, and two clusters on this machine must not share an id.

@@ -1,7 +1,8 @@
 /** The ready lines of a broker or a cluster that `--user` or `--tls` protects. They never have a password. */
-import { setVariableLine, shellWord } from '../../base/system/shell-word.ts';
-import { type Access, CLIENT_MECHANISM, clientFilesIn } from '../../security/setup/client-settings.ts';
-import { protocolName } from '../../security/setup/node-properties.ts';
+import { setVariableLine, shellWord } from '../base/system/shell-word.ts';
+import type { Access } from '../security/setup/client-settings.ts';
+import { CLIENT_MECHANISM, clientFilesIn } from '../security/setup/client-settings.ts';
+import { protocolName } from '../security/setup/node-properties.ts';
 
 export interface ClientAccess extends Access {
   /** The directory of the files for clients. */

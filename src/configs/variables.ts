@@ -1,4 +1,4 @@
-import { propertyOfVariable } from '../../../configs/properties.ts';
+import { propertyOfVariable } from './properties.ts';
 
 /** Variables of the official images that start with KAFKA_ but are no broker properties. */
 const NOT_PROPERTIES =
@@ -18,4 +18,10 @@ export function variablesOfProperties(env: Readonly<Record<string, string | unde
     (name) => env[name] !== undefined && name.startsWith('KAFKA_') && !NOT_PROPERTIES.test(name),
   );
   return new Map(names.map((name) => [propertyOfVariable(name.slice('KAFKA_'.length)), name]));
+}
+
+/** The variables that configure a broker. KAFKA_OPTS may name its JAAS file. */
+export function brokerVariablesIn(env: Readonly<Record<string, string | undefined>>): Record<string, string> {
+  const names = [...variablesOfProperties(env).values(), ...(env['KAFKA_OPTS'] ? ['KAFKA_OPTS'] : [])];
+  return Object.fromEntries(names.map((name) => [name, env[name] ?? '']));
 }

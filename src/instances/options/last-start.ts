@@ -1,19 +1,19 @@
 /** The options of a broker's last start. A start by name repeats them, and a second start is compared with them. */
-
 import { resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { digestOf, type InstanceRecord } from '../../../instances/instance-records.ts';
-import { flagOf, type OptionName, optionsTakenBy } from '../../../node/options/table.ts';
-import type { CommandContext } from '../../framework/context.ts';
-import { usageError } from '../../framework/error.ts';
-import { withoutSecrets } from '../../framework/process-title.ts';
-import type { Announcement } from './announcement.ts';
-import { propertiesFromEnvironment, variablesOfProperties } from './environment.ts';
-import type { ServeOptions } from './properties.ts';
+import { maskSecrets } from '../../base/text/secret-names.ts';
+import { brokerVariablesIn, propertiesFromEnvironment, variablesOfProperties } from '../../configs/variables.ts';
+import type { OptionName } from '../../node/options/table.ts';
+import { flagOf, optionsTakenBy } from '../../node/options/table.ts';
+import type { Announcement } from '../announcement.ts';
+import type { LifecycleContext } from '../context.ts';
+import { type InstanceError, rejection } from '../error.ts';
+import { digestOf } from '../instance-records.ts';
+import type { ServeOptions } from './broker-options.ts';
 
 type Options = Partial<ServeOptions>;
 
-export interface KeptStart {
+export interface LastStart {
   readonly options: Options;
   /** The directory at which relative paths in the properties start. */
   readonly cwd: string;
@@ -22,9 +22,10 @@ export interface KeptStart {
   /** The digests of the properties in the file and in the variables. */
   readonly file: string;
   readonly variables: string;
-  /** The KAFKA_* variables themselves, which `ottla start` repeats. 0.5.0 kept none. */
+  /** The KAFKA_* variables themselves, which a start by name repeats. 0.5.0 kept none. */
   readonly environment?: Readonly<Record<string, string>>;
-  readonly announcement: Announcement;
+  /** Undefined until the node has been ready. */
+  readonly announcement?: Announcement | undefined;
 }
 
 /** These options act once, so a start by name does not repeat them. */
@@ -46,9 +47,11 @@ function flagsOf(names: readonly OptionName[]): string[] {
   return OPTIONS.filter(([name]) => names.includes(name)).map(([, option]) => flagOf(option));
 }
 
+export const userNameIn = (user: string): string => user.replace(/:.*/s, '');
+
 const HIDDEN = '*';
 const isSecret = ([name, value]: [string, string]): boolean =>
-  withoutSecrets([`${name}=${value}`])[0] !== `${name}=${value}`;
+  maskSecrets(`${name}=${value}`, HIDDEN) !== `${name}=${value}`;
 const digestOfProperties = (properties: Iterable<[string, string]>): string =>
   digestOf(JSON.stringify([...properties].filter((entry) => !isSecret(entry)).sort()));
 
@@ -56,51 +59,45 @@ function hidden(properties: Readonly<Record<string, string>>): Record<string, st
   return Object.fromEntries(Object.entries(properties).map((entry) => (isSecret(entry) ? [entry[0], HIDDEN] : entry)));
 }
 
-function keptOptions(options: ServeOptions, hasSecrets: boolean, io: CommandContext): Options {
+function keptOptions(options: ServeOptions, hasSecrets: boolean, context: LifecycleContext): Options {
   const { configFile, seed, users, config, fileProperties, isFilePiped } = options;
   const piped = isFilePiped === true ? fileProperties : undefined;
   return {
     ...pick(options, [...LASTING, ...ONCE, 'port', 'ephemeral', 'isZooKeeper']),
-    ...(configFile !== undefined && { configFile: piped ? '/dev/stdin' : resolve(io.cwd, configFile) }),
-    ...(seed !== undefined && { seed: resolve(io.cwd, seed) }),
+    ...(configFile !== undefined && { configFile: piped ? '/dev/stdin' : resolve(context.cwd, configFile) }),
+    ...(seed !== undefined && { seed: resolve(context.cwd, seed) }),
     ...(piped && { fileProperties: hasSecrets ? piped : hidden(piped), isFilePiped }),
-    ...(!hasSecrets && users && { users: users.map((user) => user.replace(/:.*/s, '')) }),
+    ...(!hasSecrets && users && { users: users.map(userNameIn) }),
     ...(!hasSecrets && config && { config: hidden(config) }),
   };
 }
 
-function keptVariables(hasSecrets: boolean, { env }: CommandContext): Record<string, string> {
-  const kept = [...variablesOfProperties(env)].map(([property, variable]): [string, string] => {
-    const value = env[variable] ?? '';
-    return [variable, hasSecrets || !isSecret([property, value]) ? value : HIDDEN];
-  });
-  // It may name the JAAS file, or hold passwords.
-  const javaOptions = hasSecrets ? env['KAFKA_OPTS'] : undefined;
-  return { ...Object.fromEntries(kept), ...(javaOptions && { KAFKA_OPTS: javaOptions }) };
+export function keptVariables(
+  variables: Readonly<Record<string, string>>,
+  hasSecrets: boolean,
+): Record<string, string> {
+  return hasSecrets ? variables : hidden(variables);
 }
 
-export function keptStartOf(options: ServeOptions, announcement: Announcement, io: CommandContext): KeptStart {
+export function lastStartOf(
+  options: ServeOptions,
+  announcement: Announcement | undefined,
+  context: LifecycleContext,
+): LastStart {
   const hasSecrets = options.name !== undefined || options.launched === true;
   return {
-    options: keptOptions(options, hasSecrets, io),
-    cwd: io.cwd,
+    options: keptOptions(options, hasSecrets, context),
+    cwd: context.cwd,
     hasSecrets,
     file: digestOfProperties(Object.entries(options.fileProperties ?? {})),
-    variables: digestOfProperties(propertiesFromEnvironment(io.env)),
-    environment: keptVariables(hasSecrets, io),
+    variables: digestOfProperties(propertiesFromEnvironment(context.env)),
+    environment: keptVariables(brokerVariablesIn(context.env), hasSecrets),
     announcement,
   };
 }
 
-export function keptStartIn(record: InstanceRecord | undefined): KeptStart | undefined {
-  const start = record?.start as Partial<KeptStart> | undefined;
-  return start?.options && start.announcement?.ready && typeof start.cwd === 'string'
-    ? (start as KeptStart)
-    : undefined;
-}
-
 /** The options that switch something on, and that a start by name would repeat. OTTLA_USERS replaces the last users. */
-function lastingIn(options: Options, { env }: CommandContext): OptionName[] {
+function lastingIn(options: Options, { env }: LifecycleContext): OptionName[] {
   return LASTING.filter((name) => name !== 'users' || !env['OTTLA_USERS']).filter(
     (name) => name !== 'noUsers' && options[name] !== undefined && (options[name] !== false || name === 'page'),
   );
@@ -111,28 +108,43 @@ export function isRepetition(options: ServeOptions): boolean {
   return options.addsToLast === true || LASTING.every((name) => options[name] === undefined);
 }
 
-/** Throws CommandError when a start would repeat a secret that was not kept. */
-export function checkRepetition(options: ServeOptions, { options: last, hasSecrets }: KeptStart): void {
-  const [lost] =
-    Object.entries({ ...last.fileProperties, ...last.config, ...options.config }).find(
-      ([, value]) => value === HIDDEN,
-    ) ?? [];
-  if (isRepetition(options) && !hasSecrets && lost !== undefined)
-    throw usageError(`${lost} of the last start was not kept, because it is secret`, 'Give all options again.');
+/**
+ * The variables of a start that repeats the last one. For `ottla start`, those of the shell add to the last ones; for `serve` they
+ * replace them, as options do.
+ */
+export function repeatedVariables(
+  { addsToLast }: ServeOptions,
+  last: LastStart,
+  env: NodeJS.ProcessEnv,
+): NodeJS.ProcessEnv {
+  const unset = Object.entries(last.environment ?? {}).filter(([name]) => env[name] === undefined);
+  return addsToLast || variablesOfProperties(env).size === 0 ? { ...env, ...Object.fromEntries(unset) } : env;
 }
 
-/** The variables of a start by `ottla start`: those of the last start, unless this shell sets them. Throws like {@link checkRepetition}. */
-export function repeatedVariables(last: KeptStart | undefined, { env }: CommandContext): CommandContext['env'] {
-  const missing = Object.entries(last?.environment ?? {}).filter(([name]) => env[name] === undefined);
-  const [lost] = missing.find(([, value]) => value === HIDDEN && !last?.hasSecrets) ?? [];
-  if (lost !== undefined)
-    throw usageError(`${lost} of the last start was not kept, because it is secret`, 'Set it again.');
-  return { ...env, ...Object.fromEntries(missing) };
+/** True when 0.5.0 has recorded only a digest of the variables, and the shell has other ones. */
+export function lacksVariables({ environment, variables }: LastStart, env: NodeJS.ProcessEnv): boolean {
+  return !environment && [[], propertiesFromEnvironment(env)].every((each) => digestOfProperties(each) !== variables);
+}
+
+/** The error for a repeated start with a secret that was not recorded. */
+export function lostSecretError(
+  options: ServeOptions,
+  last: LastStart,
+  env: NodeJS.ProcessEnv,
+): InstanceError | undefined {
+  const recorded = { ...last.options.fileProperties, ...last.options.config, ...last.environment };
+  const isLost = ([name, value]: [string, string]): boolean =>
+    !last.hasSecrets && value === HIDDEN && recorded[name] === HIDDEN;
+  const [lost] =
+    Object.entries({ ...options.fileProperties, ...options.config, ...brokerVariablesIn(env) }).find(isLost) ?? [];
+  if (lost === undefined) return undefined;
+  const hint = lost in env ? 'Set it again.' : 'Give all options again.';
+  return rejection(`${lost} of the last start was not kept, because it is secret`, hint, 'USAGE_ERROR');
 }
 
 /** Adds the options of the last start to a command line, whose own options win. */
-export function repeated(options: ServeOptions, { options: last }: KeptStart, io: CommandContext): ServeOptions {
-  const names = lastingIn(last, io).filter((name) => name !== 'users' || options.noUsers !== true);
+export function repeated(options: ServeOptions, { options: last }: LastStart, context: LifecycleContext): ServeOptions {
+  const names = lastingIn(last, context).filter((name) => name !== 'users' || options.noUsers !== true);
   return {
     ...pick(last, [...names, 'fileProperties', 'isFilePiped', 'port', 'isZooKeeper']),
     ...options,
@@ -144,25 +156,31 @@ export function repeated(options: ServeOptions, { options: last }: KeptStart, io
 export function optionsNotice(
   given: ServeOptions,
   name: string,
-  { options: last }: KeptStart,
-  io: CommandContext,
+  start: LastStart,
+  isRepeated: boolean,
+  context: LifecycleContext,
 ): string | undefined {
-  const missing = lastingIn(last, io).filter(
+  const { options: last, environment = {} } = start;
+  const missing = lastingIn(last, context).filter(
     (option) => given[option] === undefined && !(option === 'users' && given.noUsers),
   );
   const flags = flagsOf(missing).map((flag) => (flag === '--page' && last.page === false ? '--no-page' : flag));
-  if (flags.length === 0) return undefined;
-  if (given.name !== undefined && isRepetition(given))
-    return `${name} starts with the options of its last start: ${flags.join(', ')}`;
-  const remedy =
-    given.name === undefined ? `. Unlike "ottla serve", "ottla start ${name}" repeats the last options` : '';
-  return `${name} starts without these options of its last start: ${flags.join(', ')}${remedy}`;
+  const variables = Object.keys(environment).filter((variable) => context.env[variable] === undefined);
+  const dropped = [
+    ...(isRepeated ? [] : flags),
+    ...(lacksVariables(start, context.env) ? ['KAFKA_* variables'] : variables),
+  ];
+  const hint = given.name === undefined ? `. Unlike this command, "ottla start ${name}" repeats the last options` : '';
+  if (dropped.length > 0) return `${name} starts without these options of its last start: ${dropped.join(', ')}${hint}`;
+  return flags.length === 0 || given.addsToLast
+    ? undefined
+    : `${name} starts with the options of its last start: ${flags.join(', ')}`;
 }
 
 /** The options in which a command line differs from that of the running broker. The port is not among them. */
-export function differences(options: ServeOptions, start: KeptStart, io: CommandContext): string[] {
-  const now = keptStartOf(options, start.announcement, io);
-  const wanted = keptOptions(options, start.hasSecrets, io);
+export function differences(options: ServeOptions, start: LastStart, context: LifecycleContext): string[] {
+  const now = lastStartOf(options, start.announcement, context);
+  const wanted = keptOptions(options, start.hasSecrets, context);
   const had = start.options;
   const isSameUser = (user: string, i: number): boolean =>
     [had.users?.[i], had.users?.[i]?.replace(/:.*/s, '')].includes(user);

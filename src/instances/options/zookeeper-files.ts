@@ -1,12 +1,11 @@
 /** The properties files of the ZooKeeper era: zookeeper.properties, and a server.properties with `zookeeper.connect`. */
-
 import { join, resolve } from 'node:path';
-import { safeLine } from '../../../../base/text/escape.ts';
-import { isBrokerProperty } from '../../../../configs/config-tables.ts';
-import { logDirsText } from '../../../../configs/log-dirs.ts';
-import { CommandError } from '../../../framework/error.ts';
-import { hostAndPort } from '../../../targeting/node-addresses.ts';
-import type { ServeOptions } from '../properties.ts';
+import { safeLine } from '../../base/text/escape.ts';
+import { isBrokerProperty } from '../../configs/config-tables.ts';
+import { logDirsText } from '../../configs/log-dirs.ts';
+import { InstanceError } from '../error.ts';
+import { hostAndPort } from '../node-addresses.ts';
+import type { ServeOptions } from './broker-options.ts';
 
 type Properties = ReadonlyMap<string, string>;
 
@@ -21,8 +20,8 @@ const SUBDIRECTORY = 'ottla';
 export const ZOOKEEPER_ERA_PROPERTY =
   /^(?:zookeeper\..*|(?:advertised\.)?(?:host\.name|port)|broker\.id\.generation\.enable|reserved\.broker\.max\.id|inter\.broker\.protocol\.version|log\.message\.format\.version|control\.plane\.listener\.name)$/;
 
-export function configProblem(message: string, hint: string): CommandError {
-  return new CommandError('INVALID_CONFIG', safeLine(message), { hint });
+export function configProblem(message: string, hint: string): InstanceError {
+  return new InstanceError('INVALID_CONFIG', safeLine(message), { hint });
 }
 
 /** True for a broker that has a file with `zookeeper.connect` and without KRaft's settings, and that keeps its data. */
@@ -37,7 +36,7 @@ export function isClassicBroker(
 }
 
 /**
- * Translates ZooKeeper's settings into the properties of a controller. Throws CommandError.
+ * Translates ZooKeeper's settings into the properties of a controller. Throws InstanceError.
  * @param overrides ZooKeeper's settings, and Kafka's properties for the controller
  */
 export function controllerProperties(

@@ -1,10 +1,9 @@
 /** Compares the addresses in `zookeeper.connect` and in the quorum's properties, which have many spellings for this machine. */
-
-import type { Clock } from '../../base/clock.ts';
-import { within } from '../../base/waiting/deadline.ts';
-import { resolveHost } from '../../client/connections/bootstrap.ts';
-import { listOf } from '../../configs/properties.ts';
-import { isThisMachine } from '../../network/this-machine.ts';
+import type { Clock } from '../base/clock.ts';
+import { within } from '../base/waiting/deadline.ts';
+import { resolveHost } from '../client/connections/bootstrap.ts';
+import { listOf } from '../configs/properties.ts';
+import { isThisMachine } from '../network/this-machine.ts';
 
 export const ZOOKEEPER_PORT = 2181;
 const LOOKUP_MS = 2000;

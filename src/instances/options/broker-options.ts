@@ -1,19 +1,17 @@
 import { resolve } from 'node:path';
-import { type SettingOrigins, withOrigins } from '../../../base/setting-origins.ts';
-import { isPipeOrDevice } from '../../../base/system/files/bounded-read.ts';
-import { defaultDirectory, NO_HOME_TEXT } from '../../../base/system/files/user-directories.ts';
-import { overrideOrigins } from '../../../cluster/spec/server-properties.ts';
-import { dataDirsOf, directoriesAt, directoriesOfOption, logDirsText } from '../../../configs/log-dirs.ts';
-import { listOf } from '../../../configs/properties.ts';
-import type { SeedSource } from '../../../control/seeds/source.ts';
-import type { StartOptions } from '../../../node/options/table.ts';
-import type { CommandContext } from '../../framework/context.ts';
-import { CommandError, usageError } from '../../framework/error.ts';
-import { readSettingsFile } from '../../targeting/command-config.ts';
-import type { StartFlags } from '../start-options/start-options.ts';
-import { readStartValues } from '../start-options/start-values.ts';
-import { propertiesFromEnvironment, variablesOfProperties } from './environment.ts';
-import { controllerProperties } from './placement/zookeeper-files.ts';
+import type { SettingOrigins } from '../../base/setting-origins.ts';
+import { withOrigins } from '../../base/setting-origins.ts';
+import { isPipeOrDevice } from '../../base/system/files/bounded-read.ts';
+import { defaultDirectory, NO_HOME_TEXT } from '../../base/system/files/user-directories.ts';
+import { overrideOrigins } from '../../cluster/spec/server-properties.ts';
+import { dataDirsOf, directoriesAt, directoriesOfOption, logDirsText } from '../../configs/log-dirs.ts';
+import { listOf, readPropertiesFile } from '../../configs/properties.ts';
+import { propertiesFromEnvironment, variablesOfProperties } from '../../configs/variables.ts';
+import type { SeedSource } from '../../control/seeds/source.ts';
+import type { StartFlags, StartOptions } from '../../node/options/table.ts';
+import type { LifecycleContext } from '../context.ts';
+import { InstanceError, rejection } from '../error.ts';
+import { controllerProperties } from './zookeeper-files.ts';
 
 /** The command line of `ottla serve`, with all that was read for it. It is plain data, so a launcher can hand it over. */
 export interface ServeOptions extends StartFlags {
@@ -36,6 +34,10 @@ export interface ServeOptions extends StartFlags {
   readonly ownPort?: number | undefined;
   /** True when the options are those that a named broker remembers from its last start. */
   readonly isRepeated?: boolean | undefined;
+  /** The users that come from the last start. They may have been changed or deleted since, and are not stored again. */
+  readonly repeatedUsers?: readonly string[] | undefined;
+  /** Set to validate the start instead of running it. The ports are those that will be free by then. */
+  readonly dryRun?: { readonly ownPorts: readonly number[] };
   /** True for `ottla start`, whose options add to those of the last start instead of replacing them. */
   readonly addsToLast?: boolean | undefined;
   /** True when `--config` is no file that can be read again. */
@@ -43,12 +45,12 @@ export interface ServeOptions extends StartFlags {
 }
 
 /** The options after `--config` was read. Throws TextError. */
-export function withFileProperties(options: ServeOptions, io: CommandContext): ServeOptions {
+export function withFileProperties(options: ServeOptions, context: LifecycleContext): ServeOptions {
   const { configFile, fileProperties } = options;
   if (configFile === undefined || fileProperties !== undefined) return options;
-  const properties = Object.fromEntries(readSettingsFile(configFile, io));
+  const properties = Object.fromEntries(readPropertiesFile(configFile, context.cwd, { warn: context.warn }));
   const isFilePiped =
-    /^\/(?:dev\/(?:stdin$|fd\/)|proc\/)/.test(configFile) || isPipeOrDevice(resolve(io.cwd, configFile));
+    /^\/(?:dev\/(?:stdin$|fd\/)|proc\/)/.test(configFile) || isPipeOrDevice(resolve(context.cwd, configFile));
   return { ...options, fileProperties: properties, isFilePiped };
 }
 
@@ -61,33 +63,35 @@ export function withUsers(options: ServeOptions, { users }: StartOptions): Serve
 
 export function checkConflicts({ ephemeral, dataDir, detach, exitWithParent, untilStdinEnds }: ServeOptions): void {
   if (ephemeral === true && dataDir !== undefined)
-    throw usageError('--ephemeral keeps no data, so it cannot be used with --data-dir');
+    throw rejection('--ephemeral keeps no data, so it cannot be used with --data-dir', undefined, 'USAGE_ERROR');
   const tie = exitWithParent ? '--exit-with-parent' : untilStdinEnds ? '--until-stdin-ends' : undefined;
   if (detach === true && tie !== undefined)
-    throw usageError(`--detach leaves the broker running, so it cannot be used with ${tie}`);
+    throw rejection(`--detach leaves the broker running, so it cannot be used with ${tie}`, undefined, 'USAGE_ERROR');
 }
 
 /** The first data directory that the properties name; undefined for a temporary one. */
-export function firstDataDir(properties: ReadonlyMap<string, string>, io: CommandContext): string | undefined {
+export function firstDataDir(properties: ReadonlyMap<string, string>, context: LifecycleContext): string | undefined {
   const [first] = dataDirsOf(properties);
-  return first && resolve(io.cwd, first);
+  return first && resolve(context.cwd, first);
 }
 
 /**
  * Reads all that only the user's process can get: passwords from the terminal, and files, which may be pipes. With the `complete`
  * options, a second call reads none of them again.
  */
-export async function readInputs(given: ServeOptions, io: CommandContext) {
-  const options = withFileProperties(given, io);
+export async function readInputs(given: ServeOptions, context: LifecycleContext) {
+  const options = withFileProperties(given, context);
   const { seed: _, ...withoutSeed } = options;
-  const seedDirectory = () => firstDataDir(brokerProperties(options, io).properties, io);
-  const read = await readStartValues(options.seedSource === undefined ? options : withoutSeed, io, seedDirectory);
+  const seedDirectory = () => firstDataDir(brokerProperties(options, context).properties, context);
+  const read = await context.readValues(options.seedSource === undefined ? options : withoutSeed, seedDirectory);
   const values: StartOptions = { ...read, ...(options.seedSource && { seed: options.seedSource }) };
   return { values, complete: { ...withUsers(options, values), seedSource: values.seed } };
 }
 
 type BrokerOptions = Pick<ServeOptions, 'fileProperties' | 'ownLogDirs' | 'ownPort' | 'isRepeated' | 'isZooKeeper'> &
   Pick<StartOptions, 'configFile' | 'config' | 'ephemeral' | 'dataDir' | 'port' | 'host' | 'clusterDir'>;
+
+type Shell = Pick<LifecycleContext, 'env' | 'cwd'>;
 
 export const DEFAULT_HOST = '127.0.0.1';
 export const DEFAULT_PORT = 9092;
@@ -98,25 +102,25 @@ export const DEFAULT_PORT = 9092;
  */
 export function brokerProperties(
   options: BrokerOptions,
-  io: CommandContext,
+  context: Shell,
 ): { properties: Map<string, string>; hasListeners: boolean; warnings: string[]; origins: SettingOrigins } {
   const properties = new Map<string, string>();
   const { configFile, fileProperties } = options;
   const inFile =
     configFile === undefined || fileProperties
       ? new Map(Object.entries(fileProperties ?? {}))
-      : readSettingsFile(configFile, io);
+      : readPropertiesFile(configFile, context.cwd);
   const overrides = new Map(Object.entries(options.config ?? {}));
   // The KAFKA_* variables of a shell are meant for its brokers.
   const sources = options.isZooKeeper
-    ? [controllerProperties(inFile, overrides, configFile ?? '', io.cwd)]
-    : [inFile, propertiesFromEnvironment(io.env), overrides];
+    ? [controllerProperties(inFile, overrides, configFile ?? '', context.cwd)]
+    : [inFile, propertiesFromEnvironment(context.env), overrides];
   for (const source of sources) for (const [name, value] of source) properties.set(name, value);
   const given = new Map(properties);
-  const origins = () => originsOf([...inFile.keys()], options, given, io);
+  const origins = () => originsOf([...inFile.keys()], options, given, context);
   const splits: string[] = [];
   const setLogDirs = (path: string, directoriesOf: typeof directoriesOfOption): void => {
-    const directories = directoriesOf(path, io.cwd);
+    const directories = directoriesOf(path, context.cwd);
     if (directories.length > 1)
       splits.push(`the comma in ${path} splits it into several directories: ${directories.join(' and ')}`);
     properties.set('log.dirs', logDirsText(directories));
@@ -125,11 +129,11 @@ export function brokerProperties(
   if (options.ephemeral === true || options.dataDir !== undefined) {
     // The node makes the temporary directory itself.
     if (options.dataDir === undefined) properties.delete('log.dirs');
-    else setLogDirs(resolve(io.cwd, options.dataDir), directoriesOfOption);
+    else setLogDirs(resolve(context.cwd, options.dataDir), directoriesOfOption);
     properties.delete('metadata.log.dir');
   } else if (!properties.has('log.dirs') && !properties.has('log.dir')) {
-    const folder = options.ownLogDirs ?? defaultDirectory('broker', io.env);
-    if (folder === undefined) throw new CommandError('FILE_ERROR', NO_HOME_TEXT);
+    const folder = options.ownLogDirs ?? defaultDirectory('broker', context.env);
+    if (folder === undefined) throw new InstanceError('FILE_ERROR', NO_HOME_TEXT);
     if (options.ownLogDirs === undefined) setLogDirs(folder, directoriesAt);
     else properties.set('log.dirs', folder);
   }
@@ -144,7 +148,7 @@ export function brokerProperties(
     hasListeners,
     warnings: [
       ...splits,
-      ...lostDirectories(properties, options, io),
+      ...lostDirectories(properties, options, context),
       ...lostListeners(given, properties, options).map((text) => withOrigins(text, ['listeners'], origins)),
     ],
     // A value that --port, --host or --data-dir has replaced no longer comes from its source.
@@ -157,7 +161,7 @@ function originsOf(
   inFile: readonly string[],
   options: BrokerOptions,
   given: ReadonlyMap<string, string>,
-  io: CommandContext,
+  context: Shell,
 ): Map<string, string> {
   const { configFile, config = {}, clusterDir, isRepeated } = options;
   const remembered = isRepeated === true ? ', remembered from the last start' : '';
@@ -165,22 +169,18 @@ function originsOf(
     ...(clusterDir === undefined
       ? inFile.map((name) => [name, configFile + remembered] as const)
       : overrideOrigins(clusterDir, Number(given.get('node.id')))),
-    ...[...variablesOfProperties(io.env)].map(([name, variable]) => [name, `the variable ${variable}`] as const),
+    ...[...variablesOfProperties(context.env)].map(([name, variable]) => [name, `the variable ${variable}`] as const),
     ...Object.keys(config).map((name) => [name, `--override${remembered}`] as const),
   ]);
 }
 
 /** `--data-dir` and `--ephemeral` are meant to replace the directories of a file. A directory on the same command line contradicts them. */
-function lostDirectories(
-  properties: ReadonlyMap<string, string>,
-  options: BrokerOptions,
-  io: CommandContext,
-): string[] {
+function lostDirectories(properties: ReadonlyMap<string, string>, options: BrokerOptions, context: Shell): string[] {
   if (options.ephemeral !== true && options.dataDir === undefined) return [];
   const winner = options.ephemeral === true ? '--ephemeral' : '--data-dir';
   return ['log.dirs', 'log.dir', 'metadata.log.dir'].flatMap((name) => {
     const folder = options.config?.[name];
-    if (folder === undefined || logDirsText([resolve(io.cwd, folder)]) === properties.get('log.dirs')) return [];
+    if (folder === undefined || logDirsText([resolve(context.cwd, folder)]) === properties.get('log.dirs')) return [];
     return `--override ${name} has no effect, because ${winner} chooses the directory`;
   });
 }

@@ -1,10 +1,9 @@
 /** The option `--seed` of the commands that start brokers. */
-
-import { safeLine } from '../../../base/text/escape.ts';
-import { hasPending } from '../../../control/seeds/keeping/pending.ts';
-import type { SeedSource } from '../../../control/seeds/source.ts';
-import type { Target } from '../../../control/target.ts';
-import type { CommandContext } from '../../framework/context.ts';
+import { safeLine } from '../../base/text/escape.ts';
+import { hasPending } from '../../control/seeds/keeping/pending.ts';
+import type { SeedSource } from '../../control/seeds/source.ts';
+import type { Target } from '../../control/target.ts';
+import type { LifecycleContext } from '../context.ts';
 
 export interface StartSeed {
   readonly seed: SeedSource | undefined;
@@ -20,20 +19,19 @@ export interface StartSeed {
 export async function writeStartSeed(
   target: Target,
   { seed, startedMs, stopped }: StartSeed,
-  io: CommandContext,
-  report = (message: string): void => io.stderr.write(`${io.name}: ${message}\n`),
+  { report, onInterrupt }: LifecycleContext,
 ): Promise<void> {
-  const { Session } = await import('../../../control/session.ts');
+  const { Session } = await import('../../control/session.ts');
   const session = new Session(target);
   const say = (sentences: readonly string[]): void => {
     for (const sentence of sentences) report(safeLine(sentence));
   };
-  const unhook = io.onInterrupt(session.end);
+  const unhook = onInterrupt(session.end);
   void stopped?.then(session.end);
   try {
     if (hasPending(target.folder?.()))
-      say(await (await import('../../../control/seeds/finish.ts')).finishAtStart(session, startedMs));
-    if (seed !== undefined) say(await (await import('../../../control/seeds/seed.ts')).seedAtStart(session, seed));
+      say(await (await import('../../control/seeds/finish.ts')).finishAtStart(session, startedMs));
+    if (seed !== undefined) say(await (await import('../../control/seeds/seed.ts')).seedAtStart(session, seed));
   } finally {
     unhook();
   }

@@ -1,0 +1,33 @@
+import type { ContainerAddresses } from '../cluster/container-addresses.ts';
+import type { ClientAccess, protectionJson } from './client-access.ts';
+export interface ReadyEvent {
+  readonly event: 'ready';
+  readonly nodeId: number;
+  readonly clusterId: string;
+  readonly bootstrapServers: string;
+  readonly dataDir: string;
+  /** The address of the web UI. */
+  readonly url?: string | undefined;
+  readonly registryUrl?: string | undefined;
+  readonly pid: number;
+  /** The name in `ottla ps`. */
+  readonly name?: string | undefined;
+  readonly security?: ReturnType<typeof protectionJson> | undefined;
+  readonly containers?: ContainerAddresses | undefined;
+  /** Set when the broker was already running. */
+  readonly wasRunning?: true;
+  /** The options that differ from those of the running broker. */
+  readonly otherOptions?: readonly string[];
+}
+
+/** All that a start prints, as plain data without passwords. The launcher of `--detach` prints it for the broker. */
+export interface Announcement {
+  readonly ready: ReadyEvent;
+  readonly clientAccess?: ClientAccess | undefined;
+  /** The lines about the web UI, the registry and containers. */
+  readonly details?: string;
+  readonly securityProtocol?: string;
+  readonly wrongAddress?: string | undefined;
+  /** The owner of a broker with topics needs no first commands. */
+  readonly hasTopics?: boolean;
+}

@@ -1,0 +1,41 @@
+import type { Clock } from '../base/clock.ts';
+import type { Random } from '../base/random.ts';
+import { nodeFileSystem } from '../base/system/files/file-system.ts';
+import type { ClusterEnvironment } from '../cluster/cluster.ts';
+import { ottlaCommand } from '../cluster/processes/ottla-command.ts';
+import { brokerVariablesIn } from '../configs/variables.ts';
+import type { StartFlags, StartOptions } from '../node/options/table.ts';
+import { clusterCommand } from './cluster-command.ts';
+import { checkNotReserved } from './ports.ts';
+/** What the lifecycle needs of its caller. It prints nothing and asks nothing by itself. */
+export interface LifecycleContext {
+  readonly env: NodeJS.ProcessEnv;
+  readonly cwd: string;
+  readonly clock: Clock;
+  readonly random: Random;
+  /** Gets a notice for the user. */
+  report(message: string): void;
+  warn(message: string): void;
+  /** Gets the warnings of a start that is about to throw. */
+  reportWithError(messages: readonly string[]): void;
+  /** Reads the options that need files or passwords. `directory` may have the seed already. */
+  readValues(flags: StartFlags, directory?: () => string | undefined): Promise<StartOptions>;
+  /** Returns the function that removes the hook. */
+  onInterrupt(run: (signal: NodeJS.Signals) => void, waitsFor?: string): () => void;
+}
+
+export function clusterEnvironment({
+  env,
+  clock,
+  random,
+}: Pick<LifecycleContext, 'env' | 'clock' | 'random'>): ClusterEnvironment {
+  return {
+    fileSystem: nodeFileSystem,
+    clock,
+    random,
+    command: ottlaCommand(),
+    variables: brokerVariablesIn(env),
+    lineFor: (directory, words) => clusterCommand(directory, words, env),
+    checkPorts: (ports, clusterId) => checkNotReserved(ports, { clusterId }, env),
+  };
+}

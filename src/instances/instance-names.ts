@@ -1,0 +1,109 @@
+/** The rules for the name of a new broker or cluster. Instances and profiles share one namespace. */
+import { join, resolve } from 'node:path';
+import { safeLine } from '../base/text/escape.ts';
+import { requireDefaultDirectory } from '../cluster/layout.ts';
+import type { LifecycleContext } from './context.ts';
+import { InstanceError, rejection } from './error.ts';
+import type { LocalInstance } from './instance.ts';
+import { clustersOf, DEFAULT_BROKER, DEFAULT_CLUSTER, isEphemeral, isGone, titleOf, withMembers } from './instance.ts';
+import { damagedRecords, digestOf, INSTANCE_NAME, readRecords, recordedSpelling } from './instance-records.ts';
+import { localInstances, nameOfDirectory } from './instances.ts';
+import { profileNames } from './profile-directory.ts';
+import { followMove } from './registry.ts';
+
+/** Windows has no files with these names. */
+const DEVICE_NAME = /^(?:con|prn|aux|nul|com\d|lpt\d)(?:\.|$)/i;
+
+/** The error for a name or a directory that belongs to another instance or profile. */
+export function takenError(message: string, hint = 'Choose another name.'): InstanceError {
+  return new InstanceError('ALREADY_EXISTS', safeLine(message), { hint: safeLine(hint) });
+}
+
+/** Throws InstanceError for a name that is invalid or taken. Names that differ only in case would share a directory on macOS and Windows. */
+export function checkNewName(
+  name: string,
+  kind: 'broker' | 'cluster',
+  all: readonly LocalInstance[],
+  env: NodeJS.ProcessEnv,
+): void {
+  const shown = safeLine(JSON.stringify(name));
+  const rule = 'Use up to 64 letters, digits, dots, - and _, with a letter or digit first and no dot last.';
+  if (!INSTANCE_NAME.test(name)) throw rejection(`invalid ${kind} name ${shown}`, rule, 'USAGE_ERROR');
+  const own = kind === 'broker' ? DEFAULT_BROKER : DEFAULT_CLUSTER;
+  const isReserved = [DEFAULT_BROKER, DEFAULT_CLUSTER].includes(name.toLowerCase()) && name !== own;
+  if (isReserved || DEVICE_NAME.test(name))
+    throw rejection(`the name ${shown} is reserved`, 'Choose another name.', 'USAGE_ERROR');
+  const found = all.find((instance) => instance.name.toLowerCase() === name.toLowerCase() && !isGone(instance));
+  if (found !== undefined)
+    throw takenError(
+      `${titleOf(found)} already exists`,
+      `Choose another name, or start it with: ${found.startCommand}`,
+    );
+  if (profileNames(env).includes(name)) throw takenError(`profile "${name}" already exists`);
+}
+
+/**
+ * A name and a directory belong together while the data exists. Only a name that ottla has made up, such as `shop-3f2a`, gives way to
+ * one of the user's. Throws InstanceError.
+ * @param directory a real path; undefined for a temporary directory
+ */
+export function checkDirectory(
+  name: string,
+  directory: string | undefined,
+  all: readonly LocalInstance[],
+  env: NodeJS.ProcessEnv,
+): void {
+  const named = all.find((instance) => instance.name === name);
+  if (named !== undefined && named.directory !== directory && !isEphemeral(named) && !isGone(named))
+    throw takenError(
+      `${titleOf(named)} keeps its data in ${named.directory}`,
+      `Choose another name, or remove that ${named.kind} with: ottla purge ${name}`,
+    );
+  const ofDirectory = directory && nameOfDirectory(directory, env);
+  if ([DEFAULT_BROKER, DEFAULT_CLUSTER].includes(name) && ofDirectory !== name)
+    throw takenError(
+      `the name "${name}" is reserved for the ${name === DEFAULT_BROKER ? 'broker' : 'cluster'} in the default directory`,
+    );
+  const inDirectory = all.findLast((instance) => instance.directory === directory && !isGone(instance));
+  const owner = inDirectory?.name ?? ofDirectory ?? name;
+  const isMadeUp = owner === ofDirectory && owner.endsWith(`-${digestOf(directory ?? '').slice(0, 4)}`);
+  if (owner !== name && !isMadeUp)
+    throw takenError(
+      `${directory} belongs to ${inDirectory ? titleOf(inDirectory) : `"${owner}"`}`,
+      'Use that name, or another --data-dir.',
+    );
+}
+
+/** True for a cluster of `ottla cluster`. The nodes of a classic cluster have their own properties files instead. */
+export function isManagedCluster(instance: LocalInstance): boolean {
+  return instance.kind === 'cluster' && clustersOf(instance).length > 0;
+}
+
+/** The directory of a named cluster, which need not exist yet. Throws InstanceError. */
+export function directoryOfCluster(
+  name: string,
+  dataDir: string | undefined,
+  { env, cwd, warn }: LifecycleContext,
+): string {
+  const given = dataDir && resolve(cwd, dataDir);
+  if (given) followMove(name, given, env);
+  const all = withMembers(localInstances(env));
+  const known = all.find((instance) => instance.name === name && isManagedCluster(instance));
+  if (known === undefined) checkNewName(name, 'cluster', all, env);
+  if (given) checkDirectory(name, recordedSpelling(given, readRecords(env)), all, env);
+  else if (known === undefined) for (const text of damagedRecordsText(env)) warn(text);
+  const usual = (): string =>
+    name === DEFAULT_CLUSTER
+      ? requireDefaultDirectory('cluster', env)
+      : join(requireDefaultDirectory('clusters', env), name);
+  return given || (known?.dataDirs[0] ?? usual());
+}
+
+/** An instance outside the data home is only known by its record. */
+export function damagedRecordsText(env: NodeJS.ProcessEnv): string[] {
+  return damagedRecords(env).map((file) =>
+    safeLine(
+      `The instance record ${file} is damaged. Start its instance with --name, --data-dir and all its options, or delete the file.`,
+    ),
+  );
+}

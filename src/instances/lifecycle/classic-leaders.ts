@@ -1,0 +1,24 @@
+import { KafkaClient } from '../../client/index.ts';
+import { electPreferredLeaders } from '../../cluster/leaders.ts';
+import { readPropertiesFile } from '../../configs/properties.ts';
+import type { LifecycleContext } from '../context.ts';
+import type { InstanceNode } from '../instance.ts';
+import { brokerProperties } from '../options/broker-options.ts';
+
+/** Elects the preferred leaders of a classic cluster, unless its files turn that off, or ask for credentials that ottla lacks. */
+export async function spreadClassicLeaders(nodes: readonly InstanceNode[], context: LifecycleContext): Promise<void> {
+  const brokers = nodes.filter(({ address }) => address);
+  const isOff = ({ lastStart }: InstanceNode): boolean =>
+    /false/i.test(
+      brokerProperties(lastStart?.options ?? {}, context).properties.get('auto.leader.rebalance.enable') ?? '',
+    );
+  const { address, commandConfig } =
+    brokers.find((node) => node.commandConfig || node.lastStart?.announcement?.securityProtocol === 'PLAINTEXT') ?? {};
+  if (address === undefined || brokers.some(isOff)) return;
+  const settings = new Map(commandConfig === undefined ? [] : readPropertiesFile(commandConfig, context.cwd));
+  const client = await KafkaClient.create('admin', settings.set('bootstrap.servers', address));
+  await electPreferredLeaders(
+    client,
+    brokers.flatMap(({ id }) => id ?? []),
+  ).finally(() => client.close());
+}

@@ -1,0 +1,131 @@
+/** Starts a broker that outlives this process, for `ottla serve --detach` and `kafka-server-start -daemon`. */
+import { existsSync, openSync, writeSync } from 'node:fs';
+import { devNull } from 'node:os';
+import { dirname } from 'node:path';
+import type { Clock } from '../../base/clock.ts';
+import { attempt, messageOf } from '../../base/errors.ts';
+import { logDate } from '../../base/java/log-date.ts';
+import { nodeFileSystem } from '../../base/system/files/file-system.ts';
+import { openLog } from '../../base/system/files/log-file.ts';
+import { OWNER_ONLY } from '../../base/system/files/safe-removal.ts';
+import { askToStop } from '../../base/system/processes/signals.ts';
+import { pollUntil } from '../../base/waiting/deadline.ts';
+import { Launch } from '../../cluster/processes/launch.ts';
+import { ottlaCommand } from '../../cluster/processes/ottla-command.ts';
+import type { Announcement } from '../announcement.ts';
+import type { LifecycleContext } from '../context.ts';
+import { InstanceError } from '../error.ts';
+import type { ServeOptions } from '../options/broker-options.ts';
+import { logOf } from '../registry.ts';
+import { startedNodes } from '../running-nodes.ts';
+import { isSeeding } from '../seeding.ts';
+import type { BrokerPlan } from './broker-plan.ts';
+
+const POLL_MS = 10;
+/** Reading the notes of all nodes may need another program, so it is done less often. */
+const NOTES_POLL_MS = 250;
+/** The time for an election. A node that needs longer waits for other nodes. */
+const QUORUM_MS = 3000;
+
+/** Opens the log of a broker that starts, and returns its descriptor. */
+export function beginLog(path: string, clock: Clock): number {
+  try {
+    nodeFileSystem.makeDirectory(dirname(path));
+    const descriptor = openLog(path, OWNER_ONLY);
+    attempt(() => writeSync(descriptor, `[${logDate(clock.nowMs())}] ---- the broker starts ----\n`));
+    return descriptor;
+  } catch (error) {
+    throw new InstanceError(
+      'FILE_ERROR',
+      `a detached broker needs a log, but ${path} cannot be written: ${messageOf(error)}`,
+    );
+  }
+}
+
+/** Lets the node's own code validate a start, in a process with its variables and working directory. Throws InstanceError. */
+export async function dryRun(
+  options: ServeOptions,
+  ownPorts: readonly number[],
+  context: LifecycleContext,
+): Promise<void> {
+  const launch = new DetachedBroker({ ...options, dryRun: { ownPorts } }, devNull, context);
+  await launch.next();
+  if (launch.exitCode === 0) return;
+  const { code, message, details } = launch.error();
+  throw new InstanceError(code, message, {
+    hint: `No node was stopped. ${details.hint ?? ''}`.trim(),
+    outcome: 'refused',
+  });
+}
+
+/** The launch of a broker with the options of a command line. */
+export class DetachedBroker extends Launch<Announcement> {
+  readonly #context: LifecycleContext;
+
+  /** @param options the complete options of `readInputs`. They go to stdin, because they may hold passwords. */
+  constructor(options: ServeOptions, logPath: string, context: LifecycleContext) {
+    // The name and the file are only there for people who read the process list.
+    const { name, configFile } = options;
+    const labels = [
+      name === undefined ? [] : ['--name', name],
+      configFile === undefined ? [] : ['--config', configFile],
+    ];
+    const args = ['serve', ...labels.flat(), '--launched', '--output', 'json'];
+    const input = JSON.stringify(options);
+    // The caller's directory may have been deleted.
+    const cwd = existsSync(context.cwd) ? context.cwd : undefined;
+    const log = options.dryRun ? openSync(logPath, 'w') : beginLog(logPath, context.clock);
+    super({ command: ottlaCommand(), args, env: context.env, cwd, logPath, log, input });
+    this.#context = context;
+  }
+
+  static of(
+    { name, options, node, context }: BrokerPlan,
+    logPath = logOf(name, node?.logPath, context.env),
+  ): DetachedBroker {
+    if (logPath !== undefined) return new DetachedBroker({ ...options, name }, logPath, context);
+    throw new InstanceError('FILE_ERROR', 'no home directory for the log', {
+      hint: `Set HOME${options.isServerScript ? ' or LOG_DIR' : ''}.`,
+    });
+  }
+
+  get pid(): number | undefined {
+    return this.identity?.pid;
+  }
+
+  /** The warnings and other messages since the start. */
+  get messages(): string[] {
+    return this.eventsOf('message').map(({ message }) => message);
+  }
+
+  /** The error of a start that has ended. */
+  error(): InstanceError {
+    const { failure } = this;
+    if (failure !== undefined) return new InstanceError(failure.code, failure.message, { hint: failure.hint });
+    return new InstanceError('INSTANCE_ERROR', `the broker ${this.crashReport()}`, { exitCode: this.exitCode || 1 });
+  }
+
+  /** Waits for the next step of the start, for a limited time. `waiting` is a node that waits for its controllers. */
+  async next(timeoutMs = Number.POSITIVE_INFINITY): Promise<'ready' | 'ended' | 'waiting' | 'starting'> {
+    const { clock, env } = this.#context;
+    let lookAtMs = clock.monotonicMs() + NOTES_POLL_MS;
+    let openAtMs: number | undefined;
+    const step = await pollUntil({ clock, timeoutMs, pauseMs: POLL_MS }, () => {
+      if (this.ending !== undefined) return 'ended';
+      if (this.announcement !== undefined) return 'ready';
+      const nowMs = clock.monotonicMs();
+      if (openAtMs !== undefined && nowMs > openAtMs + QUORUM_MS) return 'waiting';
+      if (openAtMs === undefined && nowMs > lookAtMs) {
+        lookAtMs = nowMs + NOTES_POLL_MS;
+        const note = startedNodes(env).find(({ pid }) => pid === this.pid);
+        if (note?.isStarting && !isSeeding(note.clusterId, env)) openAtMs = nowMs;
+      }
+      return undefined;
+    });
+    return step ?? 'starting';
+  }
+
+  stop(): void {
+    if (this.ending === undefined && this.identity !== undefined) askToStop(this.identity);
+  }
+}

@@ -1,0 +1,33 @@
+/** Prepares the start of an instance whose data directory was deleted, renamed or unmounted. */
+import { existsSync } from 'node:fs';
+import { dirname, join, sep } from 'node:path';
+import { dataHome } from '../../base/system/files/runtime-directory.ts';
+import { safeLine } from '../../base/text/escape.ts';
+import { isZooKeeperNode } from '../../instances/classic-clusters.ts';
+import type { LifecycleContext } from '../context.ts';
+import { InstanceError } from '../error.ts';
+import type { LocalInstance } from '../instance.ts';
+import { isEphemeral, titleOf } from '../instance.ts';
+
+/**
+ * Throws InstanceError when the parent of a missing directory is gone too. Its disk is probably not mounted, and an empty instance
+ * would take the place of the data.
+ */
+export function checkParentExists(instance: LocalInstance, { env }: LifecycleContext): void {
+  const { name, directory, isMissing } = instance;
+  const home = dataHome(env);
+  // The directory of a controller in ZooKeeper's place lies inside the user's dataDir, and goes away with it.
+  const isInDataDir = isZooKeeperNode(instance.nodes[0]?.entry);
+  const parent = dirname(isInDataDir ? dirname(directory) : directory);
+  if (!isMissing || isEphemeral(instance) || existsSync(parent) || (home && directory.startsWith(home + sep))) return;
+  const message = `the data directory of ${titleOf(instance)} is missing: ${safeLine(directory)}`;
+  const hint = `Mount or restore ${safeLine(parent)}, or give its new place with --data-dir. If the data is gone for good, run: ottla purge ${name}`;
+  throw new InstanceError('INSTANCE_ERROR', message, { hint, outcome: 'refused' });
+}
+
+/** Tells the user that a start creates new data for a known instance. Another tool may have formatted the directory meanwhile. */
+export function reportFreshStart(instance: LocalInstance | undefined, context: LifecycleContext): void {
+  if (!instance?.isMissing || isEphemeral(instance) || existsSync(join(instance.directory, 'meta.properties'))) return;
+  const { directory } = instance;
+  context.report(`the data of ${titleOf(instance)} in ${safeLine(directory)} is gone, so it starts empty`);
+}

@@ -1,0 +1,54 @@
+/** Removes an instance: its processes, ottla's files and its records. It needs no free space, and no readable options. */
+import { FileInUseError } from '../../base/system/files/file-lock.ts';
+import { nodeFileSystem } from '../../base/system/files/file-system.ts';
+import { knownTopics } from '../../base/system/files/own-partitions.ts';
+import { removeDataDir } from '../../base/system/files/safe-removal.ts';
+import { settleAll } from '../../base/waiting/settle-all.ts';
+import { ClusterError, ClusterLayout } from '../../cluster/layout.ts';
+import type { LifecycleContext } from '../context.ts';
+import type { InstanceNode, LocalInstance } from '../instance.ts';
+import { clustersOf } from '../instance.ts';
+import { clusterIdIn, entriesOf, holdsCluster, removeRecord } from '../instance-records.ts';
+import { forget, forgetMissing } from '../registry.ts';
+import { endNode, stopInstance } from './stop.ts';
+
+/** False when another cluster has taken a directory over, or when it is an empty mount point. */
+function hasOwnFiles(dataDir: string, { clusterId }: InstanceNode): boolean {
+  if (clusterId === undefined || holdsCluster(dataDir, clusterId)) return true;
+  return (
+    clusterIdIn(dataDir) === undefined &&
+    entriesOf(dataDir).some((path) => /-offset-checkpoint$|ottla-security\.json$/.test(path))
+  );
+}
+
+/** Returns the files that stay in each directory, because ottla did not create them. */
+export async function purgeInstance(
+  instance: LocalInstance,
+  context: LifecycleContext,
+): Promise<Map<string, string[]>> {
+  const { name, nodes } = instance;
+  const clusters = clustersOf(instance);
+  // A node with its own options may run in a terminal, or belong to a cluster that stays.
+  if (clusters.length === 0) await stopInstance(instance, context);
+  else await settleAll(nodes.map((node) => endNode(node, 'kill', context)));
+  const kept = new Map<string, string[]>();
+  try {
+    for (const node of nodes.filter(({ cluster }) => cluster === undefined).reverse()) {
+      const topics = knownTopics(nodeFileSystem, node.dataDirs);
+      // The first directory goes last, so that an interrupted removal can be repeated.
+      for (const dataDir of node.dataDirs.filter((each) => hasOwnFiles(each, node)).reverse())
+        kept.set(dataDir, removeDataDir(nodeFileSystem, dataDir, topics));
+      forget({ name: node.name ?? name, directory: node.directory, node: node.entry }, context.env);
+    }
+  } catch (error) {
+    throw error instanceof FileInUseError
+      ? new ClusterError(`the data of ${name} cannot be removed: ${error.message}`)
+      : error;
+  }
+  for (const { path, layout } of clusters) {
+    if (!instance.isMissing) kept.set(path, new ClusterLayout(path, nodeFileSystem).purge());
+    removeRecord(layout.directory, context.env);
+  }
+  forgetMissing(name, context.env);
+  return kept;
+}

@@ -1,0 +1,211 @@
+/** Starts a node that has its own options, unless it is running already. */
+import { existsSync } from 'node:fs';
+import { constants } from 'node:os';
+import { sleep } from '../../base/clock.ts';
+import { messageOf } from '../../base/errors.ts';
+import { limitLog, removeLog } from '../../base/system/files/log-file.ts';
+import { TEMPORARY_DIRECTORY_VARIABLE } from '../../base/system/files/temporary-directory.ts';
+import { findProcess } from '../../base/system/processes/process-identity.ts';
+import { commandName } from '../../cluster/processes/command-name.ts';
+import { takeLauncherLock } from '../../cluster/processes/launcher-lock.ts';
+import { livenessOf } from '../../cluster/processes/liveness.ts';
+import type { Announcement } from '../announcement.ts';
+import type { LifecycleContext } from '../context.ts';
+import { InstanceError, rejection } from '../error.ts';
+import type { InstanceNode } from '../instance.ts';
+import { isAlive } from '../instance.ts';
+import { portIn } from '../nodes.ts';
+import type { ServeOptions } from '../options/broker-options.ts';
+import { checkConflicts, DEFAULT_PORT, readInputs, withFileProperties, withUsers } from '../options/broker-options.ts';
+import { differences, userNameIn } from '../options/last-start.ts';
+import { logOf } from '../registry.ts';
+import type { BrokerPlan } from './broker-plan.ts';
+import { planBroker, withOwnPort } from './broker-plan.ts';
+import { DetachedBroker, dryRun } from './detached-broker.ts';
+import { reportFreshStart } from './missing-data.ts';
+import type { PreparedStart } from './start.ts';
+import { hasLostData, killLostNodes } from './stop.ts';
+
+const POLL_MS = 100;
+
+export interface StartedBroker {
+  readonly name: string;
+  /** Its ready event has `wasRunning` when nothing was started. */
+  readonly announcement: Announcement;
+  readonly isZooKeeper?: boolean | undefined;
+}
+
+async function otherOptions(plan: BrokerPlan): Promise<string[]> {
+  const { options, name, node, hasListeners, context } = plan;
+  const { port, users, noUsers, ephemeral } = options;
+  const wantedPort = port ?? (options.name === undefined && !hasListeners ? DEFAULT_PORT : 0);
+  // The users of OTTLA_USERS count, too. A password is not asked for.
+  const ofVariable = users === undefined && !noUsers ? await context.readValues({}) : {};
+  return [
+    ...(name === node?.name ? [] : ['--name']),
+    ...(wantedPort === 0 || wantedPort === portIn(node?.entry?.bootstrapServers) ? [] : ['--port']),
+    ...(node?.entry?.isEphemeral && !ephemeral && options.dataDir !== undefined ? ['--data-dir'] : []),
+    ...(node?.lastStart ? differences(withUsers(options, ofVariable), node.lastStart, context) : []),
+  ];
+}
+
+/** The plan's broker, when that works. Throws InstanceError when its process is paused or hung. */
+async function workingBroker(plan: BrokerPlan): Promise<StartedBroker | undefined> {
+  const { node, context } = plan;
+  if (node?.entry === undefined || !isAlive(node) || node.state === 'starting' || hasLostData(node)) return undefined;
+  const { entry, lastStart, name = plan.name } = node;
+  const { nodeId, clusterId, bootstrapServers, dataDir = '', url, pid } = entry;
+  const exists = (): boolean => findProcess(entry) !== undefined;
+  const liveness = node.state === 'paused' ? 'hung' : await livenessOf(bootstrapServers, exists, context.clock);
+  if (liveness === 'ended') return undefined;
+  if (liveness === 'hung')
+    throw rejection(
+      `broker "${name}" (process ${pid}) does not respond on ${bootstrapServers}`,
+      `It is paused or hung. Run: ottla restart ${name}`,
+    );
+  const ofEntry = { ready: { event: 'ready', nodeId, clusterId, bootstrapServers, dataDir, url, pid, name } } as const;
+  const announcement = lastStart?.announcement ?? ofEntry;
+  const others = await otherOptions(plan);
+  const hint = `for them to take effect, first run: ${commandName(context.env, context.cwd)} stop ${name}`;
+  if (others.length > 0) context.report(`it runs with other options (${others.join(', ')}); ${hint}`);
+  return {
+    name,
+    announcement: { ...announcement, ready: { ...announcement.ready, wasRunning: true, otherOptions: others } },
+  };
+}
+
+/** Reads passwords and the seed. Throws InstanceError when the start would lose options. */
+async function inputsOf(given: ServeOptions, plan: BrokerPlan): Promise<ServeOptions> {
+  if (plan.problem !== undefined) throw plan.problem;
+  const { users, seedSource } = (await readInputs(plan.options, plan.context)).complete;
+  const last = plan.options.isRepeated && given.users === undefined ? plan.node?.lastStart?.options.users : undefined;
+  const same = users?.filter((user) => last?.includes(user) || last?.includes(userNameIn(user))).map(userNameIn);
+  return { ...(users && { users }), repeatedUsers: given.repeatedUsers ?? same, seedSource };
+}
+
+/** Reports the changes of a start that is about to launch its node, and completes the options. */
+async function finalPlan(plan: BrokerPlan, inputs: ServeOptions): Promise<BrokerPlan> {
+  await killLostNodes(plan.known, plan.context);
+  reportFreshStart(plan.known, plan.context);
+  if (plan.notice !== undefined) plan.context.report(plan.notice);
+  return { ...plan, options: { ...(await withOwnPort(plan)), ...inputs } };
+}
+
+function throwLockError(cause: unknown): never {
+  const hint = `Set ${TEMPORARY_DIRECTORY_VARIABLE} to a writable directory.`;
+  throw rejection(`cannot write to the temporary directory: ${messageOf(cause)}`, hint, 'FILE_ERROR');
+}
+
+/**
+ * Calls `launch` unless the broker of a command line is running. Other starts of that broker wait until `launch` ends, or calls
+ * `release`.
+ */
+export async function unlessRunning<T>(
+  line: ServeOptions,
+  context: LifecycleContext,
+  launch: (plan: BrokerPlan, release: () => void, replan: () => BrokerPlan) => Promise<T>,
+): Promise<StartedBroker | T> {
+  checkConflicts(line);
+  const given = withFileProperties(line, context);
+  const replan = (): BrokerPlan => planBroker(given, context);
+  let plan = replan();
+  const running = await workingBroker(plan);
+  if (running !== undefined) return running;
+  const inputs = await inputsOf(given, plan);
+  const releases: (() => void)[] = [];
+  const release = (): void => {
+    for (const each of releases) each();
+  };
+  try {
+    for (const name of plan.lockNames)
+      releases.push(await takeLauncherLock(name, context.clock, () => false).catch(throwLockError));
+    for (plan = replan(); plan.node?.state === 'starting' && !hasLostData(plan.node); plan = replan())
+      await sleep(context.clock, POLL_MS);
+    return (await workingBroker(plan)) ?? (await launch(await finalPlan(plan, inputs), release, replan));
+  } finally {
+    release();
+  }
+}
+
+/** Starts a broker in the background, and creates it if needed. Resolves when it serves clients. */
+export function startBroker(line: ServeOptions, context: LifecycleContext): Promise<StartedBroker> {
+  return unlessRunning({ ...line, detach: true }, context, async (plan, _release, replan) => {
+    const hadLog = existsSync(logOf(plan.name, plan.node?.logPath, context.env) ?? '');
+    const launch = DetachedBroker.of(plan);
+    let interrupt: NodeJS.Signals | undefined;
+    const unhook = context.onInterrupt((signal) => {
+      interrupt = signal;
+      launch.stop();
+    }, 'the broker to stop cleanly');
+    let state = await launch.next();
+    if (state === 'waiting') context.report('the node waits for its controllers; start them, too. Ctrl-C stops it');
+    for (; state === 'waiting' || (state === 'ready' && interrupt !== undefined); state = await launch.next())
+      await sleep(context.clock, POLL_MS);
+    unhook();
+    launch.disconnect();
+    const { announcement, messages } = launch;
+    if (state === 'ready' && announcement !== undefined) {
+      for (const message of messages) context.report(message);
+      return { name: plan.name, announcement, isZooKeeper: plan.options.isZooKeeper };
+    }
+    // A start without the lock, such as a plain `ottla serve`, may have been faster.
+    const now = replan();
+    const winner = interrupt === undefined ? await workingBroker(now) : undefined;
+    if (winner !== undefined) return winner;
+    const error = launch.error();
+    if (!hadLog && now.node?.entry === undefined) removeLog(launch.logPath);
+    if (interrupt !== undefined)
+      throw new InstanceError('CANCELLED', 'interrupted; the broker is stopped again', {
+        exitCode: 128 + constants.signals[interrupt],
+      });
+    context.reportWithError(messages);
+    throw error;
+  });
+}
+
+/** Like {@link startBroker}, for a caller that does not print the announcement with its warning. */
+export async function startQuietly(line: ServeOptions, context: LifecycleContext): Promise<StartedBroker> {
+  const started = await startBroker(line, context);
+  if (started.announcement.wrongAddress !== undefined) context.report(started.announcement.wrongAddress);
+  return started;
+}
+
+/** Launches a node as Kafka's scripts do: without waiting, and also when it is running, which makes it fail. */
+export async function launchDaemon(
+  line: ServeOptions,
+  logPath: string | undefined,
+  context: LifecycleContext,
+): Promise<{ name: string; launch: DetachedBroker }> {
+  checkConflicts(line);
+  const plan = await finalPlan(planBroker((await readInputs(line, context)).complete, context), {});
+  // Kafka's script empties this file, so a script that waits for a line never finds that of an earlier start.
+  if (logPath !== undefined && !plan.known?.isRunning) limitLog(logPath, 0);
+  return { name: plan.name, launch: DetachedBroker.of(plan, logPath) };
+}
+
+export async function prepareBroker(
+  node: InstanceNode,
+  flags: ServeOptions,
+  isRestart: boolean,
+  context: LifecycleContext,
+): Promise<PreparedStart> {
+  const given = withFileProperties({ ...flags, name: node.name, addsToLast: true }, context);
+  const plan = planBroker(given, context);
+  const inputs = isRestart || !isAlive(node) ? await inputsOf(given, plan) : {};
+  const check = async (): Promise<void> =>
+    dryRun({ ...(await withOwnPort(plan)), ...inputs }, isAlive(node) ? node.ports : [], plan.context);
+  if (!node.entry?.isEphemeral) return { check, run: () => startQuietly({ ...given, ...inputs }, context) };
+  // The stop removes the record of an ephemeral broker with its data. So the options are complete here, and include the first topics.
+  const { topics, seed } = node.lastStart?.options ?? {};
+  const port = flags.port || portIn(node.address) || 0;
+  const options = {
+    ...(topics && { topics }),
+    ...(seed && { seed }),
+    ...plan.options,
+    ...inputs,
+    port,
+    ephemeral: true,
+  };
+  const { seedSource } = isRestart ? (await readInputs(options, plan.context)).complete : inputs;
+  return { check, run: () => startQuietly({ ...options, seedSource }, plan.context) };
+}

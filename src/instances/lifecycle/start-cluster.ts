@@ -1,0 +1,275 @@
+/** Starts the nodes whose properties are generated: those of `ottla cluster` and of compose projects. */
+import { randomUuid } from '../../base/random.ts';
+import { realDirectory } from '../../base/system/files/real-directory.ts';
+import { safeLine } from '../../base/text/escape.ts';
+import { settleAll } from '../../base/waiting/settle-all.ts';
+import { Cluster } from '../../cluster/cluster.ts';
+import { PortChoice } from '../../cluster/compose/planning/port-choice.ts';
+import { recoveryAdvice } from '../../cluster/faults/unavailable-nodes.ts';
+import type { ClusterSpec } from '../../cluster/layout.ts';
+import { ClusterError, isBroker, portsOf } from '../../cluster/layout.ts';
+import { withLauncherLock } from '../../cluster/processes/launcher-lock.ts';
+import { isWorking } from '../../cluster/readiness.ts';
+import { changeSpec } from '../../cluster/spec/changes.ts';
+import { containerPortsOf } from '../../cluster/spec/container-ports.ts';
+import type { ClusterPlan } from '../../cluster/spec/plan.ts';
+import { DEFAULT_BROKERS, planCluster } from '../../cluster/spec/plan.ts';
+import { isFree } from '../../cluster/spec/ports.ts';
+import { hasPending } from '../../control/seeds/keeping/pending.ts';
+import { planOf } from '../../node/options/cluster-plan.ts';
+import type { OptionName, StartOptions } from '../../node/options/table.ts';
+import { optionsTakenBy } from '../../node/options/table.ts';
+import { passwordResetText } from '../../security/setup/choice.ts';
+import type { UserChanges } from '../../security/setup/user-changes.ts';
+import type { LifecycleContext } from '../context.ts';
+import { clusterEnvironment } from '../context.ts';
+import { type InstanceError, rejection } from '../error.ts';
+import type { ClusterOptions, LocalCluster, LocalInstance } from '../instance.ts';
+import { clustersOf, DEFAULT_CLUSTER, nodesWith, titleOf } from '../instance.ts';
+import { removeRecord, writeRecord } from '../instance-records.ts';
+import { localInstances } from '../instances.ts';
+import { portIn } from '../nodes.ts';
+import { DEFAULT_PORT } from '../options/broker-options.ts';
+import { throwWithHolder } from '../ports.ts';
+import { findInstanceIn, forgetMissing, syncInstances } from '../registry.ts';
+import { markSeeding } from '../seeding.ts';
+import { writeClusterSeed } from './cluster-seed.ts';
+import { dryRun } from './detached-broker.ts';
+import { reportFreshStart } from './missing-data.ts';
+import type { PreparedStart } from './start.ts';
+import { killLostNodes } from './stop.ts';
+
+/** The reason why a command still runs after Ctrl-C. */
+export const NODES_TO_STOP = 'the nodes to stop cleanly';
+
+export interface ClusterLocation {
+  readonly directory: string;
+  /** The name that the user has given. */
+  readonly name?: string | undefined;
+}
+
+export interface StartedCluster {
+  readonly cluster: Cluster;
+  readonly instance: LocalInstance;
+  /** The number of nodes that were running before. */
+  readonly runningBefore: number;
+}
+
+const LASTING: readonly OptionName[] = optionsTakenBy('cluster').flatMap(([name]) =>
+  ['port', 'seed', 'faults'].includes(name) ? [] : name,
+);
+
+function lostOptionsError(instance: LocalInstance): InstanceError {
+  const { name, kind, isMissing, directory } = instance;
+  if (!isMissing)
+    return rejection(
+      `the options of ${titleOf(instance)} are lost with its cluster.json`,
+      `Restore that file in ${directory}, or run: ottla purge ${name}`,
+    );
+  const hint =
+    kind === 'compose'
+      ? 'To create it again, run this in the directory of its compose file: ottla compose up -d'
+      : `To create it again, add its options to: ottla cluster up -d --name ${name} --brokers ${instance.bootstrapServers?.split(',').length ?? DEFAULT_BROKERS}`;
+  return rejection(`the data of ${titleOf(instance)} is missing, and its options with it`, hint);
+}
+
+/** A new named cluster gets its last ports or the usual ones, unless another process or instance has one of them. */
+async function firstPortFor(name: string, brokers: number, { env }: LifecycleContext): Promise<number> {
+  const all = localInstances(env);
+  const first = portIn(all.find((instance) => instance.name === name)?.bootstrapServers?.split(',')[0]) ?? DEFAULT_PORT;
+  const taken = all.flatMap((instance) => (instance.name === name ? [] : instance.nodes.flatMap(({ ports }) => ports)));
+  for (let port = first; port < first + brokers; port++) if (taken.includes(port) || !(await isFree(port))) return 0;
+  return first;
+}
+
+/**
+ * The options to repeat for a cluster whose directory is gone. A command line with `--data-dir` describes a new cluster, as a script
+ * does that cleans up after itself, unless it has a name and no other options.
+ */
+function optionsToRepeat(
+  known: LocalInstance,
+  { name }: ClusterLocation,
+  options: StartOptions,
+  { report }: LifecycleContext,
+): ClusterOptions {
+  const [last = {}]: ClusterOptions[] = clustersOf(known);
+  const isByName = name !== undefined && LASTING.every((option) => options[option] === undefined);
+  if (!known.isMissing || (isByName && last.spec === undefined)) throw lostOptionsError(known);
+  if (last.spec && !last.composeNotes && (isByName || options.dataDir === undefined)) return last;
+  report(
+    `${known.name} starts with the options of this command line, not with those of its last start${last.spec?.security?.users.length && !options.users ? ', which required SASL' : ''}`,
+  );
+  return {};
+}
+
+/** Plans a cluster with a new id. It has the `last` options, as far as the plan does not change them. */
+async function newSpec(
+  { name }: ClusterLocation,
+  plan: ClusterPlan,
+  last: ClusterSpec | undefined,
+  context: LifecycleContext,
+): Promise<ClusterSpec> {
+  const count = last?.nodes.filter(isBroker).length ?? DEFAULT_BROKERS;
+  const dedicated = last ? last.nodes.length - count : 0;
+  const { brokers = count, controllers = dedicated } = plan;
+  if (last && brokers === count && controllers === dedicated) return { ...last, clusterId: randomUuid(context.random) };
+  const port =
+    plan.port ??
+    (name === undefined || name === DEFAULT_CLUSTER
+      ? last?.nodes[0]?.port
+      : await firstPortFor(name, brokers, context));
+  if (last === undefined) return planCluster({ ...plan, port }, context.random);
+  const containers = containerPortsOf(last.nodes).length > 0;
+  const { clusterId, nodes, replicationFactor } = await planCluster(
+    { brokers, controllers, port, containers },
+    context.random,
+  );
+  return { ...last, clusterId, nodes, replicationFactor };
+}
+
+/** Starts all nodes of a cluster, and loads its seed. A new cluster that fails is removed, so its options do not affect the next attempt. */
+export async function launchNodes(
+  cluster: Cluster,
+  start: { isNew: boolean; seed?: StartOptions['seed']; users?: UserChanges | undefined; isCancelled(): boolean },
+  context: LifecycleContext,
+): Promise<void> {
+  const { seed } = start;
+  const [wasStopped, startedMs] = [cluster.runningIds().length === 0, context.clock.nowMs()];
+  const endSeeding =
+    seed || hasPending(cluster.layout.directory) ? markSeeding(cluster.spec.clusterId, context.env) : undefined;
+  try {
+    for (const user of await cluster.start(start.isCancelled, start.users)) context.report(passwordResetText(user));
+    await writeClusterSeed(cluster, { seed, startedMs }, context);
+  } catch (error) {
+    if (start.isNew) await cluster.purge();
+    else if (wasStopped) await cluster.stop();
+    throw error;
+  } finally {
+    endSeeding?.();
+  }
+}
+
+async function findOrCreate(
+  location: ClusterLocation,
+  options: StartOptions,
+  isCancelled: () => boolean,
+  context: LifecycleContext,
+): Promise<StartedCluster> {
+  const { directory, name } = location;
+  const { env, report } = context;
+  const [plan, environment] = [planOf(options), clusterEnvironment(context)];
+  const known = findInstanceIn(directory, env);
+  const found = Cluster.find(directory, environment);
+  const last = known && (found ? clustersOf(known)[0] : optionsToRepeat(known, location, options, context));
+  await killLostNodes(known, context);
+  reportFreshStart(known, context);
+  for (const change of (await found?.change(plan)) ?? []) report(safeLine(change));
+  const create = async (): Promise<Cluster> => {
+    const spec = await newSpec(location, plan, last?.spec, context);
+    return Cluster.fromSpec(
+      directory,
+      last?.spec ? (await changeSpec(spec, plan, context.random)).spec : spec,
+      environment,
+    );
+  };
+  const cluster = found ?? (await create());
+  const runningBefore = cluster.runningIds().length;
+  cluster.allowsControl = options.allowControl ?? last?.allowControl === true;
+  cluster.firstRules.push(...(options.faults ?? []));
+  const real = known?.directory ?? realDirectory(directory);
+  // The name is recorded first, because the nodes outlive a launcher that is killed.
+  if (name !== undefined && name !== known?.name) writeRecord({ name, directory: real, path: directory }, env);
+  await launchNodes(cluster, { isNew: !found, seed: options.seed, isCancelled }, context).catch((error: unknown) => {
+    if (known === undefined) removeRecord(real, env);
+    throw error;
+  });
+  if (name !== undefined && known === undefined) forgetMissing(name, env);
+  const instance = syncInstances(env, [directory]).find(({ nodes }) => nodes.some((node) => node.directory === real));
+  if (instance === undefined) throw new ClusterError(`${directory} was removed during the start`);
+  if (runningBefore < cluster.nodes.length) for (const warning of cluster.startWarnings()) context.warn(warning);
+  const advice = recoveryAdvice(cluster);
+  if (advice !== undefined) report(advice);
+  return { cluster, instance, runningBefore };
+}
+
+/** Starts a whole cluster, and creates it if needed. The options add to those that it had. */
+export function startCluster(
+  location: ClusterLocation,
+  options: StartOptions,
+  context: LifecycleContext,
+): Promise<StartedCluster> {
+  let isCancelled = false;
+  const unhook = context.onInterrupt(() => {
+    isCancelled = true;
+  }, NODES_TO_STOP);
+  const start = (): Promise<StartedCluster> => findOrCreate(location, options, () => isCancelled, context);
+  return withLauncherLock(location.directory, context.clock, () => isCancelled, start)
+    .catch((error: unknown) => throwWithHolder(error, false, context.env))
+    .finally(unhook);
+}
+
+/** Validates the start of some nodes with a description that need not be the stored one. */
+export async function checkNodes(
+  cluster: Cluster,
+  spec: ClusterSpec,
+  ids: readonly number[],
+  context: LifecycleContext,
+): Promise<void> {
+  const { layout } = cluster;
+  // A start writes several files, so it fails on a full disk.
+  layout.writeSpec(cluster.spec);
+  const env = { ...spec.variables, ...context.env };
+  const ownPorts = cluster.runningIds().flatMap((id) => portsOf(cluster.node(id)));
+  const flags = cluster.weakeningFlags;
+  const weakening = { noUsers: flags.includes('--no-users'), ...(flags.includes('--no-acls') && { acls: false }) };
+  const checks = spec.nodes
+    .filter(({ id }) => ids.includes(id))
+    .map(async (node) => {
+      const file = { configFile: layout.propertiesPath(node.id), fileProperties: cluster.propertiesOf(node, spec) };
+      const options = {
+        ...file,
+        ...weakening,
+        clusterDir: layout.directory,
+        clusterId: spec.clusterId,
+        controllersAt: [],
+      };
+      // A busy controller port is replaced.
+      await dryRun(options, [...ownPorts, node.controllerPort ?? 0], { ...context, env });
+    });
+  await settleAll(checks);
+}
+
+export function prepareCluster(
+  instance: LocalInstance,
+  { path, spec, layout }: LocalCluster,
+  ids: readonly number[] | undefined,
+  context: LifecycleContext,
+): PreparedStart {
+  const isCompose = instance.kind === 'compose';
+  // The users, ACLs and topics of a compose project are in its file.
+  if (!layout.exists() && (spec === undefined || isCompose)) throw lostOptionsError(instance);
+  const open = (): Cluster => Cluster.open(path, clusterEnvironment(context));
+  const selected = ids ?? spec?.nodes.map(({ id }) => id) ?? [];
+  return {
+    check: async () => checkNodes(open(), open().spec, selected, context),
+    async run() {
+      if (ids === undefined && !isCompose) return startCluster({ directory: path }, {}, context);
+      await killLostNodes(instance, context);
+      const [cluster, startedMs] = [open(), context.clock.nowMs()];
+      // Like Docker, this rejects paused services.
+      const working = await Promise.all(selected.map((id) => isWorking(cluster, id)));
+      const ports = new PortChoice(new Set());
+      for (const { id = 0, name, directory } of nodesWith(
+        selected.filter((_, i) => !working[i]),
+        instance,
+      ))
+        for (const port of name && directory === layout.directory ? portsOf(cluster.node(id)) : [])
+          await ports.claim(port, name ?? '').catch((error: unknown) => throwWithHolder(error, true, context.env));
+      if (ids === undefined) return startCluster({ directory: path }, {}, context);
+      await settleAll(ids.filter((_, i) => !working[i]).map((id) => cluster.startNode(id))).catch((error: unknown) =>
+        throwWithHolder(error, true, context.env),
+      );
+      return writeClusterSeed(cluster, { seed: undefined, startedMs }, context);
+    },
+  };
+}

@@ -1,0 +1,91 @@
+/** Starts the nodes of an instance of any kind with the options that it had. */
+import { settleAll } from '../../base/waiting/settle-all.ts';
+import { isClassicClusterId, isZooKeeperNode } from '../classic-clusters.ts';
+import type { LifecycleContext } from '../context.ts';
+import { rejection } from '../error.ts';
+import type { LocalInstance } from '../instance.ts';
+import { clustersOf, isAlive, nodesWith, titleOf } from '../instance.ts';
+import { localInstances } from '../instances.ts';
+import type { ServeOptions } from '../options/broker-options.ts';
+import { checkParentExists } from './missing-data.ts';
+import { hasLostData, stopInstance } from './stop.ts';
+
+/** A start for which all inputs have been read. */
+export interface PreparedStart {
+  /** Throws the error with which the start is known to fail. It changes nothing. */
+  check(): Promise<void>;
+  run(): Promise<unknown>;
+}
+
+interface Selection {
+  /** The nodes of a cluster's directory; by default all. */
+  readonly ids?: readonly number[] | undefined;
+  /** Options to add to those of a single broker. */
+  readonly flags?: ServeOptions;
+}
+
+async function prepare(
+  instance: LocalInstance,
+  context: LifecycleContext,
+  { ids, flags = {} }: Selection,
+  isRestart: boolean,
+): Promise<PreparedStart[]> {
+  if (flags.dataDir === undefined) checkParentExists(instance, context);
+  const starts: PreparedStart[] = [];
+  for (const cluster of clustersOf(instance))
+    starts.push((await import('./start-cluster.ts')).prepareCluster(instance, cluster, ids, context));
+  // The controller is the first node, and no broker becomes ready without it.
+  for (const node of instance.nodes.filter(({ cluster }) => cluster === undefined))
+    starts.push(await (await import('./start-broker.ts')).prepareBroker(node, flags, isRestart, context));
+  return starts;
+}
+
+async function run(
+  starts: readonly PreparedStart[],
+  { nodes }: LocalInstance,
+  context: LifecycleContext,
+): Promise<void> {
+  for (const start of starts) await start.run();
+  if (nodes.filter(({ lastStart, address }) => lastStart && address).length > 1)
+    await (await import('./classic-leaders.ts')).spreadClassicLeaders(nodes, context);
+}
+
+/** Starts the stopped nodes, and resolves when they serve clients. */
+export async function startInstance(
+  instance: LocalInstance,
+  context: LifecycleContext,
+  selection: Selection = {},
+): Promise<void> {
+  await run(await prepare(instance, context, selection, false), instance, context);
+}
+
+/** A broker of a classic cluster can only start with the controller that it has joined. */
+function checkController(instance: LocalInstance, { env }: LifecycleContext): void {
+  if (!isClassicClusterId(instance.clusterId) || instance.isMissing) return;
+  const all = localInstances(env).flatMap(({ clusterId, nodes }) => (clusterId === instance.clusterId ? nodes : []));
+  const controller = all.find(({ entry }) => isZooKeeperNode(entry));
+  const problem = `${titleOf(instance)} would not start again, because`;
+  if (controller === undefined || controller.isMissing)
+    throw rejection(
+      `${problem} the data of its controller is gone`,
+      `Restore its dataDir, or run: ottla purge ${instance.name}`,
+    );
+  if (!isAlive(controller) && controller.directory !== instance.directory)
+    throw rejection(`${problem} its controller is stopped`, `First run: ottla start ${controller.name}`);
+}
+
+/** Stops no working node before the start is validated. */
+export async function restartInstance(
+  instance: LocalInstance,
+  context: LifecycleContext,
+  ids?: readonly number[],
+): Promise<void> {
+  const starts = await prepare(instance, context, { ids }, true);
+  if (nodesWith(ids, instance).some((node) => isAlive(node) && !hasLostData(node))) {
+    checkController(instance, context);
+    await settleAll(starts.map((start) => start.check()));
+  }
+  if (!(await stopInstance(instance, context, ids)))
+    context.warn(`${titleOf(instance)} did not stop in time and was killed`);
+  await run(starts, instance, context);
+}

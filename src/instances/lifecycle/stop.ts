@@ -1,0 +1,69 @@
+/** Ends the processes of nodes. */
+import { join } from 'node:path';
+import { nodeFileSystem } from '../../base/system/files/file-system.ts';
+import { findProcess } from '../../base/system/processes/process-identity.ts';
+import { safeLine } from '../../base/text/escape.ts';
+import { settleAll } from '../../base/waiting/settle-all.ts';
+import { ClusterError } from '../../cluster/layout.ts';
+import { NodeProcess } from '../../cluster/processes/node-process.ts';
+import type { ProvenNode } from '../../cluster/processes/termination.ts';
+import { killNode, stopNode } from '../../cluster/processes/termination.ts';
+import type { LifecycleContext } from '../context.ts';
+import type { InstanceNode, LocalInstance } from '../instance.ts';
+import { clustersOf, isAlive, nodesWith } from '../instance.ts';
+import { holdsCluster } from '../instance-records.ts';
+import type { RunningNode } from '../running-nodes.ts';
+import { isBrokerProcess } from '../running-nodes.ts';
+
+/** The process of a running node's entry. Throws ClusterError when it is another program. */
+export function provenNode(node: RunningNode): ProvenNode {
+  const { pid, nodeId, dataDir } = node;
+  const isStillNode = (): boolean => isBrokerProcess(node);
+  if (!isStillNode() && findProcess(node) !== undefined)
+    throw new ClusterError(`process ${pid} is not one of ottla serve, so it is left alone`);
+  return { title: `node ${nodeId}`, identity: node, lockPath: dataDir && join(dataDir, '.lock'), isStillNode };
+}
+
+/** True for a node that runs without its data. It holds its ports until its next write, which may go to its successor's directory. */
+export function hasLostData(node: InstanceNode): boolean {
+  const { dataDir, clusterId = '' } = node.entry ?? {};
+  return isAlive(node) && dataDir !== undefined && !holdsCluster(dataDir, clusterId);
+}
+
+/** Kills a node that has lost its data, because a controlled shutdown would write files. Returns false after a timeout. */
+export async function endNode(
+  node: InstanceNode,
+  how: 'stop' | 'kill',
+  { clock, report }: LifecycleContext,
+): Promise<boolean> {
+  const { id = 0, cluster, entry } = node;
+  const isLost = hasLostData(node);
+  const process = cluster && new NodeProcess(id, cluster.layout, nodeFileSystem, clock);
+  if (!isLost && process !== undefined && process.state() !== 'stopped') return process[how]().then(() => true);
+  if (!isAlive(node) || entry === undefined || findProcess(entry) === undefined) return true;
+  if (!isLost && how === 'stop') return stopNode(provenNode(entry), clock);
+  await killNode(provenNode(entry), clock);
+  if (isLost)
+    report(safeLine(`killed node ${id} (process ${entry.pid}), whose data directory is gone: ${entry.dataDir}`));
+  return true;
+}
+
+export async function killLostNodes(instance: LocalInstance | undefined, context: LifecycleContext): Promise<void> {
+  await settleAll(instance?.nodes.filter(hasLostData).map((node) => endNode(node, 'kill', context)) ?? []);
+}
+
+/** Stops all nodes, or those with these ids. Returns false when a broker did not react and was killed. */
+export async function stopInstance(
+  instance: LocalInstance,
+  context: LifecycleContext,
+  ids?: readonly number[],
+): Promise<boolean> {
+  const results: boolean[] = [];
+  // The brokers need the controllers to hand over their partitions.
+  for (const isController of [false, true]) {
+    const nodes = nodesWith(ids, instance).filter(({ roles }) => roles.includes('controller') === isController);
+    results.push(...(await settleAll(nodes.map((node) => endNode(node, 'stop', context)))));
+  }
+  if (ids === undefined && !instance.isMissing) for (const { layout } of clustersOf(instance)) layout.removeFaults();
+  return results.every(Boolean);
+}

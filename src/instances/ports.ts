@@ -1,0 +1,91 @@
+/** The ports of local nodes. Every start names their holder in the same way. */
+import { safeLine } from '../base/text/escape.ts';
+import { PortError } from '../cluster/layout.ts';
+import { isZooKeeperNode } from './classic-clusters.ts';
+import { clusterCommand } from './cluster-command.ts';
+import { InstanceError, rejection } from './error.ts';
+import type { InstanceNode, LocalInstance } from './instance.ts';
+import { isAlive, titleOf, withMembers } from './instance.ts';
+import { localInstances } from './instances.ts';
+import { startedNodes } from './running-nodes.ts';
+
+function describe({ cluster, name, pid, directory, isMissing }: InstanceNode): string {
+  if (isMissing) return `process ${pid}, whose data directory ${directory} is gone`;
+  if (cluster === undefined) return `process ${pid}`;
+  const notes = cluster.composeNotes;
+  return name === undefined ? `data in ${directory}` : `service ${name} of ${notes?.['folder'] ?? notes?.['project']}`;
+}
+
+/**
+ * Names the local instance that listens on a port, and its stop command; undefined when the port is another program's.
+ * @param alternative the other advice, which continues "or"
+ */
+export function heldPortError(
+  port: number,
+  alternative: string | undefined,
+  env: NodeJS.ProcessEnv,
+): InstanceError | undefined {
+  const holds = (node: InstanceNode): boolean => isAlive(node) && node.ports.includes(port);
+  const [instance, member] = withMembers(localInstances(env)).filter(({ nodes }) => nodes.some(holds));
+  const node = instance?.nodes.find(holds);
+  if (instance === undefined || node === undefined) return undefined;
+  const holder = `${titleOf(member ?? instance)} (${safeLine(describe(node))})${member ? ` of ${titleOf(instance)}` : ''}`;
+  // The nodes of a missing cluster are of no use without each other.
+  const { name } = instance.isMissing ? instance : (member ?? instance);
+  const hint = `Stop it with "ottla stop ${name}"${alternative === undefined ? '' : `, or ${alternative}`}.`;
+  return new InstanceError('PORT_IN_USE', `port ${port} is in use by ${holder}`, { hint });
+}
+
+/** Throws an error again, and adds the holder to a PortError. A node keeps its port while other nodes of its cluster run. */
+export function throwWithHolder(error: unknown, isOfOneNode: boolean, env: NodeJS.ProcessEnv): never {
+  if (!(error instanceof PortError)) throw error;
+  const { port, message, remedy } = error;
+  const canChoose = !isOfOneNode && !reservingNodes(env).some(({ node }) => node.ports.includes(port));
+  const hint = canChoose ? 'Choose other ports with --port, or free ones with --port 0.' : 'The node needs it.';
+  const held = heldPortError(port, remedy ?? (canChoose ? 'use --port 0 for free ports' : undefined), env);
+  throw held ?? new InstanceError('PORT_IN_USE', message, remedy ? {} : { hint });
+}
+
+/** The stopped nodes of running clusters. Nodes with their own KRaft files are separate instances that share a quorum. */
+function reservingNodes(env: NodeJS.ProcessEnv): { instance: LocalInstance; node: InstanceNode }[] {
+  const all = localInstances(env).flatMap((instance) => instance.nodes.map((node) => ({ instance, node })));
+  const serving = all.filter(({ node }) => isAlive(node) && !node.isMissing && !isZooKeeperNode(node.entry));
+  const sharesQuorum = (a: InstanceNode, b: InstanceNode): boolean =>
+    a.id !== b.id && a.entry?.quorum?.some((key) => b.entry?.quorum?.includes(key)) === true;
+  return all.filter(
+    ({ instance, node }) =>
+      !isAlive(node) &&
+      serving.some(
+        (peer) =>
+          peer.node.clusterId === node.clusterId && (peer.instance === instance || sharesQuorum(node, peer.node)),
+      ),
+  );
+}
+
+/**
+ * Throws InstanceError for the port of a stopped node whose cluster runs. That cluster's clients would write to the wrong broker.
+ * @param own the node that starts. It may replace a node of its own cluster.
+ */
+export function checkNotReserved(
+  ports: readonly number[],
+  own: { readonly clusterId: string | undefined; readonly directory?: string },
+  env: NodeJS.ProcessEnv,
+): void {
+  if (ports.length === 0 || startedNodes(env).every(({ clusterId }) => clusterId === own.clusterId)) return;
+  for (const { instance, node } of reservingNodes(env)) {
+    const port = ports.find((each) => node.ports.includes(each));
+    if (port === undefined || node.clusterId === own.clusterId || node.directory === own.directory) continue;
+    const command = nodeStartCommand(instance, node, env);
+    const message = `port ${port} belongs to the stopped node ${node.id} of ${instance.kind === 'broker' ? 'a cluster' : titleOf(instance)}, which is running`;
+    throw rejection(message, `Choose another port, or start that node with: ${command}`, 'PORT_IN_USE');
+  }
+}
+
+function nodeStartCommand(
+  { kind, startCommand }: LocalInstance,
+  { id, name, cluster }: InstanceNode,
+  env: NodeJS.ProcessEnv,
+): string {
+  if (cluster === undefined) return `ottla start ${name}`;
+  return kind === 'compose' ? startCommand : clusterCommand(cluster.path, ['start', String(id)], env);
+}

@@ -1,0 +1,30 @@
+import { titleOf } from '../../instances/instance.ts';
+import { localInstances } from '../../instances/instances.ts';
+import type { InstanceStatus } from '../../instances/lifecycle/status.ts';
+import { statusOf } from '../../instances/lifecycle/status.ts';
+import type { CommandContext } from '../framework/context.ts';
+import type { Result } from '../framework/render.ts';
+import { instanceNamed } from './choose-instance.ts';
+export interface StartedEvent extends InstanceStatus {
+  readonly event: 'ready';
+  /** True when all its nodes were running before the command. */
+  readonly wasRunning: boolean;
+}
+
+/** Looks at the instance again, because its start may have changed its addresses. */
+export function startedResult(
+  name: string,
+  verb: string,
+  wasRunning: boolean,
+  io: CommandContext,
+): Result<StartedEvent> {
+  const instance = instanceNamed(name, localInstances(io.env));
+  const status = statusOf(instance);
+  const { bootstrapServers, url, commandConfig } = status;
+  const text = [
+    `${verb} ${titleOf(instance)}${bootstrapServers ? ` on ${bootstrapServers}` : ''}.`,
+    ...(url ? [`Web UI: ${url}`] : []),
+    ...(commandConfig ? [`Credentials: ${commandConfig}`] : []),
+  ];
+  return { json: { event: 'ready', ...status, wasRunning }, text };
+}
