@@ -8,6 +8,7 @@ import { nodeFileSystem } from '../../../src/base/system/files/file-system.ts';
 import { Cluster, type ClusterEnvironment } from '../../../src/cluster/cluster.ts';
 import { ottlaCommand } from '../../../src/cluster/processes/ottla-command.ts';
 import { superviseInForeground } from '../../../src/tools/ottla/cluster/live-status.ts';
+import { lifecycleOf } from '../../../src/tools/instances/lifecycle-context.ts';
 import type { ClusterContext } from '../../../src/tools/ottla/cluster/subcommand.ts';
 import { ottla } from '../../support/ottla.ts';
 import { removeFolder, temporaryFolder } from '../../support/processes.ts';
@@ -49,7 +50,7 @@ beforeEach(async () => {
   io = Object.assign(new TerminalIo(), { name: 'ottla cluster' });
   const directory = join(folder, 'cluster');
   cluster = await Cluster.create(directory, { brokers: 1, controllers: 1, port: 0 }, environment);
-  context = { io, environment, directory, isOfExec: false, open: () => cluster };
+  context = { io, environment, lifecycle: lifecycleOf(io), directory, isOfExec: false, open: () => cluster };
   await cluster.start();
 });
 afterEach(async () => {

@@ -52,8 +52,8 @@ test(
     await Promise.all([0, 1, 2].map(startBroker));
     await controller.untilPrinted(/a KRaft controller in ZooKeeper's place is ready/);
     expect(instances()).toMatchObject([{ kind: 'cluster', isRunning: true }]);
-    const { name = '', members = [] } = instances()[0] ?? {};
-    expect(members.map(({ node }) => node?.nodeId)).toEqual([2181, 0, 1, 1001]);
+    const { name = '', nodes = [] } = instances()[0] ?? {};
+    expect(nodes.map(({ id }) => id)).toEqual([2181, 0, 1, 1001]);
 
     await run(`kafka-topics.sh ${bootstrap} --create --topic orders --replication-factor 3`);
     const describe = async () => (await run(`kafka-topics.sh ${bootstrap} --describe --topic orders`)).stdout;
@@ -76,11 +76,11 @@ test(
     };
     await produce('before');
     const leader = Number(/Leader: (\d+)/.exec(await describe())?.[1]);
-    process.kill(members.find(({ node }) => node?.nodeId === leader)?.node?.pid ?? Number.NaN, 'SIGKILL');
+    process.kill(nodes.find(({ id }) => id === leader)?.pid ?? Number.NaN, 'SIGKILL');
     await produce('after-kill');
 
     await run('kafka-server-stop.sh');
-    expect(instances()[0]?.members.map(({ isRunning }) => isRunning)).toEqual([true, false, false, false]);
+    expect(instances()[0]?.nodes.map(({ state }) => state !== 'stopped')).toEqual([true, false, false, false]);
     expect((await attempt(`ottla topics --profile ${name}`)).stderr).toContain(`run: ottla start ${name}`);
     await run('zookeeper-server-stop.sh');
     expect(instances()).toMatchObject([{ name, isRunning: false }]);
@@ -131,14 +131,14 @@ test(
     expect((await startBroker(0)).stderr).toMatch(/standalone: .* holds a cluster of its own/);
     await run(`${/ottla purge \S+/.exec(rejected.stderr)?.[0]} --yes`);
     for (const i of [0, 1]) await startBroker(i);
-    expect(instances().map(({ members }) => members.length)).toEqual([3]);
+    expect(instances().map(({ nodes }) => nodes.length)).toEqual([3]);
 
     // A reboot empties /tmp, where the tutorials keep all data.
     const name = instances()[0]?.name;
     await run(`ottla stop ${name}`);
     for (const path of ['zookeeper', 'logs-0', 'logs-1']) rmSync(join(cwd, path), { recursive: true });
     await run(`ottla start ${name}`);
-    expect(instances()).toMatchObject([{ name, members: Array(3).fill({ isRunning: true, isMissing: false }) }]);
+    expect(instances()).toMatchObject([{ name, nodes: Array(3).fill({ state: 'running', isMissing: false }) }]);
   },
   TIMEOUT_MS,
 );

@@ -30,7 +30,7 @@ function kraftMachine() {
     untilReady: (count: number) =>
       until(
         `${count} nodes are ready`,
-        () => machine.instances().filter(({ isRunning, node }) => isRunning && !node?.isStarting).length === count,
+        () => machine.instances().filter(({ nodes }) => nodes[0]?.state === 'running').length === count,
         60_000,
       ),
   };
