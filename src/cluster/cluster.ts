@@ -10,7 +10,6 @@ import { unregisterBroker } from '../client/admin/cluster/cluster.ts';
 import { propertiesText } from '../configs/properties.ts';
 import type { UserChanges } from '../security/setup/user-changes.ts';
 import { userChangesVariable } from '../security/setup/user-changes.ts';
-import { start } from '../tools/ottla/serve/start.ts';
 import { clientOf } from './cluster-client.ts';
 import { writePermission } from './control-permission.ts';
 import { Cuts } from './faults/cuts.ts';

@@ -1,5 +1,5 @@
 /** Keeps the records of `instance-records.ts` in step with the brokers and clusters that exist. */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { systemClock } from '../base/clock.ts';
 import { attempt } from '../base/errors.ts';
@@ -10,6 +10,7 @@ import { realDirectory } from '../base/system/files/real-directory.ts';
 import { removeAbandonedScopes } from '../base/system/files/runtime-directory.ts';
 import { defaultDirectory } from '../base/system/files/user-directories.ts';
 import { environmentOf } from '../base/system/processes/proc-files.ts';
+import { readTextFile } from '../base/text/decode.ts';
 import { ClusterError, ClusterLayout } from '../cluster/layout.ts';
 import { brokerVariablesIn } from '../configs/variables.ts';
 import type { InstanceNode, LocalCluster, LocalInstance } from './instance.ts';
@@ -128,7 +129,7 @@ function syncCluster(
   if (isMissing || kind === 'broker') return;
   const variables = stored?.variables ?? variablesOf(nodes) ?? {};
   const spec = stored && !stored.variables && Object.keys(variables).length > 0 ? { ...stored, variables } : stored;
-  const isLost = (file: string): boolean => !attempt(() => parseObject(readFileSync(file, 'utf8')));
+  const isLost = (file: string): boolean => !attempt(() => parseObject(readTextFile(file)));
   // A purge removes the data first, and is not undone here.
   if (nodes.some(({ dataDirs }) => dataDirs.some(existsSync)))
     attempt(() => {

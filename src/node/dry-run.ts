@@ -1,5 +1,4 @@
 import { nodeFileSystem } from '../base/system/files/file-system.ts';
-import { type ListenFunction, systemEnvironment } from '../broker/index.ts';
 import type { NodeOptions } from './start-node.ts';
 import { startNode } from './start-node.ts';
 /**
@@ -27,10 +26,8 @@ export async function dryRunNode(options: NodeOptions, ownPorts: readonly number
     fileSizeBytes,
     makeDirectory,
   };
-  const listen: ListenFunction = (given) =>
-    systemEnvironment.listen(ownPorts.includes(given.port) ? { ...given, port: 0 } : given);
-  const environment = { ...options.environment, fileSystem, listen };
-  await startNode({ ...options, environment, http: undefined, isDryRun: true, onOpened: pass }).catch(
+  const environment = { ...options.environment, fileSystem };
+  await startNode({ ...options, environment, http: undefined, dryRun: { ownPorts }, onOpened: pass }).catch(
     (error: unknown) => {
       if (!hasPassed) throw error;
     },

@@ -35,8 +35,8 @@ export interface NodeOptions extends Omit<BrokerServerOptions, 'beforeOpening' |
   readonly allowsControl?: boolean;
   /** Set to let clients in containers in. */
   readonly containers?: ContainerOptions | undefined;
-  /** True when the start will end before it locks its directory. */
-  readonly isDryRun?: boolean;
+  /** Set when the start will end before it locks its directory. It opens free ports instead of `ownPorts`. */
+  readonly dryRun?: { readonly ownPorts: readonly number[] };
   /** True for a broker of tests, whose groups get short heartbeats by default. */
   readonly isForTests?: boolean;
   /** The directory of the cluster that this node belongs to, when a launcher has started it. */
@@ -73,13 +73,14 @@ const backgroundClock: Clock = {
   schedule: (delayMs, run) => systemClock.schedule(delayMs, run, true),
 };
 
-function observed(environment: BrokerEnvironment, onConnection: (() => void) | undefined): BrokerEnvironment {
-  if (onConnection === undefined) return environment;
+function withListenOptions(environment: BrokerEnvironment, { onConnection, dryRun }: NodeOptions): BrokerEnvironment {
+  if (onConnection === undefined && dryRun === undefined) return environment;
   const listen: ListenFunction = (options) =>
     environment.listen({
       ...options,
+      port: dryRun?.ownPorts.includes(options.port) ? 0 : options.port,
       onStream(stream) {
-        onConnection();
+        onConnection?.();
         options.onStream(stream);
       },
     });
@@ -104,7 +105,7 @@ function faultsOptions(
 export async function startNode(options: NodeOptions): Promise<StartedNode> {
   const { folder, isInBackground = false } = options;
   const background = isInBackground && { clock: backgroundClock, listen: tcpListenInBackground };
-  const plain = observed({ ...systemEnvironment, ...background, ...options.environment }, options.onConnection);
+  const plain = withListenOptions({ ...systemEnvironment, ...background, ...options.environment }, options);
   const containers =
     options.containers && new (await import('./containers.ts')).ContainerAccess(plain, options.containers);
   const environment = containers === undefined ? plain : { ...plain, listen: containers.listen };
@@ -134,7 +135,7 @@ export async function startNode(options: NodeOptions): Promise<StartedNode> {
       ...options,
       properties,
       ...secured?.options,
-      onConfigured: options.isDryRun ? secured?.check : undefined,
+      onConfigured: options.dryRun ? secured?.check : undefined,
       faults: faultsOptions(options, allowsControl),
       userChanges: secured?.options.userChanges ?? options.userChanges,
       environment: isAllRemoved ? { ...environment, fileSystem: ephemeralFileSystem } : environment,

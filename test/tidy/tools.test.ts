@@ -7,16 +7,11 @@ const toolsFolder = join(import.meta.dirname, '../../src/tools');
 
 /** The tools that may import another tool, each with its reason. */
 const ALLOWED: Readonly<Record<string, string>> = {
-  'kafka/server-stop -> ottla/serve': 'it reads the options with which a node was started',
   'kafka/server-start -> ottla/serve': 'it translates its command line and runs ottla serve',
   'kafka/zookeeper-server-start -> kafka/server-start': 'it starts its controller as that script starts a broker',
-  'ottla/start -> ottla/serve': 'it starts a broker as ottla serve --detach does',
-  'ottla/start -> ottla/cluster': 'it starts a cluster as ottla cluster start does',
-  'ottla/start -> ottla/compose': 'it starts a project as ottla compose start does',
   'ottla/acls -> kafka/acls': 'both show ACLs, and warn of the same mistakes in new ones',
   'ottla/configs -> ottla/topics': 'it takes units and finds topics as ottla topics alter does',
   'ottla/completion -> ottla/schemas': 'it lists the subjects of the registry that the command would use',
-  'ottla/restart -> ottla/start': 'a restart ends with a start',
   'ottla/compose -> ottla/cluster': 'it runs clusters, and reports them as ottla cluster does',
   'kafka/consumer-groups -> ottla/doctor': "at a terminal it prints the doctor's finding under the table of a group",
   'kafka/streams-application-reset -> kafka/streams-groups':

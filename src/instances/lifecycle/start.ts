@@ -1,11 +1,12 @@
 /** Starts the nodes of an instance of any kind with the options that it had. */
 import { settleAll } from '../../base/waiting/settle-all.ts';
-import { isClassicClusterId, isZooKeeperNode } from '../classic-clusters.ts';
+import { isZooKeeperNode } from '../classic-clusters.ts';
 import type { LifecycleContext } from '../context.ts';
 import { rejection } from '../error.ts';
 import type { LocalInstance } from '../instance.ts';
-import { clustersOf, isAlive, nodesWith, titleOf } from '../instance.ts';
+import { clustersOf, isAlive, isEphemeral, nodesWith, titleOf } from '../instance.ts';
 import { localInstances } from '../instances.ts';
+import { hasMetadata } from '../nodes.ts';
 import type { ServeOptions } from '../options/broker-options.ts';
 import { checkParentExists } from './missing-data.ts';
 import { hasLostData, stopInstance } from './stop.ts';
@@ -56,22 +57,32 @@ export async function startInstance(
   context: LifecycleContext,
   selection: Selection = {},
 ): Promise<void> {
-  await run(await prepare(instance, context, selection, false), instance, context);
+  const starts = await prepare(instance, context, selection, false);
+  await run(starts, instance, context).catch(async (error: unknown) => {
+    // A stopped instance is not left half started.
+    const now =
+      starts.length > 1 &&
+      !instance.isRunning &&
+      localInstances(context.env).find(({ name }) => name === instance.name);
+    if (now) await stopInstance(now, context);
+    throw error;
+  });
 }
 
-/** A broker of a classic cluster can only start with the controller that it has joined. */
-function checkController(instance: LocalInstance, { env }: LifecycleContext): void {
-  if (!isClassicClusterId(instance.clusterId) || instance.isMissing) return;
-  const all = localInstances(env).flatMap(({ clusterId, nodes }) => (clusterId === instance.clusterId ? nodes : []));
-  const controller = all.find(({ entry }) => isZooKeeperNode(entry));
+/** A node can only start with the metadata log of its cluster, which a running controller may have lost unnoticed. */
+function checkControllers(instance: LocalInstance, { env }: LifecycleContext): void {
+  const controllers = localInstances(env)
+    .flatMap(({ nodes }) => nodes)
+    .filter(({ clusterId, roles }) => clusterId === instance.clusterId && roles.includes('controller'));
+  const [first] = controllers;
   const problem = `${titleOf(instance)} would not start again, because`;
-  if (controller === undefined || controller.isMissing)
+  if (first && !isEphemeral(instance) && controllers.every((node) => node.state !== 'starting' && !hasMetadata(node)))
     throw rejection(
-      `${problem} the data of its controller is gone`,
-      `Restore its dataDir, or run: ottla purge ${instance.name}`,
+      `${problem} the metadata log in ${first.directory} is gone`,
+      `Restore it, or run: ottla purge ${instance.name}`,
     );
-  if (!isAlive(controller) && controller.directory !== instance.directory)
-    throw rejection(`${problem} its controller is stopped`, `First run: ottla start ${controller.name}`);
+  if (first && isZooKeeperNode(first.entry) && !isAlive(first) && first.directory !== instance.directory)
+    throw rejection(`${problem} its controller is stopped`, `First run: ottla start ${first.name}`);
 }
 
 /** Stops no working node before the start is validated. */
@@ -82,7 +93,7 @@ export async function restartInstance(
 ): Promise<void> {
   const starts = await prepare(instance, context, { ids }, true);
   if (nodesWith(ids, instance).some((node) => isAlive(node) && !hasLostData(node))) {
-    checkController(instance, context);
+    checkControllers(instance, context);
     await settleAll(starts.map((start) => start.check()));
   }
   if (!(await stopInstance(instance, context, ids)))

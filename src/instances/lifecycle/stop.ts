@@ -40,7 +40,11 @@ export async function endNode(
   const isLost = hasLostData(node);
   const process = cluster && new NodeProcess(id, cluster.layout, nodeFileSystem, clock);
   if (!isLost && process !== undefined && process.state() !== 'stopped') return process[how]().then(() => true);
-  if (!isAlive(node) || entry === undefined || findProcess(entry) === undefined) return true;
+  if (!isAlive(node) || entry === undefined || findProcess(entry) === undefined) {
+    // This removes the file of a crashed process.
+    await process?.stop();
+    return true;
+  }
   if (!isLost && how === 'stop') return stopNode(provenNode(entry), clock);
   await killNode(provenNode(entry), clock);
   if (isLost)

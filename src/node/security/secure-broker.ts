@@ -5,7 +5,6 @@ import { isForeignFile, OWN_FILE_MARK, OWNER_ONLY, SECURITY_FILE_NAMES } from '.
 import { storageError } from '../../base/system/files/storage-error.ts';
 import type { BrokerView } from '../../broker/broker-view.ts';
 import type { BrokerServer, BrokerServerOptions } from '../../broker/index.ts';
-import { METADATA_DIRECTORY } from '../../broker/storage/data-dir.ts';
 import { dataDirsOf } from '../../configs/log-dirs.ts';
 import { listOf, propertiesText } from '../../configs/properties.ts';
 import { keepCertificates } from '../../security/certificates/kept-certificates.ts';
@@ -116,7 +115,7 @@ export function secureBroker(
       writeClientFiles(fileSystem, directory, { ...accessOf(server), bootstrapServers: server.bootstrapServers });
     });
   };
-  const hasMetadata = fileSystem.exists(join(given.get('metadata.log.dir') ?? directory, METADATA_DIRECTORY));
+  const hasMetadata = fileSystem.exists(join(given.get('metadata.log.dir') ?? directory, '__cluster_metadata-0'));
   const toStore = users.filter(
     ({ name }) =>
       !(hasMetadata && repeatedUsers.includes(name) && (former === undefined || storedNames.includes(name))),

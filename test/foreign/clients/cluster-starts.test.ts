@@ -66,6 +66,9 @@ const STARTS: Record<string, Start> = {
   async 'ottla cluster up'(machine) {
     return JSON.parse((await machine.run('ottla cluster up -d --port 0 --json')).stdout).bootstrapServers;
   },
+  async 'ottla start --brokers 3'(machine) {
+    return JSON.parse((await machine.run('ottla start --brokers 3 --port 0 --json')).stdout).bootstrapServers;
+  },
   async 'ottla compose up'(machine, ports) {
     const services = ports.map((port, id) => {
       const environment = {

@@ -1,6 +1,7 @@
 /** Goal: advice about a stopped node of a local cluster names it and the way back, and never leads to a broker that takes its port. */
-
+import { once } from 'node:events';
 import { cpSync } from 'node:fs';
+import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { systemClock } from '../../../src/base/clock.ts';
@@ -99,19 +100,15 @@ test('the command names the folder of a cluster that is not the default one', as
   expect(text).toMatch(/ottla cluster start 1 --data-dir \S*cluster"?\n/);
 });
 
-test('serve warns before it takes the port, and the start of the node names that process', async () => {
-  const broker = await serve(['--port', `${portOf(0)}`], { env });
+test('serve does not take the port, and a node whose port another program has is not offered another one', async () => {
+  await expect(serve(['--port', `${portOf(0)}`], { env })).rejects.toThrow(/stopped node 1 .*ottla cluster start 1/);
+  const server = createServer().listen(portOf(0), '127.0.0.1');
+  await once(server, 'listening');
   try {
-    await until('the warning', () =>
-      /node 1 of your cluster is stopped.*ottla cluster start 1/s.test(broker.process.stderr),
-    );
-    const refusal = await start('cluster start 1').ended;
-    expect(refusal).toMatch(
-      new RegExp(`is in use by broker "(.+)" \\(process ${broker.ready.pid}\\)\\.\nStop it with "ottla stop \\1"`),
-    );
-    expect(refusal + (await start('cluster start').ended)).not.toContain('--port');
+    for (const line of ['cluster start 1', 'cluster start'])
+      expect(await start(line).ended).toMatch(/is in use by another process\.\sThe node needs it\./);
   } finally {
-    await broker.stop();
+    server.close();
   }
 });
 

@@ -1,5 +1,4 @@
 /** Goal: `ottla cluster` shows what runs, loses no data through a mistake, and never leaves half a cluster behind. */
-
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
@@ -71,6 +70,9 @@ test('starting twice is harmless, another number of brokers is refused, and a br
   const other = await verb('start', '--detach', '--brokers', '2');
   expect([other.code, other.stderr]).toEqual([1, expect.stringContaining('has --brokers 1;')]);
   writeFileSync(join(folder, 'cluster.json'), '{');
+  expect((await verb('status')).code).toBe(0);
+  // This is no truncated file, so the registry's copy does not replace it.
+  writeFileSync(join(folder, 'cluster.json'), '{}');
   expect((await verb('status')).stderr).toContain('ottla cluster purge removes the cluster');
   const pid = pidOf(1);
   expect(isAlive(pid)).toBe(true);

@@ -1,5 +1,4 @@
 /** Goal: `ottla compose` acts like `docker compose`: up can be repeated, changed files take effect, projects stay apart. */
-
 import { existsSync, mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
@@ -430,9 +429,10 @@ test('a project is refused when another project now has its port, and does not t
 test('a second Ctrl-C kills brokers that do not stop', async () => {
   write('shop/compose.yml', broker('kafka', port));
   const args = [join(repository, 'bin', 'ottla'), 'compose', '--data-dir', join(folder, 'data'), 'up'];
-  const up = new BackgroundProcess(process.execPath, args, { cwd: join(folder, 'shop') });
+  write('hang.cjs', "process.on('SIGTERM', () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0));");
+  const env = { NODE_OPTIONS: `--require ${JSON.stringify(join(folder, 'hang.cjs'))}` };
+  const up = new BackgroundProcess(process.execPath, args, { cwd: join(folder, 'shop'), env });
   await until('the broker is ready', () => up.stdout.includes('kafka ready on'));
-  process.kill(Number(await output('ps', '-q')), 'SIGSTOP');
   up.child.kill('SIGINT');
   await until('it stops', () => up.stderr.includes('stopping'));
   // Two signals within 300 ms count as one, because npm passes the terminal's signal on a second time.

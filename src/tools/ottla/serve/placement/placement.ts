@@ -8,6 +8,7 @@ import type { ServeOptions } from '../../../../instances/options/broker-options.
 import { isClassicBroker } from '../../../../instances/options/zookeeper-files.ts';
 import { checkNotReserved } from '../../../../instances/ports.ts';
 import { startedNodes } from '../../../../instances/running-nodes.ts';
+import { dryRunNode } from '../../../../node/dry-run.ts';
 import { type NodeOptions, type StartedNode, startNode } from '../../../../node/start-node.ts';
 import type { CommandContext } from '../../../framework/context.ts';
 import type { Placement, Start } from './local-nodes.ts';
@@ -44,7 +45,6 @@ async function place(start: Start): Promise<Placement> {
 /** Throws what {@link startInCluster} is known to throw. */
 export async function checkInCluster(node: NodeOptions, options: ServeOptions, io: CommandContext): Promise<void> {
   const placement = await place({ node, options, io, lock: async () => {}, warn: () => {} });
-  const { dryRunNode } = await import('../../../../node/dry-run.ts');
   await dryRunNode({ ...node, ...placement.node }, options.dryRun?.ownPorts ?? []);
 }
 

@@ -1,13 +1,10 @@
 /** The cluster id of a KRaft node whose directories are not formatted. All nodes of one quorum must get the same. */
 import { createHash } from 'node:crypto';
-import { statSync } from 'node:fs';
-import { join } from 'node:path';
 import type { Clock } from '../../../../base/clock.ts';
-import { attempt } from '../../../../base/errors.ts';
 import { listOf } from '../../../../configs/properties.ts';
-import { entriesOf } from '../../../../instances/instance-records.ts';
 import type { Address } from '../../../../instances/node-addresses.ts';
 import { addressOf, keyOf } from '../../../../instances/node-addresses.ts';
+import { hasMetadata } from '../../../../instances/nodes.ts';
 import { configProblem } from '../../../../instances/options/zookeeper-files.ts';
 import { tcpConnector } from '../../../../network/connector.ts';
 import { PeerConnection } from '../../../../network/peer-connection.ts';
@@ -65,12 +62,6 @@ function quorumKeys(properties: Properties): { named: string[]; own: string[] } 
   const listeners = [...listOf(properties.get('listeners')), ...listOf(properties.get('advertised.listeners'))];
   const own = listeners.filter((listener) => names.includes(listener.replace(/:.*/s, '').toUpperCase()));
   return { named: controllersIn(properties).map(keyOf), own: own.map((listener) => keyOf(addressOf(listener))) };
-}
-
-/** False for a node that has never reached its quorum. */
-function hasMetadata({ dataDirs }: LocalNode): boolean {
-  const files = dataDirs.flatMap((directory) => entriesOf(join(directory, '__cluster_metadata-0')));
-  return files.some((path) => path.endsWith('.log') && attempt(() => statSync(path).size));
 }
 
 /**

@@ -2,8 +2,8 @@
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { runtimeDirectories } from '../../../../../src/base/system/files/runtime-directory.ts';
 import { commandLineOf } from '../../../../../src/base/system/processes/proc-files.ts';
+import { readRecords, writeRecord } from '../../../../../src/instances/instance-records.ts';
 import { command as serve } from '../../../../../src/tools/ottla/serve/command.ts';
 import { BackgroundProcess, freePort, repository } from '../../../../support/processes.ts';
 import { runCaptured } from '../../../../support/tool-io.ts';
@@ -66,9 +66,7 @@ test('a start says that it cannot write its log or its lock', async () => {
 
 test('a broker of an earlier release is not offered a start by name, which would lack its options', async () => {
   await user.detach('--name', 'shop');
-  const [entries = ''] = runtimeDirectories(user.env);
-  const path = join(entries, readdirSync(entries)[0] ?? '');
-  writeFileSync(path, JSON.stringify({ ...JSON.parse(readFileSync(path, 'utf8')), dataDirs: undefined }));
+  for (const record of readRecords(user.env)) writeRecord({ ...record, start: undefined }, user.env);
   expect((await user.run('stop')).stdout).toContain('repeat its command line');
 });
 

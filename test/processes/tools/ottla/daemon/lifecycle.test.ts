@@ -64,7 +64,7 @@ test('clusters and compose projects start, restart and stop by their names', asy
   expect(await jsonOf('topics create orders --profile lab')).toMatchObject([{ partitions: 4 }]);
   for (const line of ['serve -d --name lab', 'cluster up -d --name shop', 'cluster up -d --name LAB'])
     expect((await user.run(...line.split(' '))).stderr).toContain('already exists');
-  expect((await user.run('start', 'lab', '--tls')).stderr).toContain('ottla cluster up -d --name lab');
+  expect((await user.run('start', 'lab', '--tls')).stderr).toContain('stop it first: ottla cluster stop --name lab');
   await succeeds('stop --all');
   expect(await states()).toEqual(['lab stopped', 'shop stopped']);
   await succeeds('cluster down -v --name lab');
@@ -85,18 +85,17 @@ test('a restart that would lose data or fail leaves the broker running', async (
   expect(await states()).toEqual(['shop running']);
 });
 
-test('a line without a name says which instance it means, and never changes one beside the selected one', async () => {
+test('a line without a name says which instance it means, and never deletes one beside the selected one', async () => {
   await Promise.all(['', ' --name lab'].map((name) => succeeds(`cluster up -n 1 -d --port 0${name}`)));
   await succeeds('profile use lab');
-  for (const line of ['cluster kill 1', 'cluster purge --yes', 'cluster down -v', 'cluster restart', 'cluster up -d']) {
+  for (const line of ['cluster purge --yes', 'cluster down -v']) {
     const refusal = expect.stringMatching(/"lab" is selected .* --name lab/);
     expect(await user.run(...line.split(' ')), line).toMatchObject({ code: 1, stderr: refusal });
   }
   const { name, clusterId } = await jsonOf('status');
   expect([name, (await jsonOf('cluster status')).clusterId]).toEqual(['lab', clusterId]);
   await succeeds('stop lab');
-  for (const command of ['stop', 'restart'])
-    expect(await user.run(command)).toMatchObject({ code: 1, stderr: expect.stringContaining(`${command} lab, or`) });
+  for (const line of ['stop', 'cluster restart 1']) expect((await succeeds(line)).stderr).toMatch(/^Using "cluster"/);
   expect(await states()).toEqual(['cluster running', 'lab stopped']);
   await succeeds('profile add staging -b localhost:1');
   await succeeds('profile use staging');
