@@ -78,8 +78,9 @@ async function workingBroker(plan: BrokerPlan): Promise<StartedBroker | undefine
 async function inputsOf(given: ServeOptions, plan: BrokerPlan): Promise<ServeOptions> {
   if (plan.problem !== undefined) throw plan.problem;
   const { users, seedSource } = (await readInputs(plan.options, plan.context)).complete;
-  const last = plan.options.isRepeated && given.users === undefined ? plan.node?.lastStart?.options.users : undefined;
-  const same = users?.filter((user) => last?.includes(user) || last?.includes(userNameIn(user))).map(userNameIn);
+  // `serve` takes OTTLA_USERS like --user. For a plain restart it is just left over in the shell.
+  const isGiven = given.users !== undefined || (!given.addsToLast && plan.context.env['OTTLA_USERS']);
+  const same = users?.filter((user) => !isGiven && plan.node?.lastStart?.options.users?.includes(user)).map(userNameIn);
   return { ...(users && { users }), repeatedUsers: given.repeatedUsers ?? same, seedSource };
 }
 
