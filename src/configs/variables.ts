@@ -22,6 +22,6 @@ export function variablesOfProperties(env: Readonly<Record<string, string | unde
 
 /** The variables that configure a broker. KAFKA_OPTS may name its JAAS file. */
 export function brokerVariablesIn(env: Readonly<Record<string, string | undefined>>): Record<string, string> {
-  const names = [...variablesOfProperties(env).values(), ...(env['KAFKA_OPTS'] ? ['KAFKA_OPTS'] : [])];
+  const names = [...variablesOfProperties(env).values(), ...(env['KAFKA_OPTS'] === undefined ? [] : ['KAFKA_OPTS'])];
   return Object.fromEntries(names.map((name) => [name, env[name] ?? '']));
 }

@@ -127,3 +127,12 @@ export function nodesWith(ids: readonly number[] | undefined, { nodes }: LocalIn
     throw new ClusterError(`there is no node ${unknown}; the cluster has ${nodes.map(({ id }) => id).join(', ')}`);
   return nodes.filter(({ id = -1 }) => ids?.includes(id) ?? true);
 }
+
+/** An instance with only its nodes in one directory. */
+export function partOf({ name, kind, nodes }: LocalInstance, directory: string): LocalInstance {
+  return instanceOf(
+    name,
+    kind,
+    nodes.filter((node) => node.directory === directory),
+  );
+}

@@ -37,10 +37,10 @@ export function heldPortError(
 }
 
 /** Throws an error again, and adds the holder to a PortError. A node keeps its port while other nodes of its cluster run. */
-export function throwWithHolder(error: unknown, isOfOneNode: boolean, env: NodeJS.ProcessEnv): never {
+export function throwWithHolder(error: unknown, hasFixedPorts: boolean, env: NodeJS.ProcessEnv): never {
   if (!(error instanceof PortError)) throw error;
   const { port, message, remedy } = error;
-  const canChoose = !isOfOneNode && !reservingNodes(env).some(({ node }) => node.ports.includes(port));
+  const canChoose = !hasFixedPorts && !reservingNodes(env).some(({ node }) => node.ports.includes(port));
   const hint = canChoose ? 'Choose other ports with --port, or free ones with --port 0.' : 'The node needs it.';
   const held = heldPortError(port, remedy ?? (canChoose ? 'use --port 0 for free ports' : undefined), env);
   throw held ?? new InstanceError('PORT_IN_USE', message, remedy ? {} : { hint });
@@ -81,7 +81,7 @@ export function checkNotReserved(
   }
 }
 
-function nodeStartCommand(
+export function nodeStartCommand(
   { kind, startCommand }: LocalInstance,
   { id, name, cluster }: InstanceNode,
   env: NodeJS.ProcessEnv,

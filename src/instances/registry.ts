@@ -14,7 +14,7 @@ import { readTextFile } from '../base/text/decode.ts';
 import { ClusterError, ClusterLayout } from '../cluster/layout.ts';
 import { brokerVariablesIn } from '../configs/variables.ts';
 import type { InstanceNode, LocalCluster, LocalInstance } from './instance.ts';
-import { clustersOf, instanceOf } from './instance.ts';
+import { clustersOf, partOf } from './instance.ts';
 import {
   clusterIdIn,
   hasData,
@@ -127,7 +127,7 @@ function syncCluster(
   const { name, kind, clusterId, bootstrapServers, isMissing, nodes } = partOf(instance, cluster.layout.directory);
   const { layout, path, spec: stored, composeNotes, allowControl } = cluster;
   if (isMissing || kind === 'broker') return;
-  const variables = stored?.variables ?? variablesOf(nodes) ?? {};
+  const variables = variablesOf(nodes.filter(({ entry }) => entry && (entry.version ?? '0.6.0') === '0.6.0')) ?? {};
   const spec = stored && !stored.variables && Object.keys(variables).length > 0 ? { ...stored, variables } : stored;
   const isLost = (file: string): boolean => !attempt(() => parseObject(readTextFile(file)));
   // A purge removes the data first, and is not undone here.
@@ -164,14 +164,6 @@ export function syncInstances(env: NodeJS.ProcessEnv, newClusters: readonly stri
     .flatMap(({ nodes }) => nodes)
     .filter((node) => !node.cluster && syncBroker(node, records.get(node.directory), env));
   return completed.length > 0 ? localInstances(env, newClusters) : all;
-}
-
-function partOf({ name, kind, nodes }: LocalInstance, directory: string): LocalInstance {
-  return instanceOf(
-    name,
-    kind,
-    nodes.filter((node) => node.directory === directory),
-  );
 }
 
 /** The instance of a cluster's directory, with only the nodes there. The cluster of a test gets no record by this. */

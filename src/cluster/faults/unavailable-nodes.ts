@@ -1,8 +1,7 @@
 import { plural } from '../../base/text/counts.ts';
 import type { ControllerCount } from '../../client/environment.ts';
 import type { Cluster } from '../cluster.ts';
-import type { NodeRole, NodeSpec } from '../layout.ts';
-import type { NodeState } from '../processes/node-process.ts';
+import type { NodeSpec } from '../layout.ts';
 
 /**
  * Nodes that cannot take part now, each with the reason: a user paused them, or cut them off from the majority of the
@@ -26,7 +25,7 @@ export function unavailableNodes(cluster: Cluster): Map<number, 'paused' | 'cut 
 
 /** Counts the controllers, and those among them whose process runs and is not paused. */
 export function countControllers(
-  nodes: readonly { readonly roles: readonly NodeRole[]; readonly state: NodeState }[],
+  nodes: readonly { readonly roles: readonly string[]; readonly state: string }[],
 ): ControllerCount {
   const controllers = nodes.filter(({ roles }) => roles.includes('controller'));
   return { all: controllers.length, present: controllers.filter(({ state }) => state === 'running').length };

@@ -1,15 +1,13 @@
 /** Starts the nodes whose properties are generated: those of `ottla cluster` and of compose projects. */
 import { randomUuid } from '../../base/random.ts';
+import { nodeFileSystem } from '../../base/system/files/file-system.ts';
 import { realDirectory } from '../../base/system/files/real-directory.ts';
 import { safeLine } from '../../base/text/escape.ts';
-import { settleAll } from '../../base/waiting/settle-all.ts';
 import { Cluster } from '../../cluster/cluster.ts';
-import { PortChoice } from '../../cluster/compose/planning/port-choice.ts';
 import { recoveryAdvice } from '../../cluster/faults/unavailable-nodes.ts';
 import type { ClusterSpec } from '../../cluster/layout.ts';
-import { ClusterError, isBroker, portsOf } from '../../cluster/layout.ts';
+import { ClusterError, ClusterLayout, isBroker } from '../../cluster/layout.ts';
 import { withLauncherLock } from '../../cluster/processes/launcher-lock.ts';
-import { isWorking } from '../../cluster/readiness.ts';
 import { changeSpec } from '../../cluster/spec/changes.ts';
 import { containerPortsOf } from '../../cluster/spec/container-ports.ts';
 import type { ClusterPlan } from '../../cluster/spec/plan.ts';
@@ -24,8 +22,8 @@ import type { UserChanges } from '../../security/setup/user-changes.ts';
 import type { LifecycleContext } from '../context.ts';
 import { clusterEnvironment } from '../context.ts';
 import { type InstanceError, rejection } from '../error.ts';
-import type { ClusterOptions, LocalCluster, LocalInstance } from '../instance.ts';
-import { clustersOf, DEFAULT_CLUSTER, nodesWith, titleOf } from '../instance.ts';
+import type { ClusterOptions, LocalInstance } from '../instance.ts';
+import { clustersOf, DEFAULT_CLUSTER, titleOf } from '../instance.ts';
 import { removeRecord, writeRecord } from '../instance-records.ts';
 import { localInstances } from '../instances.ts';
 import { portIn } from '../nodes.ts';
@@ -34,9 +32,7 @@ import { throwWithHolder } from '../ports.ts';
 import { findInstanceIn, forgetMissing, syncInstances } from '../registry.ts';
 import { markSeeding } from '../seeding.ts';
 import { writeClusterSeed } from './cluster-seed.ts';
-import { dryRun } from './detached-broker.ts';
 import { reportFreshStart } from './missing-data.ts';
-import type { PreparedStart } from './start.ts';
 import { killLostNodes } from './stop.ts';
 
 /** The reason why a command still runs after Ctrl-C. */
@@ -59,7 +55,7 @@ const LASTING: readonly OptionName[] = optionsTakenBy('cluster').flatMap(([name]
   ['port', 'seed', 'faults'].includes(name) ? [] : name,
 );
 
-function lostOptionsError(instance: LocalInstance): InstanceError {
+export function lostClusterError(instance: LocalInstance): InstanceError {
   const { name, kind, isMissing, directory } = instance;
   if (!isMissing)
     return rejection(
@@ -94,7 +90,7 @@ function optionsToRepeat(
 ): ClusterOptions {
   const [last = {}]: ClusterOptions[] = clustersOf(known);
   const isByName = name !== undefined && LASTING.every((option) => options[option] === undefined);
-  if (!known.isMissing || (isByName && last.spec === undefined)) throw lostOptionsError(known);
+  if (!known.isMissing || (isByName && last.spec === undefined)) throw lostClusterError(known);
   if (last.spec && !last.composeNotes && (isByName || options.dataDir === undefined)) return last;
   report(
     `${known.name} starts with the options of this command line, not with those of its last start${last.spec?.security?.users.length && !options.users ? ', which required SASL' : ''}`,
@@ -204,72 +200,8 @@ export function startCluster(
   }, NODES_TO_STOP);
   const start = (): Promise<StartedCluster> => findOrCreate(location, options, () => isCancelled, context);
   return withLauncherLock(location.directory, context.clock, () => isCancelled, start)
-    .catch((error: unknown) => throwWithHolder(error, false, context.env))
+    .catch((error: unknown) =>
+      throwWithHolder(error, new ClusterLayout(location.directory, nodeFileSystem).hasComposeNotes(), context.env),
+    )
     .finally(unhook);
-}
-
-/** Validates the start of some nodes with a description that need not be the stored one. */
-export async function checkNodes(
-  cluster: Cluster,
-  spec: ClusterSpec,
-  ids: readonly number[],
-  context: LifecycleContext,
-): Promise<void> {
-  const { layout } = cluster;
-  // A start writes several files, so it fails on a full disk.
-  layout.writeSpec(cluster.spec);
-  const env = { ...spec.variables, ...context.env };
-  const ownPorts = cluster.runningIds().flatMap((id) => portsOf(cluster.node(id)));
-  const flags = cluster.weakeningFlags;
-  const weakening = { noUsers: flags.includes('--no-users'), ...(flags.includes('--no-acls') && { acls: false }) };
-  const checks = spec.nodes
-    .filter(({ id }) => ids.includes(id))
-    .map(async (node) => {
-      const file = { configFile: layout.propertiesPath(node.id), fileProperties: cluster.propertiesOf(node, spec) };
-      const options = {
-        ...file,
-        ...weakening,
-        clusterDir: layout.directory,
-        clusterId: spec.clusterId,
-        controllersAt: [],
-      };
-      // A busy controller port is replaced.
-      await dryRun(options, [...ownPorts, node.controllerPort ?? 0], { ...context, env });
-    });
-  await settleAll(checks);
-}
-
-export function prepareCluster(
-  instance: LocalInstance,
-  { path, spec, layout }: LocalCluster,
-  ids: readonly number[] | undefined,
-  context: LifecycleContext,
-): PreparedStart {
-  const isCompose = instance.kind === 'compose';
-  // The users, ACLs and topics of a compose project are in its file.
-  if (!layout.exists() && (spec === undefined || isCompose)) throw lostOptionsError(instance);
-  const open = (): Cluster => Cluster.open(path, clusterEnvironment(context));
-  const selected = ids ?? spec?.nodes.map(({ id }) => id) ?? [];
-  return {
-    check: async () => checkNodes(open(), open().spec, selected, context),
-    async run() {
-      if (ids === undefined && !isCompose) return startCluster({ directory: path }, {}, context);
-      await killLostNodes(instance, context);
-      const [cluster, startedMs] = [open(), context.clock.nowMs()];
-      // Like Docker, this rejects paused services.
-      const working = await Promise.all(selected.map((id) => isWorking(cluster, id)));
-      const ports = new PortChoice(new Set());
-      for (const { id = 0, name, directory } of nodesWith(
-        selected.filter((_, i) => !working[i]),
-        instance,
-      ))
-        for (const port of name && directory === layout.directory ? portsOf(cluster.node(id)) : [])
-          await ports.claim(port, name ?? '').catch((error: unknown) => throwWithHolder(error, true, context.env));
-      if (ids === undefined) return startCluster({ directory: path }, {}, context);
-      await settleAll(ids.filter((_, i) => !working[i]).map((id) => cluster.startNode(id))).catch((error: unknown) =>
-        throwWithHolder(error, true, context.env),
-      );
-      return writeClusterSeed(cluster, { seed: undefined, startedMs }, context);
-    },
-  };
 }

@@ -34,7 +34,7 @@ async function prepare(
   if (flags.dataDir === undefined) checkParentExists(instance, context);
   const starts: PreparedStart[] = [];
   for (const cluster of clustersOf(instance))
-    starts.push((await import('./start-cluster.ts')).prepareCluster(instance, cluster, ids, context));
+    starts.push((await import('./cluster-nodes.ts')).prepareCluster(instance, cluster, ids, context));
   // The controller is the first node, and no broker becomes ready without it.
   for (const node of instance.nodes.filter(({ cluster }) => cluster === undefined))
     starts.push(await (await import('./start-broker.ts')).prepareBroker(node, flags, isRestart, context));

@@ -13,6 +13,7 @@ import { type Properties, propertiesText } from '../../../configs/properties.ts'
 import { isGone, withMembers } from '../../../instances/instance.ts';
 import { localInstances } from '../../../instances/instances.ts';
 import { PROFILE_NAME, profileNames, profilePath } from '../../../instances/profile-directory.ts';
+import { forgetMissing } from '../../../instances/registry.ts';
 import { CONNECT_TO_SETTING, tunnelText } from '../../../network/tunnels.ts';
 import { addressIn, doubtfulAddressIn } from '../../../security/client-settings/addresses.ts';
 import { kafkaSettings } from '../../../security/client-settings/kafka-settings.ts';
@@ -179,6 +180,7 @@ function addProfile(name: string, options: AddOptions, io: CommandContext) {
   // Neither a new password nor the repair of a flawed file may make a profile writable.
   if (options.readOnly ?? readOnlyProfileOf(name, io.env) !== undefined) properties.set(READ_ONLY_SETTING, 'true');
   nodeFileSystem.writeFileAtomically(path, propertiesText(Object.fromEntries(properties)), OWNER_ONLY);
+  forgetMissing(name, io.env);
   for (const warning of profileWarnings(layers, properties)) warn(io, safeLine(warning));
   const summary = profileSummary(name, io);
   const added = `Added the ${summary.readOnly ? 'read-only ' : ''}profile ${name} for ${address}, in ${path}.`;

@@ -1,0 +1,64 @@
+/** Validates and starts the nodes of an existing cluster or compose project. */
+import { settleAll } from '../../base/waiting/settle-all.ts';
+import { Cluster } from '../../cluster/cluster.ts';
+import type { ClusterSpec, NodeSpec } from '../../cluster/layout.ts';
+import { portsOf } from '../../cluster/layout.ts';
+import { isWorking } from '../../cluster/readiness.ts';
+import type { LifecycleContext } from '../context.ts';
+import { clusterEnvironment } from '../context.ts';
+import type { LocalCluster, LocalInstance } from '../instance.ts';
+import { checkNotReserved, throwWithHolder } from '../ports.ts';
+import { writeClusterSeed } from './cluster-seed.ts';
+import { dryRun } from './detached-broker.ts';
+import type { PreparedStart } from './start.ts';
+import { lostClusterError, startCluster } from './start-cluster.ts';
+import { killLostNodes } from './stop.ts';
+
+/** Validates the start of some nodes with a description that need not be the stored one. */
+export async function checkNodes(
+  cluster: Cluster,
+  spec: ClusterSpec,
+  ids: readonly number[],
+  context: LifecycleContext,
+): Promise<void> {
+  const { layout, weakeningFlags: flags } = cluster;
+  // A start writes several files, so it fails on a full disk.
+  layout.writeSpec(cluster.spec);
+  const env = { ...spec.variables, ...context.env };
+  const ownPorts = cluster.runningIds().flatMap((id) => portsOf(cluster.node(id)));
+  const weakening = { noUsers: flags.includes('--no-users'), ...(flags.includes('--no-acls') && { acls: false }) };
+  const shared = { ...weakening, clusterDir: layout.directory, clusterId: spec.clusterId, controllersAt: [] };
+  const check = async (node: NodeSpec): Promise<void> => {
+    checkNotReserved(portsOf(node), spec, env);
+    const file = { configFile: layout.propertiesPath(node.id), fileProperties: cluster.propertiesOf(node, spec) };
+    // A busy controller port is replaced.
+    await dryRun({ ...shared, ...file }, [...ownPorts, node.controllerPort ?? 0], { ...context, env });
+  };
+  await settleAll(spec.nodes.filter(({ id }) => ids.includes(id)).map(check));
+}
+
+export function prepareCluster(
+  instance: LocalInstance,
+  { path, spec, layout }: LocalCluster,
+  ids: readonly number[] | undefined,
+  context: LifecycleContext,
+): PreparedStart {
+  const isCompose = instance.kind === 'compose';
+  // The users, ACLs and topics of a compose project are in its file.
+  if (!layout.exists() && (spec === undefined || isCompose)) throw lostClusterError(instance);
+  const open = (): Cluster => Cluster.open(path, clusterEnvironment(context));
+  const selected = ids ?? spec?.nodes.map(({ id }) => id) ?? [];
+  return {
+    check: async () => checkNodes(open(), open().spec, selected, context),
+    async run() {
+      await killLostNodes(instance, context);
+      // This rejects a paused node, as Docker does. Only the start of a whole cluster leaves it paused.
+      const working = await Promise.all(ids || isCompose ? selected.map((id) => isWorking(open(), id)) : []);
+      if (ids === undefined) return startCluster({ directory: path }, {}, context);
+      const [cluster, startedMs] = [open(), context.clock.nowMs()];
+      const starts = ids.filter((_, i) => !working[i]).map((id) => cluster.startNode(id));
+      await settleAll(starts).catch((error: unknown) => throwWithHolder(error, true, context.env));
+      return writeClusterSeed(cluster, { seed: undefined, startedMs }, context);
+    },
+  };
+}
