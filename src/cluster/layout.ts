@@ -104,6 +104,8 @@ export interface ClusterSpec {
   readonly replicationFactor: number;
   /** The user's properties for every node. */
   readonly overrides: Readonly<Record<string, string>>;
+  /** The name with which it was created, in case its record is lost. */
+  readonly name?: string | undefined;
   /** The KAFKA_* variables of its starts. */
   readonly variables?: Readonly<Record<string, string>> | undefined;
   /** The origin of these properties in messages, when it is not `--override`. */

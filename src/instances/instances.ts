@@ -137,7 +137,10 @@ function clusters(
       const nodes = own.every(({ isMissing }) => isMissing) ? own : own.filter(exists);
       const given = own.flatMap(({ directory }) => recorded.get(directory)?.name ?? []).slice(0, 1);
       const shared = { nodes, isNamed: given.length > 0 };
-      if (!own.some(isCompose)) return { ...shared, kind: 'cluster', names: [...given, nameOfDirectory(key, env)] };
+      const { name: first = '' } = nodes[0]?.cluster?.spec ?? {};
+      const stored = INSTANCE_NAME.test(first) && !reserved.includes(first) ? [first] : [];
+      if (!own.some(isCompose))
+        return { ...shared, kind: 'cluster', names: [...given, ...stored, nameOfDirectory(key, env)] };
       const label = asName(String(nodes[0]?.cluster?.composeNotes?.['project'] ?? basename(key))) || 'compose';
       const names = [label, `${label}-${digestOf(key).slice(0, 4)}`].filter((name) => !reserved.includes(name));
       return { ...shared, kind: 'compose', names: [...given, ...names] };

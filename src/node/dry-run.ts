@@ -6,7 +6,7 @@ import { startNode } from './start-node.ts';
  * throws what the real start would throw for them.
  * @param ownPorts the ports of the process that the node will replace
  */
-export async function dryRunNode(options: NodeOptions, ownPorts: readonly number[]): Promise<void> {
+export async function dryRunNode(options: NodeOptions, ownPorts: readonly number[] | 'all'): Promise<void> {
   let hasPassed = false;
   const pass = (): never => {
     hasPassed = true;

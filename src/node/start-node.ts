@@ -36,7 +36,7 @@ export interface NodeOptions extends Omit<BrokerServerOptions, 'beforeOpening' |
   /** Set to let clients in containers in. */
   readonly containers?: ContainerOptions | undefined;
   /** Set when the start will end before it locks its directory. It opens free ports instead of `ownPorts`. */
-  readonly dryRun?: { readonly ownPorts: readonly number[] };
+  readonly dryRun?: { readonly ownPorts: readonly number[] | 'all' };
   /** True for a broker of tests, whose groups get short heartbeats by default. */
   readonly isForTests?: boolean;
   /** The directory of the cluster that this node belongs to, when a launcher has started it. */
@@ -78,7 +78,7 @@ function withListenOptions(environment: BrokerEnvironment, { onConnection, dryRu
   const listen: ListenFunction = (options) =>
     environment.listen({
       ...options,
-      port: dryRun?.ownPorts.includes(options.port) ? 0 : options.port,
+      port: dryRun?.ownPorts === 'all' || dryRun?.ownPorts.includes(options.port) ? 0 : options.port,
       onStream(stream) {
         onConnection?.();
         options.onStream(stream);

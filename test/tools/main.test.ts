@@ -100,7 +100,7 @@ test.each([
   ['up', 'ottla cluster up -d'],
   ['down', 'ottla cluster down'],
   ['broker stop 2', 'ottla cluster stop ID'],
-  ['start --brokers 3', 'ottla cluster up --brokers N -d'],
+  ['start --nodes 3', 'Did you mean --brokers?'],
   ['cluster cluster-id', 'ottla kafka-cluster cluster-id'],
   ['cluster statsu', 'Did you mean ottla cluster status?'],
   ['fault ls', 'ottla fault list'],

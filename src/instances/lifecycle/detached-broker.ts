@@ -45,7 +45,7 @@ export function beginLog(path: string, clock: Clock): number {
 /** Lets the node's own code validate a start, in a process with its variables and working directory. Throws InstanceError. */
 export async function dryRun(
   options: ServeOptions,
-  ownPorts: readonly number[],
+  ownPorts: readonly number[] | 'all',
   context: LifecycleContext,
 ): Promise<void> {
   const launch = new DetachedBroker({ ...options, dryRun: { ownPorts } }, devNull, context);

@@ -193,8 +193,9 @@ export async function prepareBroker(
   const given = withFileProperties({ ...flags, name: node.name, addsToLast: true }, context);
   const plan = planBroker(given, context);
   const inputs = isRestart || !isAlive(node) ? await inputsOf(given, plan) : {};
-  const check = async (): Promise<void> =>
-    dryRun({ ...(await withOwnPort(plan)), ...inputs }, isAlive(node) ? node.ports : [], plan.context);
+  // A node of 0.5.0 does not tell all its ports.
+  const ownPorts = isAlive(node) ? (node.entry?.ports ?? 'all') : [];
+  const check = async (): Promise<void> => dryRun({ ...(await withOwnPort(plan)), ...inputs }, ownPorts, plan.context);
   if (!node.entry?.isEphemeral) return { check, run: () => startQuietly({ ...given, ...inputs }, context) };
   // The stop removes the record of an ephemeral broker with its data. So the options are complete here, and include the first topics.
   const { topics, seed } = node.lastStart?.options ?? {};

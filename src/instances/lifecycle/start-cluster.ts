@@ -161,7 +161,7 @@ async function findOrCreate(
   reportFreshStart(known, context);
   for (const change of (await found?.change(plan)) ?? []) report(safeLine(change));
   const create = async (): Promise<Cluster> => {
-    const spec = await newSpec(location, plan, last?.spec, context);
+    const spec = { ...(await newSpec(location, plan, last?.spec, context)), ...(name && { name }) };
     return Cluster.fromSpec(
       directory,
       last?.spec ? (await changeSpec(spec, plan, context.random)).spec : spec,

@@ -37,7 +37,7 @@ export interface ServeOptions extends StartFlags {
   /** The users that come from the last start. They may have been changed or deleted since, and are not stored again. */
   readonly repeatedUsers?: readonly string[] | undefined;
   /** Set to validate the start instead of running it. The ports are those that will be free by then. */
-  readonly dryRun?: { readonly ownPorts: readonly number[] };
+  readonly dryRun?: { readonly ownPorts: readonly number[] | 'all' };
   /** True for `ottla start`, whose options add to those of the last start instead of replacing them. */
   readonly addsToLast?: boolean | undefined;
   /** True when `--config` is no file that can be read again. */
