@@ -190,18 +190,19 @@ export class Cluster {
     const moved = await withFreeControllerPorts(this.nodes, stopped);
     if (moved !== undefined) this.#writeSpec({ ...this.#spec, nodes: moved });
     await claimPorts(stopped.flatMap(portsOf));
+    const { variables } = this.#spec;
+    if (stopped.length === this.nodes.length) this.#storeVariables(this.#variables);
     try {
       const isRestart = stopped.some(({ id }) => this.layout.fileSystem.exists(this.layout.dataDir(id)));
       const ids = this.#ids.filter((id) => !unavailable.has(id));
       await this.#launch(stopped, fileUsers ?? this.#userChanges(), ids, isCancelled);
-      if (stopped.length === this.nodes.length && !isDeepStrictEqual(this.#variables, this.#spec.variables ?? {}))
-        this.#writeSpec({ ...this.#spec, variables: this.#variables });
       const resetNames = await this.#finishUserChanges(stopped.filter(({ id }) => !unavailable.has(id)));
       if (isRestart) await spreadLeaders(this, isCancelled);
       return resetNames;
     } catch (error) {
       // Nodes that still run would disturb the next attempt.
       await settleAll(stopped.map((node) => this.stopNode(node.id))).catch(() => {});
+      this.#storeVariables(variables);
       throw error;
     }
   }
@@ -209,6 +210,10 @@ export class Cluster {
   /** The variables of this shell add to those of earlier starts. */
   get #variables(): Record<string, string> {
     return { ...this.#spec.variables, ...this.#environment.variables };
+  }
+
+  #storeVariables(variables: ClusterSpec['variables'] = {}): void {
+    if (!isDeepStrictEqual(variables, this.#spec.variables ?? {})) this.#writeSpec({ ...this.#spec, variables });
   }
 
   /** Old faults end with a stop. Users must be stored again when the metadata log is gone. */

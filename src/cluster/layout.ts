@@ -17,6 +17,7 @@ import {
 } from '../base/system/files/safe-removal.ts';
 import { defaultDirectory, NO_HOME_TEXT } from '../base/system/files/user-directories.ts';
 import { isUuid, type Uuid } from '../base/uuid.ts';
+import { hasMetadataRecords } from '../configs/log-dirs.ts';
 import type { SecurityChoice } from '../security/setup/choice.ts';
 
 /** A node's role, as in `process.roles`. */
@@ -348,7 +349,7 @@ export class ClusterLayout {
 
   /** True when a node has a metadata log. */
   hasMetadata(): boolean {
-    return this.nodeIds().some((id) => this.fileSystem.exists(join(this.dataDir(id), '__cluster_metadata-0')));
+    return this.nodeIds().some((id) => hasMetadataRecords(this.dataDir(id)));
   }
 
   sizeBytes(): number {

@@ -1,5 +1,5 @@
 /** `log.dirs` is a list with commas and has no escape. So ottla writes a path with a comma as a `file:` URL, with `%2C`. */
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync, statSync } from 'node:fs';
 import { isAbsolute, join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { attempt } from '../base/errors.ts';
@@ -48,4 +48,12 @@ export function directoriesOfOption(given: string, cwd: string): string[] {
   // The name of a directory may also end with a comma.
   const isList = others.length > 0 && others.every(isAbsolute) && !existsSync(resolve(cwd, `${first},`));
   return isList ? listOf(given).map((entry) => resolve(cwd, entry)) : directoriesAt(given, cwd);
+}
+
+/** False for the directory of a node that has never reached its quorum, or has lost its metadata log. */
+export function hasMetadataRecords(dataDir: string): boolean {
+  const directory = join(dataDir, '__cluster_metadata-0');
+  // The snapshot at offset 0 is written by the format.
+  const files = attempt(() => readdirSync(directory))?.filter((name) => /\.log$|[1-9].*\.checkpoint$/.test(name));
+  return files?.some((name) => attempt(() => statSync(join(directory, name)).size)) === true;
 }

@@ -1,3 +1,4 @@
+import { isBrokerProperty } from './config-tables.ts';
 import { propertyOfVariable } from './properties.ts';
 
 /** Variables of the official images that start with KAFKA_ but are no broker properties. */
@@ -24,4 +25,12 @@ export function variablesOfProperties(env: Readonly<Record<string, string | unde
 export function brokerVariablesIn(env: Readonly<Record<string, string | undefined>>): Record<string, string> {
   const names = [...variablesOfProperties(env).values(), ...(env['KAFKA_OPTS'] === undefined ? [] : ['KAFKA_OPTS'])];
   return Object.fromEntries(names.map((name) => [name, env[name] ?? '']));
+}
+
+/** Those that a cluster stores in its directory. Other KAFKA_* variables may be the secrets of an application. */
+export function clusterVariablesIn(env: Readonly<Record<string, string | undefined>>): Record<string, string> {
+  const others = [...variablesOfProperties(env)].flatMap(([property, name]) =>
+    isBrokerProperty(property) ? [] : name,
+  );
+  return Object.fromEntries(Object.entries(brokerVariablesIn(env)).filter(([name]) => !others.includes(name)));
 }

@@ -3,7 +3,7 @@ import type { Random } from '../base/random.ts';
 import { nodeFileSystem } from '../base/system/files/file-system.ts';
 import type { ClusterEnvironment } from '../cluster/cluster.ts';
 import { ottlaCommand } from '../cluster/processes/ottla-command.ts';
-import { brokerVariablesIn } from '../configs/variables.ts';
+import { clusterVariablesIn } from '../configs/variables.ts';
 import type { StartFlags, StartOptions } from '../node/options/table.ts';
 import { clusterCommand } from './cluster-command.ts';
 import { checkNotReserved } from './ports.ts';
@@ -34,7 +34,7 @@ export function clusterEnvironment({
     clock,
     random,
     command: ottlaCommand(),
-    variables: brokerVariablesIn(env),
+    variables: clusterVariablesIn(env),
     lineFor: (directory, words) => clusterCommand(directory, words, env),
     checkPorts: (ports, clusterId) => checkNotReserved(ports, { clusterId }, env),
   };

@@ -4,7 +4,7 @@ import { safeLine } from '../base/text/escape.ts';
 import { requireDefaultDirectory } from '../cluster/layout.ts';
 import type { LifecycleContext } from './context.ts';
 import { InstanceError, rejection } from './error.ts';
-import type { LocalInstance } from './instance.ts';
+import type { InstanceNode, LocalInstance } from './instance.ts';
 import { clustersOf, DEFAULT_BROKER, DEFAULT_CLUSTER, isEphemeral, isGone, titleOf, withMembers } from './instance.ts';
 import { damagedRecords, digestOf, INSTANCE_NAME, readRecords, recordedSpelling } from './instance-records.ts';
 import { localInstances, nameOfDirectory } from './instances.ts';
@@ -15,7 +15,7 @@ import { followMove } from './registry.ts';
 const DEVICE_NAME = /^(?:con|prn|aux|nul|com\d|lpt\d)(?:\.|$)/i;
 
 /** The error for a name or a directory that belongs to another instance or profile. */
-export function takenError(message: string, hint = 'Choose another name.'): InstanceError {
+function takenError(message: string, hint = 'Choose another name.'): InstanceError {
   return new InstanceError('ALREADY_EXISTS', safeLine(message), { hint: safeLine(hint) });
 }
 
@@ -24,6 +24,7 @@ export function checkNewName(
   name: string,
   kind: 'broker' | 'cluster',
   all: readonly LocalInstance[],
+  replacesMissing: boolean,
   env: NodeJS.ProcessEnv,
 ): void {
   const shown = safeLine(JSON.stringify(name));
@@ -33,7 +34,9 @@ export function checkNewName(
   const isReserved = [DEFAULT_BROKER, DEFAULT_CLUSTER].includes(name.toLowerCase()) && name !== own;
   if (isReserved || DEVICE_NAME.test(name))
     throw rejection(`the name ${shown} is reserved`, 'Choose another name.', 'USAGE_ERROR');
-  const found = all.find((instance) => instance.name.toLowerCase() === name.toLowerCase() && !isGone(instance));
+  const found = all.find(
+    (instance) => instance.name.toLowerCase() === name.toLowerCase() && !(replacesMissing && isGone(instance)),
+  );
   if (found !== undefined)
     throw takenError(
       `${titleOf(found)} already exists`,
@@ -74,6 +77,22 @@ export function checkDirectory(
     );
 }
 
+/** A directory has one record, so it cannot hold both a broker and a cluster. Throws InstanceError. */
+export function checkKindIn(
+  directory: string | undefined,
+  kind: 'broker' | 'cluster',
+  all: readonly LocalInstance[],
+): void {
+  const isOtherKind = (node: InstanceNode): boolean =>
+    !node.isMissing && (node.cluster ? 'cluster' : 'broker') !== kind;
+  const owner = all.find(({ nodes }) => nodes.some((node) => node.directory === directory && isOtherKind(node)));
+  if (owner === undefined) return;
+  throw takenError(
+    `${directory} belongs to ${titleOf(owner)}`,
+    `Use another --data-dir, or start it with: ${owner.startCommand}`,
+  );
+}
+
 /** True for a cluster of `ottla cluster`. The nodes of a classic cluster have their own properties files instead. */
 export function isManagedCluster(instance: LocalInstance): boolean {
   return instance.kind === 'cluster' && clustersOf(instance).length > 0;
@@ -89,7 +108,7 @@ export function directoryOfCluster(
   if (given) followMove(name, given, env);
   const all = withMembers(localInstances(env));
   const known = all.find((instance) => instance.name === name && isManagedCluster(instance));
-  if (known === undefined) checkNewName(name, 'cluster', all, env);
+  if (known === undefined) checkNewName(name, 'cluster', all, given !== undefined, env);
   if (given) checkDirectory(name, recordedSpelling(given, readRecords(env)), all, env);
   else if (known === undefined) for (const text of damagedRecordsText(env)) warn(text);
   const usual = (): string =>

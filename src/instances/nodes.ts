@@ -1,5 +1,5 @@
 /** Reads the nodes in a directory from its files, its record and the entries of the running processes. */
-import { existsSync, statSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemClock } from '../base/clock.ts';
 import { attempt } from '../base/errors.ts';
@@ -12,7 +12,7 @@ import { ClusterLayout, launcherAddress, pageUrlOf, portsOf } from '../cluster/l
 import { NodeProcess } from '../cluster/processes/node-process.ts';
 import type { ClusterOptions, InstanceNode } from './instance.ts';
 import type { InstanceRecord } from './instance-records.ts';
-import { entriesOf, hasData, holdsCluster } from './instance-records.ts';
+import { hasData, holdsCluster } from './instance-records.ts';
 import type { RunningNode } from './running-nodes.ts';
 
 function ownClientFile(directory: string): string | undefined {
@@ -83,7 +83,8 @@ export function clusterNodesIn(
     commandConfig,
     clusterId: spec?.clusterId ?? record?.cluster?.clusterId,
   };
-  const ids = spec?.nodes.map(({ id }) => id) ?? (isMissing ? running.map(({ nodeId }) => nodeId) : layout.nodeIds());
+  const listed = spec?.nodes.map(({ id }) => id) ?? (isMissing ? [] : layout.nodeIds());
+  const ids = [...new Set([...listed, ...running.map(({ nodeId }) => nodeId)])];
   if (ids.length === 0) return [{ ...nodeIn(''), ...shared, address: record?.cluster?.bootstrapServers }];
   return ids.map((id) => {
     const entry = running.find(({ nodeId }) => nodeId === id);
@@ -102,10 +103,4 @@ export function clusterNodesIn(
       logPath: layout.logPath(id),
     };
   });
-}
-
-/** False for a node that has never reached its quorum, or has lost its metadata log. */
-export function hasMetadata({ dataDirs }: Pick<InstanceNode, 'dataDirs'>): boolean {
-  const files = dataDirs.flatMap((directory) => entriesOf(join(directory, '__cluster_metadata-0')));
-  return files.some((path) => path.endsWith('.log') && attempt(() => statSync(path).size));
 }

@@ -89,3 +89,8 @@ export function nodeStartCommand(
   if (cluster === undefined) return `ottla start ${name}`;
   return kind === 'compose' ? startCommand : clusterCommand(cluster.path, ['start', String(id)], env);
 }
+
+/** The ports of all other instances, also of stopped ones. */
+export function portsOfOthers(name: string, env: NodeJS.ProcessEnv): number[] {
+  return localInstances(env).flatMap((each) => (each.name === name ? [] : each.nodes.flatMap(({ ports }) => ports)));
+}

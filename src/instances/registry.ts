@@ -12,7 +12,7 @@ import { defaultDirectory } from '../base/system/files/user-directories.ts';
 import { environmentOf } from '../base/system/processes/proc-files.ts';
 import { readTextFile } from '../base/text/decode.ts';
 import { ClusterError, ClusterLayout } from '../cluster/layout.ts';
-import { brokerVariablesIn } from '../configs/variables.ts';
+import { brokerVariablesIn, clusterVariablesIn } from '../configs/variables.ts';
 import type { InstanceNode, LocalCluster, LocalInstance } from './instance.ts';
 import { clustersOf, partOf } from './instance.ts';
 import {
@@ -117,6 +117,12 @@ function syncBroker(node: InstanceNode, record: InstanceRecord | undefined, env:
   );
 }
 
+/** True for a JSON file that is missing, zeroed or cut off. A user's edit with a syntax error must not be overwritten. */
+function isLost(file: string): boolean {
+  const text = attempt(() => readTextFile(file)) ?? '';
+  return parseObject(text) === undefined && !/\n\}\s*$/.test(text);
+}
+
 /** Copies the options of a cluster to its record, and back to a file that is missing or cut off. */
 function syncCluster(
   instance: LocalInstance,
@@ -127,9 +133,9 @@ function syncCluster(
   const { name, kind, clusterId, bootstrapServers, isMissing, nodes } = partOf(instance, cluster.layout.directory);
   const { layout, path, spec: stored, composeNotes, allowControl } = cluster;
   if (isMissing || kind === 'broker') return;
-  const variables = variablesOf(nodes.filter(({ entry }) => entry && (entry.version ?? '0.6.0') === '0.6.0')) ?? {};
+  const earlier = nodes.filter(({ entry }) => entry && (entry.version ?? '0.6.0') === '0.6.0');
+  const variables = clusterVariablesIn(variablesOf(earlier) ?? {});
   const spec = stored && !stored.variables && Object.keys(variables).length > 0 ? { ...stored, variables } : stored;
-  const isLost = (file: string): boolean => !attempt(() => parseObject(readTextFile(file)));
   // A purge removes the data first, and is not undone here.
   if (nodes.some(({ dataDirs }) => dataDirs.some(existsSync)))
     attempt(() => {
@@ -144,7 +150,9 @@ function syncCluster(
     cluster: { kind, clusterId, bootstrapServers },
     clusterOptions: { spec, composeNotes, allowControl },
   };
-  if (!former || (spec && JSON.stringify(former.clusterOptions) !== JSON.stringify(record.clusterOptions)))
+  if (
+    former ? spec && JSON.stringify(former.clusterOptions) !== JSON.stringify(record.clusterOptions) : layout.exists()
+  )
     writeRecord(record, env);
 }
 

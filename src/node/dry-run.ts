@@ -1,3 +1,4 @@
+import type { FileSystem } from '../base/system/files/file-system.ts';
 import { nodeFileSystem } from '../base/system/files/file-system.ts';
 import type { NodeOptions } from './start-node.ts';
 import { startNode } from './start-node.ts';
@@ -12,19 +13,14 @@ export async function dryRunNode(options: NodeOptions, ownPorts: readonly number
     hasPassed = true;
     throw new Error('the dry run has ended');
   };
-  const { exists, isDirectory, isLink, list, readFile, fileSizeBytes } = nodeFileSystem;
-  const makeDirectory = (path: string): void => void (exists(path) || pass());
+  const { exists, isLink, list, readFile, fileSizeBytes } = nodeFileSystem;
   const writes = Object.fromEntries(Object.keys(nodeFileSystem).map((name) => [name, pass]));
-  const fileSystem = {
-    ...nodeFileSystem,
-    ...writes,
-    exists,
-    isDirectory,
-    isLink,
-    list,
-    readFile,
-    fileSizeBytes,
-    makeDirectory,
+  // A new data directory must not end the run before the existing ones are checked.
+  const made = new Set<string>();
+  const fileSystem: FileSystem = {
+    ...{ ...nodeFileSystem, ...writes, exists, isLink, list, readFile, fileSizeBytes },
+    makeDirectory: (path) => void (exists(path) || made.add(path)),
+    isDirectory: (path) => made.has(path) || nodeFileSystem.isDirectory(path),
   };
   const environment = { ...options.environment, fileSystem };
   await startNode({ ...options, environment, http: undefined, dryRun: { ownPorts }, onOpened: pass }).catch(

@@ -130,7 +130,9 @@ export async function startNode(options: NodeOptions): Promise<StartedNode> {
     ephemeral?.remove();
   };
   try {
-    const secured = await prepareSecurity(properties, options.security, environment);
+    // A dry run may renew certificates, because the configs that it checks name them.
+    const fileSystem = options.dryRun ? nodeFileSystem : environment.fileSystem;
+    const secured = await prepareSecurity(properties, options.security, { clock, random, fileSystem });
     server = await BrokerServer.start({
       ...options,
       properties,

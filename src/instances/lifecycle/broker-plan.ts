@@ -9,10 +9,10 @@ import { listOf } from '../../configs/properties.ts';
 import type { LifecycleContext } from '../context.ts';
 import { InstanceError, rejection } from '../error.ts';
 import type { InstanceNode, LocalInstance } from '../instance.ts';
-import { DEFAULT_BROKER, isAlive, isEphemeral, isGone, titleOf, withMembers } from '../instance.ts';
-import { checkDirectory, checkNewName, takenError } from '../instance-names.ts';
+import { DEFAULT_BROKER, isAlive, isEphemeral, isGone, withMembers } from '../instance.ts';
+import { checkDirectory, checkKindIn, checkNewName } from '../instance-names.ts';
 import { damagedRecords, digestOf, readRecords, recordedSpelling, recordPath } from '../instance-records.ts';
-import { localInstances, nameOfDirectory } from '../instances.ts';
+import { nameOfDirectory } from '../instances.ts';
 import { portIn } from '../nodes.ts';
 import type { ServeOptions } from '../options/broker-options.ts';
 import { brokerProperties, DEFAULT_PORT, firstDataDir, withFileProperties } from '../options/broker-options.ts';
@@ -24,6 +24,7 @@ import {
   repeated,
   repeatedVariables,
 } from '../options/last-start.ts';
+import { portsOfOthers } from '../ports.ts';
 import { followMove, logOf, syncInstances } from '../registry.ts';
 import { checkParentExists } from './missing-data.ts';
 
@@ -96,7 +97,8 @@ export function planBroker(line: ServeOptions, outer: LifecycleContext): BrokerP
   const all = withMembers(syncInstances(env));
   const brokers = all.filter(({ kind }) => kind === 'broker');
   const former = brokers.find(({ name }) => name === given.name);
-  if (given.name !== undefined && former === undefined) checkNewName(given.name, 'broker', all, env);
+  if (given.name !== undefined && former === undefined)
+    checkNewName(given.name, 'broker', all, namesDirectory(given), env);
   if (former !== undefined && !namesDirectory(given)) checkParentExists(former, outer);
   const directoryOf = (path: string | undefined) => path && recordedSpelling(path, readRecords(env));
   // New data under the name of a missing broker is a new broker.
@@ -105,7 +107,7 @@ export function planBroker(line: ServeOptions, outer: LifecycleContext): BrokerP
   const named = former && isGone(former) && isElsewhere && !given.addsToLast ? undefined : former;
   const last = isRepetition(given) ? named?.nodes[0]?.lastStart : undefined;
   const context = last
-    ? { ...outer, cwd: existsSync(last.cwd) ? last.cwd : outer.cwd, env: repeatedVariables(given, last, env) }
+    ? { ...outer, cwd: existsSync(last.cwd) ? last.cwd : outer.cwd, env: repeatedVariables(last, env) }
     : outer;
   const options = {
     ...withFileProperties(last ? repeated(given, last, outer) : given, outer),
@@ -114,15 +116,7 @@ export function planBroker(line: ServeOptions, outer: LifecycleContext): BrokerP
   };
   const { properties, hasListeners } = brokerProperties(options, context);
   const directory = options.ephemeral ? undefined : directoryOf(firstDataDir(properties, context));
-  // A directory has one record, so a broker in the directory of a cluster would take its name.
-  const owner = all.find(({ nodes }) =>
-    nodes.some((node) => node.cluster && !node.isMissing && node.directory === directory),
-  );
-  if (owner)
-    throw takenError(
-      `${directory} belongs to ${titleOf(owner)}`,
-      `Use another --data-dir, or start it with: ${owner.startCommand}`,
-    );
+  checkKindIn(directory, 'broker', all);
   if (given.name !== undefined) checkDirectory(given.name, directory, brokers, env);
   // An ephemeral broker without a name is known by its port.
   const port = given.name === undefined && !directory ? portIn(listOf(properties.get('listeners'))[0]) : undefined;
@@ -157,9 +151,7 @@ export function planBroker(line: ServeOptions, outer: LifecycleContext): BrokerP
 
 /** The first port of a name. It depends only on the name, so a team has the same address on all its machines. */
 async function firstPortOf(name: string, { env }: LifecycleContext): Promise<number> {
-  const taken = localInstances(env).flatMap((each) =>
-    each.name === name ? [] : each.nodes.flatMap(({ ports }) => ports),
-  );
+  const taken = portsOfOthers(name, env);
   const offset = Number.parseInt(digestOf(name).slice(0, 8), 16);
   for (let i = 0; i < NAMED_PORTS.count; i++) {
     const port = NAMED_PORTS.first + ((offset + i) % NAMED_PORTS.count);

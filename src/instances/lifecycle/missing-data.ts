@@ -5,7 +5,7 @@ import { dataHome } from '../../base/system/files/runtime-directory.ts';
 import { safeLine } from '../../base/text/escape.ts';
 import { isZooKeeperNode } from '../../instances/classic-clusters.ts';
 import type { LifecycleContext } from '../context.ts';
-import { InstanceError } from '../error.ts';
+import { rejection } from '../error.ts';
 import type { LocalInstance } from '../instance.ts';
 import { isEphemeral, titleOf } from '../instance.ts';
 
@@ -20,9 +20,9 @@ export function checkParentExists(instance: LocalInstance, { env }: LifecycleCon
   const isInDataDir = isZooKeeperNode(instance.nodes[0]?.entry);
   const parent = dirname(isInDataDir ? dirname(directory) : directory);
   if (!isMissing || isEphemeral(instance) || existsSync(parent) || (home && directory.startsWith(home + sep))) return;
-  const message = `the data directory of ${titleOf(instance)} is missing: ${safeLine(directory)}`;
-  const hint = `Mount or restore ${safeLine(parent)}, or give its new place with --data-dir. If the data is gone for good, run: ottla purge ${name}`;
-  throw new InstanceError('INSTANCE_ERROR', message, { hint, outcome: 'refused' });
+  const message = `the data directory of ${titleOf(instance)} is missing: ${directory}`;
+  const hint = `Mount or restore ${parent}, or give its new place with --data-dir. If the data is gone for good, run: ottla purge ${name}`;
+  throw rejection(message, hint);
 }
 
 /** Tells the user that a start creates new data for a known instance. Another tool may have formatted the directory meanwhile. */

@@ -1,4 +1,5 @@
 /** Removes an instance: its processes, ottla's files and its records. It needs no free space, and no readable options. */
+import { existsSync } from 'node:fs';
 import { FileInUseError } from '../../base/system/files/file-lock.ts';
 import { nodeFileSystem } from '../../base/system/files/file-system.ts';
 import { knownTopics } from '../../base/system/files/own-partitions.ts';
@@ -18,6 +19,15 @@ function hasOwnFiles(dataDir: string, { clusterId }: InstanceNode): boolean {
   return (
     clusterIdIn(dataDir) === undefined &&
     entriesOf(dataDir).some((path) => /-offset-checkpoint$|ottla-security\.json$/.test(path))
+  );
+}
+
+/** True when a cluster without data has left files, such as its credentials, and no other cluster has moved in. */
+function hasLeftovers(layout: ClusterLayout): boolean {
+  const ids = layout.nodeIds();
+  return (
+    [layout.permissionPath, ...ids.map((id) => layout.logPath(id))].some(existsSync) &&
+    !ids.some((id) => holdsCluster(layout.dataDir(id), undefined))
   );
 }
 
@@ -46,7 +56,7 @@ export async function purgeInstance(
       : error;
   }
   for (const { path, layout } of clusters) {
-    if (!instance.isMissing) kept.set(path, new ClusterLayout(path, nodeFileSystem).purge());
+    if (!instance.isMissing || hasLeftovers(layout)) kept.set(path, new ClusterLayout(path, nodeFileSystem).purge());
     removeRecord(layout.directory, context.env);
   }
   forgetMissing(name, context.env);

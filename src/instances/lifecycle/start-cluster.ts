@@ -23,16 +23,17 @@ import type { LifecycleContext } from '../context.ts';
 import { clusterEnvironment } from '../context.ts';
 import { type InstanceError, rejection } from '../error.ts';
 import type { ClusterOptions, LocalInstance } from '../instance.ts';
-import { clustersOf, DEFAULT_CLUSTER, titleOf } from '../instance.ts';
+import { clustersOf, DEFAULT_CLUSTER, isGone, titleOf } from '../instance.ts';
+import { checkKindIn } from '../instance-names.ts';
 import { removeRecord, writeRecord } from '../instance-records.ts';
 import { localInstances } from '../instances.ts';
 import { portIn } from '../nodes.ts';
 import { DEFAULT_PORT } from '../options/broker-options.ts';
-import { throwWithHolder } from '../ports.ts';
+import { portsOfOthers, throwWithHolder } from '../ports.ts';
 import { findInstanceIn, forgetMissing, syncInstances } from '../registry.ts';
 import { markSeeding } from '../seeding.ts';
 import { writeClusterSeed } from './cluster-seed.ts';
-import { reportFreshStart } from './missing-data.ts';
+import { checkParentExists, reportFreshStart } from './missing-data.ts';
 import { killLostNodes } from './stop.ts';
 
 /** The reason why a command still runs after Ctrl-C. */
@@ -42,6 +43,8 @@ export interface ClusterLocation {
   readonly directory: string;
   /** The name that the user has given. */
   readonly name?: string | undefined;
+  /** True for `ottla start`, which repeats the last options also with `--data-dir`. */
+  readonly addsToLast?: boolean;
 }
 
 export interface StartedCluster {
@@ -71,9 +74,13 @@ export function lostClusterError(instance: LocalInstance): InstanceError {
 
 /** A new named cluster gets its last ports or the usual ones, unless another process or instance has one of them. */
 async function firstPortFor(name: string, brokers: number, { env }: LifecycleContext): Promise<number> {
-  const all = localInstances(env);
-  const first = portIn(all.find((instance) => instance.name === name)?.bootstrapServers?.split(',')[0]) ?? DEFAULT_PORT;
-  const taken = all.flatMap((instance) => (instance.name === name ? [] : instance.nodes.flatMap(({ ports }) => ports)));
+  const first =
+    portIn(
+      localInstances(env)
+        .find((each) => each.name === name)
+        ?.nodes[0]?.address?.split(',')[0],
+    ) ?? DEFAULT_PORT;
+  const taken = portsOfOthers(name, env);
   for (let port = first; port < first + brokers; port++) if (taken.includes(port) || !(await isFree(port))) return 0;
   return first;
 }
@@ -84,14 +91,16 @@ async function firstPortFor(name: string, brokers: number, { env }: LifecycleCon
  */
 function optionsToRepeat(
   known: LocalInstance,
-  { name }: ClusterLocation,
+  { name, directory, addsToLast }: ClusterLocation,
   options: StartOptions,
   { report }: LifecycleContext,
 ): ClusterOptions {
   const [last = {}]: ClusterOptions[] = clustersOf(known);
   const isByName = name !== undefined && LASTING.every((option) => options[option] === undefined);
-  if (!known.isMissing || (isByName && last.spec === undefined)) throw lostClusterError(known);
-  if (last.spec && !last.composeNotes && (isByName || options.dataDir === undefined)) return last;
+  const isRepeated =
+    addsToLast || options.dataDir === undefined || (isByName && known.directory === realDirectory(directory));
+  if (!known.isMissing || (isByName && isRepeated && last.spec === undefined)) throw lostClusterError(known);
+  if (last.spec && !last.composeNotes && isRepeated) return last;
   report(
     `${known.name} starts with the options of this command line, not with those of its last start${last.spec?.security?.users.length && !options.users ? ', which required SASL' : ''}`,
   );
@@ -156,9 +165,14 @@ async function findOrCreate(
   const [plan, environment] = [planOf(options), clusterEnvironment(context)];
   const known = findInstanceIn(directory, env);
   const found = Cluster.find(directory, environment);
-  const last = known && (found ? clustersOf(known)[0] : optionsToRepeat(known, location, options, context));
+  const real = known?.directory ?? realDirectory(directory);
+  const all = found ? [] : localInstances(env);
+  checkKindIn(real, 'cluster', all);
+  const former = known ?? all.find((each) => each.name === name && isGone(each));
+  if (former && options.dataDir === undefined) checkParentExists(former, context);
+  const last = former && (found ? clustersOf(former)[0] : optionsToRepeat(former, location, options, context));
   await killLostNodes(known, context);
-  reportFreshStart(known, context);
+  reportFreshStart(former, context);
   for (const change of (await found?.change(plan)) ?? []) report(safeLine(change));
   const create = async (): Promise<Cluster> => {
     const spec = { ...(await newSpec(location, plan, last?.spec, context)), ...(name && { name }) };
@@ -171,8 +185,9 @@ async function findOrCreate(
   const cluster = found ?? (await create());
   const runningBefore = cluster.runningIds().length;
   cluster.allowsControl = options.allowControl ?? last?.allowControl === true;
+  if (options.allowControl === false && last?.allowControl && runningBefore > 0)
+    context.warn('--no-allow-control has no effect while the cluster is running');
   cluster.firstRules.push(...(options.faults ?? []));
-  const real = known?.directory ?? realDirectory(directory);
   // The name is recorded first, because the nodes outlive a launcher that is killed.
   if (name !== undefined && name !== known?.name) writeRecord({ name, directory: real, path: directory }, env);
   await launchNodes(cluster, { isNew: !found, seed: options.seed, isCancelled }, context).catch((error: unknown) => {

@@ -1,12 +1,12 @@
 /** Starts the nodes of an instance of any kind with the options that it had. */
 import { settleAll } from '../../base/waiting/settle-all.ts';
+import { hasMetadataRecords } from '../../configs/log-dirs.ts';
 import { isZooKeeperNode } from '../classic-clusters.ts';
 import type { LifecycleContext } from '../context.ts';
 import { rejection } from '../error.ts';
 import type { LocalInstance } from '../instance.ts';
 import { clustersOf, isAlive, isEphemeral, nodesWith, titleOf } from '../instance.ts';
 import { localInstances } from '../instances.ts';
-import { hasMetadata } from '../nodes.ts';
 import type { ServeOptions } from '../options/broker-options.ts';
 import { checkParentExists } from './missing-data.ts';
 import { hasLostData, stopInstance } from './stop.ts';
@@ -76,7 +76,11 @@ function checkControllers(instance: LocalInstance, { env }: LifecycleContext): v
     .filter(({ clusterId, roles }) => clusterId === instance.clusterId && roles.includes('controller'));
   const [first] = controllers;
   const problem = `${titleOf(instance)} would not start again, because`;
-  if (first && !isEphemeral(instance) && controllers.every((node) => node.state !== 'starting' && !hasMetadata(node)))
+  if (
+    first &&
+    !isEphemeral(instance) &&
+    controllers.every((node) => node.state !== 'starting' && !node.dataDirs.some(hasMetadataRecords))
+  )
     throw rejection(
       `${problem} the metadata log in ${first.directory} is gone`,
       `Restore it, or run: ottla purge ${instance.name}`,

@@ -2,7 +2,7 @@
 import { resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { maskSecrets } from '../../base/text/secret-names.ts';
-import { brokerVariablesIn, propertiesFromEnvironment, variablesOfProperties } from '../../configs/variables.ts';
+import { brokerVariablesIn, propertiesFromEnvironment } from '../../configs/variables.ts';
 import type { OptionName } from '../../node/options/table.ts';
 import { flagOf, optionsTakenBy } from '../../node/options/table.ts';
 import type { Announcement } from '../announcement.ts';
@@ -108,17 +108,9 @@ export function isRepetition(options: ServeOptions): boolean {
   return options.addsToLast === true || LASTING.every((name) => options[name] === undefined);
 }
 
-/**
- * The variables of a start that repeats the last one. For `ottla start`, those of the shell add to the last ones; for `serve` they
- * replace them, as options do.
- */
-export function repeatedVariables(
-  { addsToLast }: ServeOptions,
-  last: LastStart,
-  env: NodeJS.ProcessEnv,
-): NodeJS.ProcessEnv {
-  const unset = Object.entries(last.environment ?? {}).filter(([name]) => env[name] === undefined);
-  return addsToLast || variablesOfProperties(env).size === 0 ? { ...env, ...Object.fromEntries(unset) } : env;
+/** The variables of the last start, unless the shell sets them. */
+export function repeatedVariables({ environment = {} }: LastStart, env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  return { ...env, ...Object.fromEntries(Object.entries(environment).filter(([name]) => env[name] === undefined)) };
 }
 
 /** True when 0.5.0 has recorded only a digest of the variables, and the shell has other ones. */
@@ -183,7 +175,7 @@ export function differences(options: ServeOptions, start: LastStart, context: Li
   const wanted = keptOptions(options, start.hasSecrets, context);
   const had = start.options;
   const isSameUser = (user: string, i: number): boolean =>
-    [had.users?.[i], had.users?.[i]?.replace(/:.*/s, '')].includes(user);
+    [had.users?.[i], userNameIn(had.users?.[i] ?? '')].includes(user);
   const differs = (name: OptionName): boolean => {
     if (name === 'configFile') return now.file !== start.file;
     if (name === 'noUsers') return false;

@@ -5,7 +5,7 @@ import { isForeignFile, OWN_FILE_MARK, OWNER_ONLY, SECURITY_FILE_NAMES } from '.
 import { storageError } from '../../base/system/files/storage-error.ts';
 import type { BrokerView } from '../../broker/broker-view.ts';
 import type { BrokerServer, BrokerServerOptions } from '../../broker/index.ts';
-import { dataDirsOf } from '../../configs/log-dirs.ts';
+import { dataDirsOf, hasMetadataRecords } from '../../configs/log-dirs.ts';
 import { listOf, propertiesText } from '../../configs/properties.ts';
 import { keepCertificates } from '../../security/certificates/kept-certificates.ts';
 import { checkChoice, isSecured, makeNodePassword } from '../../security/setup/choice.ts';
@@ -115,7 +115,7 @@ export function secureBroker(
       writeClientFiles(fileSystem, directory, { ...accessOf(server), bootstrapServers: server.bootstrapServers });
     });
   };
-  const hasMetadata = fileSystem.exists(join(given.get('metadata.log.dir') ?? directory, '__cluster_metadata-0'));
+  const hasMetadata = [directory, given.get('metadata.log.dir') ?? directory].some(hasMetadataRecords);
   const toStore = users.filter(
     ({ name }) =>
       !(hasMetadata && repeatedUsers.includes(name) && (former === undefined || storedNames.includes(name))),

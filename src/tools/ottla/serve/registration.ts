@@ -104,8 +104,9 @@ export class Registration {
 
   #store(record: InstanceRecord): void {
     const { env } = this.#log.io;
-    if (writeRecord(record, env)) forgetMissing(record.name, env);
-    else if (recordOf(record.directory, env) !== undefined)
+    const isWritten = writeRecord(record, env);
+    if (isWritten && !this.#options.ephemeral) forgetMissing(record.name, env);
+    if (!isWritten && recordOf(record.directory, env) !== undefined)
       this.#log.report(
         `cannot write ${recordPath(record.directory, env)}, so "ottla start ${record.name}" will repeat earlier options`,
       );

@@ -72,7 +72,7 @@ async function startWithOptions(
   checkBrokerCount(directory, flags.brokers, io.env);
   const { startCluster } = await import('../../../instances/lifecycle/start-cluster.ts');
   const { instance, runningBefore } = await startCluster(
-    { directory, name },
+    { directory, name, addsToLast: true },
     await context.readValues(flags, () => directory),
     context,
   );

@@ -1,10 +1,10 @@
 /** The cluster id of a KRaft node whose directories are not formatted. All nodes of one quorum must get the same. */
 import { createHash } from 'node:crypto';
 import type { Clock } from '../../../../base/clock.ts';
+import { hasMetadataRecords } from '../../../../configs/log-dirs.ts';
 import { listOf } from '../../../../configs/properties.ts';
 import type { Address } from '../../../../instances/node-addresses.ts';
 import { addressOf, keyOf } from '../../../../instances/node-addresses.ts';
-import { hasMetadata } from '../../../../instances/nodes.ts';
 import { configProblem } from '../../../../instances/options/zookeeper-files.ts';
 import { tcpConnector } from '../../../../network/connector.ts';
 import { PeerConnection } from '../../../../network/peer-connection.ts';
@@ -73,7 +73,7 @@ function knownId(peers: readonly LocalNode[], nodeId: string, isOnlyVoter: boole
     peers.some((other) => other.clusterId === clusterId && String(other.node.nodeId) === nodeId);
   const counts = (peer: LocalNode): boolean =>
     (peer.isRunning || !isComplete(peer)) &&
-    (peer.node.roles.includes('controller') ? !isOnlyVoter : !hasMetadata(peer));
+    (peer.node.roles.includes('controller') ? !isOnlyVoter : !peer.dataDirs.some(hasMetadataRecords));
   return peers.find(counts)?.clusterId;
 }
 
