@@ -1,0 +1,91 @@
+/** Goal: the start of a broker repeats its last options, or is rejected when they cannot be recovered. */
+import { readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { writeRecord } from '../../src/instances/instance-records.ts';
+import { planBroker, withOwnPort } from '../../src/instances/lifecycle/broker-plan.ts';
+import { DataHome, remove, write } from './data-home.ts';
+
+const SERVE = { name: 'shop' };
+const START = { ...SERVE, addsToLast: true };
+const options = { users: ['alice:secret'], config: { 'num.partitions': '3' } };
+const variables = { KAFKA_LOG_RETENTION_MS: '-1' };
+
+test.for([SERVE, START])('%j repeats options, variables and port after the data is deleted', async (line) => {
+  const home = new DataHome();
+  remove(home.addBroker('shop', { options: { ...options, topics: ['orders'] }, variables }).directory);
+  const plan = planBroker(line, home.context());
+  expect(plan).toMatchObject({ options, context: { env: variables }, problem: undefined });
+  expect(plan.options.topics).toBeUndefined();
+  expect(await withOwnPort(plan)).toMatchObject({ ownPort: 7001 });
+});
+
+test('the options and variables of ottla start add to the last ones, and win', () => {
+  const home = new DataHome();
+  home.addBroker('shop', { options, variables: { ...variables, KAFKA_BROKER_RACK: 'a' } });
+  const [config, shell] = [{ 'compression.type': 'gzip' }, { KAFKA_BROKER_RACK: 'b' }];
+  const plan = planBroker({ ...START, config, noUsers: true }, home.context(shell));
+  expect(plan.options.config).toEqual({ ...options.config, ...config });
+  expect(plan.options.users).toBeUndefined();
+  expect(plan.context.env).toMatchObject({ ...variables, ...shell });
+});
+
+test('ottla serve with other options names those that it drops', () => {
+  const home = new DataHome();
+  home.addBroker('shop', { options, variables });
+  expect(planBroker({ ...SERVE, config: {} }, home.context()).notice).toMatch(
+    /without.*--user, KAFKA_LOG_RETENTION_MS/,
+  );
+});
+
+test('a name in a new directory is a new broker for ottla serve, and the same one for ottla start', () => {
+  const home = new DataHome();
+  remove(home.addBroker('shop', { options }).directory);
+  const users = [SERVE, START].map((line) => planBroker({ ...line, dataDir: 'new' }, home.context()).options.users);
+  expect(users).toEqual([undefined, options.users]);
+});
+
+test('an unmounted disk and the directory of a cluster are rejected', () => {
+  const home = new DataHome();
+  home.addBroker('shop');
+  const dataDir = home.addCluster('lab').directory;
+  expect(() => planBroker({ dataDir }, home.context())).toThrow('belongs to cluster "lab"');
+  remove(home.path('disk'));
+  expect(() => planBroker(SERVE, home.context())).toThrow('is missing');
+});
+
+test.for([
+  ['truncated', 'disk/shop', write],
+  ['truncated', 'ottla/brokers/shop', write],
+  ['deleted', 'ottla/brokers/shop', remove],
+] as const)('with a %s record, the broker in %s needs --data-dir', ([, path, damage]) => {
+  const home = new DataHome();
+  const dataDir = home.path(path);
+  damage(home.addBroker('shop', { options, entry: { dataDir } }).file);
+  expect(planBroker(SERVE, home.context()).problem?.message).toContain('were not recorded');
+  expect(planBroker({ ...SERVE, dataDir }, home.context()).problem).toBeUndefined();
+  expect(planBroker({ name: 'other' }, home.context()).problem).toBeUndefined();
+});
+
+test.for([
+  [variables, {}, true],
+  [variables, variables, false],
+  [{}, variables, false],
+] as const)('a broker of 0.5.0 with %j, in a shell with %j, is rejected: %s', ([last, shell, isRejected]) => {
+  const home = new DataHome();
+  const { record } = home.addBroker('shop', { variables: last });
+  const { environment: _, ...start } = record.start;
+  writeRecord({ ...record, start }, home.env);
+  expect(planBroker(START, home.context(shell)).problem !== undefined).toBe(isRejected);
+});
+
+test.for([
+  ['KAFKA_SSL_KEY_PASSWORD', 'secret'],
+  ['KAFKA_LISTENER_NAME_A_PLAIN_SASL_JAAS_CONFIG', 'PlainLoginModule required user_bob="secret";'],
+  ['KAFKA_OPTS', '-Xmx1g -Djavax.net.ssl.keyStorePassword=secret'],
+] as const)('a plain ottla serve does not record %s, so a start needs it again', ([name, value]) => {
+  const home = new DataHome();
+  const { file } = home.addBroker('shop', { options: { ...options, name: undefined }, variables: { [name]: value } });
+  expect(readFileSync(file, 'utf8')).not.toContain('secret');
+  expect(planBroker(START, home.context()).problem?.message).toContain(name);
+  expect(planBroker(START, home.context({ [name]: value })).problem).toBeUndefined();
+});

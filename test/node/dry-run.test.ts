@@ -1,0 +1,44 @@
+/** Goal: a dry run beside a running broker throws what its restart would throw, and writes nothing. */
+import { existsSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { silentLogger } from '../../src/base/logger.ts';
+import { dryRunNode } from '../../src/node/dry-run.ts';
+import { type NodeOptions, startNode } from '../../src/node/start-node.ts';
+import { NO_SECURITY, type SecurityChoice } from '../../src/security/setup/choice.ts';
+import { DataHome } from '../instances/data-home.ts';
+
+const SASL_SSL = { users: [{ name: 'alice', password: 'secret' }], tls: true, acls: false };
+
+function optionsOf(directory: string, choice: SecurityChoice, properties: Record<string, string> = {}): NodeOptions {
+  return {
+    properties: new Map(Object.entries({ 'log.dirs': directory, listeners: 'PLAINTEXT://127.0.0.1:0', ...properties })),
+    security: {
+      choice,
+      weakening: { noUsers: false, noTls: false, noAcls: false, namesListeners: false, wording: 'command' },
+    },
+    http: undefined,
+    environment: { logger: silentLogger },
+  };
+}
+
+test.for([NO_SECURITY, SASL_SSL])('it checks configs, ports and the data directory (TLS: $tls)', async (choice) => {
+  const directory = new DataHome().path('data');
+  const node = await startNode(optionsOf(directory, choice));
+  await using _ = { [Symbol.asyncDispose]: () => node.close() };
+  const address = node.broker.bootstrapServers;
+  const same = optionsOf(directory, choice, { listeners: `PLAINTEXT://${address}` });
+  await dryRunNode(same, [Number(address.split(':')[1])]);
+  await dryRunNode(same, 'all');
+  await expect(dryRunNode(same, [])).rejects.toThrow('in use');
+  await expect(dryRunNode(optionsOf(directory, choice, { 'num.partitions': 'x' }), [])).rejects.toThrow(
+    'num.partitions',
+  );
+  await expect(dryRunNode(optionsOf(directory, choice, { 'node.id': '7' }), [])).rejects.toThrow(/node.id/);
+  if (choice.tls) await expect(dryRunNode(optionsOf(directory, NO_SECURITY), [])).rejects.toThrow('--user');
+});
+
+test.for([NO_SECURITY, SASL_SSL])('it creates no directory (TLS: $tls)', async (choice) => {
+  const directory = new DataHome().path('data');
+  await dryRunNode(optionsOf(directory, choice), []);
+  expect(existsSync(directory)).toBe(false);
+});
