@@ -13,7 +13,7 @@ const variables = { KAFKA_LOG_RETENTION_MS: '-1' };
 test.for([SERVE, START])('%j repeats options, variables and port after the data is deleted', async (line) => {
   const home = new DataHome();
   remove(home.addBroker('shop', { options: { ...options, topics: ['orders'] }, variables }).directory);
-  const plan = planBroker(line, home.context());
+  const plan = planBroker(line, home.context({ KAFKA_TOPIC: 'orders' }));
   expect(plan).toMatchObject({ options, context: { env: variables }, problem: undefined });
   expect(plan.options.topics).toBeUndefined();
   expect(await withOwnPort(plan)).toMatchObject({ ownPort: 7001 });

@@ -46,6 +46,15 @@ test.for(['node-1', 'cluster.json', '.'])('a cluster without "%s" is removed', a
   expect([home.names(), readdirSync(home.path('disk'))]).toEqual([['lab2'], ['lab2']]);
 });
 
+test('a cluster without data leaves no credentials', async () => {
+  const home = new DataHome();
+  const { directory, layout } = home.addCluster('lab');
+  for (const path of [layout.logPath(1), join(directory, 'ottla-ca-key.pem')]) write(path);
+  for (const path of [layout.specPath, layout.dataDir(1), layout.dataDir(2)]) remove(path);
+  await purge(home, 'lab');
+  expect(existsSync(directory)).toBe(false);
+});
+
 test('the nodes of another cluster in the directory stay', async () => {
   const home = new DataHome();
   const { layout } = home.addCluster('lab');

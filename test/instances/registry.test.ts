@@ -1,12 +1,14 @@
 /** Goal: an instance keeps its name, options and ports when files are lost, and never claims the data of another. */
-import { existsSync, renameSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, renameSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { userTemporaryDirectory } from '../../src/base/system/files/user-directories.ts';
+import { clusterEnvironment } from '../../src/instances/context.ts';
 import { clustersOf } from '../../src/instances/instance.ts';
 import { directoryOfCluster } from '../../src/instances/instance-names.ts';
 import { damagedRecords, writeRecord } from '../../src/instances/instance-records.ts';
 import { restartInstance } from '../../src/instances/lifecycle/start.ts';
+import { startCluster } from '../../src/instances/lifecycle/start-cluster.ts';
 import { logFilesOf, statusOf } from '../../src/instances/lifecycle/status.ts';
 import { checkNotReserved, heldPortError } from '../../src/instances/ports.ts';
 import { followMove, forgetMissing, logOf } from '../../src/instances/registry.ts';
@@ -41,6 +43,39 @@ test.for([remove, write])('a lost cluster.json is restored with its last change,
   expect(home.instance('lab').isMissing).toBe(false);
   expect(layout.readSpec()).toEqual(changed);
   if (!IS_WINDOWS) expect([file, layout.specPath].map((path) => statSync(path).mode & 0o077)).toEqual([0, 0]);
+});
+
+test('an edit of cluster.json with a syntax error is not overwritten', () => {
+  const home = new DataHome();
+  const { specPath } = home.addCluster('lab').layout;
+  const edited = readFileSync(specPath, 'utf8').replace('{}', '{ "num.partitions": "3", }');
+  write(specPath, edited);
+  expect([home.names(), readFileSync(specPath, 'utf8')]).toEqual([['lab'], edited]);
+});
+
+test('a running node belongs to its cluster, also when cluster.json does not list it', () => {
+  const home = new DataHome();
+  home.addCluster('lab').run(3);
+  expect(home.instance('lab').nodes.map(({ id }) => id)).toEqual([1, 2, 3]);
+});
+
+test("a cluster stores the variables of brokers, and not an application's", () => {
+  const own = {
+    KAFKA_LOG_RETENTION_MS: '-1',
+    KAFKA_OPTS: '-Da=b',
+    KAFKA_SUPER_USERS: 'User:a',
+    KAFKA_LISTENER_NAME_A_PLAIN_SASL_JAAS_CONFIG: 'c',
+  };
+  expect(clusterEnvironment(new DataHome().context({ ...own, KAFKA_API_SECRET: 'secret' })).variables).toEqual(own);
+});
+
+test("a cluster starts neither in a broker's directory nor on an unmounted disk", async () => {
+  const home = new DataHome();
+  const start = (directory: string) => startCluster({ directory }, { port: 0 }, home.context());
+  await expect(start(home.addBroker('shop').directory)).rejects.toThrow('belongs to broker "shop"');
+  const { directory } = home.addCluster('lab');
+  remove(home.path('disk'));
+  await expect(start(directory)).rejects.toThrow('is missing');
 });
 
 test('a deleted compose.json is restored, but not after a purge has removed the data', () => {
@@ -123,6 +158,7 @@ test('the name of a cluster is free for another directory only without data and 
 test('a cluster in a new directory can take the name of a deleted broker', () => {
   const home = new DataHome();
   remove(home.addBroker('shop').directory);
+  expect(() => directoryOfCluster('shop', undefined, home.context())).toThrow('already exists');
   expect(directoryOfCluster('shop', 'new', home.context())).toBe(home.path('new'));
 });
 

@@ -1,11 +1,11 @@
-/** Goal: a dry run beside a running broker throws what its restart would throw, and writes nothing. */
+/** Goal: a dry run beside a running broker throws what its restart would throw, and writes only certificates. */
 import { existsSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { silentLogger } from '../../src/base/logger.ts';
 import { dryRunNode } from '../../src/node/dry-run.ts';
 import { type NodeOptions, startNode } from '../../src/node/start-node.ts';
 import { NO_SECURITY, type SecurityChoice } from '../../src/security/setup/choice.ts';
-import { DataHome } from '../instances/data-home.ts';
+import { DataHome, remove } from '../instances/data-home.ts';
 
 const SASL_SSL = { users: [{ name: 'alice', password: 'secret' }], tls: true, acls: false };
 
@@ -30,15 +30,19 @@ test.for([NO_SECURITY, SASL_SSL])('it checks configs, ports and the data directo
   await dryRunNode(same, [Number(address.split(':')[1])]);
   await dryRunNode(same, 'all');
   await expect(dryRunNode(same, [])).rejects.toThrow('in use');
+  // Neither a certificate to renew nor a directory to create ends the checks.
+  if (choice.tls) remove(directory, 'ottla-server.pem');
   await expect(dryRunNode(optionsOf(directory, choice, { 'num.partitions': 'x' }), [])).rejects.toThrow(
     'num.partitions',
   );
-  await expect(dryRunNode(optionsOf(directory, choice, { 'node.id': '7' }), [])).rejects.toThrow(/node.id/);
+  await expect(
+    dryRunNode(optionsOf(directory, choice, { 'node.id': '7', 'log.dirs': `${directory},${directory}2` }), []),
+  ).rejects.toThrow(/node.id/);
   if (choice.tls) await expect(dryRunNode(optionsOf(directory, NO_SECURITY), [])).rejects.toThrow('--user');
 });
 
-test.for([NO_SECURITY, SASL_SSL])('it creates no directory (TLS: $tls)', async (choice) => {
+test('it creates no directory for a broker without security', async () => {
   const directory = new DataHome().path('data');
-  await dryRunNode(optionsOf(directory, choice), []);
+  await dryRunNode(optionsOf(directory, NO_SECURITY), []);
   expect(existsSync(directory)).toBe(false);
 });
