@@ -35,6 +35,8 @@ export function storageDamage(
     if (kind === 'unopened')
       return log.topicId === undefined ? { ...found, metadataPath: `${log.directory}/${PARTITION_METADATA}` } : found;
     if (log.logStartOffset >= (kind === 'deleted' ? nextOffset + 1 : nextOffset)) return [];
+    // Damaged records also make their indexes wrong.
+    if (kind === 'rebuilt' && log.damage.length > 0) return [];
     if (kind === 'undecided') return { ...found, undecidedOffset: firstOffset };
     if (kind !== 'damaged' && kind !== 'missing') return found;
     const damage = log.damage.find((it) => it.firstOffset === firstOffset && it.kind === kind);
