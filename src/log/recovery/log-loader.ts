@@ -63,8 +63,8 @@ export class LogLoader {
   readonly #cut = new Set<LogSegment>();
   #hasCompactionTraces = false;
   readonly #damage: DamageReport[] = [];
-  /** The base offsets of the files that were being deleted or replaced. */
-  #leftovers: readonly number[] = [];
+  /** The names of the files that were being deleted or replaced. */
+  #leftovers: readonly string[] = [];
 
   constructor(options: OpenLogOptions) {
     this.#options = options;
@@ -142,9 +142,7 @@ export class LogLoader {
     const names = fileSystem.list(directory);
     const isLeftover = (name: string): boolean => /\.(deleted|cleaned|swap|tmp)$/.test(name);
     if (!names.some(isLeftover)) return names;
-    this.#leftovers = names
-      .filter((name) => name.includes(`${LOG_SUFFIX}.`))
-      .flatMap((name) => offsetOfFileName(name) ?? []);
+    this.#leftovers = names.filter(isLeftover);
     for (const name of names) if (name.endsWith(DELETED_SUFFIX) || name.endsWith('.tmp')) this.#remove(name);
     const cleaned = names.filter((name) => name.endsWith(CLEANED_SUFFIX));
     const minCleaned = Math.min(...cleaned.map((name) => offsetOfFileName(name) ?? Number.POSITIVE_INFINITY));
@@ -243,10 +241,17 @@ export class LogLoader {
     }
   }
 
-  // A kill during a deletion can also leave an index without its log, but then the renamed log is there.
+  // A kill during a deletion can leave an index beside its renamed log. If both are renamed, they are from an earlier compaction.
+  #wasBeingDeleted(baseOffset: number): boolean {
+    const isRenamed = (suffix: string): boolean =>
+      this.#leftovers.includes(offsetFileName(baseOffset, suffix + DELETED_SUFFIX));
+    const wasSwapping = this.#leftovers.some((name) => name.endsWith(SWAP_SUFFIX));
+    return isRenamed(LOG_SUFFIX) && (wasSwapping || !isRenamed(OFFSET_INDEX_SUFFIX));
+  }
+
   #foundWithoutLog(firstOffset: number, names: readonly string[]): void {
     const { hadCleanShutdown, directory, logStartOffset = 0 } = this.#options;
-    if (!hadCleanShutdown && this.#leftovers.includes(firstOffset)) return;
+    if (!hadCleanShutdown && this.#wasBeingDeleted(firstOffset)) return;
     const name = offsetFileName(firstOffset, LOG_SUFFIX);
     const message = `${directory}/${name} is missing, though its index was there: its records are lost`;
     const nextOffset = offsetOfFileName(names.find((other) => other > name && other.endsWith(LOG_SUFFIX)) ?? '');

@@ -22,6 +22,8 @@ interface Scan {
 }
 
 const MAX_SCANS = 16;
+const CHUNK_BYTES = 256 * 1024;
+let sharedChunk: Buffer | undefined;
 const cursor = new RecordCursor();
 
 const checkedEndOf = ({ open, nextOffset }: Scan): number => open.values().next().value?.firstOffset ?? nextOffset;
@@ -73,10 +75,13 @@ export class OutcomeCheck {
 
   #advance(scan: Scan, minBytes: number): void {
     const { segments, producers, logEndOffset } = this.#core;
+    sharedChunk ??= Buffer.allocUnsafeSlow(CHUNK_BYTES);
+    const chunk = sharedChunk.subarray(0, Math.max(0, minBytes));
     let neededOffset = this.#foundEndOffset;
     let bytes = 0;
     for (const segment of segments.all.slice(segments.floorIndex(scan.nextOffset))) {
-      for (const scanner = segment.seek(Math.max(scan.nextOffset, segment.baseOffset), 'headers'); scanner.next(); ) {
+      const scanner = segment.seek(Math.max(scan.nextOffset, segment.baseOffset), 'headers').readingInto(chunk);
+      while (scanner.next()) {
         const lastOffset = batch.lastOffset(scanner.buffer, scanner.at);
         if (lastOffset < scan.nextOffset) continue;
         // The doubtful range of the damage covers the transactions that are open before it.

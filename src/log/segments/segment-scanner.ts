@@ -44,6 +44,7 @@ export class SegmentScanner {
   readonly #depth: ScanDepth;
   #chunkPosition = 0;
   #chunkBytes = 0;
+  #readAheadBytes = 0;
   #isBorrowed = false;
   #before: BatchHead | undefined;
   #nextOffset: number;
@@ -75,6 +76,13 @@ export class SegmentScanner {
       else this.#noteDamage();
     }
     return false;
+  }
+
+  /** Makes a new scan of headers read into `buffer`, in chunks of its size. A long scan then needs fewer system calls. */
+  readingInto(buffer: Buffer): this {
+    this.buffer = buffer;
+    this.#readAheadBytes = buffer.length;
+    return this;
   }
 
   /** Reads all bytes of the current batch in a scan of headers. */
@@ -121,7 +129,7 @@ export class SegmentScanner {
   }
 
   #fill(bytes: number): void {
-    const chunk = this.#depth === 'headers' ? HEADERS_CHUNK_BYTES : WHOLE_CHUNK_BYTES;
+    const chunk = this.#depth === 'headers' ? Math.max(HEADERS_CHUNK_BYTES, this.#readAheadBytes) : WHOLE_CHUNK_BYTES;
     const length = Math.min(Math.max(bytes, chunk), this.#segment.endPosition - this.position);
     if (this.#isBorrowed) this.buffer = EMPTY_BUFFER;
     this.#isBorrowed = false;

@@ -194,7 +194,7 @@ function covers({ sentence, evidence, severity }: Finding, offset: number): bool
   return severity !== 'note' && offset >= Number(from) && (isOpen !== undefined || offset <= Number(last));
 }
 
-test.each(seedsOf(1, 10, 'OTTLA_LEDGER_SEEDS'))('seed %i', async (seed) => {
+test.each([...seedsOf(1, 9, 'OTTLA_LEDGER_SEEDS'), 1012])('seed %i', async (seed) => {
   const topics = TOPICS.map((name) => ({
     name,
     configs: {
