@@ -16,6 +16,8 @@ import { seedsOf } from '../../support/seeds.ts';
 import { untilAnswered } from '../../support/side-by-side.ts';
 import { until } from '../../support/wait.ts';
 
+/** Seed 1012 deletes a segment whose former files from a compaction still exist. */
+const SEEDS = [...seedsOf(1, 9, 'OTTLA_LEDGER_SEEDS'), 1012];
 const TOPICS = ['plain', 'transactional', 'compacted', 'formerly-compacted'];
 const DIRECTORIES = [
   ...TOPICS,
@@ -194,7 +196,7 @@ function covers({ sentence, evidence, severity }: Finding, offset: number): bool
   return severity !== 'note' && offset >= Number(from) && (isOpen !== undefined || offset <= Number(last));
 }
 
-test.each([...seedsOf(1, 9, 'OTTLA_LEDGER_SEEDS'), 1012])('seed %i', async (seed) => {
+test.each(SEEDS)('seed %i', async (seed) => {
   const topics = TOPICS.map((name) => ({
     name,
     configs: {
