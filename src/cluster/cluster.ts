@@ -40,7 +40,7 @@ export interface ClusterEnvironment {
   /** The KAFKA_* variables that the cluster remembers for later starts. */
   readonly variables?: Readonly<Record<string, string>>;
   /** Throws for a port that is free, but must not be taken. */
-  readonly checkPorts?: (ports: readonly number[], clusterId: string) => void;
+  readonly checkPorts?: (ports: readonly number[], directory: string) => void;
   /** Writes a line of `ottla cluster` that means the cluster in a directory, for advice. By default it names none. */
   readonly lineFor?: (directory: string, words: readonly string[]) => string;
   /** True when the nodes must stop when this process ends; default false. */
@@ -49,6 +49,7 @@ export interface ClusterEnvironment {
   readonly skipsSyncs?: boolean;
 }
 
+const PROPERTIES_HEADER = '# Written by ottla at each start, so edits are lost. Use --override, or the compose file.\n';
 const REMOVAL_TIMEOUT_MS = 30_000;
 
 /**
@@ -180,7 +181,7 @@ export class Cluster {
     await Promise.all(this.#ids.map((id) => !this.process(id).isPausedOnPurpose() && isWorking(this, id)));
     const stopped = this.nodes.filter((node) => this.process(node.id).state() === 'stopped');
     this.#noteIdleness(stopped.length);
-    this.#environment.checkPorts?.(stopped.flatMap(portsOf), this.#spec.clusterId);
+    this.#environment.checkPorts?.(stopped.flatMap(portsOf), this.layout.directory);
     if (stopped.length === this.nodes.length) this.#prepareColdStart();
     writeFirstRules(this.layout, this.nodes, this.firstRules.splice(0), stopped.length < this.nodes.length);
     writePermission(this.layout, this.allowsControl, stopped.length < this.nodes.length, this.#environment.random);
@@ -312,7 +313,11 @@ export class Cluster {
     fileSystem.makeDirectory(this.layout.nodeDirectory(node.id));
     writeFilesForClients(this);
     const properties = this.propertiesOf(node);
-    fileSystem.writeFileAtomically(this.layout.propertiesPath(node.id), propertiesText(properties), OWNER_ONLY);
+    fileSystem.writeFileAtomically(
+      this.layout.propertiesPath(node.id),
+      PROPERTIES_HEADER + propertiesText(properties),
+      OWNER_ONLY,
+    );
     const controllers = initialControllers(this.#spec);
     const voters = node.isInitialVoter ? ['--initial-controllers', controllers] : [];
     const { clusterId, hasPage = true, allowedHosts = [], nodeFlags = {} } = this.#spec;
@@ -345,7 +350,7 @@ export class Cluster {
   async startNode(id: number): Promise<void> {
     const node = this.node(id);
     this.#noteIdleness(1);
-    this.#environment.checkPorts?.(portsOf(node), this.#spec.clusterId);
+    this.#environment.checkPorts?.(portsOf(node), this.layout.directory);
     if (this.process(id).state() === 'stopped') await claimPorts(portsOf(node));
     const awaited = unavailableNodes(this).has(id) ? [] : [id];
     await this.#launch([node], this.#userChanges(), awaited, () => false);

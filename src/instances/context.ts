@@ -6,6 +6,7 @@ import { ottlaCommand } from '../cluster/processes/ottla-command.ts';
 import { clusterVariablesIn } from '../configs/variables.ts';
 import type { StartFlags, StartOptions } from '../node/options/table.ts';
 import { clusterCommand } from './cluster-command.ts';
+import { readRecords, recordedSpelling } from './instance-records.ts';
 import { checkNotReserved } from './ports.ts';
 /** What the lifecycle needs of its caller. It prints nothing and asks nothing by itself. */
 export interface LifecycleContext {
@@ -36,6 +37,6 @@ export function clusterEnvironment({
     command: ottlaCommand(),
     variables: clusterVariablesIn(env),
     lineFor: (directory, words) => clusterCommand(directory, words, env),
-    checkPorts: (ports, clusterId) => checkNotReserved(ports, { clusterId }, env),
+    checkPorts: (ports, path) => checkNotReserved(ports, { directory: recordedSpelling(path, readRecords(env)) }, env),
   };
 }

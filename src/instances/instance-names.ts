@@ -60,7 +60,7 @@ export function checkDirectory(
   if (named !== undefined && named.directory !== directory && !isEphemeral(named) && !isGone(named))
     throw takenError(
       `${titleOf(named)} keeps its data in ${named.directory}`,
-      `Choose another name, or remove that ${named.kind} with: ottla purge ${name}`,
+      `Use that directory, also in log.dirs. For other data, choose another name, or remove that ${named.kind} with: ottla purge ${name}`,
     );
   const ofDirectory = directory && nameOfDirectory(directory, env);
   if ([DEFAULT_BROKER, DEFAULT_CLUSTER].includes(name) && ofDirectory !== name)

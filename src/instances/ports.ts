@@ -64,17 +64,18 @@ function reservingNodes(env: NodeJS.ProcessEnv): { instance: LocalInstance; node
 
 /**
  * Throws InstanceError for the port of a stopped node whose cluster runs. That cluster's clients would write to the wrong broker.
- * @param own the node that starts. It may replace a node of its own cluster.
+ * @param own the real directory of what starts. A node that joins a cluster has its id, and may replace one of its nodes.
  */
 export function checkNotReserved(
   ports: readonly number[],
-  own: { readonly clusterId: string | undefined; readonly directory?: string },
+  own: { readonly directory: string; readonly clusterId?: string | undefined },
   env: NodeJS.ProcessEnv,
 ): void {
-  if (ports.length === 0 || startedNodes(env).every(({ clusterId }) => clusterId === own.clusterId)) return;
+  if (ports.length === 0 || startedNodes(env).length === 0) return;
   for (const { instance, node } of reservingNodes(env)) {
     const port = ports.find((each) => node.ports.includes(each));
-    if (port === undefined || node.clusterId === own.clusterId || node.directory === own.directory) continue;
+    const isSame = [node.directory, ...node.dataDirs].includes(own.directory);
+    if (port === undefined || isSame || (!node.cluster && node.clusterId === own.clusterId)) continue;
     const command = nodeStartCommand(instance, node, env);
     const message = `port ${port} belongs to the stopped node ${node.id} of ${instance.kind === 'broker' ? 'a cluster' : titleOf(instance)}, which is running`;
     throw rejection(message, `Choose another port, or start that node with: ${command}`, 'PORT_IN_USE');

@@ -20,6 +20,7 @@ export async function dryRunNode(options: NodeOptions, ownPorts: readonly number
   const fileSystem: FileSystem = {
     ...{ ...nodeFileSystem, ...writes, exists, isLink, list, readFile, fileSizeBytes },
     makeDirectory: (path) => void (exists(path) || made.add(path)),
+    restrictToOwner: () => {},
     isDirectory: (path) => made.has(path) || nodeFileSystem.isDirectory(path),
   };
   const environment = { ...options.environment, fileSystem };
@@ -28,4 +29,8 @@ export async function dryRunNode(options: NodeOptions, ownPorts: readonly number
       if (!hasPassed) throw error;
     },
   );
+  const { security } = options;
+  // The renewal of a certificate is a write, and comes before the other checks.
+  if (security.choice.tls)
+    await dryRunNode({ ...options, security: { ...security, choice: { ...security.choice, tls: false } } }, ownPorts);
 }

@@ -130,9 +130,7 @@ export async function startNode(options: NodeOptions): Promise<StartedNode> {
     ephemeral?.remove();
   };
   try {
-    // A dry run may renew certificates, because the configs that it checks name them.
-    const fileSystem = options.dryRun ? nodeFileSystem : environment.fileSystem;
-    const secured = await prepareSecurity(properties, options.security, { clock, random, fileSystem });
+    const secured = await prepareSecurity(properties, options.security, environment);
     server = await BrokerServer.start({
       ...options,
       properties,

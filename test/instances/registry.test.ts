@@ -7,7 +7,7 @@ import { clusterEnvironment } from '../../src/instances/context.ts';
 import { clustersOf } from '../../src/instances/instance.ts';
 import { directoryOfCluster } from '../../src/instances/instance-names.ts';
 import { damagedRecords, writeRecord } from '../../src/instances/instance-records.ts';
-import { restartInstance } from '../../src/instances/lifecycle/start.ts';
+import { restartInstance, startInstance } from '../../src/instances/lifecycle/start.ts';
 import { startCluster } from '../../src/instances/lifecycle/start-cluster.ts';
 import { logFilesOf, statusOf } from '../../src/instances/lifecycle/status.ts';
 import { checkNotReserved, heldPortError } from '../../src/instances/ports.ts';
@@ -165,7 +165,8 @@ test('a cluster in a new directory can take the name of a deleted broker', () =>
 test('the port of a stopped node is reserved while its cluster runs', () => {
   const home = new DataHome();
   const { directory, run } = home.addCluster('lab');
-  const take = (port: number) => () => checkNotReserved([port], { clusterId: undefined }, home.env);
+  const take = (port: number) => () =>
+    checkNotReserved([port], { directory: home.path('new'), clusterId: home.instance('lab').clusterId }, home.env);
   expect(take(7001)).not.toThrow();
   run(2);
   const details = expect.objectContaining({ hint: expect.stringContaining('ottla cluster start 1') });
@@ -183,7 +184,7 @@ test('a KRaft node reserves its port only for a running node of the same quorum'
   const { clusterId } = home.addBroker('one', { entry: { quorum: ['localhost:7100'] } }).node;
   const runPeer = (voter: string) =>
     home.addBroker('two', { entry: { clusterId, nodeId: 2, ports: [7002], quorum: [voter] } }).run();
-  const take = () => checkNotReserved([7001], { clusterId: undefined }, home.env);
+  const take = () => checkNotReserved([7001], { directory: home.path('new') }, home.env);
   runPeer('localhost:7200');
   expect(take).not.toThrow();
   runPeer('localhost:7100');
@@ -192,7 +193,20 @@ test('a KRaft node reserves its port only for a running node of the same quorum'
   const { node } = home.addBroker('other', { entry: { ports: [7003] } });
   write(join(userTemporaryDirectory('running', home.env), 'other.json'), JSON.stringify(node));
   expect(home.instance('other').isRunning).toBe(true);
-  expect(() => checkNotReserved([7001], { clusterId }, home.env)).not.toThrow();
+  expect(() => checkNotReserved([7001], { directory: home.path('new'), clusterId }, home.env)).not.toThrow();
+});
+
+test('a classic cluster does not start with one port twice, or without the data of its controller', async () => {
+  const home = new DataHome();
+  const clusterId = 'zookeeper-AAAAAAAAAAAA';
+  const { directory } = home.addBroker('zk', { entry: { clusterId, nodeId: 2181, roles: ['controller'] } });
+  const options = { config: { listeners: 'PLAINTEXT://:7009' } };
+  for (const nodeId of [1, 2])
+    home.addBroker(`b${nodeId}`, { options, entry: { clusterId, nodeId, roles: ['broker'] } });
+  const start = () => startInstance(home.instance(home.names()[0] ?? ''), home.context());
+  await expect(start()).rejects.toThrow('have port 7009');
+  remove(directory);
+  await expect(start()).rejects.toThrow('the data of the controller');
 });
 
 test('a restart is rejected when the metadata log is empty', async () => {

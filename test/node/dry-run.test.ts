@@ -1,4 +1,4 @@
-/** Goal: a dry run beside a running broker throws what its restart would throw, and writes only certificates. */
+/** Goal: a dry run beside a running broker throws what its restart would throw, and writes nothing. */
 import { existsSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { silentLogger } from '../../src/base/logger.ts';
@@ -41,8 +41,8 @@ test.for([NO_SECURITY, SASL_SSL])('it checks configs, ports and the data directo
   if (choice.tls) await expect(dryRunNode(optionsOf(directory, NO_SECURITY), [])).rejects.toThrow('--user');
 });
 
-test('it creates no directory for a broker without security', async () => {
+test.for([NO_SECURITY, SASL_SSL])('it creates no directory (TLS: $tls)', async (choice) => {
   const directory = new DataHome().path('data');
-  await dryRunNode(optionsOf(directory, NO_SECURITY), []);
+  await dryRunNode(optionsOf(directory, choice), []);
   expect(existsSync(directory)).toBe(false);
 });

@@ -20,6 +20,7 @@ import { recordedPrincipal, tokenHmac } from '../../security/delegation-tokens.t
 import { outdatedPasswordCheck, type ScramUsers } from '../../security/sasl/scram.ts';
 import { SCRAM_HASHES } from '../../security/sasl/scram-keys.ts';
 import { passwordResetText } from '../../security/setup/choice.ts';
+import { CLIENT_MECHANISM } from '../../security/setup/client-settings.ts';
 import { type ScramUser, storeScramUsers } from '../../security/setup/scram-users.ts';
 import type { UserChanges } from '../../security/setup/user-changes.ts';
 import type { FromNode } from '../config/node-context.ts';
@@ -104,7 +105,7 @@ export async function storeUserChanges(
           Math.min(expirationTimestamp, maxTimestamp) > clock.nowMs() &&
           changes.droppedNames.some((name) => owner === `User:${name}`),
       );
-      if (outdated.length + dropped.length + tokens.length === 0) return;
+      if (outdated.length + dropped.length + tokens.length === 0) break;
       if (clock.monotonicMs() < sendAtMs) continue;
       for (const { name } of outdated) {
         if (changes.storedNames.includes(name) && !warned.has(name)) {
@@ -119,6 +120,11 @@ export async function storeUserChanges(
         await send(expireToken, { hmac: tokenHmac(secretKey, tokenId), owner }).catch(() => {});
       sendAtMs = clock.monotonicMs() + REPEAT_MS;
     }
+    const { clientUser: user } = changes;
+    if (user && !isStopped() && isOutdated(user.name, user.password, CLIENT_MECHANISM))
+      logger.warn(
+        `client.properties no longer works: ${user.name} was deleted or has another password. To reset it, stop the broker and start it with all its --user options`,
+      );
   } catch (error) {
     if (!isStopped()) throw error;
   } finally {

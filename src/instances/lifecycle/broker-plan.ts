@@ -43,6 +43,8 @@ export interface BrokerPlan {
   readonly problem: InstanceError | undefined;
   /** Says which of the last options are repeated or left out. */
   readonly notice: string | undefined;
+  /** The fixed ports of the property `listeners`. */
+  readonly ports: readonly number[];
   /** True when the properties decide the port. */
   readonly hasListeners: boolean;
   /** Two command lines that claim the same name or directory share one of these. All starts take them in this order. */
@@ -86,7 +88,7 @@ function lostOptionsError(message: string, name: string, node: InstanceNode | un
   const line = offeredCommand('ottla serve -d', ['--name', name, ...place]);
   const stop =
     node && isAlive(node) ? `Run ottla stop ${name}${node.entry?.isEphemeral ? ', which deletes its data' : ''}. ` : '';
-  return rejection(message, `${stop}Repeat its command line, or add its options and variables to: ${line}`);
+  return rejection(message, `${stop}Add the options and variables that it had, if any, to: ${line}`);
 }
 
 /** Throws InstanceError for a name or directory that cannot be used, and TextError for a file that cannot be read. */
@@ -141,6 +143,7 @@ export function planBroker(line: ServeOptions, outer: LifecycleContext): BrokerP
         ? lostOptionsError(lost, name, node)
         : last && lostSecretError(options, last, context.env),
     notice: lost ?? (previous && optionsNotice(given, name, previous, last !== undefined, context)),
+    ports: hasListeners ? listOf(properties.get('listeners')).flatMap((listener) => portIn(listener) ?? []) : [],
     hasListeners,
     lockNames: [
       given.name === undefined ? [] : `name ${name.toLowerCase()}`,

@@ -3,10 +3,12 @@ import { electPreferredLeaders } from '../../cluster/leaders.ts';
 import { readPropertiesFile } from '../../configs/properties.ts';
 import type { LifecycleContext } from '../context.ts';
 import type { InstanceNode } from '../instance.ts';
+import { localInstances } from '../instances.ts';
 import { brokerProperties } from '../options/broker-options.ts';
 
 /** Elects the preferred leaders of a classic cluster, unless its files turn that off, or ask for credentials that ottla lacks. */
-export async function spreadClassicLeaders(nodes: readonly InstanceNode[], context: LifecycleContext): Promise<void> {
+export async function spreadClassicLeaders(directory: string, context: LifecycleContext): Promise<void> {
+  const { nodes = [] } = localInstances(context.env).find((instance) => instance.directory === directory) ?? {};
   const brokers = nodes.filter(({ address }) => address);
   const isOff = ({ lastStart }: InstanceNode): boolean =>
     /false/i.test(

@@ -7,7 +7,7 @@ import { isWorking } from '../../cluster/readiness.ts';
 import type { LifecycleContext } from '../context.ts';
 import { clusterEnvironment } from '../context.ts';
 import type { LocalCluster, LocalInstance } from '../instance.ts';
-import { checkNotReserved, throwWithHolder } from '../ports.ts';
+import { throwWithHolder } from '../ports.ts';
 import { writeClusterSeed } from './cluster-seed.ts';
 import { dryRun } from './detached-broker.ts';
 import type { PreparedStart } from './start.ts';
@@ -29,7 +29,7 @@ export async function checkNodes(
   const weakening = { noUsers: flags.includes('--no-users'), ...(flags.includes('--no-acls') && { acls: false }) };
   const shared = { ...weakening, clusterDir: layout.directory, clusterId: spec.clusterId, controllersAt: [] };
   const check = async (node: NodeSpec): Promise<void> => {
-    checkNotReserved(portsOf(node), spec, env);
+    clusterEnvironment(context).checkPorts?.(portsOf(node), layout.directory);
     const file = { configFile: layout.propertiesPath(node.id), fileProperties: cluster.propertiesOf(node, spec) };
     // A busy controller port is replaced.
     await dryRun({ ...shared, ...file }, [...ownPorts, node.controllerPort ?? 0], { ...context, env });

@@ -1,8 +1,9 @@
 /** Starts a node that has its own options, unless it is running already. */
-import { existsSync } from 'node:fs';
+import { existsSync, statfsSync, statSync } from 'node:fs';
 import { constants } from 'node:os';
+import { join } from 'node:path';
 import { sleep } from '../../base/clock.ts';
-import { messageOf } from '../../base/errors.ts';
+import { attempt, messageOf } from '../../base/errors.ts';
 import { limitLog, removeLog } from '../../base/system/files/log-file.ts';
 import { TEMPORARY_DIRECTORY_VARIABLE } from '../../base/system/files/temporary-directory.ts';
 import { findProcess } from '../../base/system/processes/process-identity.ts';
@@ -14,6 +15,7 @@ import type { LifecycleContext } from '../context.ts';
 import { InstanceError, rejection } from '../error.ts';
 import type { InstanceNode } from '../instance.ts';
 import { isAlive } from '../instance.ts';
+import { localInstances } from '../instances.ts';
 import { portIn } from '../nodes.ts';
 import type { ServeOptions } from '../options/broker-options.ts';
 import { checkConflicts, DEFAULT_PORT, readInputs, withFileProperties, withUsers } from '../options/broker-options.ts';
@@ -128,6 +130,16 @@ export async function unlessRunning<T>(
   }
 }
 
+function waitingText({ name, node, context }: BrokerPlan): string {
+  const peers = localInstances(context.env).flatMap(({ nodes }) => nodes);
+  const stopped = peers.filter(
+    (peer) =>
+      peer.clusterId === node?.clusterId && peer.roles.includes('controller') && !isAlive(peer) && peer.name !== name,
+  );
+  const command = stopped.length > 0 ? ` (ottla start ${stopped.map((peer) => peer.name).join(' ')})` : '';
+  return `the node waits for its controllers; start them, too${command}. Ctrl-C stops it`;
+}
+
 /** Starts a broker in the background, and creates it if needed. Resolves when it serves clients. */
 export function startBroker(line: ServeOptions, context: LifecycleContext): Promise<StartedBroker> {
   return unlessRunning({ ...line, detach: true }, context, async (plan, _release, replan) => {
@@ -139,7 +151,7 @@ export function startBroker(line: ServeOptions, context: LifecycleContext): Prom
       launch.stop();
     }, 'the broker to stop cleanly');
     let state = await launch.next();
-    if (state === 'waiting') context.report('the node waits for its controllers; start them, too. Ctrl-C stops it');
+    if (state === 'waiting') context.report(waitingText(plan));
     for (; state === 'waiting' || (state === 'ready' && interrupt !== undefined); state = await launch.next())
       await sleep(context.clock, POLL_MS);
     unhook();
@@ -184,6 +196,14 @@ export async function launchDaemon(
   return { name: plan.name, launch: DetachedBroker.of(plan, logPath) };
 }
 
+/** On a full disk, a broker starts only with the space of its `.reserve`. */
+function checkFreeSpace({ directory, entry }: InstanceNode): void {
+  const { blocks = 0, bfree = 1 } = attempt(() => statfsSync(directory)) ?? {};
+  if (blocks === 0 || bfree > 0 || entry?.isEphemeral || attempt(() => statSync(join(directory, '.reserve')).size))
+    return;
+  throw rejection(`the disk of ${directory} is full`, 'No node was stopped. Free some space first.', 'FILE_ERROR');
+}
+
 export async function prepareBroker(
   node: InstanceNode,
   flags: ServeOptions,
@@ -195,8 +215,12 @@ export async function prepareBroker(
   const inputs = isRestart || !isAlive(node) ? await inputsOf(given, plan) : {};
   // A node of 0.5.0 does not tell all its ports.
   const ownPorts = isAlive(node) ? (node.entry?.ports ?? 'all') : [];
-  const check = async (): Promise<void> => dryRun({ ...(await withOwnPort(plan)), ...inputs }, ownPorts, plan.context);
-  if (!node.entry?.isEphemeral) return { check, run: () => startQuietly({ ...given, ...inputs }, context) };
+  const check = async (): Promise<void> => {
+    checkFreeSpace(node);
+    await dryRun({ ...(await withOwnPort(plan)), ...inputs }, ownPorts, plan.context);
+  };
+  if (!node.entry?.isEphemeral)
+    return { check, ports: plan.ports, run: () => startQuietly({ ...given, ...inputs }, context) };
   // The stop removes the record of an ephemeral broker with its data. So the options are complete here, and include the first topics.
   const { topics, seed } = node.lastStart?.options ?? {};
   const port = flags.port || portIn(node.address) || 0;

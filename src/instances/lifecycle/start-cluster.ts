@@ -1,4 +1,5 @@
 /** Starts the nodes whose properties are generated: those of `ottla cluster` and of compose projects. */
+import { attempt } from '../../base/errors.ts';
 import { randomUuid } from '../../base/random.ts';
 import { nodeFileSystem } from '../../base/system/files/file-system.ts';
 import { realDirectory } from '../../base/system/files/real-directory.ts';
@@ -173,6 +174,7 @@ async function findOrCreate(
   const last = former && (found ? clustersOf(former)[0] : optionsToRepeat(former, location, options, context));
   await killLostNodes(known, context);
   reportFreshStart(former, context);
+  const specBefore = found?.spec;
   for (const change of (await found?.change(plan)) ?? []) report(safeLine(change));
   const create = async (): Promise<Cluster> => {
     const spec = { ...(await newSpec(location, plan, last?.spec, context)), ...(name && { name }) };
@@ -192,6 +194,10 @@ async function findOrCreate(
   if (name !== undefined && name !== known?.name) writeRecord({ name, directory: real, path: directory }, env);
   await launchNodes(cluster, { isNew: !found, seed: options.seed, isCancelled }, context).catch((error: unknown) => {
     if (known === undefined) removeRecord(real, env);
+    // Options with which no node has become ready must not make later starts fail.
+    const hasNoEffect =
+      runningBefore === 0 && [...cluster.launches.values()].every(({ announcement }) => !announcement);
+    if (specBefore && hasNoEffect) attempt(() => cluster.layout.writeSpec(specBefore));
     throw error;
   });
   if (name !== undefined && known === undefined) forgetMissing(name, env);

@@ -13,9 +13,11 @@ import { hasLostData, stopInstance } from './stop.ts';
 
 /** A start for which all inputs have been read. */
 export interface PreparedStart {
-  /** Throws the error with which the start is known to fail. It changes nothing. */
+  /** Throws the error with which the start is known to fail. It disturbs no running node. */
   check(): Promise<void>;
   run(): Promise<unknown>;
+  /** The fixed ports in the properties of a node that has its own. */
+  readonly ports?: readonly number[];
 }
 
 interface Selection {
@@ -32,23 +34,41 @@ async function prepare(
   isRestart: boolean,
 ): Promise<PreparedStart[]> {
   if (flags.dataDir === undefined) checkParentExists(instance, context);
+  const [first, ...others] = instance.nodes;
+  if (first?.isMissing && isZooKeeperNode(first.entry) && !instance.isMissing) {
+    const logDirs = others.flatMap(({ dataDirs }) => dataDirs).join(' ');
+    throw rejection(
+      `the data of the controller of ${titleOf(instance)} is gone: ${first.directory}`,
+      `Restore it. Or, to start without topics, delete the brokers' log.dirs: ${logDirs}`,
+    );
+  }
   const starts: PreparedStart[] = [];
   for (const cluster of clustersOf(instance))
     starts.push((await import('./cluster-nodes.ts')).prepareCluster(instance, cluster, ids, context));
   // The controller is the first node, and no broker becomes ready without it.
   for (const node of instance.nodes.filter(({ cluster }) => cluster === undefined))
     starts.push(await (await import('./start-broker.ts')).prepareBroker(node, flags, isRestart, context));
+  const ports = starts.flatMap((start) => [...new Set(start.ports)]);
+  const shared = ports.find(
+    (port, i) => ports.indexOf(port) < i && instance.nodes.filter((node) => node.ports.includes(port)).length < 2,
+  );
+  if (shared !== undefined)
+    throw rejection(
+      `two nodes of ${titleOf(instance)} have port ${shared}`,
+      'Change listeners in one of their files.',
+      'PORT_IN_USE',
+    );
   return starts;
 }
 
 async function run(
   starts: readonly PreparedStart[],
-  { nodes }: LocalInstance,
+  { nodes, directory }: LocalInstance,
   context: LifecycleContext,
 ): Promise<void> {
   for (const start of starts) await start.run();
   if (nodes.filter(({ lastStart, address }) => lastStart && address).length > 1)
-    await (await import('./classic-leaders.ts')).spreadClassicLeaders(nodes, context);
+    await (await import('./classic-leaders.ts')).spreadClassicLeaders(directory, context);
 }
 
 /** Starts the stopped nodes, and resolves when they serve clients. */

@@ -2,7 +2,7 @@
 import { resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { maskSecrets } from '../../base/text/secret-names.ts';
-import { brokerVariablesIn, propertiesFromEnvironment } from '../../configs/variables.ts';
+import { brokerVariablesIn, clusterVariablesIn, propertiesFromEnvironment } from '../../configs/variables.ts';
 import type { OptionName } from '../../node/options/table.ts';
 import { flagOf, optionsTakenBy } from '../../node/options/table.ts';
 import type { Announcement } from '../announcement.ts';
@@ -162,8 +162,15 @@ export function optionsNotice(
     ...(isRepeated ? [] : flags),
     ...(lacksVariables(start, context.env) ? ['KAFKA_* variables'] : variables),
   ];
-  const hint = given.name === undefined ? `. Unlike this command, "ottla start ${name}" repeats the last options` : '';
-  if (dropped.length > 0) return `${name} starts without these options of its last start: ${dropped.join(', ')}${hint}`;
+  const values = Object.entries(
+    hidden({ ...(missing.includes('config') && !isRepeated && last.config), ...clusterVariablesIn(environment) }),
+  )
+    .filter(([key]) => key !== 'KAFKA_OPTS' && context.env[key] === undefined)
+    .map((entry) => entry.join('='));
+  const before = values.length > 0 ? ` (it had ${values.join(', ')})` : '';
+  const hint = given.name === undefined ? `. To keep its options in future, use "ottla start ${name}"` : '';
+  if (dropped.length > 0)
+    return `${name} starts without these options of its last start: ${dropped.join(', ')}${before}${hint}`;
   return flags.length === 0 || given.addsToLast
     ? undefined
     : `${name} starts with the options of its last start: ${flags.join(', ')}`;

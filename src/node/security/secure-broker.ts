@@ -120,7 +120,8 @@ export function secureBroker(
     ({ name }) =>
       !(hasMetadata && repeatedUsers.includes(name) && (former === undefined || storedNames.includes(name))),
   );
-  const userChanges = users.length === 0 ? undefined : { users: toStore, droppedNames, storedNames };
+  const userChanges =
+    users.length === 0 ? undefined : { users: toStore, clientUser: users[0], droppedNames, storedNames };
   return {
     options: { properties, userChanges, beforeOpening, beforeServing },
     accessOf: (server) => (hasOptions ? accessOf(server) : undefined),

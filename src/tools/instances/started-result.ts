@@ -1,3 +1,4 @@
+import type { LocalInstance } from '../../instances/instance.ts';
 import { titleOf } from '../../instances/instance.ts';
 import { localInstances } from '../../instances/instances.ts';
 import type { InstanceStatus } from '../../instances/lifecycle/status.ts';
@@ -27,4 +28,10 @@ export function startedResult(
     ...(commandConfig ? [`Credentials: ${commandConfig}`] : []),
   ];
   return { json: { event: 'ready', ...status, wasRunning }, text };
+}
+
+/** The brokers of a classic cluster take the name of the controller that they have joined. */
+export function presentName({ name, kind, directory }: LocalInstance, { env }: CommandContext): string {
+  const isOwner = ({ nodes }: LocalInstance): boolean => nodes.some((node) => node.directory === directory);
+  return (kind === 'cluster' && localInstances(env).find(isOwner)?.name) || name;
 }

@@ -1,5 +1,4 @@
 /** Plans the nodes of one cluster: their ids, roles, ports and properties. */
-
 import type { Random } from '../../../base/random.ts';
 import { randomUuid } from '../../../base/random.ts';
 import { isUuid } from '../../../base/uuid.ts';
@@ -143,7 +142,7 @@ function checkSameVoters(before: readonly NodeSpec[], after: readonly NodeSpec[]
     nodes.flatMap(({ id, directoryId, isInitialVoter }) => (isInitialVoter ? [`${id} ${directoryId}`] : [])).join();
   if (voters(before) === voters(after)) return;
   throw new ClusterError(
-    'the existing data belongs to different controllers than those in the file; remove the data first: ottla compose down -v',
+    'the existing data belongs to different controllers than those in the file; undo that change, or remove the data first: ottla compose down -v',
   );
 }
 

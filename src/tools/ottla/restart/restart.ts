@@ -9,11 +9,11 @@ import { warn } from '../../framework/warnings.ts';
 import { chooseInstances, existingOrAll, forEachInstance, noInstanceError } from '../../instances/choose-instance.ts';
 import { lifecycleOf } from '../../instances/lifecycle-context.ts';
 import type { StartedEvent } from '../../instances/started-result.ts';
-import { startedResult } from '../../instances/started-result.ts';
+import { presentName, startedResult } from '../../instances/started-result.ts';
 import { askBeforeDeletion, canAsk } from '../../terminal/terminal.ts';
 
 async function restartOne(instance: LocalInstance, yes: boolean, io: CommandContext): Promise<Result<StartedEvent>> {
-  const { name, isRunning, nodes } = instance;
+  const { isRunning, nodes } = instance;
   if (isEphemeral(instance) && nodes.every(({ lastStart }) => lastStart)) {
     const loss = `${titleOf(instance)} is ephemeral, so a restart deletes its data`;
     if (yes) warn(io, loss);
@@ -21,7 +21,7 @@ async function restartOne(instance: LocalInstance, yes: boolean, io: CommandCont
     else throw usageError(loss, 'Confirm with --yes.');
   }
   await restartInstance(instance, lifecycleOf(io));
-  return startedResult(name, isRunning ? 'Restarted' : 'Started', isRunning, io);
+  return startedResult(presentName(instance, io), isRunning ? 'Restarted' : 'Started', isRunning, io);
 }
 
 export async function restart(names: readonly string[], yes: boolean, io: CommandContext): Promise<Result<never>> {

@@ -19,7 +19,7 @@ import { forEachInstance, instanceNamed } from '../../instances/choose-instance.
 import { lifecycleOf } from '../../instances/lifecycle-context.ts';
 import { checkBrokerCount, printStartAdvice } from '../../instances/resize-advice.ts';
 import type { StartedEvent } from '../../instances/started-result.ts';
-import { startedResult } from '../../instances/started-result.ts';
+import { presentName, startedResult } from '../../instances/started-result.ts';
 
 function resultOfStart(name: string, wasRunning: boolean, io: CommandContext): Result<StartedEvent> {
   printStartAdvice(name, !wasRunning, io);
@@ -50,8 +50,9 @@ async function startOne(
         : 'Edit the properties files of its nodes.';
     throw usageError(`${flag} is for a single broker, and not for ${titleOf(instance)}`, hint);
   }
+  const wasRunning = !isMissing && nodes.every((node) => isAlive(node) && !hasLostData(node));
   await startInstance(instance, lifecycleOf(io), { flags });
-  return resultOfStart(name, !isMissing && nodes.every((node) => isAlive(node) && !hasLostData(node)), io);
+  return resultOfStart(presentName(instance, io), wasRunning, io);
 }
 
 /** Starts a cluster, and creates it if needed. */

@@ -36,7 +36,7 @@ async function place(start: Start): Promise<Placement> {
   const { directory, meta } = (await import('./local-nodes.ts')).dataOf(start);
   checkNotReserved(
     ports.flatMap((port) => port || []),
-    { clusterId: meta?.get('cluster.id') ?? clusterId, directory },
+    { clusterId: placement.note && (meta?.get('cluster.id') ?? clusterId), directory },
     env,
   );
   return placement;

@@ -1,5 +1,6 @@
 /** Goal: `start`, `stop`, `restart` and `status` work alike for every kind, never guess in silence, and their advice can be pasted. */
 import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { ottla } from '../../../../support/ottla.ts';
 import { freePort } from '../../../../support/processes.ts';
@@ -143,4 +144,21 @@ test('the advice for going from one broker to three, and back, works when it is 
   expect(empty.stderr, taken.stderr).toContain('in the stopped broker "default"');
   await follow(empty.stderr);
   expect((await succeeds('topics')).stdout).toContain('orders');
+});
+
+test('a restart warns when the user of client.properties was deleted', async () => {
+  await succeeds('start --port 0 --user alice:secret');
+  await succeeds('users delete alice --yes --profile default');
+  expect((await succeeds('restart')).stderr).toContain('client.properties no longer works: alice');
+});
+
+test('a cluster that is started in a new directory keeps its users, and forgets a rejected override', async () => {
+  const [first, second] = ['first', 'second'].map((name) => join(user.env.XDG_DATA_HOME, name));
+  await succeeds(`start lab --brokers 1 --port 0 --user alice:secret --data-dir ${first}`);
+  await succeeds('stop lab');
+  expect((await user.run('start', 'lab', '--override', 'num.partitions=x')).code).toBe(1);
+  expect(await states()).toEqual(['lab stopped']);
+  rmSync(first ?? '', { recursive: true });
+  await succeeds(`start lab --data-dir ${second}`);
+  expect((await succeeds('users --profile lab')).stdout).toContain('alice');
 });
