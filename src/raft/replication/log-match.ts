@@ -29,7 +29,9 @@ export class LogMatch {
 
   constructor(core: Pick<RaftCore, 'log' | 'control' | 'options' | 'state'>) {
     this.#core = core;
-    this.#electedEpoch = core.state.leaderId === undefined ? core.log.lastEpoch : core.state.epoch;
+    // In a dynamic quorum, voters that this log does not name yet may have elected a later leader.
+    const isElectedByKnownVoters = core.state.leaderId !== undefined && !core.control.isReconfigurable;
+    this.#electedEpoch = isElectedByKnownVoters ? core.state.epoch : core.log.lastEpoch;
     this.#isPending = !core.options.canBecomeVoter;
   }
 
