@@ -280,7 +280,7 @@ export class Fetcher {
     this.#refresh.startIfOld();
     if (this.#options.onNewTopic) for (const partition of this.#partitions.values()) this.#inPresentTopic(partition);
     this.#positions.lookUp(this.#partitions.values());
-    if (this.unreadBytes >= (this.#options.maxUnreadBytes ?? Number.POSITIVE_INFINITY)) return;
+    if (this.#unreadBytes() >= (this.#options.maxUnreadBytes ?? Number.POSITIVE_INFINITY)) return;
     for (const [node, partitions] of this.#byNode()) {
       if (this.#busy.has(node.id)) continue;
       const connection = this.client.network.ready(node);
@@ -289,7 +289,14 @@ export class Fetcher {
     }
   }
 
-  get unreadBytes(): number {
+  /** True when a poll has fetched records to deliver, of this topic or of any. */
+  hasUnread(topic?: string): boolean {
+    return this.#chunks.some(
+      ({ partition }) => !partition.isPaused && (topic === undefined || partition.topic === topic),
+    );
+  }
+
+  #unreadBytes(): number {
     return this.#chunks.reduce((sum, { partition, records }) => sum + (partition.isPaused ? 0 : records.length), 0);
   }
 

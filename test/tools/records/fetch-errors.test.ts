@@ -20,6 +20,11 @@ const DAMAGE = { recovered: FIRST_RECORD_AT, crc: CRC_AT, magic: MAGIC_AT, codec
 type Topic = keyof typeof DAMAGE;
 const TOPICS = Object.keys(DAMAGE) as Topic[];
 
+const FAST_HEARTBEATS = {
+  'group.consumer.heartbeat.interval.ms': '20',
+  'group.consumer.min.heartbeat.interval.ms': '20',
+};
+
 let broker: Broker;
 let dataDir: string;
 const ottla = ottlaWith(() => ({ address: broker.bootstrapServers }));
@@ -36,7 +41,7 @@ async function fillAndDamage(topic: Topic): Promise<void> {
   bytes.writeUInt8(bytes.readUInt8(at + DAMAGE[topic]) ^ 3, at + DAMAGE[topic]);
   if (topic === 'codec' || topic === 'record') bytes.writeUInt32BE(computeCrc(bytes, at), at + CRC_AT);
   writeFileSync(path, bytes);
-  if (topic === 'recovered') broker = await startBroker({ dataDir, allowControl: true });
+  if (topic === 'recovered') broker = await startBroker({ dataDir, allowControl: true, config: FAST_HEARTBEATS });
 }
 
 beforeAll(async () => {
@@ -87,19 +92,62 @@ describe.each(TOPICS)('before a damaged batch (%s)', (topic) => {
   });
 });
 
-test('a slow reader gets the fetched records of a topic that is deleted meanwhile', async () => {
-  await broker.createTopic({ name: 'doomed', partitions: 1 });
-  await ottla('produce doomed', { stdin: valuesOf(0).join('\n') });
-  const io = new TestIo();
-  const deletion = async (): Promise<void> => {
-    await ottla('topics delete doomed --yes');
-    const lookups = async () => (await broker.requests({ api: 'Metadata' })).length;
-    const before = await lookups();
-    await until('the consumer has missed the topic', async () => (await lookups()) > before + 5);
-    io.stdout.needsDrain = false;
-  };
-  let drained: Promise<void> | undefined;
-  Object.assign(io.stdout, { needsDrain: true, drained: () => (drained ??= deletion()) });
-  const { code, stdout, stderr } = await ottla('consume doomed -o beginning -X retry.backoff.ms=10', { io });
-  expect([code, linesOf(stdout), stderr]).toEqual([1, valuesOf(0), expect.stringContaining('deleted')]);
+describe('a slow reader', () => {
+  const SETTINGS = ['retry.backoff.ms=10', 'metadata.max.age.ms=20', 'client.id=NAME'];
+  const KAFKA =
+    'kafka-console-consumer --topic NAME --group NAME --from-beginning --command-property heartbeat.interval.ms=20';
+  const OTTLA = 'consume NAME -g NAME -X heartbeat.interval.ms=20';
+  let runCount = 0;
+
+  /** Consumes a new topic into a pipe that is full until `meanwhile` has ended. */
+  async function consume(line: string, meanwhile: (name: string) => Promise<void>) {
+    const name = `slow-${runCount++}`;
+    await broker.createTopic({ name, partitions: 1 });
+    await ottla(`produce ${name}`, { stdin: valuesOf(0).join('\n') });
+    const io = new TestIo();
+    let drained: Promise<unknown> | undefined;
+    const drain = () => meanwhile(name).then(() => Object.assign(io.stdout, { needsDrain: false }));
+    Object.assign(io.stdout, { needsDrain: true, drained: () => (drained ??= drain()) });
+    const whole = [line, ...SETTINGS].join(line === KAFKA ? ' --command-property ' : ' -X ');
+    const { code, stdout, stderr } = await ottla(whole.replaceAll('NAME', name), { io });
+    return { code, lines: linesOf(stdout), stderr };
+  }
+
+  test.each(['consume NAME -o beginning', OTTLA, 'consume NAME -g NAME -X group.protocol=consumer'])(
+    'gets the fetched records of a deleted topic: %s',
+    async (line) => {
+      const result = await consume(line, async (name) => {
+        await ottla(`topics delete ${name} --yes`);
+        const lookups = async () => (await broker.requests({ api: 'Metadata' })).length;
+        // A group member has lookups of its own.
+        const enough = (await lookups()) + (line.includes(' -g ') ? 10 : 4);
+        await until('the consumer has missed the topic', async () => (await lookups()) > enough);
+      });
+      expect(result).toEqual({ code: 1, lines: valuesOf(0), stderr: expect.stringContaining('deleted') });
+      expect(result.stderr).not.toContain('rebalanced');
+    },
+  );
+
+  test.each([
+    [OTTLA, 'GROUP_AUTHORIZATION_FAILED', COUNT, /authoriz/i],
+    [KAFKA, 'GROUP_AUTHORIZATION_FAILED', COUNT, /authoriz/i],
+    [KAFKA, 'FENCED_INSTANCE_ID', 1, /fenced/i],
+  ] as const)('of %s gets after %s %i records', async (line, error, count, text) => {
+    const { lines, stderr } = await consume(line, async (clientId) => {
+      await broker.fault({ api: 'Heartbeat', clientId, error, times: 1 });
+      await until('the heartbeat has failed', async () => (await broker.faults()).every(({ isActive }) => !isActive));
+      // This response arrives after that of the heartbeat.
+      await ottla('kafka-topics --list');
+    });
+    expect([lines, stderr]).toEqual([valuesOf(0).slice(0, count), expect.stringMatching(text)]);
+  });
+});
+
+test('as in Kafka, a group resumes directly after the record that its formatter has rejected', async () => {
+  await broker.createTopic({ name: 'numbers', partitions: 1 });
+  await ottla('produce numbers', { stdin: 'aaaa\nbad\nnext\nlast' });
+  const line = 'kafka-console-consumer --topic numbers --group numbers --from-beginning';
+  const failed = await ottla(`${line} --value-deserializer org.apache.kafka.common.serialization.IntegerDeserializer`);
+  expect(failed).toMatchObject({ code: 1, stdout: `${0x61616161}\n` });
+  expect(await ottla(`${line} --max-messages 1`)).toMatchObject({ stdout: 'next\n' });
 });

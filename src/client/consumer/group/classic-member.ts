@@ -46,7 +46,8 @@ export class ClassicMember implements Membership {
   #owned: readonly TopicPartition[] = [];
   #isLeaving = false;
   #isJoining = false;
-  #mustRejoin = false;
+  #isRebalancing = false;
+  #hasNewMetadata = false;
   #refreshedAtMs = 0;
   #running: Promise<void> = Promise.resolve();
 
@@ -172,7 +173,8 @@ export class ClassicMember implements Membership {
       this.#owned = [];
       if (this.#isLeaving) return;
     }
-    this.#mustRejoin = false;
+    this.#isRebalancing = false;
+    this.#hasNewMetadata = false;
     this.#isJoining = true;
     try {
       const joined = await this.#sendJoin();
@@ -233,6 +235,12 @@ export class ClassicMember implements Membership {
     return decodeAssignment(response.assignment);
   }
 
+  get #mustRejoin(): boolean {
+    const isDraining = ({ topic }: TopicPartition) =>
+      this.#subscription.isMissing(topic) && this.#listener.hasUnread?.(topic);
+    return this.#isRebalancing || (this.#hasNewMetadata && !this.#owned.some(isDraining));
+  }
+
   /** Sends heartbeats until the member must join the group again. */
   async #sendHeartbeats(): Promise<void> {
     const { clock } = this.#client.environment;
@@ -246,7 +254,7 @@ export class ClassicMember implements Membership {
       const nowMs = clock.monotonicMs();
       if (nowMs >= this.#refreshedAtMs + refreshMs) {
         const refreshing = this.#refresh().then((isChanged) => {
-          this.#mustRejoin ||= isChanged;
+          this.#hasNewMetadata ||= isChanged;
         });
         // The request may go to a frozen broker, and must not cost this member its session.
         await within(clock, heartbeatIntervalMs, refreshing);
@@ -269,7 +277,7 @@ export class ClassicMember implements Membership {
       memberId: this.#memberId,
       groupInstanceId: this.#settings.groupInstanceId,
     });
-    if (response.errorCode === ErrorCode.REBALANCE_IN_PROGRESS) this.#mustRejoin = true;
+    if (response.errorCode === ErrorCode.REBALANCE_IN_PROGRESS) this.#isRebalancing = true;
     else if (response.errorCode !== ErrorCode.NONE) throw this.#coordinator.errorFor(response.errorCode);
   }
 }

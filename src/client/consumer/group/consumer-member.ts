@@ -218,12 +218,15 @@ export class ConsumerMember implements Membership {
     return [...topics].map(([topicId, partitions]) => ({ topicId, partitions }));
   }
 
-  /** Gives up partitions that are not in the target, then takes the new ones. Returns false while a topic is not known. */
+  /** Gives up partitions that are not in the target, then takes the new ones. Returns false when that must wait. */
   async #reconcile(target: Target): Promise<boolean> {
     const assigned = await this.#withTopicNames(target);
     if (assigned === undefined) return false;
-    this.#target = undefined;
     const revoked = without(this.#owned, assigned);
+    const unread = revoked.filter(({ topic }) => this.#listener.hasUnread?.(topic));
+    if (unread.length > 0) await this.#refresh();
+    if (unread.some(({ topic }) => this.#subscription.isMissing(topic))) return false;
+    this.#target = undefined;
     if (revoked.length > 0) await this.#listener.revoking(revoked);
     const added = without(assigned, this.#owned);
     this.#owned = assigned;

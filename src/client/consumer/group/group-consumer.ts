@@ -1,5 +1,6 @@
 import { messageOf } from '../../../base/errors.ts';
 import { getOrInsert } from '../../../base/get-or-insert.ts';
+import { KafkaError } from '../../../base/kafka-error.ts';
 import { pollUntil } from '../../../base/waiting/deadline.ts';
 import { ClientError, configError, isRetriable, reportWrongSettings } from '../../../network/errors.ts';
 import type { KafkaClient } from '../../client.ts';
@@ -183,16 +184,29 @@ export class GroupConsumer {
 
   /**
    * Calls `visit` for each available record and returns their number. Waits up to `timeoutMs` for the first record.
-   * Rejects with KafkaError when the membership or a fetch has failed.
+   * Rejects with KafkaError when the membership or a fetch has failed, after the fetched records of its partitions are delivered.
    */
   async poll(timeoutMs: number, visit: RecordVisitor, maxRecords?: number): Promise<number> {
     if (this.#failure === undefined && this.#owned.length === 0) await this.#stateChange.wait(timeoutMs);
-    if (this.#failure !== undefined) throw this.#failure.error;
+    if (this.#failure !== undefined) {
+      if (!this.hasUnread()) throw this.#failure.error;
+      this.#fetcher.fail(this.#failure.error);
+    }
     if (this.#owned.length === 0) return 0;
     const count = await this.#fetcher.poll(timeoutMs, visit, maxRecords);
     this.#deliveredCount += count;
     if (this.#options.needsConfirmation !== true) this.#confirmedCount = this.#deliveredCount;
     return count;
+  }
+
+  hasUnread(): boolean {
+    return this.#fetcher.hasUnread();
+  }
+
+  /** Makes every poll reject once the fetched records are delivered. */
+  fail(error: unknown): void {
+    this.#failure ??= { error };
+    this.#stateChange.wake();
   }
 
   /** Says that the delivered records have reached their reader, and may be committed. The last one may still be `unfinished`. */
@@ -271,9 +285,11 @@ export class GroupConsumer {
         this.#release(revoked);
       },
       lost: (partitions) => this.#release(partitions),
+      hasUnread: (topic) => this.#fetcher.hasUnread(topic),
       failed: (error) => {
-        this.#failure = { error };
-        this.#stateChange.wake();
+        // Another process with this group.instance.id reads the partitions now.
+        if (error instanceof KafkaError && error.errorName === 'FENCED_INSTANCE_ID') this.#fetcher.pause(this.#owned);
+        this.fail(error);
       },
     };
   }

@@ -12,6 +12,8 @@ export interface MembershipListener {
   revoking(partitions: readonly TopicPartition[]): Promise<void>;
   /** The group took partitions away. Others may already read them, so their offsets cannot be committed. */
   lost(partitions: readonly TopicPartition[]): void;
+  /** True while fetched records of a topic are undelivered. If it is deleted, no other member can read them, so a revocation waits. */
+  hasUnread?(topic: string): boolean;
   /** The membership ended permanently. */
   failed(error: unknown): void;
 }

@@ -33,7 +33,12 @@ export class Subscription {
 
   /** True when a topic with a given name does not exist yet. */
   get isIncomplete(): boolean {
-    return this.#topics.some((topic) => !this.#partitionCounts.has(topic));
+    return this.#topics.some((topic) => this.isMissing(topic));
+  }
+
+  /** True when the last refresh has not found the topic. */
+  isMissing(topic: string): boolean {
+    return !this.#partitionCounts.has(topic);
   }
 
   /**

@@ -4,6 +4,7 @@ import { counted } from '../../../base/text/counts.ts';
 import { Fetcher } from '../../../client/consumer/fetcher.ts';
 import type { FetcherOptions } from '../../../client/consumer/fetcher-config.ts';
 import type { LogEvent } from '../../../client/environment.ts';
+import type { KafkaClient } from '../../../client/index.ts';
 import { refuseIfReadOnly } from '../../../client/read-only.ts';
 import { connectionLogger } from '../../connection/connection-logger.ts';
 import { WaitReporter } from '../../connection/wait-reporter.ts';
@@ -131,11 +132,12 @@ async function connectAndRead(run: Run): Promise<void> {
     },
   };
   const fetcher = await Fetcher.create(properties, { ...fetching, staysNear: true });
+  reading.consumer = fetcher;
   const open = () => openDecoder(schemas.registry, { properties, environment }, io, warn);
   const decoding = options.raw ? undefined : new SchemaDecoding({ files: schemas.files, openDecoder: open, warn });
   const decoded = (all: Source): Source => decoding?.of(withinBounds(all, options)) ?? withinBounds(all, options);
   try {
-    watch = await reading.unlessStopped(watchTopics(run, fetcher));
+    watch = await reading.unlessStopped(watchTopics(run, fetcher.client));
     if (watch === undefined || reading.isStopped) return;
     fetcher.markMetadataFresh();
     fetcher.client.metadata.isWatched = true;
@@ -166,8 +168,7 @@ async function read(session: ConsumeSession): Promise<void> {
 }
 
 /** Finds the partitions to read, and begins to watch their topics. */
-async function watchTopics({ options, choice, reading, warn }: Run, fetcher: Fetcher): Promise<TopicWatch> {
-  const { client } = fetcher;
+async function watchTopics({ options, choice, reading, warn }: Run, client: KafkaClient): Promise<TopicWatch> {
   const { partition: numbers, replica, group } = options;
   const counts = await partitionCounts(client, await choice.find(client));
   const watch = new TopicWatch(client, choice, [...counts.keys()], numbers);
@@ -178,12 +179,10 @@ async function watchTopics({ options, choice, reading, warn }: Run, fetcher: Fet
     if (missing !== undefined && (choice.names.includes(topic) || count === most))
       throw new CommandError('UNKNOWN_TOPIC_OR_PARTITION', missingPartitionText(topic, missing, count));
   }
-  // Records that are already fetched come before the error.
-  const fail = (error: CommandError): void => (fetcher.unreadBytes > 0 ? fetcher : reading).fail(error);
   // A reassignment may take the replica away later.
   const checkReplica = (): void => {
     const text = replica === undefined ? undefined : missingReplicaText(client, watch.partitions, replica);
-    if (text !== undefined) fail(new CommandError('REPLICA_NOT_AVAILABLE', text));
+    if (text !== undefined) reading.failAfterFetched(new CommandError('REPLICA_NOT_AVAILABLE', text));
   };
   // The command fails when records that it must print are gone.
   const changed = (change: TopicChange): void => {
@@ -191,7 +190,7 @@ async function watchTopics({ options, choice, reading, warn }: Run, fetcher: Fet
     const isNamedAndGone = kind === 'deleted' && choice.names.includes(topic);
     const isRangeGone = (kind === 'deleted' || kind === 'replaced') && watch.first.has(topic);
     if (isNamedAndGone || (isRangeGone && group === undefined && !reading.isFollowing))
-      fail(new CommandError('UNKNOWN_TOPIC_OR_PARTITION', changeText(change)));
+      reading.failAfterFetched(new CommandError('UNKNOWN_TOPIC_OR_PARTITION', changeText(change)));
     else if (group === undefined && !isEnding(options))
       warn(`${changeText(change)}${kind === 'replaced' ? '; reading starts at its beginning' : ''}`);
   };

@@ -1,3 +1,4 @@
+import type { Fetcher } from '../../../client/consumer/fetcher.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { RecordOutput } from '../../records/record-output.ts';
 import type { Filter } from './filter.ts';
@@ -27,6 +28,8 @@ export class Reading {
   #unwritten: readonly string[] = [];
   /** Gives up the last commit, when the time after a signal is over. */
   abandon: () => void = () => {};
+  /** The consumer whose records are printed. */
+  consumer: Pick<Fetcher, 'hasUnread' | 'fail'> | undefined;
   failure: Error | undefined;
   /** True while the command reads without a group and without an end. */
   isFollowing = false;
@@ -48,6 +51,11 @@ export class Reading {
   fail(error: Error): void {
     this.failure ??= error;
     this.stop();
+  }
+
+  /** Ends reading because of an error, when the fetched records are printed. */
+  failAfterFetched(error: Error): void {
+    (this.consumer?.hasUnread() ? this.consumer : this).fail(error);
   }
 
   get isStopped(): boolean {

@@ -53,6 +53,7 @@ async function readAsMember(
     listener: { partitionsAssigned, partitionsRevoked: () => setWaiting(true) },
   });
   setWaiting(true);
+  reading.consumer = consumer;
   reading.abandon = () => void consumer.close(0);
   const ranges = options.exit === true ? new GroupRangeSource(consumer, lookup, session.watch) : undefined;
   reading.track(() => ranges?.unfinished ?? []);
