@@ -62,13 +62,14 @@ describe('--zookeeper', () => {
   test('without a local broker, each tool refuses it with its own error', async () => {
     local.isThere = false;
     const refused = 'joptsimple.UnrecognizedOptionException: zookeeper is not a recognized option';
+    const cause = `\\[.*\\] WARN .*no broker runs at ${local.address}.*\n$`;
     expect(await runCaptured(topics, ['--zookeeper', 'z:2181', '--list'])).toEqual({
       code: 1,
       stdout: '',
-      stderr: `zookeeper is not a recognized option\n${refused}\n\n`,
+      stderr: expect.stringMatching(`^zookeeper is not a recognized option\n${refused}\n\n${cause}`),
     });
-    expect((await runCaptured(consumerGroups, ['--zookeeper', 'z', '--list'])).stderr).toBe(
-      `Exception in thread "main" ${refused}\n`,
+    expect((await runCaptured(consumerGroups, ['--zookeeper', 'z', '--list'])).stderr).toMatch(
+      new RegExp(`^Exception in thread "main" ${refused}\n${cause}`),
     );
   });
 

@@ -4,6 +4,7 @@ import type { CommandContext } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
 import { hasLocalBroker, LOCAL_BROKER } from '../../instances/local-broker.ts';
 import { KAFKA_VERSION } from '../java/kafka-version.ts';
+import { logText } from '../java/log-line.ts';
 import { terse } from '../runner/failures.ts';
 import { MissingOption } from '../runner/missing-option.ts';
 import type { ParsingTool, ToolDeclaration } from '../runner/tool.ts';
@@ -43,7 +44,11 @@ export const exitCodeOf = (result: unknown): number => (typeof result === 'numbe
 /** The option that ottla adds to every tool. */
 export const OUTPUT_OPTION = { output: text('', '') };
 
-function parserFailure({ parserErrors, options }: Spec, { className, message, reason }: JoptError): CommandError {
+function parserFailure(
+  { parserErrors, options }: Spec,
+  { className, message, reason }: JoptError,
+  logLines = '',
+): CommandError {
   const first = `${className}: ${message}`;
   const stderr = {
     'message and trace': () => `${message}\n${first}\n\n`,
@@ -52,17 +57,20 @@ function parserFailure({ parserErrors, options }: Spec, { className, message, re
     uncaught: () => `Exception in thread "main" ${first}\n`,
     'error occurred': () => `Error occurred: ${message}\n`,
   }[parserErrors]();
-  const kafka = { stderr, reason: parserErrors === 'uncaught' ? first : message };
+  const kafka = { stderr: stderr + logLines, reason: parserErrors === 'uncaught' ? first : message };
   return new CommandError('USAGE_ERROR', reason ?? message, { kafka });
 }
 
 /** `--zookeeper` is ignored beside an address. Alone it means the brokers of a local controller, or else the local broker, if one runs. */
-async function withoutZookeeper<D extends OptionDeclarations>(line: CommandLine<D>, io: CommandContext) {
+async function withoutZookeeper<D extends OptionDeclarations>(spec: Spec, line: CommandLine<D>, io: CommandContext) {
   const isIgnored = line.has('bootstrap-server');
   const brokers = io.tool?.zooKeeperBrokers;
   if (!isIgnored && brokers === undefined && !(await hasLocalBroker())) {
     const { message, reason } = unrecognizedOption('zookeeper', Object.keys(line.declarations));
-    throw new JoptError('UnrecognizedOptionException', message, `no broker runs at ${LOCAL_BROKER}, and ${reason}`);
+    const cause = `no broker runs at ${LOCAL_BROKER}`;
+    const warning = `--zookeeper means the local broker, but ${cause}. Start it, or use --bootstrap-server.`;
+    const error = new JoptError('UnrecognizedOptionException', message, `${cause}, and ${reason}`);
+    throw parserFailure(spec, error, logText(io, 'WARN', warning, 'ottla'));
   }
   const effect = isIgnored ? 'it is ignored' : `using the local broker ${brokers ?? LOCAL_BROKER} instead`;
   io.stderr.write(
@@ -139,7 +147,7 @@ export function joptTool<D extends OptionDeclarations>(
       let line = new CommandLine(spec.options, [...filledIn, ...scanned.options], words);
       spec.beforeChecks?.(words, io);
       try {
-        if (scanned.added.some(({ name }) => name === 'zookeeper')) line = await withoutZookeeper(line, io);
+        if (scanned.added.some(({ name }) => name === 'zookeeper')) line = await withoutZookeeper(spec, line, io);
         if (error !== undefined) throw error;
         checkOptions(line);
       } catch (thrown) {
