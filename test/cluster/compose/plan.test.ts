@@ -463,3 +463,19 @@ test('a file without a broker, broken YAML and a wrong port each give a clear me
     'the variable P must be set: set it',
   );
 });
+
+test('each cluster has the published addresses of its ZooKeeper', async () => {
+  const addressesOf = async (...connects: string[]) => {
+    const { clusters } = await plan(`services:
+  one: { image: zookeeper, ports: ["2182:2181", "8080"] }
+  two: { image: zookeeper, hostname: second, ports: ["2183:2181"] }
+${connects.map((to, i) => `  k${i}: { image: apache/kafka, environment: { KAFKA_ZOOKEEPER_CONNECT: "${to}" } }`).join('\n')}`);
+    return clusters.map(({ zooKeeper }) => zooKeeper.join());
+  };
+  expect(await addressesOf('one:2181', 'second:2181/a', 'host.docker.internal:2183/b')).toEqual([
+    'localhost:2182',
+    'localhost:2183/a',
+    'localhost:2183/b',
+  ]);
+  expect(await addressesOf('one:2181')).toEqual(['localhost:2182,localhost:2183']);
+});

@@ -39,7 +39,7 @@ export async function planCluster<F extends FormerCluster>(
   former: F | undefined,
   ports: PortChoice,
   random: Random,
-): Promise<Omit<PlannedCluster<F>, 'quorum'>> {
+): Promise<Omit<PlannedCluster<F>, 'quorum' | 'zooKeeper'>> {
   // Nodes from another file of the project stay unchanged.
   const kept = (former?.spec.nodes ?? []).filter(({ id }) => !servicesOfFile.has(former?.serviceNames.get(id) ?? ''));
   const nodes: NodeSpec[] = [...kept];

@@ -13,7 +13,7 @@ import { placeContainerPorts } from './container-ports.ts';
 import { portsOf, withProxiedPorts } from './listeners.ts';
 import { type Member, planCluster, propertiesOfAll, roleOf } from './plan-nodes.ts';
 import { PortChoice } from './port-choice.ts';
-import { clustersOf, type QuorumSettings, quorumOf } from './quorums.ts';
+import { clustersOf, publishedZooKeeper, type QuorumSettings, quorumOf } from './quorums.ts';
 import { sortServices } from './remarks.ts';
 import { placeRegistries, remarksOnRegistries } from './schema-registry.ts';
 import { serveListeners } from './served-listeners.ts';
@@ -57,6 +57,8 @@ export interface PlannedCluster<F extends FormerCluster = FormerCluster> {
   readonly spec: ClusterSpec;
   readonly serviceNames: ReadonlyMap<number, string>;
   readonly quorum: readonly string[];
+  /** The `--zookeeper` addresses that mean this cluster. */
+  readonly zooKeeper: readonly string[];
   /** The addresses by service name. */
   readonly addresses: Readonly<Record<string, ServiceAddress>>;
   /** True when a broker keeps its data in a volume: `down` then keeps the cluster. 'always': so does `down -v`. */
@@ -179,7 +181,8 @@ export async function planCompose<F extends FormerCluster>(
     const isShared = planned.spec.nodes.length > own.length;
     const hostNames = file.allServices.flatMap((service) => service.hostNames);
     const allowedHosts = [...new Set([...((isShared && former?.spec.allowedHosts) || []), ...hostNames])];
-    clusters.push({ ...planned, quorum, spec: { ...planned.spec, allowedHosts } });
+    const zooKeeper = publishedZooKeeper(group, file.allServices, settingsOf);
+    clusters.push({ ...planned, quorum, zooKeeper, spec: { ...planned.spec, allowedHosts } });
   }
   const served: PlannedCluster<F>[] = [];
   const forContainers = { hasContainers: context.hasContainers, members, services: file.allServices, ports, warnings };

@@ -1,4 +1,5 @@
 import { groupBy } from '../../../client/admin/by-topic.ts';
+import { listOf } from '../../../configs/properties.ts';
 import { kindOf } from '../container/images.ts';
 import type { ComposeService } from '../project/service.ts';
 
@@ -54,14 +55,43 @@ export function quorumOf(brokers: readonly ComposeService[], settingsOf: QuorumS
   return [...new Set(brokers.flatMap((broker) => [`broker ${broker.name}`, ...keysOf(broker, settingsOf(broker))]))];
 }
 
+function zooKeeperOf(broker: ComposeService, properties: ReadonlyMap<string, string>) {
+  const connect = properties.get('zookeeper.connect') ?? broker.environment['ZOOKEEPER_CONNECT'];
+  const [, hosts = '', directory = ''] = /^([^/]*)(\/.*)?$/.exec(connect ?? '') ?? [];
+  return { hosts, directory };
+}
+
+/** The addresses, each with the chroot, at which Docker would publish the ZooKeeper of a cluster's brokers. */
+export function publishedZooKeeper(
+  brokers: readonly ComposeService[],
+  services: readonly ComposeService[],
+  settingsOf: QuorumSettings,
+): string[] {
+  const servers = services.filter((service) => kindOf(service) === 'zookeeper');
+  // Brokers may name only a part of their ensemble.
+  const isOnlyCluster = services.filter((service) => kindOf(service) === 'broker').length === brokers.length;
+  const addresses = brokers.flatMap((broker) => {
+    const { hosts, directory } = zooKeeperOf(broker, settingsOf(broker));
+    const ports = listOf(hosts).flatMap((address) => {
+      const named = servers.find(({ hostNames }) => hostNames.includes(hostOf(address)));
+      const port = Number(/:(\d+)$/.exec(address)?.[1]);
+      return servers.flatMap((server) => {
+        const own = server.isOnHostNetwork ? [port] : server.ports.map(({ host }) => host);
+        return isOnlyCluster || (named ? server === named : own.includes(port)) ? own : [];
+      });
+    });
+    return ports.filter(Boolean).map((port) => `localhost:${port}${directory}`);
+  });
+  return [...new Set(addresses)];
+}
+
 function keysOf(broker: ComposeService, properties: ReadonlyMap<string, string>): string[] {
-  const zookeeper = properties.get('zookeeper.connect') ?? broker.environment['ZOOKEEPER_CONNECT'];
-  const [, hosts = '', directory = ''] = /^([^/]*)(\/.*)?$/.exec(zookeeper ?? '') ?? [];
+  const { hosts, directory } = zooKeeperOf(broker, properties);
   if (hosts !== '') {
     // Brokers with different directories in one ZooKeeper belong to different clusters.
     return directory === '' || directory === '/'
       ? hosts.split(',').map((host) => `zk ${hostOf(host)}`)
-      : [`zk ${zookeeper}`];
+      : [`zk ${hosts}${directory}`];
   }
   const voters = properties.get('controller.quorum.voters') ?? properties.get('controller.quorum.bootstrap.servers');
   const controllers = (voters ?? '')

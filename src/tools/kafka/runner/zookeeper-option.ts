@@ -1,6 +1,6 @@
 /** Finds the brokers that the `--zookeeper` of an old command line stands for. */
 import { isZooKeeperNode } from '../../../instances/classic-clusters.ts';
-import { isAlive } from '../../../instances/instance.ts';
+import { clustersOf, isAlive, type LocalInstance } from '../../../instances/instance.ts';
 import { localInstances } from '../../../instances/instances.ts';
 import type { Address } from '../../../instances/node-addresses.ts';
 import { addressOf, parseConnect, ZOOKEEPER_PORT } from '../../../instances/node-addresses.ts';
@@ -21,6 +21,8 @@ export interface ZooKeeperOwner {
   readonly isBrokerRunning: boolean;
   /** True when one of its running brokers has the default port. */
   readonly hasDefaultPort: boolean;
+  /** Set for a cluster of a compose project. Its `keys` are the published ports, and the name selects only the first running one. */
+  readonly compose?: { readonly isFirst: boolean };
 }
 
 const USE_BROKER = 'name a broker with --bootstrap-server';
@@ -31,8 +33,24 @@ function isRemote({ host, port }: Address): boolean {
   return (host.startsWith('127.') && host !== '127.0.0.1') || !isOnThisMachine(`${host}:${port}`);
 }
 
+function composeOwners(project: LocalInstance): ZooKeeperOwner[] {
+  return clustersOf(project).map((cluster) => {
+    const running = project.nodes.filter((node) => node.cluster === cluster && isAlive(node));
+    return {
+      name: project.name,
+      controllerPort: undefined,
+      keys: [cluster.composeNotes?.['zooKeeper'] ?? []].flat().map(String),
+      isControllerRunning: false,
+      isBrokerRunning: running.length > 0,
+      hasDefaultPort: running.some(({ ports }) => ports.includes(addressOf(LOCAL_BROKER).port)),
+      compose: { isFirst: cluster.spec?.clusterId === project.clusterId },
+    };
+  });
+}
+
 function localOwners({ env }: CommandContext): ZooKeeperOwner[] {
-  return localInstances(env).map((instance) => {
+  return localInstances(env).flatMap((instance) => {
+    if (instance.kind === 'compose') return composeOwners(instance);
     const nodes = instance.nodes.flatMap((own) => (own.entry ? { node: own.entry, isRunning: isAlive(own) } : []));
     const controller = nodes.find(({ node }) => isZooKeeperNode(node));
     const running = nodes.filter((each) => each !== controller && each.isRunning);
@@ -48,7 +66,7 @@ function localOwners({ env }: CommandContext): ZooKeeperOwner[] {
 }
 
 /** The instances that have an address, the likeliest first. A controller has its port under every chroot. */
-function ownersOf(connect: string, all: readonly ZooKeeperOwner[]): ZooKeeperOwner[] {
+function ownersOf(connect: string, all: readonly ZooKeeperOwner[], isAnyChroot = false): ZooKeeperOwner[] {
   const { servers, chroot } = parseConnect(connect);
   const ports = servers.flatMap((server) => (isRemote(server) ? [] : server.port));
   const isNamed = (own: Address): boolean =>
@@ -58,8 +76,9 @@ function ownersOf(connect: string, all: readonly ZooKeeperOwner[]): ZooKeeperOwn
     if (controllerPort !== undefined)
       return ports.includes(controllerPort) || own.some((each) => each.servers.some(isNamed));
     // Nearly every file has the default address, so a stopped standalone broker has no claim to it.
-    const claims = ({ port }: Address): boolean => isBrokerRunning || port !== ZOOKEEPER_PORT || chroot !== '';
-    return own.some((each) => each.chroot === chroot && each.servers.filter(claims).some(isNamed));
+    const claims = ({ port }: Address): boolean =>
+      isBrokerRunning || port !== ZOOKEEPER_PORT || (chroot !== '' && !isAnyChroot);
+    return own.some((each) => (isAnyChroot || each.chroot === chroot) && each.servers.filter(claims).some(isNamed));
   };
   return all.filter(isOwner).sort((a, b) => rankOf(b) - rankOf(a));
 }
@@ -79,7 +98,10 @@ export function chooseOwner(connect: string, all: readonly ZooKeeperOwner[]): st
     );
   const [owner, second] = ownersOf(connect, all);
   if (owner === undefined) {
-    const other = all.find(({ hasDefaultPort, keys }) => hasDefaultPort && keys.length > 0);
+    const project = ownersOf(connect, all, true).find(({ compose }) => compose);
+    if (project?.hasDefaultPort === false) throw mismatch(project);
+    // The ZooKeeper of a project has further addresses inside its network.
+    const other = all.find(({ hasDefaultPort, keys, compose }) => hasDefaultPort && keys.length > 0 && !compose);
     if (other !== undefined) throw mismatch(other);
     return undefined;
   }
@@ -100,7 +122,13 @@ export function chooseOwner(connect: string, all: readonly ZooKeeperOwner[]): st
       `"${name}" and "${second.name}" are separate clusters with the ZooKeeper address ${connect}`,
       `Select one with --profile, or ${USE_BROKER}.`,
     );
-  return owner.controllerPort === undefined && owner.hasDefaultPort ? undefined : name;
+  if (owner.controllerPort === undefined && owner.hasDefaultPort) return undefined;
+  if (owner.compose?.isFirst === false)
+    throw new TargetError(
+      `--zookeeper ${connect} belongs to "${name}", which has several clusters`,
+      `To select one, ${USE_BROKER}.`,
+    );
+  return name;
 }
 
 /** Like {@link chooseOwner} for this machine. Also throws TargetError for a deletion that is meant for another machine. */

@@ -25,6 +25,8 @@ export interface ClusterNotes {
   readonly folder?: string;
   readonly services?: unknown;
   readonly quorum?: readonly string[];
+  /** The `--zookeeper` addresses that mean this cluster. The releases up to 0.6.0 did not write this. */
+  readonly zooKeeper?: readonly string[];
   readonly addresses?: Readonly<Record<string, ServiceAddress>>;
   /** The SCRAM users that `up` has stored. */
   readonly users?: readonly UserOfFile[];
@@ -161,6 +163,8 @@ export class ComposeProject {
       ...(this.#file === undefined ? {} : { folder: this.#file.folder }),
       serviceNames: Object.fromEntries(serviceNames),
       quorum: [...new Set([...(before?.quorum ?? []), ...planned.quorum])],
+      // A file that only adds brokers has no ZooKeeper service.
+      zooKeeper: planned.zooKeeper.length > 0 ? planned.zooKeeper : (before?.zooKeeper ?? []),
       addresses: { ...before?.addresses, ...planned.addresses },
       users: before?.users ?? [],
       hasMountedQuorum: before === undefined || before.hasMountedQuorum === true,

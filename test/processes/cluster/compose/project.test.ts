@@ -468,3 +468,18 @@ test('a second file may add brokers to a running cluster, and its down stops onl
   ]);
   expect(await topicsAt(port)).toEqual(['common']);
 });
+
+test('--zookeeper with the published port reaches the project, and fails while it is stopped', async () => {
+  const published = await freePort();
+  write(
+    'shop/compose.yml',
+    `services:
+  zoo: { image: zookeeper, ports: ["${published}:2181"] }
+  kafka: { image: apache/kafka, ports: ["${port}:9092"], environment: { KAFKA_ZOOKEEPER_CONNECT: "zoo:2181" } }`,
+  );
+  const list = () => ottla('kafka-topics', ['--zookeeper', `localhost:${published}`, '--list']);
+  await output('up', '-d');
+  expect(await list()).toMatchObject({ code: 0, stderr: expect.stringContaining(`:${port} instead`) });
+  await output('stop');
+  expect(await list()).toMatchObject({ code: 1, stderr: expect.stringContaining('has no running broker') });
+});

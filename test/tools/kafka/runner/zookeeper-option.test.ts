@@ -17,6 +17,7 @@ const classic = (name: string, port: number, chroot = ''): ZooKeeperOwner => ({
 });
 const stopped = (owner: ZooKeeperOwner) => ({ ...owner, isControllerRunning: false, isBrokerRunning: false });
 const onDefault = (owner: ZooKeeperOwner) => ({ ...owner, hasDefaultPort: true });
+const project = (key: string, isFirst = true) => ({ ...standalone('shop', key), compose: { isFirst } });
 const plain = onDefault(standalone('plain'));
 const first = onDefault(classic('a', 2181));
 const single = onDefault(standalone('a', 'localhost:2181'));
@@ -31,6 +32,11 @@ test.each([
   ['127.0.0.1/', [stopped(classic('old', 2181)), first], 'a'],
   ['[::1]:2182,localhost:2183/kafka/', [first, classic('b', 2182, '/kafka')], 'b'],
   ['localhost:2181', [single, classic('b', 2181)], 'b'],
+  ['localhost:2182', [plain, project('localhost:2182')], 'shop'],
+  ['localhost:2181', [plain, stopped(project('localhost:2181'))], undefined],
+  ['localhost:2181', [plain, stopped(project('localhost:2181/kafka'))], undefined],
+  ['zookeeper:2181', [onDefault(project('localhost:22181'))], undefined],
+  ['localhost:2182', [onDefault(project('localhost:2182/kafka'))], undefined],
 ])('%s finds its cluster (%#)', (connect, instances, name) => {
   expect(chooseOwner(connect, instances)).toBe(name);
 });
@@ -46,6 +52,9 @@ test.each([
   ['localhost:2181/other', [first], '"a" has localhost:2181'],
   ['localhost:2182', [plain, classic('b', 2182, '/kafka')], '"b" has localhost:2182/kafka'],
   ['localhost', [standalone('a', 'localhost:2181'), standalone('b', 'localhost:2181')], 'separate clusters'],
+  ['localhost:2182', [plain, stopped(project('localhost:2182'))], '"shop", which has no running broker'],
+  ['localhost:2182', [plain, project('localhost:2182/kafka')], '"shop" has localhost:2182/kafka'],
+  ['localhost:2182', [project('localhost:2181'), project('localhost:2182', false)], 'several clusters'],
 ])('%s is rejected (%#)', (connect, instances, cause) => {
   expect(() => chooseOwner(connect, instances)).toThrow(cause);
 });
