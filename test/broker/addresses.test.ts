@@ -1,7 +1,11 @@
 /** Goal: all brokers give a client the same address for a broker, and it works whether or not the host name resolves. */
 import { hostname } from 'node:os';
 import { expect, test } from 'vitest';
+import { systemClock } from '../../src/base/clock.ts';
+import { findDefaultHost } from '../../src/broker/config/default-host.ts';
 import type { BrokerEnvironment } from '../../src/broker/config/environment.ts';
+import { nodeConfig } from '../../src/broker/config/node-config.ts';
+import { BrokerConfig } from '../../src/metadata/configs/broker-config.ts';
 import { tcpConnector } from '../../src/network/connector.ts';
 import { metadataRequest, metadataResponse } from '../../src/protocol/messages/03-metadata.ts';
 import { findCoordinatorRequest, findCoordinatorResponse } from '../../src/protocol/messages/10-find-coordinator.ts';
@@ -75,4 +79,21 @@ test('the only broker of a cluster returns the address that the client has conne
   const response = await connection.send(metadataRequest, metadataResponse, 12, { topics: [] });
   connection.close();
   expect(response.brokers).toMatchObject([{ host: '127.0.0.1' }]);
+});
+
+test.each([
+  ['broker,controller', 'PLAINTEXT://:9092,CONTROLLER://:9093', '1@kafka-1:9093', 'kafka-1'],
+  ['broker', 'PLAINTEXT://:9092', '2@another-machine:9093', hostname()],
+])('a %s with remote peers does not fall back to localhost', async (roles, listeners, voters, host) => {
+  const properties = new Map([
+    ['node.id', '1'],
+    ['process.roles', roles],
+    ['listeners', listeners],
+    ['controller.listener.names', 'CONTROLLER'],
+    ['controller.quorum.voters', voters],
+  ]);
+  const node = nodeConfig(properties, new BrokerConfig(properties, new Map()));
+  expect(await findDefaultHost(node, { clock: systemClock, addressOfHost: (_name, done) => done(undefined) })).toBe(
+    host,
+  );
 });

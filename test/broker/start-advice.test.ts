@@ -5,6 +5,7 @@ import { describe, expect, test } from 'vitest';
 import { messageOf } from '../../src/base/errors.ts';
 import type { BrokerServer } from '../../src/broker/broker-server.ts';
 import { startBroker } from '../../src/index.ts';
+import { type Connector, tcpConnector } from '../../src/network/connector.ts';
 import { IS_FULL_RUN } from '../support/full-run.ts';
 import { ottla } from '../support/ottla.ts';
 import { until } from '../support/wait.ts';
@@ -139,4 +140,49 @@ describe.each([
     await expectRecordsAccepted(joined, 'new');
     expect(await topicsOf(joined)).toEqual(['new', 'other']);
   });
+});
+
+test('an only controller never replaces its lost metadata log unasked', async () => {
+  const { start, folder } = await plan(SINGLE);
+  await (await start(1)).close();
+  remove(join(folder, '1', LOG));
+  for (let i = 0; i < 2; i++) await expect(start(1)).rejects.toThrow('no other controller has it');
+});
+
+test('a broker with only the snapshot of an earlier cluster fails, although the new log is longer by its first fetch', async () => {
+  const [API_KEY_AT, FETCH] = [4, 1];
+  let dropsFetches = false;
+  const connector: Connector = (...args) => {
+    const socket = tcpConnector(...args);
+    const write = socket.write.bind(socket);
+    return Object.assign(socket, {
+      write: (frame: Buffer) => (dropsFetches && frame.readInt16BE(API_KEY_AT) === FETCH) || write(frame),
+    });
+  };
+  const { start, folder } = await plan(
+    [
+      { id: 1, roles: 'broker', environment: { connector } },
+      { id: 2, roles: 'controller' },
+      { id: 3, roles: 'broker' },
+    ],
+    true,
+  );
+  const [controller, broker] = [await start(2), await start(1)];
+  await ottla('topics create old -p 10', { address: broker.bootstrapServers });
+  await settle([controller, broker]);
+  await broker.close();
+  await controller.close();
+  remove(join(folder, '2'), ...filesOf(join(folder, '1'), /\.log$/));
+  dropsFetches = true;
+  await start(2);
+  const other = await start(3);
+  const message = start(1).then(() => 'it has started', messageOf);
+  await until('the broker is registered', () => other.view.metadata.brokers.has(1));
+  // One record in each batch, so that a batch begins where the snapshot ends.
+  for (let i = 0; other.view.metadataOffset() <= broker.view.metadataOffset(); i++)
+    await ottla(`kafka-configs --alter --client c${i} --add-config producer_byte_rate=1`, {
+      address: other.bootstrapServers,
+    });
+  dropsFetches = false;
+  expect(await message).toContain("does not match the controllers' metadata log");
 });

@@ -1,4 +1,4 @@
-/** Goal: the check of a broker's metadata log at its start never fails a broker of a healthy cluster. */
+/** Goal: the check of a broker's metadata log at its start finds another cluster's log, and never fails a healthy broker. */
 import { expect, test } from 'vitest';
 import { ErrorCode } from '../../src/protocol/error-codes.ts';
 import type { FetchResponse } from '../../src/protocol/messages/01-fetch.ts';
@@ -40,6 +40,22 @@ test.each(CASES)('a broker with %i uncommitted batches follows a new leader, wit
   for (const id of [old, BROKER]) quorum.start(id);
   quorum.clock.runFor(10_000);
   expect([quorum.fatal, [...broker.listener.values.values()]]).toEqual([[], ['first', 'second']]);
+});
+
+test('a broker fails when the same offset and epoch have other records', () => {
+  const quorum = new Quorum({ seed: 1, voters: 1, kraftVersion: 0 });
+  quorum.addNode(BROKER, false);
+  for (const text of ['old', 'new']) {
+    quorum.replaceDisk(1);
+    quorum.start(1);
+    quorum.awaitLeader();
+    quorum.append(text);
+    quorum.clock.runFor(100);
+    quorum.start(BROKER);
+    quorum.clock.runFor(3000);
+    for (const { id } of quorum.liveNodes) quorum.kill(id);
+  }
+  expect(quorum.fatal.map(String)).toEqual([expect.stringContaining('does not match')]);
 });
 
 /** A broker has records of epoch 3, and knows the leader of epoch 5. Some of three voters respond with an older epoch. */

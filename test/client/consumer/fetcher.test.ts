@@ -274,9 +274,29 @@ describe.each([
     await expect(take(fetcher, 1)).rejects.toThrow(text);
   });
 
-  test('is dropped with its partition', async () => {
+  test('is not put off by new records', async () => {
     const { fetcher, put } = await failing();
-    fetcher.assign([{ topic: 't', partition: 0 }]);
+    const follow = async () => {
+      for (let baseOffset = 3; baseOffset < 20; baseOffset++) {
+        put(0, { baseOffset, values: ['d'] });
+        await fetcher.client.fetchMetadata(['t'], Date.now() + 60_000);
+        await take(fetcher, 1, 1);
+      }
+    };
+    await expect(follow()).rejects.toThrow(text);
+  });
+
+  const [healthy, failed] = [
+    { topic: 't', partition: 0 },
+    { topic: 't', partition: 1 },
+  ];
+  test.each<[string, (fetcher: Fetcher) => void]>([
+    ['revoked', (fetcher) => fetcher.assign([healthy])],
+    ['paused', (fetcher) => fetcher.pause([failed])],
+    ['at its end offset', (fetcher) => fetcher.assign([healthy, { ...failed, endOffset: 0 }])],
+  ])('is dropped when its partition is %s', async (_, change) => {
+    const { fetcher, put } = await failing();
+    change(fetcher);
     put(0, { baseOffset: 3, values: ['d'] });
     expect(await take(fetcher, 3)).toEqual(['0@1=b', '0@2=c', '0@3=d']);
   });

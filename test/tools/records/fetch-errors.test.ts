@@ -21,6 +21,8 @@ type Topic = keyof typeof DAMAGE;
 const TOPICS = Object.keys(DAMAGE) as Topic[];
 
 const FAST_HEARTBEATS = {
+  'group.share.heartbeat.interval.ms': '20',
+  'group.share.min.heartbeat.interval.ms': '20',
   'group.consumer.heartbeat.interval.ms': '20',
   'group.consumer.min.heartbeat.interval.ms': '20',
 };
@@ -97,6 +99,7 @@ describe('a slow reader', () => {
   const KAFKA =
     'kafka-console-consumer --topic NAME --group NAME --from-beginning --command-property heartbeat.interval.ms=20';
   const OTTLA = 'consume NAME -g NAME -X heartbeat.interval.ms=20';
+  const SHARE = 'kafka-console-share-consumer --topic NAME --group NAME';
   let runCount = 0;
 
   /** Consumes a new topic into a pipe that is full until `meanwhile` has ended. */
@@ -104,11 +107,13 @@ describe('a slow reader', () => {
     const name = `slow-${runCount++}`;
     await broker.createTopic({ name, partitions: 1 });
     await ottla(`produce ${name}`, { stdin: valuesOf(0).join('\n') });
+    if (line === SHARE)
+      await ottla(`kafka-share-groups --reset-offsets --topic ${name} --group ${name} --to-earliest --execute`);
     const io = new TestIo();
     let drained: Promise<unknown> | undefined;
     const drain = () => meanwhile(name).then(() => Object.assign(io.stdout, { needsDrain: false }));
     Object.assign(io.stdout, { needsDrain: true, drained: () => (drained ??= drain()) });
-    const whole = [line, ...SETTINGS].join(line === KAFKA ? ' --command-property ' : ' -X ');
+    const whole = [line, ...SETTINGS].join(line.startsWith('kafka-') ? ' --command-property ' : ' -X ');
     const { code, stdout, stderr } = await ottla(whole.replaceAll('NAME', name), { io });
     return { code, lines: linesOf(stdout), stderr };
   }
@@ -131,10 +136,11 @@ describe('a slow reader', () => {
   test.each([
     [OTTLA, 'GROUP_AUTHORIZATION_FAILED', COUNT, /authoriz/i],
     [KAFKA, 'GROUP_AUTHORIZATION_FAILED', COUNT, /authoriz/i],
+    [SHARE, 'GROUP_AUTHORIZATION_FAILED', COUNT, /authoriz/i],
     [KAFKA, 'FENCED_INSTANCE_ID', 1, /fenced/i],
   ] as const)('of %s gets after %s %i records', async (line, error, count, text) => {
     const { lines, stderr } = await consume(line, async (clientId) => {
-      await broker.fault({ api: 'Heartbeat', clientId, error, times: 1 });
+      await broker.fault({ api: line === SHARE ? 'ShareGroupHeartbeat' : 'Heartbeat', clientId, error, times: 1 });
       await until('the heartbeat has failed', async () => (await broker.faults()).every(({ isActive }) => !isActive));
       // This response arrives after that of the heartbeat.
       await ottla('kafka-topics --list');

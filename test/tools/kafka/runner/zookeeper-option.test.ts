@@ -37,6 +37,7 @@ test.each([
   ['localhost:2181', [plain, stopped(project('localhost:2181/kafka'))], undefined],
   ['zookeeper:2181', [onDefault(project('localhost:22181'))], undefined],
   ['localhost:2182', [onDefault(project('localhost:2182/kafka'))], undefined],
+  ['localhost:2181', [single, { ...classic('b', 2181), isControllerRunning: false }], 'b'],
 ])('%s finds its cluster (%#)', (connect, instances, name) => {
   expect(chooseOwner(connect, instances)).toBe(name);
 });
@@ -55,6 +56,7 @@ test.each([
   ['localhost:2182', [plain, stopped(project('localhost:2182'))], '"shop", which has no running broker'],
   ['localhost:2182', [plain, project('localhost:2182/kafka')], '"shop" has localhost:2182/kafka'],
   ['localhost:2182', [project('localhost:2181'), project('localhost:2182', false)], 'several clusters'],
+  ['localhost:2181/b', [plain, stopped(standalone('b', 'localhost:2181/b'))], '"b", which has no running broker'],
 ])('%s is rejected (%#)', (connect, instances, cause) => {
   expect(() => chooseOwner(connect, instances)).toThrow(cause);
 });
