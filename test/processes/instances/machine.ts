@@ -1,27 +1,38 @@
 /** A user's machine for the model-based test: one data home, and shells with different temporary directories. */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { attempt } from '../../../src/base/errors.ts';
 import type { Random } from '../../../src/base/random.ts';
-import { isIdInUse } from '../../../src/base/system/processes/process-identity.ts';
-import { listTopics } from '../../../src/client/admin/topics/list-topics.ts';
-import { KafkaClient } from '../../../src/client/index.ts';
-import { type Finished, ottla, removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { buildRelease } from '../../releases/builds.ts';
+import { ottla } from '../../support/ottla.ts';
+import { type Finished, removeFolder, repository, run, temporaryFolder } from '../../support/processes.ts';
 import { withTemporaryFolder } from '../../support/system.ts';
-import { until } from '../../support/wait.ts';
-import { DEFAULT_CLUSTER, type ModelInstance } from './model.ts';
+import type { Command } from './setups.ts';
 
 interface PsRow {
   readonly name: string;
-  readonly kind: string;
   readonly state: string;
   readonly clusterId: string | null;
-  readonly bootstrapServers: string | null;
+  readonly dataDir: string;
+}
+
+export interface NodeStatus {
+  readonly id: number;
+  readonly state: string;
   readonly pid: number | null;
+}
+
+export interface Shell {
+  readonly cwd?: string;
+  readonly env?: NodeJS.ProcessEnv;
+  /** Runs the command of this earlier release. */
+  readonly release?: string | undefined;
 }
 
 export class Machine {
   readonly root = temporaryFolder();
-  /** The commands so far, for the message of a failure. */
+  readonly dataHome = join(this.root, 'data', 'ottla');
+  /** The steps and their commands so far, for the message of a failure. */
   readonly history: string[] = [];
   readonly #random: Random;
 
@@ -30,60 +41,74 @@ export class Machine {
   }
 
   /** The directory that holds an instance's data directory, like a mount point. */
-  diskOf(name: string): string {
-    return join(this.root, `disk-${name}`);
-  }
-
-  dataDirOf(name: string): string {
-    return name === DEFAULT_CLUSTER ? join(this.root, 'data', 'ottla', name) : join(this.diskOf(name), 'kafka');
+  diskOf(label: string): string {
+    return join(this.root, `disk-${label}`);
   }
 
   temporaryDirectory(shell: number): string {
     return join(this.root, `tmp-${shell}`);
   }
 
-  /** Runs a command in one of two shells. */
-  async run(...words: string[]): Promise<Finished> {
-    const shell = this.#random.int(2);
-    mkdirSync(this.temporaryDirectory(shell), { recursive: true });
+  /** The variables with which a command can neither create nor write a file. */
+  get fullDisk(): NodeJS.ProcessEnv {
+    const always = { from: 'start', at: 1, changes: 1e9, forMs: 1e9 };
+    const fault = { kind: 'error', code: 'ENOSPC', match: '^(?:write|open|link|copy)', ...always };
+    const preload = JSON.stringify(join(repository, 'test/crash/faulty-disk.cjs'));
+    return {
+      NODE_OPTIONS: `${process.env['NODE_OPTIONS'] ?? ''} --require ${preload}`,
+      OTTLA_FAULTY_DISK: JSON.stringify({ folder: this.root, fault }),
+    };
+  }
+
+  /** The variables of one of two shells. */
+  #variables(): NodeJS.ProcessEnv {
+    const temporary = this.temporaryDirectory(this.#random.int(2));
+    mkdirSync(temporary, { recursive: true });
     const [data, config] = [join(this.root, 'data'), join(this.root, 'config')];
     const homes = { XDG_DATA_HOME: data, LOCALAPPDATA: data, XDG_CONFIG_HOME: config, APPDATA: config };
-    const env = { ...homes, ...withTemporaryFolder(this.temporaryDirectory(shell)) };
-    const result = await ottla('ottla', words, { env, cwd: this.root, timeoutMs: 120_000 });
-    if (words[0] !== 'ps')
-      this.history.push(`shell ${shell}: ottla ${words.join(' ')} => ${result.code} ${result.stderr}`.trim());
+    return { ...homes, ...withTemporaryFolder(temporary) };
+  }
+
+  #record(words: Command, result: Finished): Finished {
+    const lines = `$ ${words.join(' ')} => ${result.code}\n${result.stderr}`.trim().split(/\n+/);
+    this.history.push(...lines.slice(0, result.code === 0 ? 3 : 10).map((line) => `    ${line}`));
     return result;
   }
 
-  async ps(): Promise<PsRow[]> {
-    return JSON.parse((await this.run('ps', '--json')).stdout);
-  }
-
-  /** Kills all processes of an instance, like `kill -9`. */
-  async kill({ name, kind }: ModelInstance): Promise<void> {
-    const nodes: { pid: number | null }[] =
-      kind === 'broker'
-        ? (await this.ps()).filter((row) => row.name === name)
-        : JSON.parse((await this.run('cluster', 'status', '--name', name, '--json')).stdout).nodes;
-    const pids = nodes.flatMap(({ pid }) => pid ?? []);
-    for (const pid of pids) process.kill(pid, 'SIGKILL');
-    this.history.push(`kill -9 ${name}`);
-    await until('its processes are gone', () => !pids.some(isIdInUse));
-  }
-
-  /** Asks whatever listens on an instance's port for its cluster id and its topics. */
-  async observe({ port }: ModelInstance): Promise<{ clusterId: unknown; topics: string[] }> {
-    const admin = await KafkaClient.create('admin', new Map([['bootstrap.servers', `127.0.0.1:${port}`]]));
-    try {
-      const topics = (await listTopics(admin, { listInternal: false })).map((topic) => topic.name);
-      return { clusterId: admin.metadata.clusterId, topics: topics.sort() };
-    } finally {
-      admin.close();
+  /** Runs commands as processes, as if joined by `&&`. */
+  async run(commands: readonly Command[], { cwd = this.root, env, release }: Shell = {}): Promise<Finished> {
+    const root = release === undefined ? repository : (await buildRelease(release, { hasTypes: false })).root;
+    let result: Finished = { code: 0, stdout: '', stderr: '' };
+    for (const [tool = '', ...args] of commands) {
+      const options = { cwd, env: { ...this.#variables(), ...env }, timeoutMs: 120_000 };
+      result = this.#record([tool, ...args], await run(process.execPath, [join(root, 'bin', tool), ...args], options));
+      if (result.code !== 0) break;
     }
+    return result;
   }
 
-  async close(): Promise<void> {
-    await this.run('stop', '--all');
+  /** Runs a command of ottla in this process, which is cheaper. It must neither start nor stop a node. */
+  async call(words: Command, { cwd = this.root, env }: Shell = {}): Promise<Finished> {
+    const result = await ottla(words, { cwd, env: { ...this.#variables(), ...env } });
+    return words.includes('--json') ? result : this.#record(['ottla', ...words], result);
+  }
+
+  async ps(): Promise<PsRow[]> {
+    return JSON.parse((await this.call(['ps', '--json'])).stdout);
+  }
+
+  /** The nodes that a status command lists. */
+  async nodes(words: Command, shell?: Shell): Promise<NodeStatus[]> {
+    const { stdout, stderr } = await this.call([...words, '--json'], shell);
+    const nodes: NodeStatus[] | undefined = attempt(() => JSON.parse(stdout).nodes);
+    if (nodes === undefined) throw new Error(`ottla ${words.join(' ')} lists no nodes: ${stdout}${stderr}`);
+    return nodes;
+  }
+
+  /** @param pids the known nodes, which `ottla stop` may not find after a failure */
+  async close(pids: readonly number[]): Promise<void> {
+    for (const pid of pids) attempt(() => process.kill(pid, 'SIGKILL'));
+    await this.run([['ottla', 'stop', '--all']]);
     removeFolder(this.root);
   }
 }

@@ -1,41 +1,89 @@
 /** The model of a user's local instances. It predicts the result of each step without any code of the product. */
+import type { Setup } from './setups.ts';
 
-/** The cluster in the default directory, which `ottla cluster` means without a name. */
-export const DEFAULT_CLUSTER = 'cluster';
+export const ADMIN_PASSWORD = 'admin-secret';
+/** Bob gets the first from `--user`, and the second from `ottla users update`. */
+export const BOB_PASSWORDS = ['first-secret', 'second-secret'] as const;
 
-export interface ModelInstance {
-  readonly name: string;
-  readonly kind: 'broker' | 'cluster';
+/** What the user gives when creating an instance. */
+export interface Plan {
+  readonly setup: Setup;
+  /** The port of the first broker. A second broker has the next one. */
   readonly port: number;
-  readonly clusterId: string;
-  readonly topics: Set<string>;
-  /** `missing` is a stopped instance whose directory is away. */
-  state: 'running' | 'stopped' | 'missing';
-  /** The number of the step that started it last. */
-  startedAtStep: number;
+  /** The user's directory for its files. */
+  readonly project: string;
+  /** The directory with all its data. */
+  directory: string;
+  /** With `--user`, `sasl` includes ACLs. `tls` includes `sasl`. */
+  readonly security: 'plaintext' | 'sasl' | 'tls';
+  allowsControl: boolean;
+  /** The value of each config in `CONFIGS` that its setup can set. */
+  configValue: number;
 }
 
+/** What an instance loses with its data directory. */
+export function emptyData(): Pick<ModelInstance, 'clusterId' | 'topics' | 'records' | 'bobPassword'> {
+  return { clusterId: undefined, topics: new Set(), records: [], bobPassword: BOB_PASSWORDS[0] };
+}
+
+export interface ModelInstance extends Plan {
+  readonly name: string;
+  /**
+   * A `degraded` cluster runs without its first broker. The last two are stopped: an `unmounted` directory is away with its parent,
+   * and may return.
+   */
+  state: 'running' | 'degraded' | 'stopped' | 'unmounted' | 'deleted';
+  /** Undefined from the creation of new data until the next check. */
+  clusterId: string | undefined;
+  /** Its live processes. Undefined from a start until the next check. */
+  pids: number[] | undefined;
+  topics: Set<string>;
+  /** The values that each of its brokers has acknowledged. */
+  records: string[];
+  /** Undefined when the user is deleted. */
+  bobPassword: string | undefined;
+  /** The earlier release that started it last. */
+  release: string | undefined;
+  /** Higher for an instance that was started later. */
+  startOrder: number;
+}
+
+export const isLive = ({ state }: ModelInstance): boolean => state === 'running' || state === 'degraded';
+export const isMissing = ({ state }: ModelInstance): boolean => state === 'unmounted' || state === 'deleted';
+export const hasBob = ({ setup, security }: Plan): boolean => setup.hasSecurityFlags && security !== 'plaintext';
+
 export class Model {
-  readonly instances = new Map<string, ModelInstance>();
-  /** The name that `ottla profile use` has selected. */
-  selected: string | undefined;
+  readonly instances = new Map<Setup, ModelInstance>();
+  /** All cluster ids so far. */
+  readonly clusterIds = new Set<string>();
+  /** The instance that `ottla profile use` has selected. */
+  selected: ModelInstance | undefined;
+  #startCount = 0;
 
   get all(): ModelInstance[] {
     return [...this.instances.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
-  inState(state: ModelInstance['state']): ModelInstance[] {
-    return this.all.filter((instance) => instance.state === state);
+  get live(): ModelInstance[] {
+    return this.all.filter(isLive);
   }
 
-  /** The running instance that listens on a port. */
-  holderOf(port: number): ModelInstance | undefined {
-    return this.inState('running').find((instance) => instance.port === port);
+  /** The other instance that has this one's port. A degraded cluster keeps the port of its stopped broker. */
+  portHolder({ port, setup }: Plan): ModelInstance | undefined {
+    return this.live.find((other) => other.port === port && other.setup !== setup);
   }
 
   /** The target of a client command without options: the selected instance, or else the one that was started last. */
   get defaultTarget(): ModelInstance | undefined {
-    if (this.selected !== undefined) return this.instances.get(this.selected);
-    return this.inState('running').sort((a, b) => b.startedAtStep - a.startedAtStep)[0];
+    return this.selected ?? this.live.sort((a, b) => b.startOrder - a.startOrder)[0];
+  }
+
+  /** Applies a successful start of all stopped nodes. */
+  start(instance: ModelInstance): void {
+    if (instance.state === 'running') return;
+    if (instance.state === 'deleted') Object.assign(instance, emptyData());
+    if (instance.state !== 'degraded') Object.assign(instance, { release: undefined, startOrder: ++this.#startCount });
+    instance.state = 'running';
+    instance.pids = undefined;
   }
 }
