@@ -1,5 +1,6 @@
 /** Merges the findings of several doctors into one diagnosis. */
 import { counted } from '../base/text/counts.ts';
+import { showsRecordOf } from '../inspect/status/messages.ts';
 import { gapNotes } from './gaps.ts';
 import { INSIDE_CHECKS, INSIDE_RULES, RULES, withoutFailed } from './rules/index.ts';
 import type { Diagnosis, Finding } from './types.ts';
@@ -34,11 +35,25 @@ export function withBrokers(own: Diagnosis, brokers: readonly (Diagnosis | undef
   return { ...own, findings: sorted([...findings.values(), ...gapNotes({ need: 'inside', text })]), checked };
 }
 
+/** Removes the commands that show a record of a damaged partition. The finding about the damage has one that works. */
+function withoutFailingReads(findings: readonly Finding[]): Finding[] {
+  const damaged = findings.filter(({ rule, severity }) => rule === 'storage-damaged' && severity === 'problem');
+  return findings.map((finding) => {
+    const { command, commandPurpose: _, ...rest } = finding;
+    const mayFail = damaged.some(({ about: { topic = '', partition = -1 } }) =>
+      showsRecordOf(command ?? '', { topic, partition }),
+    );
+    return mayFail ? { ...rest, command: null } : finding;
+  });
+}
+
 /** Adds the skipped checks and the headline, and keeps only the findings and statuses that the user has asked for. */
 export function concluded(all: Diagnosis, isWanted = (_about: Finding['about']) => true): Required<Diagnosis> {
   const { checked } = all;
   const findings = sorted(
-    all.findings.filter(({ rule, about }) => isWanted(about) || (DOUBTS.has(rule) && Object.keys(about).length === 0)),
+    withoutFailingReads(all.findings).filter(
+      ({ rule, about }) => isWanted(about) || (DOUBTS.has(rule) && Object.keys(about).length === 0),
+    ),
   );
   const verdicts = (all.verdicts ?? []).filter(({ group }) => isWanted({ group }));
   const alarmCount = (some: readonly Finding[]): number => some.filter(({ severity }) => severity !== 'note').length;

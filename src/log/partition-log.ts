@@ -25,7 +25,8 @@ import type {
   TimestampAndOffset,
   VerificationGuard,
 } from './partition-log-types.ts';
-import { findHoles } from './recovery/holes.ts';
+import type { DamageReport } from './recovery/damage-registry.ts';
+import { findHoles, findRemovedFiles } from './recovery/holes.ts';
 import type { DoubtfulRange, LogDamage } from './recovery/log-damage.ts';
 import { LogRepairer } from './recovery/log-repairer.ts';
 import { openLogCore } from './recovery/open-log.ts';
@@ -135,6 +136,10 @@ export class PartitionLog {
   /** The offsets at which read_committed fetches fail. */
   get doubtfulRanges(): readonly DoubtfulRange[] {
     return this.#repairer.doubtfulRanges;
+  }
+
+  findRemovedFiles(): DamageReport | undefined {
+    return findRemovedFiles(this.#core);
   }
 
   /** Looks for lost records between the segments. Must be called when the topic's config is known. */

@@ -40,10 +40,34 @@ test('a group is moved past a missing segment, and emptying the topic ends the f
   });
   expect(await ottla('consume t -e -g g', { address: it.address })).toMatchObject({ code: 1 });
   expect((await it.broker.doctor()).map(({ rule }) => rule)).not.toContain('client-refused');
+  const { stdout } = await ottla('doctor -g g', { address: it.address });
+  expect.soft(stdout).toMatch(/02\.log\s+is\s+missing/);
+  expect.soft(stdout).not.toMatch(/00\.log|--offset 2/);
   await follow(it, 'has lost offsets 2 to 3.', '-y');
   expect(await ottla('consume t -e -g g', { address: it.address })).toMatchObject({ code: 0, stdout: '4\n5\n' });
   await ottla('topics empty t', { address: it.address });
   expect(await it.findings()).toEqual([]);
+});
+
+test('without its newest segment, the earlier records can be saved, and deleting them ends the finding', async () => {
+  const it = await withRecords();
+  await it.restart('stop', () => rmSync(it.files('t-0').at(-1) ?? ''));
+  expect(await follow(it, 'has lost offsets 4 to 5. A fetch fails there')).toBe('0\n1\n2\n3\n');
+  const [, json = ''] = /kafka-delete-records.*?({.*})/.exec((await it.findings())[0]?.evidence.join() ?? '') ?? [];
+  const path = it.path('..', 'offsets.json');
+  writeFileSync(path, json);
+  await ottla('kafka-delete-records', { args: ['--offset-json-file', path], address: it.address });
+  expect(await it.findings()).toEqual([]);
+});
+
+test('segments that are deleted under a running broker are reported', async () => {
+  const it = await withRecords();
+  const [first = '', second = ''] = it.files('t-0');
+  rmSync(second);
+  expect(await it.findings()).toMatchObject([{ severity: 'problem', evidence: [expect.stringContaining('02.log')] }]);
+  // A read creates an empty file in place of a missing one.
+  writeFileSync(first, '');
+  expect(await follow(it, 'has lost files with offsets 0 to 3.')).toBe('4\n5\n');
 });
 
 test('a lost partition directory is still reported after a restart', async () => {

@@ -13,7 +13,7 @@ const purge = (home: DataHome, name: string) => purgeInstance(home.instance(name
 test("the user's files and the log in LOG_DIR stay", async () => {
   const home = new DataHome();
   const { directory, node } = home.addBroker('shop', { entry: { logPath: home.path('kafkaServer.out') } });
-  write(join(directory, 'notes.txt'));
+  for (const name of ['notes.txt', 'ottla-damage.json']) write(join(directory, name));
   expect([...(await purge(home, 'shop'))]).toEqual([[directory, ['notes.txt']]]);
   expect([readdirSync(directory), existsSync(node.logPath), home.names()]).toEqual([['notes.txt'], true, []]);
 });

@@ -1,6 +1,7 @@
 import { attempt } from '../../base/errors.ts';
 import { METADATA_TOPIC } from '../../base/internal-topics.ts';
 import type { LogManager } from '../../log/log-manager.ts';
+import type { PartitionLog } from '../../log/partition-log.ts';
 import type { DamageEntry } from '../../log/recovery/damage-registry.ts';
 import { PARTITION_METADATA } from '../../log/segments/log-files.ts';
 import type { FromNode } from '../config/node-context.ts';
@@ -9,6 +10,7 @@ import type { FromNode } from '../config/node-context.ts';
 export interface StorageDamage extends DamageEntry {
   /** True when other nodes have a replica. */
   readonly isReplicated: boolean;
+  readonly log?: Pick<PartitionLog, 'logStartOffset' | 'logEndOffset' | 'segmentBaseOffsets' | 'config'> | undefined;
   /** True when every fetch of these offsets fails. */
   readonly failsFetches?: boolean;
   /** The offset from which read_committed fetches fail, if the outcome of a transaction is unknown. */
@@ -19,18 +21,23 @@ export interface StorageDamage extends DamageEntry {
 
 /** Joins the recorded damage with the current state of the logs. */
 export function storageDamage(
-  { image, nodeId }: FromNode<'image' | 'nodeId'>,
+  { image, nodeId, clock }: FromNode<'image' | 'nodeId' | 'clock'>,
   logManager: LogManager,
   isOnlyVoter: boolean,
 ): StorageDamage[] {
-  return logManager.damage.all.flatMap((entry): StorageDamage | [] => {
+  const removed = [...logManager.logs()].flatMap((log): DamageEntry | [] => {
+    const { topic, partition, topicId } = log;
+    const report = log.findRemovedFiles();
+    return report === undefined ? [] : { ...report, topic, partition, topicId, foundMs: clock.nowMs() };
+  });
+  return [...logManager.damage.all, ...removed].flatMap((entry): StorageDamage | [] => {
     const { kind, firstOffset, nextOffset = firstOffset + 1 } = entry;
     if (entry.topic === METADATA_TOPIC) return { ...entry, isReplicated: !isOnlyVoter };
     const topic = image.topic(entry.topic);
     const replicas = topic?.partitions[entry.partition]?.replicas ?? [];
     if (topic === undefined || (entry.topicId ?? topic.id) !== topic.id || !replicas.includes(nodeId)) return [];
-    const found = { ...entry, isReplicated: replicas.length > 1 };
     const log = logManager.get(entry.topic, entry.partition);
+    const found = { ...entry, isReplicated: replicas.length > 1, log };
     if (log === undefined) return found;
     if (kind === 'unopened')
       return log.topicId === undefined ? { ...found, metadataPath: `${log.directory}/${PARTITION_METADATA}` } : found;

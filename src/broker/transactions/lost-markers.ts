@@ -57,7 +57,8 @@ export class LostMarkers {
     // Behind damage, the open range may consist of several transactions.
     const isWhole = !log.damage.some(({ nextOffset }) => nextOffset > open.firstOffset);
     // Before KIP-890, many transactions share an epoch. The open one is the first after the producer's previous marker.
-    const needsMarker = isWhole && this.#hasOneClock && candidates.some(({ record }) => isPrepared(record));
+    const isTimed = this.#hasOneClock && !wasClockSetBack(candidates);
+    const needsMarker = isWhole && isTimed && candidates.some(({ record }) => isPrepared(record));
     const markerMs = needsMarker ? previousMarkerMs(log, open.producerId, open.firstOffset) : undefined;
     if (markerMs !== undefined) candidates = candidates.filter((past) => !hasEndedBy(past, markerMs));
     const [first] = candidates;
@@ -151,6 +152,10 @@ function mayBe({ producerEpoch, record }: PastTransaction, log: PartitionLog, op
   const epochs = producerEpoch === undefined ? [record.producerEpoch, record.producerEpoch - 1] : [producerEpoch];
   if (!epochs.includes(open.producerEpoch)) return false;
   return record.topics.some(({ name, partitions }) => name === log.topic && partitions.includes(log.partition));
+}
+
+function wasClockSetBack(transactions: readonly PastTransaction[]): boolean {
+  return transactions.some(({ record }, i) => record.updateTimeMs < (transactions[i - 1]?.record.updateTimeMs ?? 0));
 }
 
 function hasEndedBy({ record }: PastTransaction, timeMs: number): boolean {

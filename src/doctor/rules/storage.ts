@@ -71,7 +71,7 @@ export const STORAGE_RULE = rule({
         severity: severityOf(damage, isRecent),
         about: { ...(topic !== METADATA_TOPIC && { topic, partition }), node: inside.nodeId },
         sentence: `${topic}-${partition} on broker ${inside.nodeId} ${stateOf(damage)}. ${effectOf(damage)}`,
-        evidence: [message],
+        evidence: [message, ...deletionAdvice(damage)],
         ...suggestionFor(damage, facts),
       };
     }
@@ -93,7 +93,7 @@ function blocksConsumers({ topic, failsFetches, undecidedOffset }: StorageDamage
 
 function severityOf(damage: StorageDamage, isRecent: boolean): Draft['severity'] {
   if (isHarmless(damage) || isRefetched(damage)) return 'note';
-  if (damage.kind === 'unopened' || blocksConsumers(damage)) return 'problem';
+  if (damage.kind === 'unopened' || damage.kind === 'removed' || blocksConsumers(damage)) return 'problem';
   return isRecent ? 'warning' : 'note';
 }
 
@@ -105,6 +105,7 @@ function offsetsOf({ firstOffset, nextOffset }: StorageDamage): string {
 function stateOf(damage: StorageDamage): string {
   const { kind, firstOffset } = damage;
   if (kind === 'unopened') return 'cannot be opened';
+  if (kind === 'removed') return `has lost files with ${offsetsOf(damage)}`;
   if (kind === 'rebuilt') return `had a wrong index in the segment at offset ${firstOffset}`;
   if (kind === 'undecided') return `has lost the outcome of the transaction at ${offsetsOf(damage)}`;
   return `${kind === 'damaged' || kind === 'skipped' ? 'is corrupt at' : 'has lost'} ${offsetsOf(damage)}`;
@@ -113,6 +114,10 @@ function stateOf(damage: StorageDamage): string {
 function effectOf(damage: StorageDamage): string {
   const { topic, kind, failsFetches, undecidedOffset, isReplicated } = damage;
   if (kind === 'unopened') return 'No offset of this replica can be read or written.';
+  if (kind === 'removed')
+    return isReplicated
+      ? 'Restart the broker, so that it fetches them from another replica.'
+      : 'New records may be lost too. Save the records that can still be read, and restart the broker.';
   if (isHarmless(damage)) return 'No record is lost.';
   if (isRefetched(damage)) return 'It fetches them again if the leader has them.';
   const repair = isReplicated && failsFetches !== undefined ? ' An in-sync replica that has them will repair it.' : '';
@@ -130,6 +135,16 @@ function effectOf(damage: StorageDamage): string {
   return `${effect}${undecidedOffset === undefined ? '' : ` ${undecided}`}${repair}`;
 }
 
+/** It also deletes intact records, so it is not offered as a command to paste. */
+function deletionAdvice(damage: StorageDamage): string[] {
+  const { topic, partition, nextOffset: offset, log } = damage;
+  if (!blocksConsumers(damage) || isHarmless(damage) || !log?.config.cleanupPolicy.includes('delete')) return [];
+  const json = JSON.stringify({ partitions: [{ topic, partition, offset }] });
+  return [
+    `deleting all records before offset ${offset} clears this problem: run kafka-delete-records with the --offset-json-file ${json}`,
+  ];
+}
+
 function suggestionFor(damage: StorageDamage, { prefix, groups }: Facts): OptionalSuggestion {
   const { topic, partition, topicId, metadataPath, firstOffset, nextOffset, undecidedOffset = firstOffset } = damage;
   if (metadataPath !== undefined) {
@@ -138,17 +153,34 @@ function suggestionFor(damage: StorageDamage, { prefix, groups }: Facts): Option
   }
   const state = STATE_TOPICS.get(topic);
   if (state !== undefined) return suggest(state.purpose, commandLine(prefix, ...state.command));
-  if (nextOffset === undefined || !blocksConsumers(damage) || isHarmless(damage))
-    return suggest('To see the offsets and groups of the topic', subcommandLine(prefix, 'topic', 'describe', topic));
+  const describe = suggest(
+    'To see the offsets and groups of the topic',
+    subcommandLine(prefix, 'topic', 'describe', topic),
+  );
+  const { log, kind } = damage;
+  if (log === undefined || nextOffset === undefined) return describe;
+  const [index, offset] = [String(partition), String(nextOffset)];
+  const read = (which: string, ...options: string[]) =>
+    suggest(`To read the records ${which}`, consumeLine(prefix, topic, '-p', index, ...options, '-e'));
+  // The active segment's file is still open.
+  if (kind === 'removed' && nextOffset === log.logEndOffset)
+    return read(
+      'of the newest segment',
+      '-o',
+      String(Math.max(log.logStartOffset, log.segmentBaseOffsets.at(-1) ?? 0)),
+    );
+  if ((kind !== 'removed' && !blocksConsumers(damage)) || isHarmless(damage)) return describe;
   const blocked = groups.find(({ partitions }) =>
     partitions.some((it) => {
       const offset = it.committed ?? -1;
       return it.topic === topic && it.partition === partition && offset >= undecidedOffset && offset < nextOffset;
     }),
   );
-  const [index, offset] = [String(partition), String(nextOffset)];
-  if (blocked === undefined)
-    return suggest('To read the records after the damage', consumeLine(prefix, topic, '-p', index, '-o', offset, '-e'));
+  if (blocked === undefined) {
+    if (nextOffset < log.logEndOffset) return read('after the damage', '-o', offset);
+    const count = undecidedOffset - log.logStartOffset;
+    return count > 0 ? read('before the damage', '-n', String(count)) : describe;
+  }
   const reset = subcommandLine(prefix, 'group', 'reset', blocked.groupId, '-t', topic, '-p', index, '--to', offset);
   return suggest(`To move group ${nameText(blocked.groupId)} past the damage, with its consumers stopped`, reset);
 }

@@ -72,6 +72,11 @@ export function showRecordCommand(prefix: CommandPrefix, { topic, partition, off
   return { command: consumeLine(prefix, topic, ...options), commandPurpose };
 }
 
+/** True for a {@link showRecordCommand} of this partition. */
+export function showsRecordOf(command: string, { topic, partition }: TopicPartition): boolean {
+  return command.includes(` --partition ${partition} --offset `) && command.split(/[ '"]/).includes(topic);
+}
+
 export function describeCommand(prefix: CommandPrefix, { groupId }: Pick<GroupEvidence, 'groupId'>): Suggestion {
   return {
     command: subcommandLine(prefix, 'group', 'describe', groupId),

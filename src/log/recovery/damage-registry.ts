@@ -11,11 +11,21 @@ const STORED_KINDS: readonly DamageKind[] = ['damaged', 'missing', 'undecided', 
  * - `damaged`, `missing`: a part of a segment that cannot be read
  * - `undecided`: a transaction whose marker is lost, and whose outcome is unknown
  * - `truncated`, `deleted`: the log has lost its newest or its oldest records
+ * - `removed`: segment files were deleted or shortened while the log is open
  * - `skipped`: a coordinator cannot decode records
  * - `unopened`: the log cannot be opened
  * - `rebuilt`: an index was wrong
  */
-type DamageKind = 'damaged' | 'missing' | 'undecided' | 'truncated' | 'deleted' | 'skipped' | 'unopened' | 'rebuilt';
+type DamageKind =
+  | 'damaged'
+  | 'missing'
+  | 'undecided'
+  | 'truncated'
+  | 'deleted'
+  | 'removed'
+  | 'skipped'
+  | 'unopened'
+  | 'rebuilt';
 
 /** Damage in one log. */
 export interface DamageReport {

@@ -1,8 +1,10 @@
-/** Tells lost records between two segments from the gaps that compaction leaves. */
+/** Finds lost segments, and tells them from the gaps that compaction leaves. */
+import { attempt } from '../../base/errors.ts';
 import * as batch from '../../records/record-batch.ts';
 import type { LogCore } from '../log-core.ts';
 import { headAt } from '../segments/batch-search.ts';
 import type { LogSegment } from '../segments/log-segment.ts';
+import type { DamageReport } from './damage-registry.ts';
 import { noteLostEnd } from './lost-end.ts';
 
 /** The search for traces of compaction reads this much of each segment. */
@@ -28,6 +30,24 @@ export function findHoles({ segments, config, logStartOffset }: LogCore, cleaned
     const isIndexed = indexedOffset >= endOffset && indexedOffset < following.baseOffset;
     if (isIndexed || (!mayBeCompacted && following.baseOffset > cleanedOffset)) noteLostEnd(segment, endOffset);
   }
+}
+
+/** Compares the segments of an open log with their files. An open file stays readable and writable after its deletion. */
+export function findRemovedFiles({ segments, environment, logEndOffset }: LogCore): DamageReport | undefined {
+  const { fileSystem } = environment;
+  const removed = segments.all.filter(
+    ({ path, sizeBytes }) =>
+      sizeBytes > 0 && (!fileSystem.exists(path) || attempt(() => fileSystem.fileSizeBytes(path) < sizeBytes)),
+  );
+  const [first] = removed;
+  if (first === undefined) return undefined;
+  const files = removed.length === 1 ? `${first.path} was` : `${removed.length} segments from ${first.path} on were`;
+  return {
+    kind: 'removed',
+    firstOffset: first.baseOffset,
+    nextOffset: removed.at(-1)?.following?.baseOffset ?? logEndOffset,
+    message: `${files} deleted or shortened while the broker was running`,
+  };
 }
 
 /** Reads only the headers of a segment's last batches. Corrupt ones are left to the first read. */

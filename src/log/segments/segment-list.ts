@@ -3,9 +3,11 @@ import type { LogConfig } from '../../configs/topic-configs.ts';
 import { scheduleRemoval } from '../directories/retired-directory.ts';
 import type { LogEnvironment } from '../partition-log-types.ts';
 import type { DamageReport } from '../recovery/damage-registry.ts';
+import { isCut } from '../recovery/index-check.ts';
 import type { LogDamage } from '../recovery/log-damage.ts';
 import {
   CLEANED_SUFFIX,
+  LOG_SUFFIX,
   OFFSET_INDEX_SUFFIX,
   offsetFileName,
   SWAP_SUFFIX,
@@ -78,7 +80,12 @@ export class SegmentList {
     const { path, position, sizeBytes, firstOffset, nextOffset, kind } = this.#describe(segment, stretch);
     const until = nextOffset === Number.POSITIVE_INFINITY ? 'on' : `to ${nextOffset - 1}`;
     const cost = nextOffset > firstOffset ? `offsets from ${firstOffset} ${until} cannot be read` : 'no record is lost';
-    const message = `${path} is damaged at byte ${position} (${sizeBytes === 0 ? 'the rest is missing' : `${sizeBytes} bytes`}): ${cost}`;
+    // Unless an index tells, a file that ends early looks the same as one whose successor is gone.
+    const cause =
+      kind === 'missing' && position > 0 && !isCut(segment)
+        ? `${this.#directory}/${offsetFileName(firstOffset, LOG_SUFFIX)} is missing, or the segment before it was shortened`
+        : `${path} is damaged at byte ${position} (${sizeBytes === 0 ? 'the rest is missing' : `${sizeBytes} bytes`})`;
+    const message = `${cause}: ${cost}`;
     this.#report({ kind, firstOffset, nextOffset: Number.isFinite(nextOffset) ? nextOffset : undefined, message });
   }
 

@@ -1,6 +1,7 @@
 /** Goal: a transaction whose marker or index entry is lost gets its true outcome or an error, never that of the next transaction. */
 import { rmSync, truncateSync } from 'node:fs';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { systemClock } from '../../../src/base/clock.ts';
 import { DamagedBroker } from '../../support/damaged-broker.ts';
 import { stableOffset } from '../../support/raw-transactions.ts';
 import { until } from '../../support/wait.ts';
@@ -41,6 +42,39 @@ describe.each([1, 2])('transaction.version %i', (version) => {
     await it.restart('kill');
     await producer.end(true);
     expect(await it.read('t')).toEqual({ values: ['commit1', 'open'], errors: new Map() });
+    expect(await it.findings()).toEqual([]);
+  });
+
+  test('after the clock was set back, an open transaction does not get the outcome of an earlier one', async () => {
+    const it = await DamagedBroker.start(['t']);
+    // A broker in the background has a copy of the system clock.
+    await it.stop('stop').then(() => it.start({ keepAlive: true }));
+    const ahead = vi.spyOn(systemClock, 'nowMs').mockImplementation(() => Date.now() + 60_000);
+    onTestFinished(() => ahead.mockRestore());
+    const { write, end } = await transact(it, 'commit1');
+    ahead.mockImplementation(Date.now);
+    await write('t', 'abort');
+    await end(false);
+    await write('t', 'open');
+    await it.restart('kill');
+    await end(false);
+    expect(await it.read('t')).toEqual({ values: ['commit1'], errors: new Map() });
+    expect(await it.findings()).toEqual([]);
+  });
+
+  test.each(version < 2 ? ['restore', 'recreate'] : ['compact'])('%s and a kill are no damage', async (step) => {
+    const it = await DamagedBroker.start(['t']);
+    const state = await it.broker.remember();
+    await transact(it, 'commit1', 'abort');
+    await it.restart();
+    if (step === 'restore') await it.broker.restore(state);
+    if (step === 'recreate') await it.broker.deleteTopic('t').then(() => it.broker.createTopic('t'));
+    const producer = await transact(it, 'abort', 'open');
+    if (step === 'compact') await it.broker.compact('__transaction_state');
+    await it.restart('kill');
+    await producer.end(true);
+    const values = step === 'compact' ? ['commit1', 'open'] : ['open'];
+    expect((await it.read('t')).values).toEqual(values);
     expect(await it.findings()).toEqual([]);
   });
 
