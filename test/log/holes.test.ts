@@ -1,5 +1,5 @@
 /** Goal: a gap between segments is damage, also after a clean stop, unless compaction can explain it. */
-import { rmSync, truncateSync } from 'node:fs';
+import { renameSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { compact, dirtyRange } from '../../src/log/cleaning/compaction.ts';
 import { DamageRegistry } from '../../src/log/recovery/damage-registry.ts';
@@ -74,4 +74,46 @@ test('a hole in a compacted log outlives a compaction and a restart', () => {
   Array.from(compact(log.cleanable(), dirtyRange(log.cleanable(), undefined, T0), 1 << 20));
   log.close();
   expect(open(COMPACT, options).damage).toMatchObject([{ firstOffset: 3, nextOffset: 4 }]);
+});
+
+test.each([
+  ['in a compacted topic', COMPACT, 0, 0],
+  ['after a batch that compaction has shortened', {}, 1, 0],
+  ['before the log start', {}, 0, 5],
+])('a gap %s is no hole', (_, config, lastOffsetDelta, logStartOffset) => {
+  const { open, directory } = setUp();
+  const first = open();
+  first.appendAsFollower(keyedBatchOf(['v'], { partitionLeaderEpoch: 0, lastOffsetDelta }), 0);
+  first.close();
+  writeFileSync(`${directory}/${offsetFileName(5, '.log')}`, batchAt(5));
+  const log = open(config, { ...CLEAN, recoveryPoint: 6 });
+  log.updateHighWatermark(6);
+  log.advanceLogStartOffset(logStartOffset);
+  log.findHoles();
+  expect([log.segmentBaseOffsets, log.damage]).toEqual([[0, 5], []]);
+});
+
+test('a kill during the deletion of a segment is no damage', () => {
+  const { open, directory, environment } = stoppedLog();
+  const path = `${directory}/${offsetFileName(0, '.log')}`;
+  renameSync(path, `${path}.deleted`);
+  const damageRegistry = new DamageRegistry(environment);
+  expect([open({}, { damageRegistry }).logStartOffset, damageRegistry.all]).toEqual([2, []]);
+});
+
+test('recorded damage is dropped when it is malformed, belongs to an earlier topic, or is truncated', () => {
+  const { open, directory, environment } = setUp();
+  const [topicId, earlierId] = ['BBBBBBBBBBBBBBBBBBBBBA', 'CCCCCCCCCCCCCCCCCCCCCA'];
+  const first = open({}, { topicId });
+  first.appendAsFollower(batchAt(0), 0);
+  first.close();
+  const range = { kind: 'undecided', firstOffset: 0, nextOffset: 1 };
+  const entry = { topic: 'topic', partition: 0, topicId, ...range, message: '', foundMs: 0 };
+  writeFileSync(`${directory}/../ottla-damage.json`, JSON.stringify([null, entry, { ...entry, topicId: earlierId }]));
+  const damageRegistry = new DamageRegistry(environment);
+  damageRegistry.load(`${directory}/..`);
+  const log = open({}, { topicId, damageRegistry });
+  expect(damageRegistry.all).toEqual([entry]);
+  log.truncateTo(0);
+  expect(damageRegistry.all).toEqual([]);
 });
