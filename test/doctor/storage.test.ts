@@ -70,6 +70,14 @@ test('segments that are deleted under a running broker are reported', async () =
   expect(await follow(it, 'has lost files with offsets 0 to 3.')).toBe('4\n5\n');
 });
 
+test('a lost oldest segment is reported until later records are deleted', async () => {
+  const it = await withRecords();
+  await it.restart('stop', () => rmSync(it.files('t-0')[0] ?? ''));
+  expect(await it.findings()).toMatchObject([{ sentence: expect.stringContaining('has lost offsets 0 to 1.') }]);
+  await it.broker.clear();
+  expect(await it.findings()).toEqual([]);
+});
+
 test('a lost partition directory is still reported after a restart', async () => {
   const it = await withRecords();
   await it.restart('stop', () => rmSync(it.path('t-0'), { recursive: true }));
