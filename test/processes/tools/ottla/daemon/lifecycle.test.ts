@@ -153,7 +153,7 @@ test('a restart warns when the user of client.properties was deleted', async () 
 });
 
 test('a cluster that is started in a new directory keeps its users, and forgets a rejected override', async () => {
-  const [first, second] = ['first', 'second'].map((name) => join(user.env.XDG_DATA_HOME, name));
+  const [first, second] = ['first', 'second'].map((name) => join(user.env.XDG_DATA_HOME ?? '', name));
   await succeeds(`start lab --brokers 1 --port 0 --user alice:secret --data-dir ${first}`);
   await succeeds('stop lab');
   expect((await user.run('start', 'lab', '--override', 'num.partitions=x')).code).toBe(1);
