@@ -26,6 +26,7 @@ import { idleBroker } from './idle/one-broker.ts';
 import { imageFigures } from './image.ts';
 import { junitTimes } from './junit/measure.ts';
 import { endToEndLatency } from './latency.ts';
+import { mainUses } from './main-uses.ts';
 import { firstScreenAlone, flow, pageAndFriends } from './page.ts';
 import { pytestTimes } from './pytest.ts';
 import { costOfRequests } from './requests/cost.ts';
@@ -45,6 +46,7 @@ delete process.env['NODE_EXTRA_CA_CERTS'];
 
 const groups: Record<string, (runs: number) => Promise<Row[]>> = {
   start: startTime,
+  'main-uses': mainUses,
   exec: execTime,
   library: libraryTime,
   memory,

@@ -1,7 +1,7 @@
 import { repository } from '../test/support/processes.ts';
 import { median, type Row } from './support.ts';
 
-/** Another built clone of ottla. With it, `first-screen`, `flow` and `restart` compare this clone with that one. */
+/** Another built clone of ottla. With it, `main-uses`, `first-screen`, `flow` and `restart` compare this clone with that one. */
 export const OTHER_CLONE = process.env['BENCH_AGAINST'];
 
 /** Measures this clone and the other one in pairs, in changing order. The first pair only fills the caches of compiled code. */
