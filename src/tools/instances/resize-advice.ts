@@ -114,8 +114,8 @@ function hasTopics({ nodes }: LocalInstance): boolean {
 export function formerTopicsText(
   isPresent: (instance: LocalInstance) => boolean,
   env: NodeJS.ProcessEnv,
+  all = localInstances(env),
 ): string | undefined {
-  const all = localInstances(env);
   const present = all.find((instance) => instance.isRunning && isPresent(instance));
   if (present?.bootstrapServers === undefined) return undefined;
   const addresses = present.bootstrapServers;
@@ -134,7 +134,7 @@ export function printStartAdvice(name: string, isFresh: boolean, io: CommandCont
   const all = localInstances(io.env);
   const started = all.find((instance) => instance.name === name);
   if (started === undefined) return;
-  const former = isFresh && !hasTopics(started) ? formerTopicsText((one) => one.name === name, io.env) : undefined;
+  const former = isFresh && !hasTopics(started) ? formerTopicsText((one) => one.name === name, io.env, all) : undefined;
   const selected = attempt(() => otherSelected(started, all, io.env));
   const remedy =
     selectionOrigin(io.env) === 'OTTLA_PROFILE' ? `set OTTLA_PROFILE=${name}` : `run: ottla profile use ${name}`;

@@ -88,6 +88,7 @@ describe.skipIf(IS_WINDOWS).each([
 
   test('a process that has the id of a killed node gets no signal', async () => {
     const { noteFile } = await startWithOldNotes();
+    const note = readJson(noteFile);
     const { pid } = bystander.child;
     expect((await cluster('kill', '1')).code).toBe(0);
     change(join(folder, 'node-1', 'data', '.lock'), { pid });
@@ -98,7 +99,7 @@ describe.skipIf(IS_WINDOWS).each([
     writeFileSync(processFile, JSON.stringify({ pid, startedAt: '', isPaused: false }));
     expect((await cluster('stop')).code).toBe(0);
     expect(existsSync(processFile)).toBe(false);
-    change(noteFile, { pid });
+    writeFileSync(noteFile, JSON.stringify({ ...note, pid }));
     expect(await ottla('kafka-server-stop', [], { env })).toMatchObject({
       code: 1,
       stdout: 'No kafka server to stop\n',

@@ -54,13 +54,13 @@ export function defineSubcommand<Options = object, Json = never>(
       const words = [own.name, ...args.filter((word) => /^[\d,/]+$/.test(word))];
       const place = await chooseCluster({ name, dataDir, effect, isForNodes, words }, io);
       const environment = clusterEnvironment(io);
-      // This restores a lost cluster.json before, and records a changed one afterwards.
-      syncInstances(io.env);
+      // This restores a lost cluster.json before, and records a changed one afterwards. A start does both itself.
+      if (effect !== 'create') syncInstances(io.env);
       const open = (): Cluster => Cluster.open(place.directory, environment);
       return own
         .run({ ...place, io, environment, lifecycle: lifecycleOf(io, io.name), open }, args, options)
         .catch((error: unknown) => throwWithHolder(error, isForNodes, io.env))
-        .finally(() => syncInstances(io.env));
+        .finally(() => effect === 'change' && syncInstances(io.env));
     },
   };
 }
