@@ -26,7 +26,7 @@ import {
   writeRecord,
 } from './instance-records.ts';
 import { localInstances } from './instances.ts';
-import { keptVariables } from './options/last-start.ts';
+import { keptVariables, lacksVariables } from './options/last-start.ts';
 import { adoptNode, type RunningNode, startedNodes, stillRuns } from './running-nodes.ts';
 
 function logOfName(name: string, env: NodeJS.ProcessEnv): string | undefined {
@@ -99,22 +99,13 @@ function variablesOf(nodes: readonly InstanceNode[]): Record<string, string> | u
 /** A broker writes its own record. This completes those of earlier releases, and returns true if it did. */
 function syncBroker(node: InstanceNode, record: InstanceRecord | undefined, env: NodeJS.ProcessEnv): boolean {
   const { name = '', directory, entry, lastStart } = node;
+  if (!entry?.dataDir || entry.roles.length === 0 || entry.isStarting) return false;
   if (record === undefined)
-    return (
-      !!entry?.dataDir &&
-      entry.roles.length > 0 &&
-      !entry.isEphemeral &&
-      !entry.isStarting &&
-      writeRecord({ name, directory, node: { ...entry, name } }, env)
-    );
+    return !entry.isEphemeral && writeRecord({ name, directory, node: { ...entry, name } }, env);
   const variables = lastStart && !lastStart.environment && variablesOf([node]);
-  return (
-    !!variables &&
-    writeRecord(
-      { ...record, start: { ...lastStart, environment: keptVariables(variables, lastStart.hasSecrets) } },
-      env,
-    )
-  );
+  if (!variables || lacksVariables(lastStart, variables)) return false;
+  const environment = keptVariables(variables, lastStart.hasSecrets);
+  return writeRecord({ ...record, start: { ...lastStart, environment } }, env);
 }
 
 /** True for a JSON file that is missing, zeroed or cut off. A user's edit with a syntax error must not be overwritten. */
@@ -143,17 +134,12 @@ function syncCluster(
       if (composeNotes?.['serviceNames'] && isLost(layout.composeNotesPath))
         nodeFileSystem.writeFileAtomically(layout.composeNotesPath, JSON.stringify(composeNotes));
     });
-  const record = {
-    name,
-    directory: layout.directory,
-    path,
-    cluster: { kind, clusterId, bootstrapServers },
-    clusterOptions: { spec, composeNotes, allowControl },
-  };
-  if (
-    former ? spec && JSON.stringify(former.clusterOptions) !== JSON.stringify(record.clusterOptions) : layout.exists()
-  )
-    writeRecord(record, env);
+  const clusterOptions = { spec, composeNotes, allowControl };
+  const isOutdated = former
+    ? spec && JSON.stringify(former.clusterOptions) !== JSON.stringify(clusterOptions)
+    : layout.exists();
+  const summary = { kind, clusterId, bootstrapServers };
+  if (isOutdated) writeRecord({ name, directory: layout.directory, path, cluster: summary, clusterOptions }, env);
 }
 
 /**

@@ -75,12 +75,8 @@ export function lostClusterError(instance: LocalInstance): InstanceError {
 
 /** A new named cluster gets its last ports or the usual ones, unless another process or instance has one of them. */
 async function firstPortFor(name: string, brokers: number, { env }: LifecycleContext): Promise<number> {
-  const first =
-    portIn(
-      localInstances(env)
-        .find((each) => each.name === name)
-        ?.nodes[0]?.address?.split(',')[0],
-    ) ?? DEFAULT_PORT;
+  const last = localInstances(env).find((each) => each.name === name);
+  const first = portIn(last?.bootstrapServers?.split(',')[0]) ?? DEFAULT_PORT;
   const taken = portsOfOthers(name, env);
   for (let port = first; port < first + brokers; port++) if (taken.includes(port) || !(await isFree(port))) return 0;
   return first;
@@ -101,14 +97,15 @@ function optionsToRepeat(
   const isRepeated =
     addsToLast || options.dataDir === undefined || (isByName && known.directory === realDirectory(directory));
   if (!known.isMissing || (isByName && isRepeated && last.spec === undefined)) throw lostClusterError(known);
-  if (last.spec && !last.composeNotes && isRepeated) return last;
-  report(
-    `${known.name} starts with the options of this command line, not with those of its last start${last.spec?.security?.users.length && !options.users ? ', which required SASL' : ''}`,
-  );
+  if (last.spec && !last.composeNotes && isRepeated) {
+    report(`${known.name} starts with the options of its last start; "ottla purge ${known.name}" forgets them`);
+    return last;
+  }
+  report(`${known.name} starts without the options of its last start${options.users ? '' : ', and without SASL'}`);
   return {};
 }
 
-/** Plans a cluster with a new id. It has the `last` options, as far as the plan does not change them. */
+/** Plans a cluster with a new id. With `last` options, only the nodes follow the plan. */
 async function newSpec(
   { name }: ClusterLocation,
   plan: ClusterPlan,
@@ -119,11 +116,8 @@ async function newSpec(
   const dedicated = last ? last.nodes.length - count : 0;
   const { brokers = count, controllers = dedicated } = plan;
   if (last && brokers === count && controllers === dedicated) return { ...last, clusterId: randomUuid(context.random) };
-  const port =
-    plan.port ??
-    (name === undefined || name === DEFAULT_CLUSTER
-      ? last?.nodes[0]?.port
-      : await firstPortFor(name, brokers, context));
+  const isNamed = name !== undefined && name !== DEFAULT_CLUSTER;
+  const port = plan.port ?? (isNamed ? await firstPortFor(name, brokers, context) : last?.nodes[0]?.port);
   if (last === undefined) return planCluster({ ...plan, port }, context.random);
   const containers = containerPortsOf(last.nodes).length > 0;
   const { clusterId, nodes, replicationFactor } = await planCluster(
@@ -131,6 +125,21 @@ async function newSpec(
     context.random,
   );
   return { ...last, clusterId, nodes, replicationFactor };
+}
+
+async function createCluster(
+  location: ClusterLocation,
+  plan: ClusterPlan,
+  last: ClusterSpec | undefined,
+  context: LifecycleContext,
+): Promise<Cluster> {
+  const planned = await newSpec(location, plan, last, context);
+  const spec = last ? (await changeSpec(planned, plan, context.random)).spec : planned;
+  return Cluster.fromSpec(
+    location.directory,
+    { ...spec, name: location.name ?? spec.name },
+    clusterEnvironment(context),
+  );
 }
 
 /** Starts all nodes of a cluster, and loads its seed. A new cluster that fails is removed, so its options do not affect the next attempt. */
@@ -176,15 +185,7 @@ async function findOrCreate(
   reportFreshStart(former, context);
   const specBefore = found?.spec;
   for (const change of (await found?.change(plan)) ?? []) report(safeLine(change));
-  const create = async (): Promise<Cluster> => {
-    const spec = { ...(await newSpec(location, plan, last?.spec, context)), ...(name && { name }) };
-    return Cluster.fromSpec(
-      directory,
-      last?.spec ? (await changeSpec(spec, plan, context.random)).spec : spec,
-      environment,
-    );
-  };
-  const cluster = found ?? (await create());
+  const cluster = found ?? (await createCluster(location, plan, last?.spec, context));
   const runningBefore = cluster.runningIds().length;
   cluster.allowsControl = options.allowControl ?? last?.allowControl === true;
   if (options.allowControl === false && last?.allowControl && runningBefore > 0)

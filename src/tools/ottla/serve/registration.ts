@@ -15,7 +15,7 @@ import {
 import { nameOfDirectory } from '../../../instances/instances.ts';
 import type { ServeOptions } from '../../../instances/options/broker-options.ts';
 import type { LastStart } from '../../../instances/options/last-start.ts';
-import { lastStartOf } from '../../../instances/options/last-start.ts';
+import { lastStartOf, optionsNotice } from '../../../instances/options/last-start.ts';
 import { forget, forgetEphemeral, forgetMissing, logOf } from '../../../instances/registry.ts';
 import {
   clusterDirectoryOf,
@@ -142,6 +142,12 @@ export class Registration {
     const record = this.#isRecorded ? this.#record : undefined;
     this.#log.copyTo(record && logOf(record.name, former?.node?.logPath, env));
     if (!this.#isKnown) return;
+    // With a name, the plan of the start has said this.
+    const notice =
+      !name &&
+      former?.start &&
+      optionsNotice(this.#options, former.name, former.start, false, lifecycleOf(this.#log.io));
+    if (notice) this.#log.report(notice);
     const entry = this.#entryOf(broker, { isStarting: true });
     // The start may still fail, and `ottla purge` must find the new data then.
     if (record !== undefined && former?.node?.clusterId !== broker.clusterId)

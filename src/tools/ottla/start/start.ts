@@ -1,8 +1,9 @@
 import { resolve } from 'node:path';
+import { realDirectory } from '../../../base/system/files/real-directory.ts';
 import { offeredCommand } from '../../../base/text/offered-command.ts';
 import { groupBy } from '../../../client/admin/by-topic.ts';
 import type { LocalInstance } from '../../../instances/instance.ts';
-import { DEFAULT_BROKER, DEFAULT_CLUSTER, isAlive, titleOf } from '../../../instances/instance.ts';
+import { DEFAULT_BROKER, DEFAULT_CLUSTER, isAlive, titleOf, withMembers } from '../../../instances/instance.ts';
 import { damagedRecordsText, directoryOfCluster, isManagedCluster } from '../../../instances/instance-names.ts';
 import { INSTANCE_NAME } from '../../../instances/instance-records.ts';
 import { startInstance } from '../../../instances/lifecycle/start.ts';
@@ -104,6 +105,9 @@ export async function start(
   if (ofCluster !== undefined && names.length > 1)
     throw usageError(`${ofCluster} is for one cluster`, 'Give one name, or none.');
   if (ofCluster !== undefined) return startWithOptions(names[0], flags, io);
+  const directory = names.length === 0 && flags.dataDir ? realDirectory(resolve(io.cwd, flags.dataDir)) : undefined;
+  const inDirectory = withMembers(all).findLast((instance) => instance.directory === directory && !instance.isMissing);
+  if (inDirectory !== undefined) names.push(inDirectory.name);
   // These options may choose another directory than that of the default broker.
   const isElsewhere = names.length === 0 && (flags.dataDir ?? flags.ephemeral ?? flags.configFile) !== undefined;
   if (names.length === 0) names.push(DEFAULT_BROKER);

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:f
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { ottla } from '../../../../support/ottla.ts';
-import { freePort } from '../../../../support/processes.ts';
+import { freePort, serve } from '../../../../support/processes.ts';
 import { answerPrompts } from '../../../../support/prompts.ts';
 import { TypingIo } from '../../../../support/tool-io.ts';
 import { User } from './harness.ts';
@@ -161,4 +161,15 @@ test('a cluster that is started in a new directory keeps its users, and forgets 
   rmSync(first ?? '', { recursive: true });
   await succeeds(`start lab --data-dir ${second}`);
   expect((await succeeds('users --profile lab')).stdout).toContain('alice');
+});
+
+test('start repeats the options of a directory, and a plain serve says which ones it drops', async () => {
+  const line = ['--port', '0', '--data-dir', user.path('data')];
+  for (const more of [['--override', 'log.retention.ms=-1'], []]) {
+    expect((await user.run('start', ...line, ...more)).code).toBe(0);
+    await succeeds('stop');
+  }
+  const broker = await serve([], { env: user.env, dataDir: user.path('data') });
+  await broker.stop();
+  expect(broker.process.stderr).toContain('--override (it had log.retention.ms=-1)');
 });
