@@ -20,6 +20,8 @@ const remove = (...paths: string[]): void => {
   for (const path of paths) rmSync(path, { recursive: true, force: true });
 };
 const garble = (...paths: string[]): void => {
+  // Snapshots are read-only.
+  remove(...paths);
   for (const path of paths) writeFileSync(path, 'garbage '.repeat(20));
 };
 const filesOf = (directory: string, pattern: RegExp): string[] =>

@@ -191,8 +191,8 @@ export const MUTATIONS: readonly Mutation[] = [
   {
     name: 'a new coordinator does not load its whole log',
     file: 'src/coordinator/shard.ts',
-    from: 'else this.#replayRecord(cursor, producerId);',
-    to: 'else if (cursor.offset % 3 > 0) this.#replayRecord(cursor, producerId);',
+    from: 'else this.#replayRecord(cursor, producerId, onSkipped);',
+    to: 'else if (cursor.offset % 3 > 0) this.#replayRecord(cursor, producerId, onSkipped);',
   },
   {
     name: 'a vote goes to a candidate whose last record is older',

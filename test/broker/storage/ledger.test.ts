@@ -145,8 +145,9 @@ class Scenario {
     const at = isAtBatch ? this.pick(batchPositions(bytes)) : this.#below(bytes.length);
     if (how === 'flip') bytes.writeUInt8(bytes.readUInt8(at) ^ (1 << this.#below(8)), at);
     if (how === 'zero') bytes.fill(0, at, Math.min(bytes.length, at + this.pick([8, 100, 4096])));
-    if (how === 'delete') rmSync(path);
-    else writeFileSync(path, how === 'truncate' ? bytes.subarray(0, at) : bytes);
+    // Snapshots are read-only, so the file is replaced.
+    rmSync(path);
+    if (how !== 'delete') writeFileSync(path, how === 'truncate' ? bytes.subarray(0, at) : bytes);
     this.#description = `${stop}, then ${how} at ${at} of ${bytes.length} bytes in ${path}`;
     return () => writeFileSync(path, whole);
   }

@@ -59,8 +59,8 @@ export const TRANSACTION_MUTATIONS: readonly Mutation[] = [
   {
     name: 'read_committed consumers read open transactions',
     file: 'src/log/recovery/log-repairer.ts',
-    from: 'let endOffset = this.#core.lastStableOffset;',
-    to: 'let endOffset = this.#core.highWatermark;',
+    from: 'let stableEnd = lastStableOffset;',
+    to: 'let stableEnd = this.#core.highWatermark;',
   },
   {
     name: 'a recovery forgets aborted transactions',

@@ -234,7 +234,10 @@ test('a cluster of release 0.3.0 keeps its --like-kafka, until --no-like-kafka',
   const path = join(stored, 'cluster.json');
   writeFileSync(path, JSON.stringify({ ...JSON.parse(readFileSync(path, 'utf8')), isLikeKafka: true }));
   expect(await firstNodeOf('cluster', NOTHING, stored)).toContain('"--like-kafka"');
-  await firstNodeOf('cluster', { object: {}, words: ['--no-like-kafka'] }, stored);
+  // Only a start that succeeds keeps its options.
+  const start = vi.spyOn(Cluster.prototype, 'start').mockResolvedValue([]);
+  await runCaptured(cluster, ['start', '--detach', '--data-dir', stored, '--no-like-kafka']);
+  start.mockRestore();
   expect(await firstNodeOf('cluster', NOTHING, stored)).not.toContain('"--like-kafka"');
 });
 
