@@ -25,7 +25,7 @@ import {
   removeRecord,
   writeRecord,
 } from './instance-records.ts';
-import { localInstances } from './instances.ts';
+import { localInstances, nameOfDirectory } from './instances.ts';
 import { keptVariables, lacksVariables } from './options/last-start.ts';
 import { adoptNode, type RunningNode, startedNodes, stillRuns } from './running-nodes.ts';
 
@@ -126,7 +126,12 @@ function syncCluster(
   if (isMissing || kind === 'broker') return;
   const earlier = nodes.filter(({ entry }) => entry && (entry.version ?? '0.6.0') === '0.6.0');
   const variables = clusterVariablesIn(variablesOf(earlier) ?? {});
-  const spec = stored && !stored.variables && Object.keys(variables).length > 0 ? { ...stored, variables } : stored;
+  // Earlier releases stored neither of these in cluster.json.
+  const added = {
+    ...(!stored?.variables && Object.keys(variables).length > 0 && { variables }),
+    ...(!stored?.name && kind === 'cluster' && name !== nameOfDirectory(layout.directory, env) && { name }),
+  };
+  const spec = stored && Object.keys(added).length > 0 ? { ...stored, ...added } : stored;
   // A purge removes the data first, and is not undone here.
   if (nodes.some(({ dataDirs }) => dataDirs.some(existsSync)))
     attempt(() => {

@@ -239,3 +239,13 @@ test('a shared log is listed once, and the next start gets its own', () => {
   expect(logFilesOf({ ...home.instance('one'), nodes })).toMatchObject([{ path: logPath, label: 'one,two' }]);
   expect(logOf('one', logPath, home.env)).toBe(home.path('ottla/logs/one.log'));
 });
+
+test('a named cluster of 0.6.0 keeps its name when its record is lost later', () => {
+  const home = new DataHome();
+  const { layout, spec, run, file } = home.addCluster('lab');
+  layout.writeSpec({ ...spec, name: undefined });
+  run(1);
+  expect(home.names()).toEqual(['lab']);
+  remove(file);
+  expect(home.names()).toEqual(['lab']);
+});
