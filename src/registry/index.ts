@@ -1,4 +1,5 @@
 import type { Clock } from '../base/clock.ts';
+import { SCHEMAS_TOPIC } from '../base/internal-topics.ts';
 import { parseObject } from '../base/json-object.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import type { Logger } from '../base/logger.ts';
@@ -15,6 +16,7 @@ import { contentOf, recordsToReturn } from './store/content.ts';
 import { ParsedSchemas } from './store/parsed-schemas.ts';
 import { type Batch, safeBatch } from './store/safe-batch.ts';
 import { DraftTopic, SchemasTopic } from './store/schemas-topic.ts';
+import { SubjectsClient } from './subjects/subjects-client.ts';
 import { InvalidSchemaError } from './types.ts';
 
 export type { RegistryRequest } from './rest/call.ts';
@@ -65,6 +67,12 @@ const MAX_LOGGED_LENGTH = 500;
  */
 export class SchemaRegistry {
   readonly decoder: RecordDecoder;
+  /** A client that calls this registry without HTTP. */
+  readonly subjects = new SubjectsClient({ place: `the topic ${SCHEMAS_TOPIC}` }, ({ method, path: full, body }) => {
+    const [path = '', query] = full.split('?');
+    const bytes = Buffer.from(body === undefined ? '' : JSON.stringify(body));
+    return this.handle({ method, path, query: new URLSearchParams(query), body: bytes, isForwarded: false });
+  });
   readonly #options: RegistryOptions;
   readonly #clock: Clock;
   readonly #topic: SchemasTopic;

@@ -19,7 +19,7 @@ export const readOnlyReason = signal<string | undefined>(undefined);
 /** The reason why fault injection and forced actions are disabled; undefined when the broker allows them. */
 export const noControlReason = signal<string | undefined>(undefined);
 
-/** Sends a request to the server of the page. Throws an Error with the server's own text when it refuses. */
+/** Sends a request to the server of the page. Throws an Error with the server's own text, and the status as its cause. */
 export async function request<T>(method: 'GET' | 'POST' | 'PUT' | 'DELETE', path: string, body?: unknown): Promise<T> {
   let response: Response;
   try {
@@ -32,7 +32,7 @@ export async function request<T>(method: 'GET' | 'POST' | 'PUT' | 'DELETE', path
   }
   const text = await response.text();
   if (response.ok) return (text === '' ? undefined : JSON.parse(text)) as T;
-  throw new Error(errorText(text) ?? `HTTP status ${response.status}`);
+  throw new Error(errorText(text) ?? `HTTP status ${response.status}`, { cause: response.status });
 }
 
 /** The error text in an answer of the page or of the schema registry. */

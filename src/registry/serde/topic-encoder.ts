@@ -54,9 +54,14 @@ export class TopicEncoder {
       usesRegistry(part, options) ? decoder.idsOf(subject) : [];
     const ids = { value: await idsOf('value', schema), key: await idsOf('key') };
     if (ids.value.length === 0 && schema !== undefined) {
-      const advice = /\.(?:avsc|proto)$/i.test(schema) ? '; for a file, write --schema-file' : '';
+      const advice = /\.(?:avsc|avro|proto|json|schema|txt)$|[/\\]/i.test(schema)
+        ? `; register the file with ottla schemas create ${topic}-value ${schema}, or use --schema-file for records without a schema id`
+        : '';
       throw new Error(`there is no schema with the subject or id ${JSON.stringify(schema)}${advice}`);
     }
+    // Deserializers look in other contexts only for the topic's own subject.
+    if (schema !== undefined && schema !== `${topic}-value` && decoder.source.isFallback(schema))
+      throw new Error(`there is no subject ${schema}. Did you mean ${decoder.source.subjectFor(schema)}?`);
     if (!isFromJson) {
       if (ids.value.length === 0 && usesRegistry('value', options)) throw noSubject(topic, 'value');
       if (ids.key.length === 0 && usesRegistry('key', options) && options.keyMessage !== undefined)

@@ -1,5 +1,6 @@
 /** Sends requests to a schema registry over HTTP. Its errors never have a password. */
 
+import { setMaxListeners } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
 import type { ConnectionOptions, PeerCertificate } from 'node:tls';
@@ -9,6 +10,7 @@ import { parseObject } from '../../base/json-object.ts';
 import { safeLine } from '../../base/text/escape.ts';
 import { connectError, TRY_ALL_ADDRESSES } from '../../network/addresses.ts';
 import { type Tunnel, tunnelTo } from '../../network/tunnels.ts';
+import { BackPressure, MAX_WAIT_MS, retryAfterMsOf } from './back-pressure.ts';
 import { SourceFailure } from './source.ts';
 
 /** One address of a registry, with the login that belongs to it. */
@@ -28,6 +30,8 @@ export interface RegistryEndpoint {
 export interface RegistryAccess {
   /** The registry in words, such as `the schema registry at https://example.com`. */
   readonly place: string;
+  /** The context of a URL that ends in `/contexts/NAME`. */
+  readonly context?: string | undefined;
   /** True for the URL in a file of client settings. Such a file may be an application's, with a URL that only a container reaches. */
   readonly isFromFile?: boolean;
   /** Reads the login and the certificates. Rejects with Error when the settings are wrong. */
@@ -47,6 +51,15 @@ export interface RegistryCall {
   readonly body?: object;
   /** A change is not sent again once it may have arrived. */
   readonly isChange?: true;
+  /** Not every registry has this route, so {@link UNKNOWN_ROUTE_STATUSES} are no failures. */
+  readonly isOptional?: true;
+}
+
+export const UNKNOWN_ROUTE_STATUSES = [404, 405, 501];
+
+interface HttpResponse extends RegistryAnswer {
+  readonly location: string | undefined;
+  readonly retryAfterMs: number | undefined;
 }
 
 const CONTENT_TYPE = 'application/vnd.schemaregistry.v1+json';
@@ -64,6 +77,8 @@ class Refusal extends Error {
   readonly mayPass: boolean;
   /** True when the registry may have carried the request out. */
   readonly isInDoubt: boolean;
+  /** Set when the registry asks for a later attempt; 0 when it names no time. */
+  retryAfterMs?: number;
 
   constructor(message: string, mayPass = false, isInDoubt = mayPass) {
     super(message);
@@ -72,8 +87,14 @@ class Refusal extends Error {
   }
 }
 
+/** The registry is reachable, but has responded to one request with HTTP 403 or a server error. */
+export class ErrorResponse extends SourceFailure {}
+
+/** The registry has asked for later attempts until the time ran out. */
+export class RateLimited extends SourceFailure {}
+
 /** The registry has rejected one request, because the user may not read this subject. */
-export class Forbidden extends SourceFailure {}
+export class Forbidden extends ErrorResponse {}
 
 /** A change has got no clear response, so it may have been made. */
 export class ChangeInDoubt extends SourceFailure {}
@@ -82,6 +103,7 @@ export class RegistryClient {
   readonly #access: RegistryAccess;
   readonly #clock: Clock;
   readonly #closing = new AbortController();
+  readonly #backPressure: BackPressure;
   #endpoints: Promise<readonly RegistryEndpoint[]> | undefined;
   /** The address that has answered last. It is asked first. */
   #preferred = 0;
@@ -89,6 +111,9 @@ export class RegistryClient {
   constructor(access: RegistryAccess, clock: Clock) {
     this.#access = access;
     this.#clock = clock;
+    this.#backPressure = new BackPressure(clock, this.#closing.signal);
+    // Each request listens until its socket has closed.
+    setMaxListeners(Number.POSITIVE_INFINITY, this.#closing.signal);
   }
 
   close(): void {
@@ -106,15 +131,17 @@ export class RegistryClient {
       throw new SourceFailure(messageOf(error));
     });
     const refusals = new Map<RegistryEndpoint, Refusal>();
-    for (const pauseMs of [0, ...RETRY_PAUSES_MS]) {
+    const startMs = this.#clock.monotonicMs();
+    const pausesMs = [...RETRY_PAUSES_MS];
+    do {
+      await this.#backPressure.ready();
+      if (this.#closing.signal.aborted) break;
       const ordered = [...endpoints.slice(this.#preferred), ...endpoints.slice(0, this.#preferred)];
-      const open = ordered.filter((endpoint) => refusals.get(endpoint)?.mayPass !== false);
-      if (open.length === 0 || this.#closing.signal.aborted) break;
-      if (pauseMs > 0) await sleep(this.#clock, pauseMs);
-      for (const endpoint of open) {
+      for (const endpoint of ordered.filter((one) => refusals.get(one)?.mayPass !== false)) {
         try {
           const answer = await this.#ask(endpoint, call);
           this.#preferred = endpoints.indexOf(endpoint);
+          this.#backPressure.onAccepted();
           return answer;
         } catch (error) {
           const refusal = error instanceof Refusal ? error : await networkRefusal(error);
@@ -123,16 +150,30 @@ export class RegistryClient {
           refusals.set(endpoint, refusal);
         }
       }
-    }
+    } while (await this.#mayRetry([...refusals.values()], startMs, pausesMs));
     const texts = [...refusals].map(([{ url }, { message }]) => `at ${url} ${message}`);
     const text = safeLine(`the schema registry ${texts.join('; that ') || 'is no longer used'}`);
-    throw [...refusals.values()].some(({ cause }) => cause === 403) ? new Forbidden(text) : new SourceFailure(text);
+    const all = [...refusals.values()];
+    if (all.some(({ retryAfterMs }) => retryAfterMs !== undefined)) throw new RateLimited(text);
+    if (all.some(({ cause }) => cause === 403)) throw new Forbidden(text);
+    throw all.some(({ cause }) => Number(cause) >= 500) ? new ErrorResponse(text) : new SourceFailure(text);
+  }
+
+  /** Pauses before another attempt. Back pressure uses up none of `pausesMs`. */
+  async #mayRetry(refusals: readonly Refusal[], startMs: number, pausesMs: number[]): Promise<boolean> {
+    const askedMs = refusals.flatMap(({ retryAfterMs }) => retryAfterMs ?? []);
+    if (askedMs.length > 0) return this.#backPressure.pause(startMs, Math.min(...askedMs));
+    const pauseMs = pausesMs.shift();
+    if (pauseMs === undefined || this.#closing.signal.aborted || !refusals.some(({ mayPass }) => mayPass)) return false;
+    await sleep(this.#clock, pauseMs);
+    return true;
   }
 
   async #ask(endpoint: RegistryEndpoint, call: RegistryCall): Promise<RegistryAnswer> {
     let url = new URL(endpoint.url + call.path);
     for (let redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
-      const { location, ...answer } = await this.#send(endpoint, url, call);
+      const answer = await this.#send(endpoint, url, call);
+      const { location } = answer;
       if (answer.status < 300 || answer.status >= 400) return checked(answer, endpoint, call);
       if (location === undefined || !URL.canParse(location, url.href)) break;
       const next = new URL(location, url);
@@ -146,11 +187,7 @@ export class RegistryClient {
     throw new Refusal('redirects without end, or to no address');
   }
 
-  async #send(
-    { login, tls, tunnels = [] }: RegistryEndpoint,
-    url: URL,
-    call: RegistryCall,
-  ): Promise<RegistryAnswer & { location: string | undefined }> {
+  async #send({ login, tls, tunnels = [] }: RegistryEndpoint, url: URL, call: RegistryCall): Promise<HttpResponse> {
     const { request } = url.protocol === 'https:' ? await import('node:https') : await import('node:http');
     const authorization = login && { authorization: `Basic ${basicToken(login)}` };
     const { signal } = this.#closing;
@@ -183,7 +220,8 @@ export class RegistryClient {
         chunks.push(chunk);
       }
       const body = Buffer.concat(chunks).toString();
-      return { status: response.statusCode ?? 0, body, location: response.headers.location };
+      const { statusCode: status = 0, headers } = response;
+      return { status, body, location: headers.location, retryAfterMs: retryAfterMsOf(headers, this.#clock.nowMs()) };
     } catch (error) {
       throw isLate ? new Refusal(`does not respond within ${TIMEOUT_MS / 1000} s`, false, true) : connectError(error);
     } finally {
@@ -211,8 +249,13 @@ function basicToken({ user, password }: NonNullable<RegistryEndpoint['login']>):
 }
 
 /** Throws Refusal unless the answer is one that a working registry gives. */
-function checked(answer: RegistryAnswer, { login, loginAdvice }: RegistryEndpoint, call: RegistryCall): RegistryAnswer {
-  const { status, body } = answer;
+function checked(
+  { status, body, retryAfterMs }: HttpResponse,
+  { login, loginAdvice }: RegistryEndpoint,
+  call: RegistryCall,
+): RegistryAnswer {
+  const answer = { status, body };
+  if (call.isOptional && UNKNOWN_ROUTE_STATUSES.includes(status)) return answer;
   const { error_code: code, message } = parseObject(body) ?? {};
   if (status === 200 && /^\s*[[{]/.test(body)) return answer;
   // The deletion of a version returns its number.
@@ -234,7 +277,13 @@ function checked(answer: RegistryAnswer, { login, loginAdvice }: RegistryEndpoin
     const action = call.isChange ? 'change the subject' : 'read the schema';
     throw Object.assign(new Refusal(`does not let this user ${action} (${said})`), { cause: status });
   }
-  if (status >= 500 || status === 408 || status === 429) throw new Refusal(`fails (${said})`, true);
+  if (status === 429 || (status === 503 && retryAfterMs !== undefined)) {
+    const state = status === 429 ? 'rejects requests over its rate limit' : 'is unavailable or over its rate limit';
+    const asked = retryAfterMs === undefined ? '' : `; Retry-After: ${Math.ceil(retryAfterMs / 1000)} s`;
+    const refusal = new Refusal(`${state} for more than ${MAX_WAIT_MS / 1000} s (${said}${asked})`, true, false);
+    throw Object.assign(refusal, { retryAfterMs: retryAfterMs ?? 0 });
+  }
+  if (status >= 500 || status === 408) throw Object.assign(new Refusal(`fails (${said})`, true), { cause: status });
   throw new Refusal(`${NOT_A_REGISTRY} (${status === 200 ? 'its response is not JSON' : said})`);
 }
 

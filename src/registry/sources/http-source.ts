@@ -8,6 +8,7 @@ import { referencesIn } from '../rest/request-fields.ts';
 import { MAX_REFERENCED_SCHEMAS, ParsedSchemas } from '../store/parsed-schemas.ts';
 import type { StoredSchema } from '../store/state.ts';
 import { contextOf, DEFAULT_CONTEXT, isContext, qualified, referencedSubject } from '../subject-names.ts';
+import { SubjectsClient } from '../subjects/subjects-client.ts';
 import type { ParsedSchema } from '../types.ts';
 import { Forbidden, NOT_A_REGISTRY, type RegistryAccess, RegistryClient } from './http-client.ts';
 import { MAX_ID_GAP, RecentMisses, UNLIKELY } from './misses.ts';
@@ -28,6 +29,7 @@ export class HttpSource implements SchemaSource {
   readonly place: string;
   readonly isRefused = false;
   readonly client: RegistryClient;
+  readonly subjects: SubjectsClient;
   readonly #clock: Clock;
   readonly #parsed: ParsedSchemas;
   /** The results of lookups, by their subject and the name of the schema. */
@@ -35,7 +37,7 @@ export class HttpSource implements SchemaSource {
   /** The versions that references name, by their subject. */
   readonly #versions = new Map<string, Map<number, StoredSchema>>();
   /** The full names of subjects, by the names that were asked for. */
-  readonly #subjects = new Map<string, string>();
+  readonly #fullNames = new Map<string, { readonly subject: string; readonly isFallback: boolean }>();
   readonly #running = new Map<string, Promise<StoredSchema | undefined>>();
   readonly #misses: RecentMisses;
   readonly #missCounts = new Map<string, number>();
@@ -46,6 +48,7 @@ export class HttpSource implements SchemaSource {
   constructor(access: RegistryAccess, clock: Clock) {
     this.place = access.place;
     this.client = new RegistryClient(access, clock);
+    this.subjects = new SubjectsClient(access, (call) => this.client.send(call));
     this.#clock = clock;
     this.#misses = new RecentMisses(() => clock.monotonicMs(), MISSING_FOR_MS);
     const version = (subject: string, number: number) => this.#versions.get(subject)?.get(number);
@@ -79,7 +82,8 @@ export class HttpSource implements SchemaSource {
   async idsOf(subjectOrId: string): Promise<number[]> {
     const latest = await this.#version(subjectOrId, LATEST);
     if (latest !== undefined) {
-      this.#subjects.set(subjectOrId, latest.subject);
+      const isFallback = !(await this.subjects.isAbout(subjectOrId, latest));
+      this.#fullNames.set(subjectOrId, { subject: latest.subject, isFallback });
       await this.#remember(latest, [latest.subject, subjectOrId]);
       return [latest.id];
     }
@@ -95,7 +99,11 @@ export class HttpSource implements SchemaSource {
   }
 
   subjectFor(name: string): string {
-    return this.#subjects.get(name) ?? name;
+    return this.#fullNames.get(name)?.subject ?? name;
+  }
+
+  isFallback(name: string): boolean {
+    return this.#fullNames.get(name)?.isFallback === true;
   }
 
   parsed(schema: StoredSchema): ParsedSchema {
@@ -142,7 +150,7 @@ export class HttpSource implements SchemaSource {
         const versions = getOrInsert(this.#versions, name, () => new Map<number, StoredSchema>());
         const used = versions.get(version) ?? (await this.#version(name, version));
         // The parser names a reference that is missing.
-        if (used === undefined || seen.has(used)) continue;
+        if (used === undefined || seen.has(used) || !(await this.subjects.isAbout(name, used, true))) continue;
         versions.set(version, used);
         seen.add(used);
         waiting.push(used);

@@ -25,6 +25,8 @@ export interface SchemaSource {
   idsOf(subjectOrId: string): Promise<number[]>;
   /** The full name of the subject that serializers get for a name. `idsOf` must have seen the name. */
   subjectFor(name: string): string;
+  /** True when the name is no subject or alias, and `subjectFor` gives its namesake in another context. */
+  isFallback(name: string): boolean;
   /** Throws InvalidSchemaError. */
   parsed(schema: StoredSchema): ParsedSchema;
   /** False when bytes probably only look as if they had this name. They `mayBeNumber` when they are as long as a long. */

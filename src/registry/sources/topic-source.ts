@@ -3,7 +3,7 @@ import { KafkaError } from '../../base/kafka-error.ts';
 import { ParsedSchemas } from '../store/parsed-schemas.ts';
 import type { SchemasTopic } from '../store/schemas-topic.ts';
 import type { StoredSchema } from '../store/state.ts';
-import { contextOf, DEFAULT_CONTEXT } from '../subject-names.ts';
+import { contextOf, DEFAULT_CONTEXT, normalizeSubject } from '../subject-names.ts';
 import type { ParsedSchema } from '../types.ts';
 import { MAX_ID_GAP, RecentMisses, UNLIKELY } from './misses.ts';
 import type { SchemaName, SchemaSource } from './source.ts';
@@ -50,6 +50,10 @@ export class TopicSource implements SchemaSource {
 
   subjectFor(name: string): string {
     return this.#topic.state.findSubject(name);
+  }
+
+  isFallback(name: string): boolean {
+    return this.subjectFor(name) !== this.#topic.state.resolveAlias(normalizeSubject(name));
   }
 
   parsed(schema: StoredSchema): ParsedSchema {

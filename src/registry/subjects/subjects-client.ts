@@ -1,12 +1,21 @@
-/** Lists, registers, checks and deletes subjects. It uses only routes that all Confluent-compatible registries have. */
+/** Lists, registers, checks and deletes subjects. It needs only routes that all Confluent-compatible registries have. */
 import { attempt } from '../../base/errors.ts';
 import { isObject, type JsonObject } from '../../base/json-object.ts';
-import { RegistryError } from '../errors.ts';
-import { integerIn, stringIn } from '../json.ts';
+import { RegistryError, subjectNotFound } from '../errors.ts';
+import { integerIn, objectIn, stringIn } from '../json.ts';
+import { allPages, withLaterPages } from '../pages.ts';
 import { referencesIn } from '../rest/request-fields.ts';
-import { NOT_A_REGISTRY, type RegistryAnswer, type RegistryCall } from '../sources/http-client.ts';
-import type { SchemaUnit } from '../sources/schema-files.ts';
+import {
+  ErrorResponse,
+  NOT_A_REGISTRY,
+  RateLimited,
+  type RegistryAccess,
+  type RegistryAnswer,
+  type RegistryCall,
+  UNKNOWN_ROUTE_STATUSES,
+} from '../sources/http-client.ts';
 import { SourceFailure } from '../sources/source.ts';
+import { DEFAULT_CONTEXT, inContext, normalizeSubject } from '../subject-names.ts';
 import type { SchemaReference } from '../types.ts';
 
 export interface SubjectVersion {
@@ -21,6 +30,20 @@ export interface SubjectVersion {
   readonly references: readonly SchemaReference[];
 }
 
+export interface StoredVersion extends SubjectVersion {
+  readonly metadata: JsonObject | undefined;
+}
+
+/** A schema to find, check or register. */
+export interface SchemaRequest {
+  readonly type: string;
+  readonly text: string;
+  readonly references: readonly SchemaReference[];
+  readonly metadata?: JsonObject | undefined;
+  readonly ruleSet?: JsonObject | undefined;
+  readonly normalize?: boolean;
+}
+
 const MAX_PARALLEL_REQUESTS = 8;
 const UNKNOWN_ROUTE = 404;
 
@@ -31,11 +54,16 @@ function pathOf(subject: string): string {
 }
 
 /** Registries before Confluent's 5.5 reject the fields that they do not know, so the defaults are left out. */
-function bodyOf({ type, text }: SchemaUnit, references: readonly SchemaReference[]): object {
-  return { schema: text, ...(type !== 'AVRO' && { schemaType: type }), ...(references.length > 0 && { references }) };
+function post(path: string, { type, text, references, metadata, ruleSet, normalize }: SchemaRequest): RegistryCall {
+  const optional = { ...(type !== 'AVRO' && { schemaType: type }), ...(references.length > 0 && { references }) };
+  const body = { schema: text, ...optional, metadata, ruleSet };
+  return { method: 'POST', path: normalize ? `${path}?normalize=true` : path, body };
 }
 
-function versionIn(body: unknown): SubjectVersion | undefined {
+const numbersIn = (list: readonly unknown[]): number[] =>
+  list.filter((item) => typeof item === 'number').sort((a, b) => a - b);
+
+function versionIn(body: unknown): StoredVersion | undefined {
   if (!isObject(body)) return undefined;
   const [subject, schema] = [stringIn(body, 'subject'), stringIn(body, 'schema')];
   const [version, id] = [integerIn(body, 'version'), integerIn(body, 'id')];
@@ -47,6 +75,7 @@ function versionIn(body: unknown): SubjectVersion | undefined {
     type: stringIn(body, 'schemaType') ?? 'AVRO',
     schema,
     references: referencesIn(body) ?? [],
+    metadata: objectIn(body, 'metadata'),
   };
 }
 
@@ -58,109 +87,126 @@ export function unlessMissing<T>(request: Promise<T>): Promise<T | undefined> {
   });
 }
 
+/** True when the registry has rejected one request, so that others may still succeed. */
+export const isErrorResponse = (error: unknown): boolean =>
+  error instanceof RegistryError || error instanceof ErrorResponse;
+
 /** Its methods reject with RegistryError for an error response, and with SourceFailure when they get no usable response. */
 export class SubjectsClient {
   /** The registry in words. */
   readonly place: string;
   readonly #send: (call: RegistryCall) => Promise<RegistryAnswer>;
+  readonly #context: string;
+  #allLatest: Promise<readonly unknown[]> | undefined;
 
-  constructor(place: string, send: (call: RegistryCall) => Promise<RegistryAnswer>) {
+  constructor(
+    { place, context = DEFAULT_CONTEXT }: Pick<RegistryAccess, 'place' | 'context'>,
+    send: (call: RegistryCall) => Promise<RegistryAnswer>,
+  ) {
     this.place = place;
+    this.#context = context;
     this.#send = send;
   }
 
-  async subjects(): Promise<string[]> {
-    const list = await this.#list('/subjects');
-    return list.filter((name) => typeof name === 'string').sort();
+  /** The name of a subject in the registry's responses. */
+  fullName(subject: string): string {
+    return normalizeSubject(inContext(this.#context, subject));
+  }
+
+  /** The first page of subjects, which is enough for suggestions. */
+  async firstSubjects(): Promise<string[]> {
+    return (await this.#page('/subjects')).filter((name) => typeof name === 'string').sort();
+  }
+
+  async subjectsAfter(first: readonly string[]): Promise<string[]> {
+    const all = await withLaterPages('/subjects', first, (path) => this.#page(path));
+    return all.slice(new Set(first).size).filter((name) => typeof name === 'string');
   }
 
   /** The latest version of each subject, or the reason why it cannot be read. */
-  async latestOf(subjects: readonly string[]): Promise<Map<string, SubjectVersion | Error>> {
-    const latest = new Map<string, SubjectVersion | Error>();
-    // Not every registry has this route, and Confluent's cuts the list off. The rest is asked for one by one.
-    const all =
-      subjects.length > MAX_PARALLEL_REQUESTS ? await this.#list('/schemas?latestOnly=true').catch(() => []) : [];
-    const versions = all.flatMap((item) => versionIn(item) ?? []).sort((a, b) => a.version - b.version);
-    for (const version of versions) latest.set(version.subject, version);
-    const open = subjects.filter((subject) => !latest.has(subject)).values();
+  async latestOf(subjects: readonly string[]): Promise<Map<string, StoredVersion | Error>> {
+    const unlessRateLimited = (error: Error): Error => {
+      if (error instanceof RateLimited) throw error;
+      return error;
+    };
+    // Not every registry has this route, and it covers one context. The rest is asked for one by one.
+    if (subjects.length > MAX_PARALLEL_REQUESTS) this.#allLatest ??= this.#list('/schemas?latestOnly=true');
+    const all = await this.#allLatest?.catch(unlessRateLimited);
+    const versions = (Array.isArray(all) ? all : []).flatMap((item) => versionIn(item) ?? []);
+    const listed = new Map(versions.sort((a, b) => a.version - b.version).map((one) => [one.subject, one]));
+    const latest = new Map<string, StoredVersion | Error>();
+    const open = subjects.values();
     const work = async (): Promise<void> => {
       for (const subject of open)
-        latest.set(subject, await this.version(subject, 'latest').catch((error: Error) => error));
+        latest.set(subject, listed.get(subject) ?? (await this.version(subject, 'latest').catch(unlessRateLimited)));
     };
     await Promise.all(Array.from({ length: MAX_PARALLEL_REQUESTS }, work));
     return latest;
   }
 
   async versions(subject: string, withDeleted = false): Promise<number[]> {
-    const list = await this.#list(`${pathOf(subject)}/versions${withDeleted ? '?deleted=true' : ''}`);
-    return list.filter((version) => typeof version === 'number').sort((a, b) => a - b);
+    return numbersIn(await this.#list(`${pathOf(subject)}/versions${withDeleted ? '?deleted=true' : ''}`));
   }
 
-  async version(subject: string, version: number | 'latest', withDeleted = false): Promise<SubjectVersion> {
+  /**
+   * True when the response for a version of `subject` is about it. One with another name is about an alias's target, or comes from
+   * another context, in which the registry looks when the subject lacks the version. The list of versions follows only aliases.
+   */
+  async isAbout(
+    subject: string,
+    found: Pick<SubjectVersion, 'subject' | 'version'>,
+    withDeleted = false,
+  ): Promise<boolean> {
+    if (this.fullName(found.subject) === this.fullName(subject)) return true;
+    return (await unlessMissing(this.versions(subject, withDeleted)))?.includes(found.version) === true;
+  }
+
+  async version(subject: string, version: number | 'latest', withDeleted = false): Promise<StoredVersion> {
     const path = `${pathOf(subject)}/versions/${version}${withDeleted ? '?deleted=true' : ''}`;
-    return versionIn(await this.#json({ method: 'GET', path })) ?? this.#fail('its response has no schema');
+    const found = await this.#version({ method: 'GET', path });
+    if (!(await this.isAbout(subject, found, withDeleted))) throw subjectNotFound(subject);
+    return found;
   }
 
   /** The version of a subject that has this schema. */
-  async find(
-    subject: string,
-    unit: SchemaUnit,
-    references: readonly SchemaReference[],
-  ): Promise<SubjectVersion | undefined> {
-    const found = await unlessMissing(
-      this.#json({ method: 'POST', path: pathOf(subject), body: bodyOf(unit, references) }),
-    );
-    return found === undefined ? undefined : (versionIn(found) ?? this.#fail('its response has no schema'));
+  async find(subject: string, schema: SchemaRequest): Promise<StoredVersion | undefined> {
+    const found = await unlessMissing(this.#version(post(pathOf(subject), schema)));
+    if (found === undefined || this.fullName(found.subject) === this.fullName(subject)) return found;
+    const own = await unlessMissing(this.version(subject, found.version));
+    return own?.subject === found.subject ? found : undefined;
   }
 
   /** Not every registry tells the version. It is then looked up, and is undefined if that fails. */
-  async register(
-    subject: string,
-    unit: SchemaUnit,
-    references: readonly SchemaReference[],
-  ): Promise<{ id: number; version: number | undefined }> {
-    const path = `${pathOf(subject)}/versions`;
-    const body = await this.#object({ method: 'POST', path, body: bodyOf(unit, references), isChange: true });
+  async register(subject: string, schema: SchemaRequest): Promise<{ id: number; version: number | undefined }> {
+    const body = await this.#object({ ...post(`${pathOf(subject)}/versions`, schema), isChange: true });
     const id = integerIn(body, 'id') ?? this.#fail('its response has no id');
     const lookUp = async (): Promise<number | undefined> => {
-      const found = (await this.find(subject, unit, references)) ?? (await this.version(subject, 'latest'));
+      const found =
+        (await this.find(subject, schema).catch(() => undefined)) ?? (await this.version(subject, 'latest'));
       return found.id === id ? found.version : undefined;
     };
     return { id, version: integerIn(body, 'version') ?? (await lookUp().catch(() => undefined)) };
   }
 
-  /** The reasons why the registry would reject a schema as the next version of a subject; none when it would accept it. */
-  async problemsWith(
-    subject: string,
-    unit: SchemaUnit,
-    references: readonly SchemaReference[],
-    versions: readonly number[],
-  ): Promise<string[]> {
-    // The route without a version applies a transitive level, but not every registry has it.
-    const compared = (await this.levelOf(subject).catch(() => undefined))?.endsWith('_TRANSITIVE')
-      ? versions.toReversed()
-      : ['latest'];
-    for (const version of compared) {
-      const path = `/compatibility${pathOf(subject)}/versions/${version}?verbose=true`;
-      const body = await this.#object({ method: 'POST', path, body: bodyOf(unit, references) });
-      const { is_compatible: isCompatible, messages } = body;
-      if (typeof isCompatible !== 'boolean') this.#fail('its response has no is_compatible');
-      if (isCompatible) continue;
-      return Array.isArray(messages) && messages.length > 0 ? messages.map(String) : ['The registry gives no reason.'];
-    }
-    return [];
+  /** The reasons why the registry would reject a schema as the next version. Undefined when it lacks this route. */
+  async problemsWithSubject(subject: string, schema: SchemaRequest): Promise<string[] | undefined> {
+    const call = post(`/compatibility${pathOf(subject)}/versions?verbose=true`, schema);
+    const body = await this.#json({ ...call, isOptional: true });
+    return body === undefined ? undefined : this.#problemsIn(body);
   }
 
-  /** The compatibility level that holds for a subject. */
-  async levelOf(subject: string): Promise<string> {
+  async problemsWithVersion(subject: string, version: number | 'latest', schema: SchemaRequest): Promise<string[]> {
+    const path = `/compatibility${pathOf(subject)}/versions/${version}?verbose=true`;
+    return this.#problemsIn(await this.#json(post(path, schema)));
+  }
+
+  /** The config that holds for a subject. */
+  async configOf(subject: string): Promise<JsonObject & { readonly compatibilityLevel: string }> {
     const path = `/config/${encodeURIComponent(subject)}?defaultToGlobal=true`;
     const own = await unlessMissing(this.#object({ method: 'GET', path }));
-    const level = own && stringIn(own, 'compatibilityLevel');
-    return (
-      level ??
-      stringIn(await this.#object({ method: 'GET', path: '/config' }), 'compatibilityLevel') ??
-      this.#fail('its response has no compatibilityLevel')
-    );
+    const global = own?.['compatibilityLevel'] ? {} : await this.#object({ method: 'GET', path: '/config' });
+    const level = stringIn(own ?? {}, 'compatibilityLevel') ?? stringIn(global, 'compatibilityLevel');
+    return { ...global, ...own, compatibilityLevel: level ?? this.#fail('its response has no compatibilityLevel') };
   }
 
   /** The subjects with a schema that references one of these versions. */
@@ -174,10 +220,22 @@ export class SubjectsClient {
     return [...subjects].sort();
   }
 
-  /** Deletes a version, or else the subject. A permanent deletion needs a soft one before it. */
-  async delete(subject: string, version: number | undefined, isPermanent: boolean): Promise<void> {
+  /** Deletes a version, or else the subject, and returns the versions that the response names. A permanent deletion needs a soft one first. */
+  async delete(subject: string, version: number | undefined, isPermanent: boolean): Promise<number[]> {
     const path = `${pathOf(subject)}${version === undefined ? '' : `/versions/${version}`}`;
-    await this.#json({ method: 'DELETE', path: `${path}${isPermanent ? '?permanent=true' : ''}`, isChange: true });
+    const query = isPermanent ? '?permanent=true' : '';
+    return numbersIn([await this.#json({ method: 'DELETE', path: path + query, isChange: true })].flat());
+  }
+
+  #problemsIn(body: unknown): string[] {
+    const { is_compatible: isCompatible, messages } = isObject(body) ? body : {};
+    if (typeof isCompatible !== 'boolean') this.#fail('its response has no is_compatible');
+    if (isCompatible) return [];
+    return Array.isArray(messages) && messages.length > 0 ? messages.map(String) : ['The registry gives no reason.'];
+  }
+
+  async #version(call: RegistryCall): Promise<StoredVersion> {
+    return versionIn(await this.#json(call)) ?? this.#fail('its response has no schema');
   }
 
   async #json(call: RegistryCall): Promise<unknown> {
@@ -186,6 +244,7 @@ export class SubjectsClient {
     if (status < 300) return json ?? null;
     const error = isObject(json) ? json : {};
     const code = integerIn(error, 'error_code') ?? status;
+    if (call.isOptional && UNKNOWN_ROUTE_STATUSES.includes(status)) return undefined;
     if (code === UNKNOWN_ROUTE) this.#fail('HTTP 404');
     throw new RegistryError(status, code, stringIn(error, 'message') ?? `HTTP ${status}`);
   }
@@ -195,7 +254,11 @@ export class SubjectsClient {
     return isObject(json) ? json : this.#fail('its response is no JSON object');
   }
 
-  async #list(path: string): Promise<unknown[]> {
+  #list(path: string): Promise<readonly unknown[]> {
+    return allPages(path, (page) => this.#page(page));
+  }
+
+  async #page(path: string): Promise<unknown[]> {
     const json = await this.#json({ method: 'GET', path });
     return Array.isArray(json) ? json : this.#fail('its response is no list');
   }

@@ -38,7 +38,7 @@ async function register(
   registry: SchemaRegistry,
   schemas: readonly ParsedSchema[],
 ): Promise<number[]> {
-  const versions = new Map<string, unknown>();
+  const versions = new Map<string, number>();
   const ids: number[] = [];
   for (const { place, subject, type, earlierType, text, references, compatibility } of schemas) {
     // A draft of the registry does no I/O, so nothing else would let the broker serve its clients.
@@ -57,14 +57,12 @@ async function register(
     const name = encodeURIComponent(subject);
     const level = compatibility && (await send('GET', `/config/${name}`)).answer['compatibilityLevel'];
     if (compatibility?.toUpperCase() !== level) await change('PUT', `/config/${name}`, { compatibility });
-    const schema = {
-      schema: text,
-      references: references.map((used) => ({ ...used, version: used.version ?? versions.get(used.subject) ?? -1 })),
-    };
-    const earlier = earlierType && (await send('POST', `/subjects/${name}`, { ...schema, schemaType: earlierType }));
-    const schemaType = earlier && earlier.status === 200 ? earlierType : type;
-    const { id, version } = await change('POST', `/subjects/${name}/versions`, { ...schema, schemaType });
-    versions.set(subject, version);
+    const pinned = references.map((used) => ({ ...used, version: used.version ?? versions.get(used.subject) ?? -1 }));
+    const earlier = earlierType && registry.subjects.find(subject, { type: earlierType, text, references: pinned });
+    const schemaType = earlier && (await earlier.catch(() => undefined)) ? earlierType : type;
+    const body = { schema: text, references: pinned, schemaType };
+    const { id, version } = await change('POST', `/subjects/${name}/versions`, body);
+    versions.set(subject, Number(version));
     ids.push(Number(id));
   }
   return ids;

@@ -1,6 +1,7 @@
 import { messageOf } from '../../../base/errors.ts';
 import { SCHEMAS_TOPIC } from '../../../base/internal-topics.ts';
 import type { Logger } from '../../../base/logger.ts';
+import { safeLine } from '../../../base/text/escape.ts';
 import type { InputSettings } from '../../../base/text/lines/input.ts';
 import { asMetadataResponse, describeTopics } from '../../../client/admin/topics/describe-topics.ts';
 import type { KafkaClient } from '../../../client/index.ts';
@@ -45,7 +46,13 @@ export class Schemas {
     const { TopicEncoder: Encoder } = await import('../../../registry/index.ts');
     // The answer names the leader of `_schemas`. Without it, the decoder finds the leader or the error itself.
     await this.#access?.catch(() => {});
-    this.#encoders.set(topic, await Encoder.create(await this.#open(), topic, this.#options));
+    const decoder = await this.#open();
+    this.#encoders.set(topic, await Encoder.create(decoder, topic, this.#options));
+    for (const subject of [this.#options.schema ?? `${topic}-value`, `${topic}-key`]) {
+      if (this.#options.hasOnlyFiles || !decoder.source.isFallback(subject)) continue;
+      const other = safeLine(decoder.source.subjectFor(subject));
+      printNote(this.#io, `there is no subject ${subject}, so ${other} is used, as serializers do`);
+    }
   }
 
   /** The way to cut the input into values of a prepared topic. An array is a list of values, unless the schema speaks of arrays. */
@@ -66,15 +73,15 @@ export class Schemas {
     }
   }
 
-  /** Begins to find out whether the cluster has schemas, for {@link prepare}, {@link existFor} and {@link checkCopy}. */
+  /** Begins to find out whether the cluster has schemas, for {@link prepare}, {@link hasSubject} and {@link checkCopy}. */
   prefetchAccess(cluster: ClusterAccess): void {
     this.#accessOf(cluster).catch(() => {});
   }
 
-  /** True when the values of a topic have a schema. Most clusters have no schemas, and the answer then takes two requests. */
-  async existFor(topic: string, cluster: ClusterAccess): Promise<boolean> {
+  /** Most clusters have no schemas, and the answer then takes two requests. */
+  async hasSubject(subject: string, cluster: ClusterAccess): Promise<boolean> {
     if ((await this.#accessOf(cluster)) !== 'readable') return false;
-    return (await (await this.#open(false)).idsOf(`${topic}-value`)).length > 0;
+    return (await (await this.#open(false)).idsOf(subject)).length > 0;
   }
 
   /** Tells when the readers of a record that is sent as it is would not see what its line shows. */

@@ -10,7 +10,7 @@ import type { Producer } from '../../../client/producer/producer.ts';
 import { RecordFormatError, type RecordFromJson } from '../../../client/record-json.ts';
 import { type Allowed, allowedTo } from '../../../client/refusals/allowed.ts';
 import { isPattern } from '../../../inspect/wildcard.ts';
-import { mayHaveSchema } from '../../../registry/serde/schema-marks.ts';
+import { hasSchema, mayHaveSchema, type Part } from '../../../registry/serde/schema-marks.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError, usageError } from '../../framework/error.ts';
 import { addAdvice } from '../../framework/warnings.ts';
@@ -67,6 +67,7 @@ export class Sending {
   /** The partition counts of the topics that have received records. */
   readonly partitionCounts = new Map<string, number>();
   readonly #unknownFields = new Set<string>();
+  readonly #subjectLookups = new Map<Part, Promise<void>>();
   readonly #warningKinds = new Set<string>();
   /** The file that is being sent; undefined for stdin. */
   fileName: string | undefined;
@@ -165,7 +166,7 @@ export class Sending {
     transactions?.begin();
     this.#isUncommitted = transactions !== undefined;
     await send(this);
-    await this.hint;
+    await Promise.all([this.hint, ...this.#subjectLookups.values()]);
     if (this.#count === 0 && this.options.tombstone && this.options.key !== undefined)
       this.warn('the input has no line, so no tombstone was sent; an empty line is one');
     if (this.stopSignal.aborted || this.deliveries.lost > 0) return;
@@ -198,7 +199,7 @@ export class Sending {
     });
     // These requests follow Metadata on its connection, and take no round trip of their own.
     this.producer.prefetchProducerId();
-    if (this.options.schemaFile === undefined) this.schemas.prefetchAccess(this.#cluster);
+    this.schemas.prefetchAccess(this.#cluster);
     const counts = await counting;
     if (isCreated && io.terminal.stderr) this.warn(await createdTopicText(client, topic));
     const count = counts.get(topic) ?? 0;
@@ -241,16 +242,24 @@ export class Sending {
 
   /** Tells once that a topic has a schema, because readers would fail on records without it. */
   suggestSchema(topic: string): Promise<void> {
-    this.hint ??= this.#lookForSchema(topic);
+    this.hint ??= this.#warnIfSubject(`${topic}-value`, `${topic} has a schema; --schema encodes the lines with it`);
     return this.hint;
   }
 
-  async #lookForSchema(topic: string): Promise<void> {
-    const answer = this.schemas.existFor(topic, this.#cluster);
+  /** Tells once that a schema file bypasses the topic's subject. A copied record keeps its schema id. */
+  #checkSchemaFile(topic: string, part: Part, record: RecordFromJson): void {
+    if (this.#subjectLookups.has(part) || record[part] === null) return;
+    if (record[`${part}Notes`]?.original !== undefined && hasSchema(record[part])) return;
+    const option = part === 'key' ? '--key-schema-file' : '--schema-file';
+    const text = `${topic} has the subject ${topic}-${part}, but ${option} writes no schema id, so deserializers will fail; use --schema instead`;
+    this.#subjectLookups.set(part, this.#warnIfSubject(`${topic}-${part}`, text));
+  }
+
+  async #warnIfSubject(subject: string, text: string): Promise<void> {
+    const answer = this.schemas.hasSubject(subject, this.#cluster);
     // Without an answer there is no hint. The records are sent all the same.
     const isThere = await within(this.io.clock, HINT_MS, answer, true).catch(() => false);
     if (isThere !== true) return;
-    const text = `${topic} has a schema; --schema encodes the lines with it`;
     if (this.typed === undefined) printNote(this.io, text);
     else this.typed.print((await loadChalk()).yellow(text));
   }
@@ -259,6 +268,10 @@ export class Sending {
     const { key, value, headers, timestampMs } = record;
     const partition = this.#partitionOf(record.partition, topic, partitionCount);
     if (this.hint === undefined && value !== null && !this.#hasSchema(record)) void this.suggestSchema(topic);
+    const { schemaFile, keySchemaFile, schemaRegistry } = this.options;
+    // Beside --schema-registry, the option has had its warning.
+    if (schemaFile !== undefined && schemaRegistry === undefined) this.#checkSchemaFile(topic, 'value', record);
+    if (keySchemaFile !== undefined) this.#checkSchemaFile(topic, 'key', record);
     try {
       const hasRoom = this.producer.send(topic, { key, value, headers, timestampMs, partition });
       return hasRoom ? undefined : this.producer.drained();

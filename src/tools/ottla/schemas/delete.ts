@@ -21,7 +21,7 @@ interface DeleteOptions extends VersionOptions {
 
 interface Deletion extends OutcomeFields {
   readonly subject: string;
-  /** The versions that were to be deleted. */
+  /** The deleted versions; after a failure, those that were to be deleted. */
   readonly versions: readonly number[];
   readonly permanent: boolean;
   /** Null when the outcome is unknown. */
@@ -31,12 +31,17 @@ interface Deletion extends OutcomeFields {
 /** The versions to delete, and those among them that are not soft-deleted yet. `latest` is pinned, so that both requests mean one version. */
 async function versionsOf(client: SubjectsClient, subject: string, options: DeleteOptions) {
   const wanted = options.version ?? options.schemaVersion;
-  const present = (await unlessMissing(client.versions(subject))) ?? [];
-  const all = options.permanent ? ((await unlessMissing(client.versions(subject, true))) ?? present) : present;
-  const version = wanted === 'latest' ? (present.at(-1) ?? 0) : wanted;
-  const versions = all.filter((one) => version === undefined || one === version);
+  const lookUp = (withDeleted: boolean) =>
+    unlessMissing(
+      wanted === undefined
+        ? client.versions(subject, withDeleted)
+        : client.version(subject, wanted, withDeleted).then(({ version }) => [version]),
+    );
+  const present = (await lookUp(false)) ?? [];
+  const versions = options.permanent && wanted !== 'latest' ? ((await lookUp(true)) ?? present) : present;
   if (versions.length === 0 && !options.ifExists) throw await missingError(client, subject, wanted);
-  return { subject, version, versions, hasPresent: versions.some((one) => present.includes(one)) };
+  const version = wanted === 'latest' ? (present[0] ?? 0) : wanted;
+  return { subject, version, versions, hasPresent: present.length > 0 };
 }
 
 /** Names the subjects whose references have prevented a deletion. The registry's error does not. */
@@ -70,21 +75,28 @@ export const remove = defineCommand({
     withRegistry(options, io, 'change', async (client): Promise<Result<Deletion[]>> => {
       const permanent = options.permanent === true;
       const planned = [];
-      for (const name of new Set(names)) planned.push(await versionsOf(client, requireSubject(name), options));
+      for (const name of new Map(names.map((one) => [client.fullName(one), one])).values())
+        planned.push(await versionsOf(client, requireSubject(name), options));
       const json: Deletion[] = [];
       const text: string[] = [];
       const errors: CommandError[] = [];
       for (const { subject, version, versions, hasPresent } of planned) {
         const item = `${version ? `version ${version} of ` : ''}subject ${subject}`;
         let isSoftDeleted = false;
+        // Another client may have added or deleted versions since the lookup.
+        const send = async (isPermanent: boolean): Promise<readonly number[]> => {
+          const request = client.delete(subject, version, isPermanent);
+          const reported = await (options.ifExists && !isPermanent ? unlessMissing(request) : request);
+          return reported?.length === 0 ? versions : (reported ?? []);
+        };
         try {
-          if (hasPresent) await client.delete(subject, version, false);
-          isSoftDeleted = hasPresent;
-          if (permanent && versions.length > 0) await client.delete(subject, version, true);
-          json.push({ subject, versions, permanent, deleted: versions.length > 0, outcome: 'done' });
-          const count = version === undefined ? ` (${counted(versions.length, 'version', String)})` : '';
+          let deleted = hasPresent ? await send(false) : [];
+          isSoftDeleted = deleted.length > 0;
+          if (permanent && versions.length > 0) deleted = await send(true);
+          json.push({ subject, versions: deleted, permanent, deleted: deleted.length > 0, outcome: 'done' });
+          const count = version === undefined ? ` (${counted(deleted.length, 'version', String)})` : '';
           text.push(
-            versions.length === 0
+            deleted.length === 0
               ? `There is no ${item}.`
               : `Deleted ${item}${count}${permanent ? ' permanently' : ''}.`,
           );

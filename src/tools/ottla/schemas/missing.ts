@@ -6,8 +6,9 @@ import { CommandError } from '../../framework/error.ts';
 
 /** The existing subject that a missing one may be meant as. */
 export async function similarSubject(client: SubjectsClient, subject: string): Promise<string | undefined> {
-  const all = await client.subjects().catch((): string[] => []);
-  return all.includes(`${subject}-value`) ? `${subject}-value` : similarName(subject, all);
+  const all = await client.firstSubjects().catch((): string[] => []);
+  if (all.includes(client.fullName(`${subject}-value`))) return `${subject}-value`;
+  return all.find((name) => name.startsWith(':.') && name.endsWith(`:${subject}`)) ?? similarName(subject, all);
 }
 
 /** The error for a subject or a version that does not exist. It names those that do. */

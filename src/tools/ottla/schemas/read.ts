@@ -1,8 +1,14 @@
 import { safeLine } from '../../../base/text/escape.ts';
 import { isPattern, wildcard } from '../../../inspect/wildcard.ts';
 import { listed } from '../../../inspect/words.ts';
+import { RegistryError } from '../../../registry/errors.ts';
 import { tryParseJson } from '../../../registry/formats/json-text.ts';
-import { type SubjectsClient, unlessMissing } from '../../../registry/subjects/subjects-client.ts';
+import {
+  isErrorResponse,
+  type SubjectsClient,
+  type SubjectVersion,
+  unlessMissing,
+} from '../../../registry/subjects/subjects-client.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { prettyJson } from '../../terminal/pretty-json.ts';
 import { terminalTable } from '../../terminal/terminal.ts';
@@ -31,15 +37,41 @@ const NO_SUBJECTS = 'There are no subjects. To register a schema: ottla schemas 
 /** The width at which a schema in JSON is wrapped, also in a pipe. */
 const SCHEMA_COLUMNS = 100;
 
+async function latestOfNamed(client: SubjectsClient, names: readonly string[]) {
+  const latest = await client.latestOf(names);
+  for (const name of names) {
+    const found = latest.get(name);
+    if (found instanceof RegistryError && found.status === 404) throw await missingError(client, name);
+    // Only the list can still show that an unreadable subject exists.
+    if (
+      found instanceof Error &&
+      !(isErrorResponse(found) && (await client.firstSubjects()).includes(client.fullName(name)))
+    )
+      throw found;
+  }
+  return Array.from(latest, ([name, found]) => [client.fullName(name), found] as const);
+}
+
+async function latestOfMatching(client: SubjectsClient, patterns: readonly string[]) {
+  if (patterns.length === 0) return [];
+  const matchers = patterns.flatMap((pattern) => [pattern, client.fullName(pattern)]).map(wildcard);
+  const latestOf = (subjects: readonly string[]) =>
+    client.latestOf(subjects.filter((subject) => matchers.some((matches) => matches(subject))));
+  const first = await client.firstSubjects();
+  const [latest, rest] = await Promise.all([latestOf(first), client.subjectsAfter(first)]);
+  return [...latest, ...(await latestOf(rest))];
+}
+
 async function rowsOf(client: SubjectsClient, names: readonly string[]): Promise<SubjectRow[]> {
-  const all = await client.subjects();
-  const missing = names.find((name) => !isPattern(name) && !all.includes(name));
-  if (missing !== undefined) throw await missingError(client, missing);
-  const matchers = names.map(wildcard);
-  const subjects = all.filter((subject) => names.length === 0 || matchers.some((matches) => matches(subject)));
-  const latest = await client.latestOf(subjects);
-  return subjects.map((subject) => {
-    const found = latest.get(subject) ?? new Error('the registry has left it out');
+  const [named, matching] = await Promise.all([
+    latestOfNamed(
+      client,
+      names.filter((name) => !isPattern(name)),
+    ),
+    latestOfMatching(client, names.length === 0 ? ['*'] : names.filter(isPattern)),
+  ]);
+  const sorted = [...new Map([...named, ...matching])].sort(([a], [b]) => (a < b ? -1 : 1));
+  return sorted.map(([subject, found]) => {
     if (found instanceof Error) return { subject, version: null, id: null, type: null, error: found.message };
     return { subject, version: found.version, id: found.id, type: found.type };
   });
@@ -91,8 +123,9 @@ export const get = defineCommand({
       const [subject, version] = [requireSubject(given), options.version ?? options.schemaVersion ?? 'latest'];
       const found = await unlessMissing(client.version(subject, version));
       if (found === undefined) throw await missingError(client, subject, version);
-      if (io.output === 'json') return { json: found };
       const { schema, type, id, references } = found;
+      const json: SubjectVersion = { subject: found.subject, version: found.version, id, type, schema, references };
+      if (io.output === 'json') return { json };
       const pretty = prettyJson(schema, SCHEMA_COLUMNS, String) ?? '';
       io.stdout.write(`${(tryParseJson(pretty) === undefined ? schema : pretty).trimEnd()}\n`);
       const lines = [

@@ -1,8 +1,9 @@
-/** `create` and `check`. Both read a file with its imports, and check all of them before anything is changed. */
+/** `create` and `check`. Both read a file with its imports. */
 import { resolve } from 'node:path';
 import { messageOf } from '../../../base/errors.ts';
 import { TextError } from '../../../base/text/decode.ts';
 import { safeLine } from '../../../base/text/escape.ts';
+import { RegistryError } from '../../../registry/errors.ts';
 import {
   isFile,
   MAX_FILE_BYTES,
@@ -10,6 +11,7 @@ import {
   type SchemaText,
   schemaTextOf,
 } from '../../../registry/sources/schema-files.ts';
+import { type CheckedSchema, checkSchema } from '../../../registry/subjects/check.ts';
 import { type PlannedSchema, planRegistration, referencesOf } from '../../../registry/subjects/plan.ts';
 import type { SubjectsClient } from '../../../registry/subjects/subjects-client.ts';
 import { readSchemaUnit, registrationOrder } from '../../../registry/subjects/units.ts';
@@ -24,7 +26,9 @@ import type { OutcomeFields } from '../admin/changes.ts';
 import { checkImportPaths } from '../serde/choice.ts';
 import { similarSubject } from './missing.ts';
 import { FILE_ARGUMENTS, type FileOptions, fileOptions, requireSubject } from './options.ts';
-import { changeFailure, withRegistry } from './session.ts';
+import { changeFailure, INVALID_SCHEMA, registryFailure, withRegistry } from './session.ts';
+
+const CONFLICT = 409;
 
 interface Registration extends OutcomeFields {
   readonly subject: string;
@@ -32,7 +36,7 @@ interface Registration extends OutcomeFields {
   /** Null when it is not known. */
   readonly version: number | null;
   readonly id: number | null;
-  /** False when the subject had this schema already; null when the outcome is unknown. */
+  /** False when the subject had this schema already; null when that is unknown. */
   readonly created: boolean | null;
 }
 
@@ -92,7 +96,11 @@ function reasonText(text: string): string {
 }
 
 /** Confluent's registry quotes the whole old schema among its reasons; `--json` of `check` keeps it. */
-function incompatibility({ subject, unit, problems }: PlannedSchema): CommandError {
+function incompatibility({
+  subject,
+  unit,
+  problems,
+}: Pick<CheckedSchema, 'subject' | 'unit' | 'problems'>): CommandError {
   const reasons = problems
     .filter((text) => !text.startsWith('{oldSchema:'))
     .map((text) => `\n  ${safeLine(reasonText(text))}`);
@@ -100,25 +108,50 @@ function incompatibility({ subject, unit, problems }: PlannedSchema): CommandErr
   return new CommandError('INCOMPATIBLE_SCHEMA', message, { outcome: 'refused' });
 }
 
+/** Throws when a check finds an incompatibility. A check that cannot be made leaves the decision to the registration. */
+async function rejectIncompatible(client: SubjectsClient, planned: PlannedSchema): Promise<void> {
+  const checked = await checkSchema(client, planned).catch(() => undefined);
+  if (checked === undefined || checked.problems.length === 0) return;
+  const hint = 'ottla has compared it itself. To let the registry decide, register its imports first.';
+  throw incompatibility(checked).with(checked.isComparedLocally ? { hint } : {});
+}
+
+function isCreated({ existing, latest, lookupError }: PlannedSchema, version: number | undefined): boolean | null {
+  if (latest !== undefined && version !== undefined) return version > latest.version;
+  return lookupError === undefined ? existing === undefined : null;
+}
+
 /** Stops at the first failure, because the later schemas need the earlier ones. */
 async function registerAll(client: SubjectsClient, planned: readonly PlannedSchema[]): Promise<Result<Registration[]>> {
+  const [first, ...later] = planned.filter(({ existing }) => existing === undefined);
+  // A later rejection would leave the earlier registrations behind.
+  for (const schema of later) await rejectIncompatible(client, schema);
   const versions = new Map<string, number>();
   const json: Registration[] = [];
   const text: string[] = [];
   const errors: CommandError[] = [];
-  for (const { name, subject, unit, existing } of planned) {
+  for (const schema of planned) {
+    const { name, subject, unit, existing } = schema;
     const { file } = unit;
     try {
       const references = errors.length === 0 ? referencesOf(unit, versions) : undefined;
       if (references === undefined && existing === undefined)
         throw new CommandError('REGISTRY_ERROR', 'not all of the imports are registered with a known version');
-      const { id, version } = existing ?? (await client.register(subject, unit, references ?? []));
+      const { id, version } = existing ?? (await client.register(subject, { ...unit, references: references ?? [] }));
       if (version !== undefined) versions.set(name, version);
-      json.push({ subject, file, version: version ?? null, id, created: existing === undefined, outcome: 'done' });
+      const created = isCreated(schema, version);
+      json.push({ subject, file, version: version ?? null, id, created, outcome: 'done' });
       const place = `${version === undefined ? 'a version' : `version ${version}`} of ${subject} (id ${id})`;
-      text.push(existing === undefined ? `Registered ${file} as ${place}.` : `${file} is already ${place}.`);
+      text.push(created !== false ? `Registered ${file} as ${place}.` : `${file} is already ${place}.`);
     } catch (thrown) {
+      if (schema === first && thrown instanceof RegistryError && thrown.status < 500) {
+        // A check gives the reasons one by one.
+        if (schema.latest !== undefined && [CONFLICT, INVALID_SCHEMA].includes(thrown.code))
+          await rejectIncompatible(client, schema);
+        if (thrown.status === CONFLICT) throw incompatibility({ ...schema, problems: [thrown.message] });
+      }
       const { error, fields } = await changeFailure(thrown, `${file} (subject ${subject})`, 'registered');
+      if (schema === first && schema.lookupError !== undefined && fields.outcome === 'refused') throw thrown;
       json.push({
         subject,
         file,
@@ -150,12 +183,9 @@ export const create = defineCommand({
   json: 'document',
   async run(args, options: FileOptions, io) {
     const ordered = await readOrdered(args, options, io);
-    return withRegistry(options, io, 'change', async (client) => {
-      const planned = await planRegistration(client, ordered);
-      const incompatible = planned.find(({ problems }) => problems.length > 0);
-      if (incompatible !== undefined) throw incompatibility(incompatible);
-      return registerAll(client, planned);
-    });
+    return withRegistry(options, io, 'change', async (client) =>
+      registerAll(client, await planRegistration(client, ordered)),
+    );
   },
 });
 
@@ -172,18 +202,25 @@ export const check = defineCommand({
   async run(args, options: FileOptions, io): Promise<Result<Check[]>> {
     const ordered = await readOrdered(args, options, io);
     const planned = await withRegistry(options, io, 'check', async (client) => {
-      const all = await planRegistration(client, ordered);
+      const all: CheckedSchema[] = [];
+      for (const schema of await planRegistration(client, ordered)) {
+        const checked = await checkSchema(client, schema).catch(async (error: unknown) => {
+          const { code, message, details } = await registryFailure(error);
+          throw new CommandError(code, `${safeLine(schema.unit.file)} could not be checked: ${message}`, details);
+        });
+        all.push(checked);
+      }
       const main = all.at(-1);
       // A misspelt subject would pass every check.
-      const similar = main?.isNewSubject ? await similarSubject(client, main.subject) : undefined;
+      const similar = main && !(main.existing ?? main.latest) ? await similarSubject(client, main.subject) : undefined;
       if (similar !== undefined) warn(io, safeLine(`there is no subject ${main?.subject}. Did you mean ${similar}?`));
       return all;
     });
     for (const { unit } of planned.filter(({ isComparedLocally }) => isComparedLocally))
       printNote(io, safeLine(`${unit.file} has imports that are not registered yet, so ottla has compared it itself`));
-    const lineOf = ({ subject, unit: { file }, existing, isNewSubject }: PlannedSchema): string => {
+    const lineOf = ({ subject, unit: { file }, existing, latest }: PlannedSchema): string => {
       if (existing !== undefined) return `${file} is already version ${existing.version} of ${subject}.`;
-      return isNewSubject
+      return latest === undefined
         ? `${file} would be the first version of ${subject}.`
         : `${file} is compatible with ${subject}.`;
     };

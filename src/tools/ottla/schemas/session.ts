@@ -37,7 +37,7 @@ import type { RegistryOptions } from './options.ts';
 
 const NAME_IT = 'Name it with --schema-registry URL, or store it with ottla profile add --schema-registry URL';
 const CODES: Readonly<Record<number, ErrorCode>> = { 404: 'NOT_FOUND', 409: 'INCOMPATIBLE_SCHEMA' };
-const INVALID_SCHEMA = 42201;
+export const INVALID_SCHEMA = 42201;
 
 type Use = 'read' | 'check' | 'change';
 
@@ -48,7 +48,7 @@ interface OpenRegistry {
 
 function overHttp(access: RegistryAccess, { clock }: CommandContext): OpenRegistry {
   const http = new RegistryClient(access, clock);
-  return { client: new SubjectsClient(access.place, (call) => http.send(call)), close: () => http.close() };
+  return { client: new SubjectsClient(access, (call) => http.send(call)), close: () => http.close() };
 }
 
 /** Runs the registry in this process on the topic `_schemas`, so it has the command's credentials, TLS and cluster check. */
@@ -65,12 +65,7 @@ async function overTopic({ target, settings }: OpenTarget, io: CommandContext): 
     nodeId: undefined,
     logger: silentLogger,
   });
-  const client = new SubjectsClient(`the topic ${SCHEMAS_TOPIC}`, ({ method, path: full, body }) => {
-    const [path = '', query] = full.split('?');
-    const bytes = Buffer.from(body === undefined ? '' : JSON.stringify(body));
-    return registry.handle({ method, path, query: new URLSearchParams(query), body: bytes, isForwarded: false });
-  });
-  return { client, close: () => registry.close() };
+  return { client: registry.subjects, close: () => registry.close() };
 }
 
 /** The error for a user who may not use `_schemas`. Its one grant is enough for the command. */
@@ -114,7 +109,7 @@ function checkWritable({ target, settings }: OpenTarget, url: string | undefined
 }
 
 /** @param isChange true for the failure of a request that changes something */
-async function registryFailure(error: unknown, isChange = false): Promise<CommandError> {
+export async function registryFailure(error: unknown, isChange = false): Promise<CommandError> {
   const isInDoubt =
     error instanceof ChangeInDoubt || (isChange && error instanceof RegistryError && error.status >= 500);
   const outcome = isInDoubt ? 'unknown' : 'refused';
@@ -186,5 +181,5 @@ export async function subjectsForCompletion(
   if (access === undefined) await checkReachable(target.bootstrapServers, io);
   const settings = settingsOf(target, io.cwd).set('bootstrap.servers', target.bootstrapServers);
   const registry = access === undefined ? await overTopic({ target, settings }, io) : overHttp(access, io);
-  return (await within(io.clock, timeoutMs, registry.client.subjects()).finally(() => registry.close())) ?? [];
+  return (await within(io.clock, timeoutMs, registry.client.firstSubjects()).finally(() => registry.close())) ?? [];
 }

@@ -86,6 +86,11 @@ function urlsIn({ urlText, origin }: Layer): RegistryUrl[] {
   return parseRegistryUrls(urlText?.() ?? '', origin.startsWith('--') ? origin : `${REGISTRY_SETTING} in ${origin}`);
 }
 
+function contextIn(url: string): string | undefined {
+  const name = /\/contexts\/:?\.?([^/:]*):?$/.exec(percentDecoded(url))?.[1];
+  return name === undefined ? undefined : `.${name}`;
+}
+
 /** The registry of the option, or else of the highest layer that names one. An empty URL means the topic `_schemas`. */
 export function registryOf(option: string | undefined, target: Target, io: Place): RegistryAccess | undefined {
   const layers = layersOf(option, target, io);
@@ -99,6 +104,7 @@ export function registryOf(option: string | undefined, target: Target, io: Place
     );
   return {
     place: `the schema registry ${shown === undefined ? `of ${chosen.origin}` : `at ${shown.join(', ')}`}`,
+    context: contextIn(shown?.[0] ?? ''),
     isFromFile: chosen.isShared && !chosen.isProfile,
     endpoints: () => (endpoints ??= read()),
   };

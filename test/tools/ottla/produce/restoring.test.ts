@@ -105,12 +105,15 @@ describe('in another cluster', () => {
 test('an id of another context gets a remark where it is written and where it is read', async () => {
   await register(a, ':.stg:cw-value', record('Weather', { place: 'string', celsius: 'long' }));
   const weather = '{"place":"Oslo","celsius":21}';
-  expect(await produce(a, 'cw', weather, '--schema')).toMatchObject(QUIET);
+  expect(await produce(a, 'cw', weather, '--schema')).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining('so :.stg:cw-value is used'),
+  });
   expect(await consume(a, 'cw')).toMatchObject(QUIET);
   const line = await dump(a, 'cw');
   const stderr = oneLine('readers of cwcopy take schema 1 for that of orders-value');
   expect(await restore(a, 'cwcopy', line)).toMatchObject({ code: 0, stderr });
-  for (const argv of [['--schema', 'cw-value'], ['--schema']]) {
+  for (const argv of [['--schema', ':.stg:cw-value'], ['--schema']]) {
     expect(await restore(a, 'cwcopy', edited(line, { celsius: 0 }), ...argv)).toMatchObject({ code: 0, stderr });
   }
   expect((await consume(a, 'cwcopy')).stderr).toEqual(oneLine('schema 1 of orders-value.*:.stg:cw-value'));

@@ -102,11 +102,11 @@ beforeEach(() => {
 });
 
 test.each([
-  ['parcels', '{"to":{"city":{"name":"x"}}}', named(5, '000a050a030a0178')],
-  ['staged', '7', named(1, '0e')],
-])('%s is written and read, with references and contexts', async (topic, json, bytes) => {
+  ['parcels', '{"to":{"city":{"name":"x"}}}', named(5, '000a050a030a0178'), ''],
+  ['staged', '7', named(1, '0e'), expect.stringContaining('so :.staging:staged-value is used')],
+])('%s is written and read, with references and contexts', async (topic, json, bytes, stderr) => {
   for (const url of [home.url, `http://${await serve(older)}/sr/`]) {
-    expect(await bench.run(produce, [topic, '--schema-registry', url], { stdin: json })).toEqual(DONE);
+    expect(await bench.run(produce, [topic, '--schema-registry', url], { stdin: json })).toEqual({ ...DONE, stderr });
     const { stdout } = await bench.run(consume, [topic, '-e', '--tail', '1', '--schema-registry', url]);
     expect(stdout).toBe(`${json}\n`);
   }

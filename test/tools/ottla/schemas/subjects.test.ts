@@ -191,6 +191,21 @@ test.each([
     { subject: 'Inner' },
     { subject, compatible },
   ]);
+  // JSON Schema cannot include its imports, so ottla compares it.
+  const maxima: Record<string, number> = { int: 1, long: 2, double: 3 };
+  const innerOf = (type: string) => (type === 'string' ? { type } : { type: 'number', maximum: maxima[type] });
+  await ottla(`schemas delete ${subject} --permanent`);
+  await setLevel('NONE');
+  for (const type of types) {
+    const stdin = JSON.stringify({ type: 'object', properties: { n: innerOf(type) } });
+    expect((await ottla(`schemas create ${subject} -`, { stdin })).code).toBe(0);
+  }
+  await setLevel(level);
+  write({
+    'levels/outer.json': { type: 'object', properties: { n: { $ref: 'inner.json' } } },
+    'levels/inner.json': innerOf('long'),
+  });
+  expect(await jsonOf(`schemas check ${subject} levels/outer.json`)).toMatchObject([{}, { subject, compatible }]);
 });
 
 const ORDER = JSON.stringify(record('Order', { id: 'string' }), null, 2);
@@ -287,7 +302,7 @@ test('a change without a clear response is unknown, and is not repeated', async 
 
 test('a subject that cannot be read is unknown, and its name stays text', async () => {
   const { url } = await oldRegistry((line) =>
-    line === 'GET /subjects' ? [200, ['a\x1b[41m\nb']] : [403, { error_code: 40301 }],
+    /^GET \/subjects(?:\?|$)/.test(line) ? [200, ['a\x1b[41m\nb']] : [403, { error_code: 40301 }],
   );
   const { code, stdout, stderr } = await ottla(`schemas --schema-registry ${url}`);
   expect([code, stderr]).toEqual([0, expect.stringContaining('HTTP 403')]);

@@ -32,12 +32,20 @@ interface TopicSchemas {
 }
 
 async function schemasOf(topic: string): Promise<TopicSchemas> {
-  const subjects = await request<string[]>('GET', `/subjects?subjectPrefix=${encodeURIComponent(`${topic}-`)}`);
-  const newest = (subject: string): Promise<Schema> | undefined =>
-    subjects.includes(subject)
-      ? request<Schema>('GET', `/subjects/${encodeURIComponent(subject)}/versions/latest`)
-      : undefined;
-  return { topic, key: await newest(`${topic}-key`), value: await newest(`${topic}-value`) };
+  const newest = async (subject: string): Promise<Schema | undefined> => {
+    const path = `/subjects/${encodeURIComponent(subject)}/versions`;
+    try {
+      const found = await request<Schema>('GET', `${path}/latest`);
+      // A version may come from another context, but the list of versions never does.
+      if (found.subject !== subject) await request('GET', path);
+      return found;
+    } catch (error) {
+      if (error instanceof Error && error.cause === 404) return undefined;
+      throw error;
+    }
+  };
+  const [key, value] = await Promise.all([newest(`${topic}-key`), newest(`${topic}-value`)]);
+  return { topic, key, value };
 }
 
 interface HeaderDraft {

@@ -1,5 +1,6 @@
 import type { JSX } from 'preact';
 import { counted } from '../../../../base/text/counts.ts';
+import { allPages } from '../../../../registry/pages.ts';
 import type { Hello } from '../../../api.ts';
 import { Command, Failed, Loading } from '../../parts/basics.tsx';
 import { List } from '../../parts/list.tsx';
@@ -7,7 +8,7 @@ import { Name } from '../../parts/name.tsx';
 import { FormatBadge } from '../../parts/payload.tsx';
 import { Filter } from '../../parts/query-controls.tsx';
 import { parts, query, to } from '../../route.ts';
-import { useAnswer } from '../../server.ts';
+import { request, useAnswer } from '../../server.ts';
 import { formatOf, type SchemaVersion, Subject, topicOf, useTopics } from './subject.tsx';
 
 /** The subjects of the schema registry, or one of them. */
@@ -23,7 +24,10 @@ export function Schemas({ hello }: { readonly hello: Hello }): JSX.Element {
 }
 
 function Subjects({ canChange }: { readonly canChange: boolean }): JSX.Element {
-  const { value: latest, problem } = useAnswer<readonly SchemaVersion[]>('/schemas?latestOnly=true');
+  const path = '/schemas?latestOnly=true';
+  const { value: latest, problem } = useAnswer(path, {
+    load: () => allPages(path, (page) => request<SchemaVersion[]>('GET', page)),
+  });
   const topics = useTopics();
   const text = query.value.get('q') ?? '';
   if (problem !== undefined) return <Failed problem={problem} />;
