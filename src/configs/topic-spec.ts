@@ -1,5 +1,6 @@
 import { KafkaError } from '../base/kafka-error.ts';
 import { safeLine } from '../base/text/escape.ts';
+import { splitConfigPairs } from '../base/text/lists.ts';
 import { configProblem, configRemarks, plainValue } from '../base/text/plain-value.ts';
 
 /** A topic to create before the broker is ready. */
@@ -39,7 +40,7 @@ function count(part: string, value: string, text: string): number {
 function parseConfigs(text: string, spec: string): Record<string, string> {
   const configs: Record<string, string> = {};
   let last: string | undefined;
-  for (const part of text === '' ? [] : text.split(',')) {
+  for (const part of text === '' ? [] : text.split(',').flatMap((item) => splitConfigPairs(item.trim()))) {
     const at = part.indexOf('=');
     if (at > 0) {
       last = part.slice(0, at).trim();

@@ -1,5 +1,6 @@
 import { getOrInsert } from '../base/get-or-insert.ts';
 import type { Uuid } from '../base/uuid.ts';
+import { AclIndex } from '../security/acls/acl-index.ts';
 import type { ChangedPart } from './metadata-changes.ts';
 import {
   type MetadataRecord,
@@ -45,6 +46,7 @@ export class SecurityImage {
   #quotas = new Map<string, { entity: readonly QuotaEntityPart[]; quotas: Map<string, number> }>();
   #scramCredentials = new Map<string, ScramCredential>();
   #acls = new Map<Uuid, AccessControlEntry>();
+  #aclIndex: AclIndex<AccessControlEntry> | undefined;
   #delegationTokens = new Map<string, DelegationToken>();
 
   clientQuotas(): IterableIterator<ClientQuota> {
@@ -68,6 +70,12 @@ export class SecurityImage {
   /** ACLs by id. */
   get acls(): ReadonlyMap<Uuid, AccessControlEntry> {
     return this.#acls;
+  }
+
+  /** It is built at its first use, and then follows each record. */
+  get aclIndex(): Omit<AclIndex<AccessControlEntry>, 'add' | 'delete'> {
+    this.#aclIndex ??= new AclIndex(this.#acls.values());
+    return this.#aclIndex;
   }
 
   /** Delegation tokens by token id. */
@@ -97,10 +105,12 @@ export class SecurityImage {
         this.#scramCredentials.delete(scramKey(record.body.name, record.body.mechanism));
         return 'scramCredentials';
       case 'AccessControlEntryRecord':
+        this.#removeAcl(record.body.id);
         this.#acls.set(record.body.id, record.body);
+        this.#aclIndex?.add(record.body);
         return 'acls';
       case 'RemoveAccessControlEntryRecord':
-        this.#acls.delete(record.body.id);
+        this.#removeAcl(record.body.id);
         return 'acls';
       case 'DelegationTokenRecord':
         this.#delegationTokens.set(record.body.tokenId, record.body);
@@ -109,6 +119,12 @@ export class SecurityImage {
         this.#delegationTokens.delete(record.body.tokenId);
         return 'delegationTokens';
     }
+  }
+
+  #removeAcl(id: Uuid): void {
+    const acl = this.#acls.get(id);
+    if (acl !== undefined) this.#aclIndex?.delete(acl);
+    this.#acls.delete(id);
   }
 
   #applyQuota(record: MetadataRecordBody<'ClientQuotaRecord'>): void {

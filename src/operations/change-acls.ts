@@ -10,6 +10,7 @@ import {
   createAcls,
   deleteAcls,
   describeAcls,
+  keyOfAcl,
 } from '../client/admin/security/acls.ts';
 import type { KafkaClient } from '../client/index.ts';
 import type { Ending, Site } from './outcome.ts';
@@ -25,32 +26,44 @@ const EVERY_ACL: AclFilter = {
   permissionType: AclPermission.ANY,
 };
 
-/** A text that is equal for equal ACLs, and that sorts them by resource. */
-export function keyOfAcl(acl: Acl): string {
-  const { resourceType, resourceName, patternType, principal, permissionType, host, operation } = acl;
-  return JSON.stringify([resourceType, resourceName, patternType, principal, permissionType, host, operation]);
+/** The ACLs to ask the server for. An empty scope is all of them. */
+export interface AclScope {
+  readonly principals?: readonly string[] | undefined;
+  readonly resource?: Pick<AclFilter, 'resourceType' | 'resourceName' | 'patternType'> | undefined;
 }
 
-/** All ACLs by their keys, in the order of the keys. It takes one request. */
-export async function readAcls(client: KafkaClient, question?: Question): Promise<Map<string, Acl>> {
-  const acls = (await describeAcls(client, EVERY_ACL, question)).map((acl) => [keyOfAcl(acl), acl] as const);
+/**
+ * The ACLs by their keys, in the order of the keys. Each principal gets its own request, because a server may have several names for
+ * it: Confluent Cloud lists `User:sa-abc` under a number unless the filter names it.
+ */
+export async function readAcls(
+  client: KafkaClient,
+  { principals, resource }: AclScope = {},
+  question?: Question,
+): Promise<Map<string, Acl>> {
+  const responses = Array.from(new Set<string | null>(principals ?? [null]), async (principal) => {
+    const described = await describeAcls(client, { ...EVERY_ACL, ...resource, principal }, question);
+    return described.filter((acl) => principal === null || acl.principal === principal);
+  });
+  const acls = (await Promise.all(responses)).flat().map((acl) => [keyOfAcl(acl), acl] as const);
   return new Map(acls.sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
-/** Creates or deletes exactly these ACLs. Gives the ending of each by its key. */
+/** Creates or deletes exactly these ACLs, which are all in the scope. Gives the ending of each by its key. */
 export function changeAcls(
   site: Site,
   change: 'create' | 'delete',
   acls: readonly Acl[],
+  scope: AclScope,
 ): Promise<Map<string, Ending>> {
   const { client } = site;
   const keys = acls.map(keyOfAcl);
   const findChanged: Step['findChanged'] = async (asked, question) => {
-    const present = await readAcls(client, question);
+    const present = await readAcls(client, scope, question);
     return asked.filter((key) => present.has(key) === (change === 'create'));
   };
   const send: Step['send'] = async ({ onSend }) => {
-    const sent = (): void => onSend?.(keys);
+    const sent = (batch: readonly AclFilter[]): void => onSend?.(batch.map(keyOfAcl));
     const errors =
       change === 'create'
         ? await createAcls(client, acls, sent)

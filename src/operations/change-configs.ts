@@ -7,9 +7,10 @@ import {
   describeConfigs,
   incrementalAlterConfigs,
 } from '../client/admin/configs.ts';
+import type { KafkaClient } from '../client/index.ts';
 import { setConfigs } from './alter-steps.ts';
 import type { Ending, Site } from './outcome.ts';
-import { carryOut, joinEndings, type Step, unlessShown } from './step.ts';
+import { carryOut, joinEndings, type Question, type Step, unlessShown } from './step.ts';
 
 /** The source of the values that are set on the resource itself. */
 export function ownSourceOf({ type, name }: ConfigResource): number {
@@ -24,20 +25,33 @@ function normalised(value: string | null): string {
   return String([...new Set(items.map((item) => (item === '' || Number.isNaN(Number(item)) ? item : Number(item))))]);
 }
 
+/** The overrides that are not as the changes should have left them; null for one that is not set. Throws KafkaError. */
+export async function differingConfigs(
+  client: KafkaClient,
+  resource: ConfigResource,
+  ops: readonly AlterConfigOp[],
+  question?: Question,
+): Promise<Map<string, string | null>> {
+  const [described] = await describeConfigs(client, [resource], question);
+  if (described?.error !== undefined) throw described.error;
+  const differing = new Map<string, string | null>();
+  for (const { name, value } of ops) {
+    const own = described?.entries.find((entry) => entry.name === name && entry.source === ownSourceOf(resource));
+    if (own === undefined) {
+      if (value !== null) differing.set(name, null);
+    } else if (value === null || !(own.isSensitive || normalised(value) === normalised(own.value)))
+      differing.set(name, own.value ?? '(hidden)');
+  }
+  return differing;
+}
+
 function stepFor({ client }: Site, resource: ConfigResource, ops: readonly AlterConfigOp[]): Step {
   const ownNode =
     resource.type === ConfigResourceType.BROKER && resource.name !== '' ? Number(resource.name) : undefined;
   const findChanged: Step['findChanged'] = async (keys, question) => {
     // Only a broker itself knows its configs, so the others have nothing to learn.
     if (ownNode !== undefined && (question.node ?? ownNode) !== ownNode) return keys;
-    const [described] = await describeConfigs(client, [resource], question);
-    if (described?.error !== undefined) throw described.error;
-    const isApplied = ({ name, value }: AlterConfigOp): boolean => {
-      const own = described?.entries.find((entry) => entry.name === name && entry.source === ownSourceOf(resource));
-      if (value === null || own === undefined) return value === null && own === undefined;
-      return own.isSensitive || normalised(value) === normalised(own.value);
-    };
-    return ops.every(isApplied) ? keys : [];
+    return (await differingConfigs(client, resource, ops, question)).size === 0 ? keys : [];
   };
   const send: Step['send'] = async (options) => {
     const [error] = await incrementalAlterConfigs(client, [{ resource, ops }], options);

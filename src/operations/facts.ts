@@ -61,7 +61,7 @@ export async function topicsBefore(
   if (look === undefined) return topicsAt(client, names);
   const [silent, { timeoutMs }] = [await look.silent, look];
   const ids = [...client.metadata.brokers.keys()].filter((id) => !silent.has(id));
-  if (ids.length < 2) return look.topics;
+  if (ids.length < 2) return withUnlistedTopics(client, look.topics, names);
   let views: ReadonlyMap<string, TopicFacts>[] = [];
   await pollUntil({ clock: client.environment.clock, timeoutMs: AGREEMENT_MS, pauseMs: PAUSE_MS }, async () => {
     views = (await Promise.all(ids.map((node) => ifAnswered(topicsAt(client, names, { node, timeoutMs }))))).flatMap(
@@ -82,6 +82,19 @@ export async function topicsBefore(
     else topics.set(name, chosen);
   }
   return topics;
+}
+
+/** Adds the named topics that a listing lacks, but that the broker describes when it is asked for them. */
+export async function withUnlistedTopics(
+  client: KafkaClient,
+  listing: ReadonlyMap<string, TopicFacts>,
+  names: readonly string[],
+): Promise<ReadonlyMap<string, TopicFacts>> {
+  const found = await topicsAt(
+    client,
+    names.filter((name) => !listing.has(name)),
+  );
+  return found.size === 0 ? listing : new Map([...listing, ...found]);
 }
 
 /** The named topics. Throws KafkaError UNKNOWN_TOPIC_OR_PARTITION when one is missing. */

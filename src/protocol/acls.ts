@@ -64,6 +64,23 @@ export interface Acl {
   readonly permissionType: number;
 }
 
+/** A filter for access control entries; null and the number 1 (ANY) match everything. */
+export interface AclFilter {
+  readonly resourceType: number;
+  readonly resourceName: string | null;
+  readonly patternType: number;
+  readonly principal: string | null;
+  readonly host: string | null;
+  readonly operation: number;
+  readonly permissionType: number;
+}
+
+/** A text that is equal for equal ACLs, and that sorts them by resource. */
+export function keyOfAcl(acl: AclFilter): string {
+  const { resourceType, resourceName, patternType, principal, permissionType, host, operation } = acl;
+  return JSON.stringify([resourceType, resourceName, patternType, principal, permissionType, host, operation]);
+}
+
 /** The name of a number in one of the tables above; `UNKNOWN` when the table does not have it. */
 export function aclName(table: Readonly<Record<string, number>>, code: number): string {
   return Object.keys(table).find((name) => table[name] === code) ?? 'UNKNOWN';

@@ -8,6 +8,7 @@ import {
   AclResource,
   type Operation,
 } from '../../src/protocol/acls.ts';
+import { AclIndex } from '../../src/security/acls/acl-index.ts';
 import { Authorizer, type AuthorizerOptions, operationBit } from '../../src/security/acls/authorizer.ts';
 import { THIS_NODE } from '../../src/security/principal.ts';
 
@@ -29,7 +30,7 @@ function acl(text: string): Acl {
 
 function authorizer(acls: readonly string[], options: Partial<AuthorizerOptions> = {}): Authorizer {
   const defaults = { superUsers: new Set<string>(), allowsWithoutAcl: false, isLoaded: () => true };
-  return new Authorizer({ ...defaults, acls: () => acls.map(acl), ...options });
+  return new Authorizer({ ...defaults, acls: () => new AclIndex(acls.map(acl)), ...options });
 }
 
 function allowed(rules: Authorizer, topic = 'orders', address = '10.1.2.3'): string {

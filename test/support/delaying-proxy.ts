@@ -18,6 +18,8 @@ export interface ProxyOptions {
   readonly roundTripMs?: number;
   /** The highest version that the brokers announce for an API; -1 hides the API. */
   readonly maxVersions?: Partial<Record<ApiName, number>>;
+  /** Replaces the frame of a response, to imitate another server. Frames are without their size. */
+  readonly rewrite?: (response: Buffer, request: Buffer) => Buffer;
 }
 
 export interface Traffic {
@@ -143,17 +145,22 @@ export class DelayingProxy {
     const [toBroker, toClient] = [timedQueue(), timedQueue()];
     const upstream = (step: () => void): void => toBroker(Math.max(connectedMs, performance.now()) + oneWayMs, step);
     const downstream = (step: () => void): void => toClient(performance.now() + oneWayMs, step);
-    const pending = new Map<number, { apiKey: number; version: number; depth: number }>();
+    const pending = new Map<number, { apiKey: number; version: number; depth: number; request: Buffer | undefined }>();
     const requests = new FrameSplitter(MAX_FRAME_BYTES, (frame) => {
       const [apiKey, version] = [frame.readInt16BE(0), frame.readInt16BE(2)];
       const depth = Math.max(opening.depth, this.#answeredDepth) + 1;
       opening.isProbe = false;
       events.push({ name: apiNames.get(apiKey) as ApiName, depth });
-      pending.set(frame.readInt32BE(4), { apiKey, version, depth });
+      pending.set(frame.readInt32BE(4), {
+        apiKey,
+        version,
+        depth,
+        request: this.#options.rewrite && Buffer.from(frame),
+      });
     });
     const responses = new FrameSplitter(MAX_FRAME_BYTES, (frame) => {
-      const { apiKey = -1, version = 0, depth = 0 } = pending.get(frame.readInt32BE(0)) ?? {};
-      const bytes = this.#rewritten(frame, apiKey, version);
+      const { apiKey = -1, version = 0, depth = 0, request } = pending.get(frame.readInt32BE(0)) ?? {};
+      const bytes = this.#rewritten((request && this.#options.rewrite?.(frame, request)) ?? frame, apiKey, version);
       downstream(() => {
         if (events === this.#events) this.#answeredDepth = Math.max(this.#answeredDepth, depth);
         client.write(bytes);

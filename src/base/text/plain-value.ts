@@ -1,5 +1,6 @@
 /** Kafka takes plain numbers as the values of configs. People may write `1 hour` for milliseconds and `100 MB` for bytes. */
 import { calendarHint, durationWarning, fullDurationText, parseDuration } from './durations.ts';
+import { plainList } from './lists.ts';
 import { fullSizeText, parseSize, sizeWarning } from './sizes.ts';
 
 const DURATION = {
@@ -20,10 +21,10 @@ function kindOf(name: string): typeof DURATION | undefined {
   return name.endsWith('.ms') ? DURATION : name.endsWith('.bytes') ? SIZE : undefined;
 }
 
-/** The value for Kafka. A text that is no duration or size stays as it is; {@link configProblem} explains it. */
+/** The value for Kafka. A text that is no duration, size or list stays as it is; {@link configProblem} explains it. */
 export function plainValue(name: string, text: string): string {
   const value = kindOf(name)?.parse(text);
-  return value === undefined ? text : String(Math.round(value));
+  return value === undefined ? plainList(name, text) : String(Math.round(value));
 }
 
 /** The sentence that rejects a typed duration or size, such as `6 months`. Undefined for a valid one, and for any other config. */

@@ -1,7 +1,7 @@
 /** DescribeAcls, key 29: the committed ACLs that match a filter, grouped by their resource pattern. */
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
-import { hasUnknownElements, matchesAclFilter } from '../../metadata/controller/security/acls.ts';
+import { aclsMatching, hasUnknownElements } from '../../metadata/controller/security/acls.ts';
 import type { Acl } from '../../protocol/acls.ts';
 import { describeAclsRequest, describeAclsResponse } from '../../protocol/messages/29-describe-acls.ts';
 import { defineHandler } from '../requests/handler.ts';
@@ -21,8 +21,7 @@ export const describeAcls = defineHandler({
     if (security.authorizer === undefined)
       throw new KafkaError('SECURITY_DISABLED', 'No Authorizer is configured on the broker');
     const byPattern = new Map<string, Acl & { acls: Acl[] }>();
-    for (const acl of image.security.acls.values()) {
-      if (!matchesAclFilter(request, acl)) continue;
+    for (const acl of aclsMatching(image.security, request)) {
       const key = `${acl.resourceType} ${acl.patternType} ${acl.resourceName}`;
       getOrInsert(byPattern, key, () => ({ ...acl, acls: [] })).acls.push(acl);
     }

@@ -36,7 +36,7 @@ export function nodeAuthorizer(config: AuthorizerConfig, loader: MetadataLoader,
   let isLoaded = false;
   const authorizer = new Authorizer({
     ...config,
-    acls: () => loader.image.security.acls.values(),
+    acls: () => loader.image.security.aclIndex,
     isLoaded: () => {
       isLoaded ||= hasCaughtUp();
       return isLoaded;

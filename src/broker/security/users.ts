@@ -114,7 +114,13 @@ export async function storeUserChanges(
         }
         warned.add(name);
       }
-      await storeScramUsers(outdated, dropped, random, (request) => send(alterCredentials, request));
+      await storeScramUsers(
+        outdated,
+        dropped,
+        random,
+        (name, mechanism) => known().scramCredential(name, mechanism)?.iterations,
+        (request) => send(alterCredentials, request),
+      );
       // Another node may have ended a token just now. The next round sees what is left.
       for (const { tokenId, owner } of tokens)
         await send(expireToken, { hmac: tokenHmac(secretKey, tokenId), owner }).catch(() => {});

@@ -187,7 +187,9 @@ export async function incrementalAlterConfigs(
     }
   });
   await Promise.all(answers);
-  return alterations.map(({ resource }) => results.get(resourceKey(resource)));
+  return alterations.map(({ resource }) =>
+    results.has(resourceKey(resource)) ? results.get(resourceKey(resource)) : unanswered(resource).error,
+  );
 }
 
 function alterAt(

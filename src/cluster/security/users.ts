@@ -1,10 +1,10 @@
 import { KafkaError } from '../../base/kafka-error.ts';
 import { pollUntil } from '../../base/waiting/deadline.ts';
 import { requestOfController } from '../../client/admin/controller-call.ts';
-import { ScramMechanism } from '../../client/admin/security/scram.ts';
+import { describeUserScramCredentials, ScramMechanism } from '../../client/admin/security/scram.ts';
 import { listTopics } from '../../client/admin/topics/list-topics.ts';
 import { KafkaClient } from '../../client/index.ts';
-import { resultOf } from '../../client/results.ts';
+import { resultOf, succeeded } from '../../client/results.ts';
 import {
   describeUserScramCredentialsRequest,
   describeUserScramCredentialsResponse,
@@ -15,7 +15,7 @@ import {
 } from '../../protocol/messages/51-alter-user-scram-credentials.ts';
 import type { User } from '../../security/setup/choice.ts';
 import { clientProperties } from '../../security/setup/client-settings.ts';
-import { type ScramUser, storeScramUsers } from '../../security/setup/scram-users.ts';
+import { type IterationsOf, type ScramUser, storeScramUsers } from '../../security/setup/scram-users.ts';
 import type { Cluster } from '../cluster.ts';
 import { clientOf, LAUNCHER_CLIENT } from '../cluster-client.ts';
 import { reachableBrokers } from '../faults/unavailable-nodes.ts';
@@ -59,9 +59,12 @@ export async function storeUsers(
   if (first === undefined) return false;
   const client = await clientOf(cluster, first, TIMEOUT_MS);
   try {
-    await alter(client, [], droppedNames);
+    const before = succeeded(await describeUserScramCredentials(client, [...new Set(users.map(({ name }) => name))]));
+    const iterationsOf: IterationsOf = (name, id) =>
+      before.get(name)?.find(({ mechanism }) => mechanism === id)?.iterations;
+    await alter(client, [], droppedNames, iterationsOf);
     await waitForBrokers(client, brokers, (known) => droppedNames.every((name) => !known.has(name)));
-    await alter(client, users, []);
+    await alter(client, users, [], iterationsOf);
     await waitForBrokers(client, brokers, (known) =>
       users.every(({ name, mechanism }) => {
         const wanted = Object.entries(ScramMechanism).filter(([other]) => (mechanism ?? other) === other);
@@ -77,8 +80,13 @@ export async function storeUsers(
   }
 }
 
-function alter(client: KafkaClient, users: readonly ScramUser[], droppedNames: readonly string[]): Promise<void> {
-  return storeScramUsers(users, droppedNames, client.environment.random, (body) =>
+function alter(
+  client: KafkaClient,
+  users: readonly ScramUser[],
+  droppedNames: readonly string[],
+  iterationsOf: IterationsOf,
+): Promise<void> {
+  return storeScramUsers(users, droppedNames, client.environment.random, iterationsOf, (body) =>
     requestOfController(client, {
       name: 'alterUserScramCredentials',
       request: alterUserScramCredentialsRequest,

@@ -1,44 +1,105 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
-import { type Acl, AclPattern } from '../../protocol/acls.ts';
+import { type Acl, type AclFilter, AclPattern, keyOfAcl } from '../../protocol/acls.ts';
 
 export const WILDCARD = '*';
 
-/** The ACLs of one type of resource. */
-class Section {
-  readonly all: Acl[] = [];
-  readonly literal = new Map<string, Acl[]>();
-  readonly prefixed = new Map<string, Acl[]>();
-  /** The lengths of the prefixes, so that a lookup tries only those. */
-  readonly prefixLengths = new Set<number>();
-}
+const { ANY, MATCH, PREFIXED } = AclPattern;
+const NONE: ReadonlySet<never> = new Set();
 
-/** Finds the ACLs of a resource without looking at those of other resources. */
-export class AclIndex {
-  readonly #sections = new Map<number, Section>();
+/** ACLs, grouped by one value of each. */
+class Grouping<Key, Entry> {
+  readonly groups = new Map<Key, Set<Entry>>();
+  readonly #keyOf: (acl: Entry) => Key;
 
-  constructor(acls: Iterable<Acl>) {
-    for (const acl of acls) {
-      const section = getOrInsert(this.#sections, acl.resourceType, () => new Section());
-      const isPrefixed = acl.patternType === AclPattern.PREFIXED;
-      section.all.push(acl);
-      getOrInsert(isPrefixed ? section.prefixed : section.literal, acl.resourceName, () => []).push(acl);
-      if (isPrefixed) section.prefixLengths.add(acl.resourceName.length);
-    }
+  constructor(keyOf: (acl: Entry) => Key) {
+    this.#keyOf = keyOf;
   }
 
-  ofType(resourceType: number): readonly Acl[] {
-    return this.#sections.get(resourceType)?.all ?? [];
+  get(key: Key): ReadonlySet<Entry> {
+    return this.groups.get(key) ?? NONE;
+  }
+
+  add(acl: Entry): void {
+    getOrInsert(this.groups, this.#keyOf(acl), () => new Set()).add(acl);
+  }
+
+  delete(acl: Entry): void {
+    const key = this.#keyOf(acl);
+    const group = this.groups.get(key);
+    if (group?.delete(acl) && group.size === 0) this.groups.delete(key);
+  }
+}
+
+/** Finds the ACLs of a resource, a principal or a filter without looking at all others. A change takes constant time. */
+export class AclIndex<Entry extends Acl = Acl> {
+  readonly #all = new Set<Entry>();
+  readonly #byKey = new Grouping<string, Entry>(keyOfAcl);
+  readonly #byName = new Grouping((acl: Entry) => acl.resourceName);
+  readonly #byPrincipal = new Grouping((acl: Entry) => acl.principal);
+  readonly #byHost = new Grouping((acl: Entry) => acl.host);
+  /** A lookup tries only prefixes of these lengths. */
+  readonly #byPrefixLength = new Grouping((acl: Entry) => (acl.patternType === PREFIXED ? acl.resourceName.length : 0));
+  readonly #parts = [this.#all, this.#byKey, this.#byName, this.#byPrincipal, this.#byHost, this.#byPrefixLength];
+
+  constructor(acls: Iterable<Entry>) {
+    for (const acl of acls) this.add(acl);
+  }
+
+  add(acl: Entry): void {
+    for (const part of this.#parts) part.add(acl);
+  }
+
+  delete(acl: Entry): void {
+    for (const part of this.#parts) part.delete(acl);
+  }
+
+  ofPrincipal(principal: string): ReadonlySet<Entry> {
+    return this.#byPrincipal.get(principal);
   }
 
   /** The ACLs that name a resource: literally, by a prefix, or by the wildcard. */
-  ofResource(resourceType: number, name: string): Acl[] {
-    const section = this.#sections.get(resourceType);
-    if (section === undefined) return [];
-    const prefixes = [...section.prefixLengths].filter((length) => length <= name.length);
-    return [
-      section.literal.get(name),
-      section.literal.get(WILDCARD),
-      ...prefixes.map((length) => section.prefixed.get(name.slice(0, length))),
-    ].flatMap((acls) => acls ?? []);
+  ofResource(resourceType: number, name: string): Entry[] {
+    return select(this.#groupsForName(name), (acl) => acl.resourceType === resourceType && appliesTo(acl, name));
   }
+
+  matching(filter: AclFilter): Entry[] {
+    const { resourceType, resourceName: name, patternType, principal, host, operation, permissionType } = filter;
+    const isOpen = [resourceType, patternType, operation, permissionType].includes(ANY) || patternType === MATCH;
+    if (!isOpen && ![name, principal, host].includes(null)) return [...this.#byKey.get(keyOfAcl(filter))];
+    const choices: ReadonlySet<Entry>[][] = [[this.#all]];
+    if (name !== null) choices.push(patternType === MATCH ? this.#groupsForName(name) : [this.#byName.get(name)]);
+    if (principal !== null) choices.push([this.#byPrincipal.get(principal)]);
+    if (host !== null) choices.push([this.#byHost.get(host)]);
+    const smallest = choices.reduce((best, groups) => (sizeOf(groups) < sizeOf(best) ? groups : best));
+    return select(smallest, (acl) => matches(filter, acl));
+  }
+
+  #groupsForName(name: string): ReadonlySet<Entry>[] {
+    const names = new Set([name, WILDCARD]);
+    for (const length of this.#byPrefixLength.groups.keys()) names.add(name.slice(0, length));
+    return [...names].map((candidate) => this.#byName.get(candidate));
+  }
+}
+
+function sizeOf(groups: readonly ReadonlySet<Acl>[]): number {
+  return groups.reduce((sum, { size }) => sum + size, 0);
+}
+
+function select<Entry>(groups: readonly ReadonlySet<Entry>[], isWanted: (acl: Entry) => boolean): Entry[] {
+  const selected: Entry[] = [];
+  for (const group of groups) for (const acl of group) if (isWanted(acl)) selected.push(acl);
+  return selected;
+}
+
+function appliesTo({ patternType, resourceName }: Acl, name: string): boolean {
+  return patternType === PREFIXED ? name.startsWith(resourceName) : resourceName === name || resourceName === WILDCARD;
+}
+
+function matches(filter: AclFilter, acl: Acl): boolean {
+  const fits = (field: keyof Acl): boolean =>
+    filter[field] === null || filter[field] === ANY || filter[field] === acl[field];
+  if (!(fits('resourceType') && fits('principal') && fits('host') && fits('operation') && fits('permissionType')))
+    return false;
+  if (filter.patternType !== MATCH) return fits('patternType') && fits('resourceName');
+  return filter.resourceName === null || appliesTo(acl, filter.resourceName);
 }

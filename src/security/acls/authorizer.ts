@@ -43,7 +43,7 @@ export interface AuthorizerOptions {
   readonly superUsers: ReadonlySet<string>;
   /** `allow.everyone.if.no.acl.found`. */
   readonly allowsWithoutAcl: boolean;
-  acls(): Iterable<Acl>;
+  acls(): Pick<AclIndex, 'ofResource' | 'ofPrincipal'>;
   /** False while the node has not read all ACLs after its start. Only super users may do anything then. */
   isLoaded(): boolean;
 }
@@ -64,7 +64,6 @@ export class Authorizer {
   /** The remembered results of {@link Permissions.on}, of all callers. */
   readonly #decisions = new Set<Map<string, number>>();
   #rememberedCount = 0;
-  #index: AclIndex | undefined;
 
   constructor(options: AuthorizerOptions) {
     this.#options = options;
@@ -93,13 +92,7 @@ export class Authorizer {
   }
 
   aclsChanged(): void {
-    this.#index = undefined;
     this.#forget();
-  }
-
-  get #acls(): AclIndex {
-    this.#index ??= new AclIndex(this.#options.acls());
-    return this.#index;
   }
 
   #makeRoom(): void {
@@ -131,7 +124,7 @@ export class Authorizer {
   }
 
   #decide(caller: Caller, resourceType: ResourceType, name: string): number {
-    const acls = this.#acls.ofResource(AclResource[resourceType], name);
+    const acls = this.#options.acls().ofResource(AclResource[resourceType], name);
     if (acls.length === 0) return this.#options.allowsWithoutAcl ? EVERYTHING : 0;
     let allowed = 0;
     let denied = 0;
@@ -150,7 +143,9 @@ export class Authorizer {
   #allowsAny(caller: Caller, operation: Operation, resourceType: ResourceType): boolean {
     const bit = operationBit(operation);
     if (this.#decide(caller, resourceType, 'hardcode') & bit) return true;
-    const acls = this.#acls.ofType(AclResource[resourceType]).filter((acl) => bitsOf(acl) & bit && isFor(caller, acl));
+    const acls = [caller.principal, EVERY_USER]
+      .flatMap((principal) => [...this.#options.acls().ofPrincipal(principal)])
+      .filter((acl) => acl.resourceType === AclResource[resourceType] && bitsOf(acl) & bit && isFor(caller, acl));
     const denials = new AclIndex(acls.filter(({ permissionType }) => permissionType === AclPermission.DENY));
     // A prefix stays usable when only the resource with exactly that name is denied.
     const covers = (denial: Acl, acl: Acl): boolean =>

@@ -17,6 +17,9 @@ export interface ScramUser extends User {
   readonly mechanism?: string;
 }
 
+/** The iterations of an existing credential, which a new password keeps. */
+export type IterationsOf = (user: string, mechanism: number) => number | undefined;
+
 /**
  * Gives users their passwords in the metadata log, and removes the users of `formerNames` who are no longer among them.
  * Other users stay. Throws KafkaError when the controller rejects.
@@ -25,6 +28,7 @@ export async function storeScramUsers(
   users: readonly ScramUser[],
   formerNames: readonly string[],
   random: Random,
+  iterationsOf: IterationsOf,
   alter: (request: AlterUserScramCredentialsRequest) => Promise<AlterUserScramCredentialsResponseInput>,
 ): Promise<void> {
   const dropped = formerNames.filter((former) => users.every(({ name }) => name !== former));
@@ -34,8 +38,9 @@ export async function storeScramUsers(
     const own = users.filter((user) => (user.mechanism ?? mechanismName) === mechanismName);
     const upsertions = [...new Map(own.map((user) => [user.name, user.password]))].map(([name, password]) => {
       const salt = random.bytes(SALT_BYTES);
-      const saltedPassword = pbkdf2Sync(password, salt, MIN_ITERATIONS, sizeBytes, algorithm);
-      return { name, mechanism, iterations: MIN_ITERATIONS, salt, saltedPassword, ...untagged };
+      const iterations = iterationsOf(name, mechanism) ?? MIN_ITERATIONS;
+      const saltedPassword = pbkdf2Sync(password, salt, iterations, sizeBytes, algorithm);
+      return { name, mechanism, iterations, salt, saltedPassword, ...untagged };
     });
     const deletions = dropped.map((name) => ({ name, mechanism, ...untagged }));
     if (upsertions.length + deletions.length === 0) continue;

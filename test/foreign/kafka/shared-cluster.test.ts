@@ -3,7 +3,10 @@
  * confirm each change.
  */
 import { afterAll, beforeAll, describe } from 'vitest';
+import { testModels } from '../../operations/named/models.ts';
+import { IS_FULL_RUN } from '../../support/full-run.ts';
 import { apacheKafka, isMissing } from '../../support/processes.ts';
+import { seedsOf } from '../../support/seeds.ts';
 import { testAdminCommands } from './shared-cluster/admin-commands.ts';
 import { testDailyCommands } from './shared-cluster/daily-commands.ts';
 import { testRequestCounts, testTunnels } from './shared-cluster/distance.ts';
@@ -27,4 +30,5 @@ describe.skipIf(isMissing(apacheKafka)).each(RELEASES)('Apache Kafka $version', 
   testRestrictedUser(shared);
   testTunnels(shared);
   testRequestCounts(shared, release.version);
+  testModels(() => cluster.modelTarget, seedsOf(1, IS_FULL_RUN ? 10 : 1, 'OTTLA_OPERATIONS_SEED'));
 });

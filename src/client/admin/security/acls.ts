@@ -1,10 +1,11 @@
-import type { KafkaError } from '../../../base/kafka-error.ts';
+import { KafkaError } from '../../../base/kafka-error.ts';
 import { errorOf, namedError, throwIfError } from '../../../network/errors.ts';
-import type { Acl } from '../../../protocol/acls.ts';
+import type { Acl, AclFilter } from '../../../protocol/acls.ts';
 import { describeAclsRequest, describeAclsResponse } from '../../../protocol/messages/29-describe-acls.ts';
 import { createAclsRequest, createAclsResponse } from '../../../protocol/messages/30-create-acls.ts';
 import { deleteAclsRequest, deleteAclsResponse } from '../../../protocol/messages/31-delete-acls.ts';
 import type { KafkaClient } from '../../client.ts';
+import { resultOf } from '../../results.ts';
 import type { CallOptions, Result } from '../../types.ts';
 
 // Tools do not import the protocol, so they get its tables from here.
@@ -13,17 +14,6 @@ export * from '../../../protocol/acls.ts';
 /** An operation as kafka-acls takes it: `DescribeConfigs` for `DESCRIBE_CONFIGS`. */
 export function operationOption(name: string): string {
   return name.toLowerCase().replaceAll(/(?:^|_)(.)/g, (_match, letter: string) => letter.toUpperCase());
-}
-
-/** A filter for access control entries; null and the number 1 (ANY) match everything. */
-export interface AclFilter {
-  readonly resourceType: number;
-  readonly resourceName: string | null;
-  readonly patternType: number;
-  readonly principal: string | null;
-  readonly host: string | null;
-  readonly operation: number;
-  readonly permissionType: number;
 }
 
 function filterFields(filter: AclFilter) {
@@ -67,12 +57,31 @@ export async function describeAcls(
   );
 }
 
+/** A controller changes at most 10,000 ACLs at once, and Kafka's compares each filter of a request with every ACL. */
+const BATCH_SIZE = 1000;
+
+type OnSend = (batch: readonly AclFilter[]) => void;
+
+/** Sends one batch after the other. A failure of the first request is thrown; a later one is the result of all remaining items. */
+async function inBatches<Item, T>(
+  items: readonly Item[],
+  send: (batch: Item[]) => Promise<Result<T>[]>,
+): Promise<Result<T>[]> {
+  const results = await send(items.slice(0, BATCH_SIZE));
+  while (results.length < items.length) {
+    const next = await resultOf(send(items.slice(results.length, results.length + BATCH_SIZE)));
+    if (next instanceof KafkaError) return results.concat(items.slice(results.length).map(() => next));
+    results.push(...next);
+  }
+  return results;
+}
+
 /** Creates access control entries. Returns undefined or the error for each ACL, in order. */
-export async function createAcls(
-  client: KafkaClient,
-  acls: readonly Acl[],
-  onSend?: () => void,
-): Promise<(KafkaError | undefined)[]> {
+export function createAcls(client: KafkaClient, acls: readonly Acl[], onSend?: OnSend): Promise<Result<undefined>[]> {
+  return inBatches(acls, (batch) => createBatch(client, batch, onSend));
+}
+
+async function createBatch(client: KafkaClient, acls: readonly Acl[], onSend?: OnSend): Promise<Result<undefined>[]> {
   const response = await client.request({
     name: 'createAcls',
     node: 'any',
@@ -80,7 +89,7 @@ export async function createAcls(
     request: createAclsRequest,
     response: createAclsResponse,
     body: () => {
-      onSend?.();
+      onSend?.(acls);
       return { creations: acls.map(({ patternType, ...rest }) => ({ ...rest, resourcePatternType: patternType })) };
     },
   });
@@ -99,10 +108,18 @@ export interface DeletedAcl {
 }
 
 /** Deletes the entries that match filters. Returns the matched entries or the error for each filter, in order. */
-export async function deleteAcls(
+export function deleteAcls(
   client: KafkaClient,
   filters: readonly AclFilter[],
-  onSend?: () => void,
+  onSend?: OnSend,
+): Promise<Result<DeletedAcl[]>[]> {
+  return inBatches(filters, (batch) => deleteBatch(client, batch, onSend));
+}
+
+async function deleteBatch(
+  client: KafkaClient,
+  filters: readonly AclFilter[],
+  onSend?: OnSend,
 ): Promise<Result<DeletedAcl[]>[]> {
   const response = await client.request({
     name: 'deleteAcls',
@@ -111,7 +128,7 @@ export async function deleteAcls(
     request: deleteAclsRequest,
     response: deleteAclsResponse,
     body: () => {
-      onSend?.();
+      onSend?.(filters);
       return { filters: filters.map(filterFields) };
     },
   });

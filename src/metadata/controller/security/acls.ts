@@ -1,18 +1,26 @@
 import { readAddressRange } from '../../../base/java/host-address.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { randomUuid } from '../../../base/random.ts';
-import { AclOperation, AclPattern, AclPermission, AclResource, aclName, CLUSTER_NAME } from '../../../protocol/acls.ts';
+import {
+  AclOperation,
+  AclPattern,
+  AclPermission,
+  AclResource,
+  aclName,
+  CLUSTER_NAME,
+  keyOfAcl,
+} from '../../../protocol/acls.ts';
 import type { CreateAclsRequest, CreateAclsResponseInput } from '../../../protocol/messages/30-create-acls.ts';
 import type { DeleteAclsRequest, DeleteAclsResponseInput } from '../../../protocol/messages/31-delete-acls.ts';
-import { type MetadataRecord, type MetadataRecordBody, metadataRecord } from '../../metadata-record.ts';
+import { type MetadataRecord, metadataRecord } from '../../metadata-record.ts';
 import { supportsAddressRanges } from '../../record-versions.ts';
-import type { AccessControlEntry } from '../../security-image.ts';
+import type { AccessControlEntry, SecurityImage } from '../../security-image.ts';
 import { addRecords, apiError, type ControllerState, type Decision } from '../controller-state.ts';
 
 type Creation = CreateAclsRequest['creations'][number];
 type Filter = Omit<DeleteAclsRequest['filters'][number], 'unknownTaggedFields'>;
 
-const { ANY, MATCH, PREFIXED } = AclPattern;
+const { ANY, MATCH } = AclPattern;
 const MAX_DELETIONS = 10_000;
 
 /** CreateAcls: an entry that already exists is reported as a success and not written again. */
@@ -22,7 +30,7 @@ export function decideCreateAcls(
 ): Decision<CreateAclsResponseInput> {
   // Kafka cannot even build such an ACL, and has no better error for the request.
   if (request.creations.some(hasFilterElements)) throw new KafkaError('UNKNOWN_SERVER_ERROR');
-  const known = new Set([...state.image.security.acls.values()].map(aclKey));
+  const added = new Set<string>();
   const records: MetadataRecord[] = [];
   const results = request.creations.map((creation) => {
     try {
@@ -31,9 +39,9 @@ export function decideCreateAcls(
       const { resourceType, resourceName, resourcePatternType, principal, host, operation, permissionType } = creation;
       const entry = { resourceType, resourceName, principal, host, operation, permissionType };
       const body = { ...entry, patternType: resourcePatternType };
-      const key = aclKey(body);
-      if (!known.has(key)) {
-        known.add(key);
+      const key = keyOfAcl(body);
+      if (!added.has(key) && state.image.security.aclIndex.matching(body).length === 0) {
+        added.add(key);
         addRecords(records, [metadataRecord('AccessControlEntryRecord', { id: randomUuid(state.random), ...body })]);
       }
       return { errorMessage: '' };
@@ -46,11 +54,6 @@ export function decideCreateAcls(
 
 function hasFilterElements({ resourceType, resourcePatternType, operation, permissionType }: Creation): boolean {
   return resourcePatternType === MATCH || [resourceType, resourcePatternType, operation, permissionType].includes(ANY);
-}
-
-function aclKey(acl: Omit<MetadataRecordBody<'AccessControlEntryRecord'>, 'id'>): string {
-  const { resourceType, resourceName, patternType, principal, host, operation, permissionType } = acl;
-  return JSON.stringify([resourceType, resourceName, patternType, principal, host, operation, permissionType]);
 }
 
 function checkNewAcl(acl: Creation): void {
@@ -113,34 +116,30 @@ export function decideDeleteAcls(
     if ([aclName(AclOperation, operation), aclName(AclPermission, permissionType)].includes('UNKNOWN')) {
       return { ...apiError(new KafkaError('INVALID_REQUEST', 'Unknown entryFilter.')), matchingAcls: [] };
     }
-    const matching = [...state.image.security.acls.values()].filter((acl) => matchesAclFilter(filter, acl));
+    const matching = aclsMatching(state.image.security, filter);
     for (const { id } of matching) removed.add(id);
+    if (removed.size > MAX_DELETIONS) {
+      throw new KafkaError(
+        'INVALID_REQUEST',
+        `Cannot remove more than ${MAX_DELETIONS} acls in a single delete operation.`,
+      );
+    }
     const matchingAcls = matching.map(({ id: _, ...acl }) => ({ ...acl, errorMessage: null }));
     return { errorMessage: null, matchingAcls };
   });
-  if (removed.size > MAX_DELETIONS) {
-    throw new KafkaError(
-      'INVALID_REQUEST',
-      `Cannot remove more than ${MAX_DELETIONS} acls in a single delete operation.`,
-    );
-  }
   const records = [...removed].map((id) => metadataRecord('RemoveAccessControlEntryRecord', { id }));
   return { records, response: { filterResults }, isAtomic: true };
 }
 
-/** True when an entry matches a filter; null and ANY match everything. */
-export function matchesAclFilter(filter: Filter, acl: AccessControlEntry): boolean {
-  const matches = (filterValue: number, value: number): boolean => filterValue === ANY || filterValue === value;
-  if (!matches(filter.resourceTypeFilter, acl.resourceType)) return false;
-  if (!matches(filter.operation, acl.operation) || !matches(filter.permissionType, acl.permissionType)) return false;
-  if (filter.principalFilter !== null && filter.principalFilter !== acl.principal) return false;
-  if (filter.hostFilter !== null && filter.hostFilter !== acl.host) return false;
-  const { patternTypeFilter, resourceNameFilter } = filter;
-  if (patternTypeFilter !== MATCH) {
-    if (!matches(patternTypeFilter, acl.patternType)) return false;
-    return resourceNameFilter === null || resourceNameFilter === acl.resourceName;
-  }
-  if (resourceNameFilter === null) return true;
-  if (acl.patternType === PREFIXED) return resourceNameFilter.startsWith(acl.resourceName);
-  return acl.resourceName === resourceNameFilter || acl.resourceName === '*';
+/** The ACLs that match the filter of a request. */
+export function aclsMatching(security: SecurityImage, filter: Filter): AccessControlEntry[] {
+  return security.aclIndex.matching({
+    resourceType: filter.resourceTypeFilter,
+    resourceName: filter.resourceNameFilter,
+    patternType: filter.patternTypeFilter,
+    principal: filter.principalFilter,
+    host: filter.hostFilter,
+    operation: filter.operation,
+    permissionType: filter.permissionType,
+  });
 }

@@ -1,5 +1,6 @@
 /** Parsers for the values of options. */
 import { InvalidArgumentError } from 'commander';
+import { restoreConfigCommas, splitList } from '../../../base/text/lists.ts';
 
 /** Parses an option that takes a whole number between two bounds. */
 export function wholeNumber(min: number, max: number): (text: string) => number {
@@ -27,7 +28,21 @@ export function collect(text: string, previous: string[] = []): string[] {
 export function collectPairs(text: string, previous: Record<string, string> = {}): Record<string, string> {
   const at = text.indexOf('=');
   if (at <= 0) throw new InvalidArgumentError('It must be KEY=VALUE.');
-  return { ...previous, [text.slice(0, at).trim()]: text.slice(at + 1).trim() };
+  const name = text.slice(0, at).trim();
+  return { ...previous, [name]: restoreConfigCommas(name, text.slice(at + 1).trim()) };
+}
+
+/** Parses a repeatable option that takes a list of names without blanks. */
+export function collectList(text: string, previous: readonly string[] = []): string[] {
+  return [...previous, ...splitList(text).map(notEmpty)];
+}
+
+/** Parses a repeatable option that takes a list of partitions. */
+export function partitionNumbers(text: string, previous: readonly number[] = []): number[] {
+  const items = splitList(text);
+  if (!items.every((item) => /^\d{1,9}$/.test(item)))
+    throw new InvalidArgumentError('It must be a number from 0, or several: 0,2.');
+  return [...new Set([...previous, ...items.map(Number)])];
 }
 
 /** The value of `--tail`, as Docker takes it: a number of lines, or `all`. */

@@ -1,6 +1,7 @@
 /** Finds the parts of new ACLs that Kafka accepts, but that do not do what a person expects. */
 import { isIP } from 'node:net';
 import { addressBytes, addressText, parseAddressRange } from '../../../base/java/host-address.ts';
+import { QUOTES_HINT } from '../../../base/text/lists.ts';
 import { AclResource } from '../../../client/admin/security/acls.ts';
 import type { ResourceEntries } from './requested-acls.ts';
 
@@ -10,15 +11,26 @@ const OPTIONS: ReadonlyMap<number, string> = new Map([
   [AclResource.TRANSACTIONAL_ID, '--transactional-id'],
 ]);
 
-function nameSlip({ resourceType, resourceName }: ResourceEntries['resource']): string | undefined {
+export function nameSlip({
+  resourceType,
+  resourceName,
+}: Pick<ResourceEntries['resource'], 'resourceType' | 'resourceName'>): string | undefined {
   const option = OPTIONS.get(resourceType);
-  const prefix = /^([^*]+)\*/.exec(resourceName ?? '')?.[1];
-  if (option === undefined || prefix === undefined) return undefined;
-  return `the * in ${resourceName} is no wildcard; did you mean ${option} ${prefix} --resource-pattern-type prefixed?`;
+  if (option === undefined || resourceName === null || resourceName === '*') return undefined;
+  const isTopic = resourceType === AclResource.TOPIC;
+  if (/[ ,]/.test(resourceName))
+    return `"${resourceName}" is one name${isTopic ? ', which never matches a topic' : ''}; for several, repeat ${option}`;
+  const prefix = /^([^*]+)\*/.exec(resourceName)?.[1];
+  if (prefix !== undefined)
+    return `the * in ${resourceName} is no wildcard; did you mean ${option} ${prefix} --resource-pattern-type prefixed?`;
+  if (isTopic && !/^[\w.-]{1,249}$/.test(resourceName))
+    return `the topic ${resourceName} never matches, because a topic name has up to 249 ASCII letters, digits, ".", "_" and "-"`;
+  return resourceName.includes('*') ? `the * in ${resourceName} is no wildcard` : undefined;
 }
 
-function hostSlip(host: string): string | undefined {
+export function hostSlip(host: string): string | undefined {
   if (host === '*' || parseAddressRange(host) !== undefined) return undefined;
+  if (/\S[ ,]+\S/.test(host)) return `the host "${host}" never matches; for several hosts, repeat the option`;
   const address = isIP(host) === 0 ? undefined : addressText(addressBytes(host));
   if (address === host) return undefined;
   const meant = host === 'localhost' ? '127.0.0.1' : address;
@@ -26,10 +38,21 @@ function hostSlip(host: string): string | undefined {
   return `the host ${host} never matches, because hosts are IP addresses as Java prints them${question}`;
 }
 
-function principalSlip(principal: string): string | undefined {
-  const [, type, name] = /^(user):(.*)$/is.exec(principal) ?? [];
-  if (type === undefined || type === 'User') return undefined;
-  return `${principal} never matches, because the type is written User; did you mean User:${name}?`;
+/** The distinguished name of a certificate has commas, and may have blanks inside its values (RFC 2253). */
+export function principalSlip(principal: string): string | undefined {
+  const [, type = '', name = ''] = /^([^:]*):(.*)$/s.exec(principal) ?? [];
+  if (type !== 'User' && /^user$/i.test(type))
+    return `${principal} never matches, because the type is written User; did you mean User:${name}?`;
+  if (name !== name.trim())
+    return `the blanks in "${principal}" are part of the name; did you mean ${type}:${name.trim()}?`;
+  const isDistinguished = /^[\w.]+=/.test(name);
+  if ((isDistinguished ? /[ ,]User:/i : /[ ,]/).test(name))
+    return `"${principal}" is one principal; for several, repeat the option`;
+  if (isDistinguished && / [A-Za-z]+=/.test(name))
+    return `"${principal}" never matches a certificate, whose name has commas without blanks between its parts. ${QUOTES_HINT}`;
+  return name !== '*' && !isDistinguished && name.includes('*')
+    ? `the * in ${principal} is no wildcard; only User:* matches every user`
+    : undefined;
 }
 
 /** One sentence for each name, user or host that is probably a mistake. */

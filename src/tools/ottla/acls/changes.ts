@@ -1,9 +1,9 @@
 /** `ottla acls create` and `ottla acls delete`. */
 import { counted } from '../../../base/text/counts.ts';
 import { safeLine } from '../../../base/text/escape.ts';
-import { type Acl, operationOption } from '../../../client/admin/security/acls.ts';
+import { type Acl, keyOfAcl, operationOption } from '../../../client/admin/security/acls.ts';
 import { nameText } from '../../../inspect/words.ts';
-import { changeAcls, keyOfAcl } from '../../../operations/change-acls.ts';
+import { type AclScope, changeAcls } from '../../../operations/change-acls.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { CommandError, usageError } from '../../framework/error.ts';
 import { option, storedAs } from '../../framework/options/option.ts';
@@ -18,8 +18,9 @@ import { applyChange, changeResult, type OutcomeFields, siteOf, unlessUnknown } 
 import { reportWith } from '../admin/resources.ts';
 import { type AdminSession, requireWritable, withSession } from '../admin/session.ts';
 import { aclsView, existingAcls } from './existing.ts';
+import { isNarrow, scopeOf, selectAcls } from './filter.ts';
 import { type AclOptions, aclOptions } from './options.ts';
-import { filterOf, isNarrow, newAcls } from './selection.ts';
+import { newAcls } from './selection.ts';
 
 type AclFields = ReturnType<typeof aclJson>;
 
@@ -41,6 +42,7 @@ function apply(
   session: AdminSession,
   change: 'create' | 'delete',
   acls: readonly Acl[],
+  scope: AclScope,
   skipped?: ReadonlyMap<string, Acl>,
 ) {
   const showCommand = suggestOnTarget(session.io, 'ottla acls list', []);
@@ -50,6 +52,7 @@ function apply(
       siteOf(session),
       change,
       acls.filter((acl) => !skipped?.has(keyOfAcl(acl))),
+      scope,
     );
     return acls.map((acl) => {
       const key = keyOfAcl(acl);
@@ -76,9 +79,10 @@ export const create = defineCommand({
     const acls = newAcls(options);
     return withSession([], options, io, async (session) => {
       requireWritable(session, 'change ACLs');
-      const existing = await existingAcls(session.admin, io);
+      const scope = { ...scopeOf(options), principals: acls.map(({ principal }) => principal) };
+      const existing = await existingAcls(session.admin, scope, io);
       for (const slip of slipsIn(acls.map((acl) => ({ resource: acl, entries: [acl] })))) warn(io, safeLine(slip));
-      return changeResult(io, await apply(session, 'create', acls, existing), (report) => {
+      return changeResult(io, await apply(session, 'create', acls, scope, existing), (report) => {
         const isDone = report.outcome === 'done';
         const created = isDone && !existing.has(report.name);
         const text = isDone ? `${created ? 'Created ACL' : 'ACL already exists'}: ${aclText(report.acl)}` : undefined;
@@ -88,13 +92,10 @@ export const create = defineCommand({
   },
 });
 
-async function deleteMatches(
-  session: AdminSession<AclOptions>,
-  isMatch: (acl: Acl) => boolean,
-): Promise<Result<Deletion[]>> {
+async function deleteMatches(session: AdminSession<AclOptions>, scope: AclScope): Promise<Result<Deletion[]>> {
   const { admin, io, options } = session;
   if (!options.dryRun) requireWritable(session, 'change ACLs');
-  const acls = [...(await existingAcls(admin, io)).values()].filter(isMatch);
+  const acls = selectAcls([...(await existingAcls(admin, scope, io)).values()], options, io);
   if (acls.length === 0) {
     if (options.ifExists || options.dryRun) return { json: [], text: 'No ACL matches.' };
     const hint = `To list them: ${suggestOnTarget(io, 'ottla acls list', [])}`;
@@ -116,7 +117,7 @@ async function deleteMatches(
     await askBeforeDeletion(io, `Delete ${matches}?`);
   }
   // Only the ACLs that were shown are deleted, even if more match by now.
-  const result = changeResult(io, await apply(session, 'delete', acls), (report) => ({
+  const result = changeResult(io, await apply(session, 'delete', acls, scope), (report) => ({
     json: { ...aclJson(report.acl), deleted: unlessUnknown(report, report.outcome === 'done') },
   }));
   const deleted = result.json?.filter((acl) => acl.deleted).length ?? 0;
@@ -139,7 +140,9 @@ export const remove = defineCommand({
   ],
   examples: {
     'ottla acls delete --principal bob': 'Delete the ACLs of a user, after a confirmation',
-    'ottla acls delete --allow-principal bob --operation write -t orders --yes': 'Delete one ACL in a script',
+    'ottla acls delete --allow-principal bob --operation write -t orders --yes':
+      'In a script, delete these ACLs for every host, on orders and on the prefix orders*',
+    'ottla acls delete -t orders --resource-pattern-type literal': 'Delete the ACLs of a topic, and keep prefixed ones',
   },
   writes: true,
   destroys: true,
@@ -150,7 +153,7 @@ export const remove = defineCommand({
         'the filter names no principal and no resource',
         'Add --principal, --topic, --group, --transactional-id or --cluster. For every ACL, add --all.',
       );
-    const isMatch = filterOf(options);
-    return withSession([], options, io, (session) => deleteMatches(session, isMatch));
+    const scope = scopeOf(options);
+    return withSession([], options, io, (session) => deleteMatches(session, scope));
   },
 });

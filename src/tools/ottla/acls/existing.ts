@@ -4,7 +4,7 @@ import { safeLine } from '../../../base/text/escape.ts';
 import { type Acl, operationOption } from '../../../client/admin/security/acls.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { resultOf } from '../../../client/results.ts';
-import { readAcls } from '../../../operations/change-acls.ts';
+import { type AclScope, readAcls } from '../../../operations/change-acls.ts';
 import { withPermission } from '../../../operations/outcome.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
@@ -16,9 +16,9 @@ const AUTHORIZER_HINT =
   'Start an ottla broker with --acls. On Apache Kafka, set authorizer.class.name to ' +
   'org.apache.kafka.metadata.authorizer.StandardAuthorizer, or with ZooKeeper to kafka.security.authorizer.AclAuthorizer.';
 
-/** All ACLs by their keys. Alter includes Describe, so a change names only that permission. */
-export async function existingAcls(admin: KafkaClient, io: CommandContext): Promise<Map<string, Acl>> {
-  const acls = await resultOf(readAcls(admin));
+/** The ACLs by their keys. Alter includes Describe, so a change names only that permission. */
+export async function existingAcls(admin: KafkaClient, scope: AclScope, io: CommandContext): Promise<Map<string, Acl>> {
+  const acls = await resultOf(readAcls(admin, scope));
   if (!(acls instanceof KafkaError)) return acls;
   if (acls.errorName !== 'SECURITY_DISABLED')
     throw withPermission(acls, `${io.writes ? 'Alter' : 'Describe'} on the cluster`);

@@ -2,13 +2,16 @@ import { withTargetAdmin } from '../../connection/ottla-session.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { aclJson } from '../../kafka/acls/acl-text.ts';
 import { aclsView, existingAcls } from './existing.ts';
+import { isNarrow, scopeOf, selectAcls } from './filter.ts';
 import { type AclOptions, aclOptions } from './options.ts';
-import { filterOf } from './selection.ts';
 
 export const list = defineCommand({
   name: 'list',
   aliases: ['ls', 'describe', 'get'],
   summary: 'List ACLs',
+  description:
+    'An ACL must match one value of each kind of option: principal, host, resource and operation. ' +
+    '--allow-host matches only ACLs that allow, and --deny-host only those that deny.',
   options: () => aclOptions('filter'),
   examples: {
     'ottla acls list --principal bob': 'List the ACLs of a user',
@@ -17,10 +20,10 @@ export const list = defineCommand({
   watch: true,
   json: 'document',
   async run(_args, options: AclOptions, io) {
-    const isMatch = filterOf(options);
-    const all = await withTargetAdmin(io, (admin) => existingAcls(admin, io));
-    const acls = [...all.values()].filter(isMatch);
-    const empty = all.size === 0 ? 'There are no ACLs.\n' : 'No ACL matches.\n';
+    const scope = scopeOf(options);
+    const all = await withTargetAdmin(io, (admin) => existingAcls(admin, scope, io));
+    const acls = selectAcls([...all.values()], options, io);
+    const empty = all.size === 0 && !isNarrow(options) ? 'There are no ACLs.\n' : 'No ACL matches.\n';
     return { json: acls.map(aclJson), view: () => aclsView(acls, io), notes: () => (acls.length === 0 ? empty : '') };
   },
 });

@@ -3,7 +3,7 @@ import { InvalidArgumentError, type Option } from 'commander';
 import { plainName } from '../../../base/text/closest.ts';
 import { AclOperation, operationOption } from '../../../client/admin/security/acls.ts';
 import { option, storedAs, withAliases } from '../../framework/options/option.ts';
-import { collect, notEmpty } from '../../framework/options/values.ts';
+import { collect, collectList, notEmpty } from '../../framework/options/values.ts';
 import { type AdminOptions, formatOption } from '../admin/options.ts';
 
 export type OperationName = Exclude<keyof typeof AclOperation, 'UNKNOWN'>;
@@ -34,13 +34,13 @@ export interface AclOptions extends AdminOptions {
 
 const names = (text: string, previous?: string[]): string[] => collect(notEmpty(text), previous);
 
-/** Splits at commas, as rpk does. The names of groups and principals may contain one, so they are not split. */
-function listOf(text: string, previous: string[] = []): string[] {
+/** Only a filter keeps blanks, because an existing ACL may have them. Groups and principals may contain commas, and are never split. */
+function topicsToMatch(text: string, previous: string[] = []): string[] {
   return [...previous, ...text.split(',').map((item) => notEmpty(item.trim()))];
 }
 
 function operations(text: string, previous: OperationName[] = []): OperationName[] {
-  const given = listOf(text).map((word) => {
+  const given = collectList(text).map((word) => {
     const name = OPERATIONS.find((known) => plainName(known) === plainName(word));
     if (name !== undefined) return name;
     throw new InvalidArgumentError(`It must be one of ${OPERATIONS.map(operationOption).join(', ')}.`);
@@ -66,7 +66,11 @@ export function aclOptions(use: 'filter' | 'create'): Option[] {
     option('--operation <acl-operation>', 'Operations, such as read,describe or all', operations),
     option('--producer', 'The operations of a producer'),
     option('--consumer', 'The operations of a consumer'),
-    option('-t, --topic <topic>', "Topic; 'shop.*' is a prefix, '*' the ACL for all", listOf),
+    option(
+      '-t, --topic <topic>',
+      "Topic; 'shop.*' is a prefix, '*' the ACL for all",
+      isFilter ? topicsToMatch : collectList,
+    ),
     option('-g, --group <group>', 'Group', names),
     option('--transactional-id <transactional-id>', 'Transactional id', names),
     option('--cluster', 'The cluster itself'),

@@ -1,17 +1,16 @@
-/** Turns the options into new ACLs, or into a filter for existing ones. */
+/** Turns the options into principals, resources and operations, and into new ACLs. */
 import {
   type Acl,
   AclOperation,
   AclPattern,
   AclPermission,
   AclResource,
-  aclName,
   CLUSTER_NAME,
+  keyOfAcl,
   OPERATIONS_BY_RESOURCE,
   operationOption,
   type ResourceType,
 } from '../../../client/admin/security/acls.ts';
-import { keyOfAcl } from '../../../operations/change-acls.ts';
 import { usageError } from '../../framework/error.ts';
 import type { AclOptions, OperationName } from './options.ts';
 
@@ -22,14 +21,14 @@ const PRODUCER: Role = { TOPIC: ['WRITE', 'DESCRIBE', 'CREATE'], TRANSACTIONAL_I
 const CONSUMER: Role = { TOPIC: ['READ', 'DESCRIBE'], GROUP: ['READ'] };
 
 /** Adds `User:` to a name without a type. A type begins with a capital, so `arn:aws:...` is a name. */
-function principalOf(text: string): string {
+export function principalOf(text: string): string {
   const name = text.trim();
   if (name === '' || /^\w+:$/.test(name)) throw usageError('the name of a principal is empty');
   return !/^user:/i.test(name) && /^[A-Z]\w*:/.test(name) ? name : `User:${name.replace(/^user:/i, '')}`;
 }
 
 /** A name with a trailing `*` is a prefix, unless the options give a pattern type. */
-function resourcesOf(options: AclOptions): { type: ResourceType; name: string; isPrefix: boolean }[] {
+export function resourcesOf(options: AclOptions): { type: ResourceType; name: string; isPrefix: boolean }[] {
   const named = [
     ['TOPIC', options.topic],
     ['GROUP', options.group],
@@ -46,72 +45,28 @@ function resourcesOf(options: AclOptions): { type: ResourceType; name: string; i
   );
 }
 
-function sidesOf({ principal = [], allowPrincipal = [], denyPrincipal = [], allowHost, denyHost }: AclOptions) {
+export function sidesOf({ allowPrincipal = [], denyPrincipal = [], allowHost, denyHost }: AclOptions) {
   return [
     {
       side: 'allow',
       permissionType: AclPermission.ALLOW,
-      principals: [...principal, ...allowPrincipal],
+      principals: allowPrincipal,
       hosts: allowHost,
     },
-    { side: 'deny', permissionType: AclPermission.DENY, principals: [...principal, ...denyPrincipal], hosts: denyHost },
-  ].filter(({ principals, hosts }) => principals.length > 0 || hosts !== undefined);
+    { side: 'deny', permissionType: AclPermission.DENY, principals: denyPrincipal, hosts: denyHost },
+  ];
 }
 
-function operationsOn(type: string, { operation = [], producer, consumer }: AclOptions): OperationName[] {
+export function operationsOn(type: string, { operation = [], producer, consumer }: AclOptions): OperationName[] {
   return [...operation, ...((producer && PRODUCER[type]) ?? []), ...((consumer && CONSUMER[type]) ?? [])];
 }
 
-const hasOperations = ({ operation, producer, consumer }: AclOptions): boolean =>
+export const hasOperations = ({ operation, producer, consumer }: AclOptions): boolean =>
   (operation ?? producer ?? consumer) !== undefined;
-
-/** True when the options name a principal or a resource. An operation or a host alone may match every ACL. */
-export function isNarrow(options: AclOptions): boolean {
-  return resourcesOf(options).length > 0 || sidesOf(options).some(({ principals }) => principals.length > 0);
-}
-
-/** An ACL matches when it fits one value of each kind of option. Throws CommandError. */
-export function filterOf(options: AclOptions): (acl: Acl) => boolean {
-  const { resourcePatternType: pattern = 'ANY' } = options;
-  const resources = resourcesOf(options);
-  // The typed spelling finds an ACL that another tool has created with it.
-  const sides = sidesOf(options).map((it) => ({
-    ...it,
-    principals: [...it.principals, ...it.principals.map(principalOf)],
-  }));
-  const fitsName = ({ resourceName, patternType }: Acl, name: string): boolean => {
-    if (pattern !== 'MATCH') return resourceName === name;
-    return patternType === AclPattern.PREFIXED ? name.startsWith(resourceName) : [name, '*'].includes(resourceName);
-  };
-  const fitsResource = (acl: Acl): boolean =>
-    (pattern === 'ANY' || pattern === 'MATCH' || acl.patternType === AclPattern[pattern]) &&
-    (resources.length === 0 ||
-      resources.some(
-        ({ type, name, isPrefix }) =>
-          acl.resourceType === AclResource[type] &&
-          fitsName(acl, name) &&
-          (!isPrefix || acl.patternType === AclPattern.PREFIXED),
-      ));
-  const fitsSide = (acl: Acl): boolean =>
-    sides.length === 0 ||
-    sides.some(
-      ({ permissionType, principals, hosts }) =>
-        acl.permissionType === permissionType &&
-        (principals.length === 0 ? hasNoPrincipal : principals.includes(acl.principal)) &&
-        hosts?.includes(acl.host) !== false,
-    );
-  const hasNoPrincipal = sides.every(({ principals }) => principals.length === 0);
-  const fitsOperation = (acl: Acl): boolean =>
-    !hasOperations(options) ||
-    operationsOn(aclName(AclResource, acl.resourceType), options).some(
-      (name) => name === 'ANY' || AclOperation[name] === acl.operation,
-    );
-  return (acl) => fitsResource(acl) && fitsSide(acl) && fitsOperation(acl);
-}
 
 function checkComplete(options: AclOptions): void {
   const { principal, resourcePatternType: pattern, operation, producer, consumer, topic, group } = options;
-  const sides = sidesOf(options);
+  const sides = sidesOf(options).filter(({ principals, hosts }) => principals.length > 0 || hosts !== undefined);
   if (principal !== undefined || sides.length === 0)
     throw usageError('a new ACL needs --allow-principal or --deny-principal');
   const lone = sides.find(({ principals }) => principals.length === 0)?.side;

@@ -7,13 +7,14 @@ import { within } from '../../../base/waiting/deadline.ts';
 import { describeCluster } from '../../../client/admin/cluster/cluster.ts';
 import { listGroups } from '../../../client/admin/groups/list-groups.ts';
 import { AclOperation, operationOption } from '../../../client/admin/security/acls.ts';
-import { describeUserScramCredentials, ScramMechanism } from '../../../client/admin/security/scram.ts';
+import { ScramMechanism } from '../../../client/admin/security/scram.ts';
 import { listTopics } from '../../../client/admin/topics/list-topics.ts';
 import { listTransactions } from '../../../client/admin/transactions.ts';
 import { KafkaClient } from '../../../client/index.ts';
 import { ClusterLayout } from '../../../cluster/layout.ts';
 import { localInstances } from '../../../instances/instances.ts';
 import { profileNames } from '../../../instances/profile-directory.ts';
+import { readAllUsers } from '../../../operations/change-users.ts';
 import { mayBeListening, timeoutsOf } from '../../connection/ottla-session.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { LOCAL_BROKER } from '../../instances/local-broker.ts';
@@ -53,8 +54,7 @@ const transactionalIds: Names = async (admin) => {
 };
 const brokers: Names = async (admin) =>
   (await describeCluster(admin, { timeoutMs: PATIENCE_MS })).nodes.map(({ id }) => String(id));
-const users: Names = async (admin) =>
-  [...(await describeUserScramCredentials(admin, [], { timeoutMs: PATIENCE_MS })).keys()].sort();
+const users: Names = async (admin) => [...(await readAllUsers(admin, { timeoutMs: PATIENCE_MS })).keys()].sort();
 
 /** The kind of groups that a tool works with; undefined when it works with all. */
 function groupKindOf(tool: string): GroupKind | undefined {

@@ -1,5 +1,7 @@
 /** `ottla configs set` and `ottla configs unset`. */
 import { similarName } from '../../../base/text/closest.ts';
+import { safeLine } from '../../../base/text/escape.ts';
+import { splitList } from '../../../base/text/lists.ts';
 import { configProblem } from '../../../base/text/plain-value.ts';
 import { isSecretProperty } from '../../../base/text/secret-names.ts';
 import { type AlterConfigOp, AlterConfigOpType, type ConfigEntry } from '../../../client/admin/configs.ts';
@@ -7,7 +9,7 @@ import { listGroups } from '../../../client/admin/groups/list-groups.ts';
 import { ifAnswered } from '../../../client/results.ts';
 import { BROKER_TABLE, withoutListenerPrefix } from '../../../configs/config-tables.ts';
 import { nameText } from '../../../inspect/words.ts';
-import { changeConfigs, ownSourceOf } from '../../../operations/change-configs.ts';
+import { changeConfigs, differingConfigs, ownSourceOf } from '../../../operations/change-configs.ts';
 import { orHidden } from '../../connection/security/hidden-topics.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { usageError } from '../../framework/error.ts';
@@ -83,17 +85,29 @@ async function apply(
   const words = { participle: 'changed', permission: permissionFor(resource, true), showCommand };
   const applied = await applyChange(session, async () => {
     const ending = await changeConfigs(siteOf(session), configResourceOf(resource), ops);
-    return [reportWith(words, resource.name, resourceText(resource), ending)];
+    // Without a delay, the brokers have shown the new values. A server may also accept a value, and then adjust or ignore it.
+    const isInDoubt = ending.outcome === 'done' && ending.delay !== undefined;
+    const differing = isInDoubt
+      ? await ifAnswered(differingConfigs(session.admin, configResourceOf(resource), ops))
+      : [];
+    return [{ ...reportWith(words, resource.name, resourceText(resource), ending), differing: [...(differing ?? [])] }];
   });
-  return changeResult(io, applied, ({ outcome, failure }) => {
+  return changeResult(io, applied, ({ outcome, failure, differing }) => {
     const isDone = outcome === 'done';
     const json: Change = {
       resourceType: resource.kind,
       resourceName: resource.name,
-      configs: isDone ? described.configs : {},
+      configs: isDone ? { ...described.configs, ...Object.fromEntries(differing) } : {},
     };
     const isInvalid = failure?.errorName === 'INVALID_CONFIG' || failure?.errorName === 'INVALID_REQUEST';
-    return { json, text: isDone ? described.text : [], hint: isInvalid ? described.hint : undefined };
+    const shown = differing.map(([name, value]) =>
+      safeLine(value === null ? `no override of ${name}` : `${name}=${value}`),
+    );
+    const text =
+      shown.length === 0
+        ? described.text
+        : `The change was accepted, but ${resourceText(resource)} has ${shown.join(', ')}.`;
+    return { json, text: isDone ? text : [], hint: isInvalid ? described.hint : undefined };
   });
 }
 
@@ -145,7 +159,7 @@ async function unsetConfigs(session: Session) {
   const resource = resourceToChange(session, 'unset');
   if (session.names.some((word) => word.includes('=')))
     throw usageError('unset takes the names of configs, without values');
-  const names = [...new Set(session.names.flatMap((word) => word.split(',')))];
+  const names = [...new Set(session.names.flatMap(splitList))];
   const entries = await existingConfigs(session, resource);
   const unknown = names.find((name) => !isKnownConfig(name, resource, entries));
   if (unknown !== undefined) throw unknownConfig(unknown, resource, entries);

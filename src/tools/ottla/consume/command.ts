@@ -1,11 +1,11 @@
 import { defineCommand } from '../../framework/declaration.ts';
 import { pastMoment } from '../../framework/options/duration.ts';
 import { option, optionGroup, withAliases } from '../../framework/options/option.ts';
-import { collect, notEmpty, wholeNumber } from '../../framework/options/values.ts';
+import { collect, notEmpty, partitionNumbers, wholeNumber } from '../../framework/options/values.ts';
 import type { RecordJson } from '../../records/json-line.ts';
 import { CLIENT_HINTS, collectNotEmpty, SCHEMA_HINTS, schemaOptions } from '../serde/options.ts';
 import { parseFormat, TOKENS_TEXT } from './format.ts';
-import { type ConsumeOptions, partitionNumbers, startOffset } from './options.ts';
+import { type ConsumeOptions, startOffset } from './options.ts';
 
 const OFFSET_HELP = 'Start at this offset, start or end; -5 is five before the end. A new group takes start or end';
 const WHERE_HELP =

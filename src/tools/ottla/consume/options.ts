@@ -52,13 +52,6 @@ export function startOffset(text: string): Start {
   );
 }
 
-/** Parses `--partition`: one number, or several with commas between them. */
-export function partitionNumbers(text: string, previous: readonly number[] = []): number[] {
-  if (!/^\d{1,9}(?:,\d{1,9})*$/.test(text))
-    throw new InvalidArgumentError('It must be a number from 0, or several: 0,2.');
-  return [...new Set([...previous, ...text.split(',').map(Number)])];
-}
-
 /** The options that a consumer group rules out. */
 export function groupConflicts({ since, offset, tail, until, partition }: ConsumeOptions): string[] {
   const numeric = offset?.kind === 'offset' ? offset : undefined;

@@ -1,5 +1,6 @@
 import { InvalidArgumentError, type Option } from 'commander';
 import { counted } from '../../../base/text/counts.ts';
+import { splitList } from '../../../base/text/lists.ts';
 import type { DefaultZone } from '../../../base/text/moments.ts';
 import { nameOfPartition } from '../../../client/types.ts';
 import type { GroupFacts } from '../../../inspect/groups.ts';
@@ -18,7 +19,7 @@ import type { CommandContext } from '../../framework/context.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { CommandError, type ErrorCode, usageError } from '../../framework/error.ts';
 import { option, storedAs, withAliases } from '../../framework/options/option.ts';
-import { notEmpty } from '../../framework/options/values.ts';
+import { notEmpty, partitionNumbers } from '../../framework/options/values.ts';
 import { printResult, type Result } from '../../framework/render.ts';
 import { askName, askText, askYesNo, canAsk, terminalTable } from '../../terminal/terminal.ts';
 import { addHints, applyChange, type OutcomeFields, siteOf, unlessUnknown } from '../admin/changes.ts';
@@ -49,15 +50,11 @@ interface Reset extends Partial<OutcomeFields> {
 
 type Session = GroupsSession<Options>;
 
-function topicNames(text: string, previous: string[] = []): string[] {
+function topicNames(typed: string, previous: string[] = []): string[] {
+  const text = splitList(typed).join();
   if (/^[^:,]+:\d{1,9}(?:,\d{1,9})*$/.test(text)) return [...previous, text];
   if (/^[^:,]+(?:,[^:,]+)*$/.test(text)) return [...previous, ...text.split(',')];
   throw new InvalidArgumentError('It must be like orders, orders,prices or orders:0,2.');
-}
-
-function partitionNumbers(text: string, previous: number[] = []): number[] {
-  if (/^\d{1,9}(?:,\d{1,9})*$/.test(text)) return [...previous, ...text.split(',').map(Number)];
-  throw new InvalidArgumentError('It must be a number from 0, or several: 0,2.');
 }
 
 function shift(text: string): number {

@@ -3,11 +3,15 @@
 import { OFFSETS_TOPIC } from '../../../base/internal-topics.ts';
 import { similarName } from '../../../base/text/closest.ts';
 import type { GroupListing } from '../../../client/admin/groups/list-groups.ts';
+import { ifAnswered, succeeded } from '../../../client/results.ts';
 import { absenceOf } from '../../../inspect/cause.ts';
 import { type GroupOverview, type VisibleGroups, visibleGroups } from '../../../inspect/group-overview.ts';
+import { describeGroups } from '../../../inspect/groups.ts';
 import { awaitedBrokers } from '../../../inspect/silent-brokers.ts';
 import { refusedMissingGroups } from '../../../inspect/status/rejections.ts';
+import { isPattern } from '../../../inspect/wildcard.ts';
 import { nameText } from '../../../inspect/words.ts';
+import { isMissingGroup } from '../../../operations/delete-groups.ts';
 import { orHidden } from '../../connection/security/hidden-topics.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError, usageError } from '../../framework/error.ts';
@@ -27,8 +31,25 @@ export function withGroups<Options extends AdminOptions, T>(
 ): Promise<T> {
   return withSession(args, options, io, async (session) => {
     if (io.writes && options.dryRun !== true) requireWritable(session, 'change groups');
-    return work({ ...session, ...(await visibleGroups(session.admin, session.look)) });
+    const { listings, gap } = await visibleGroups(session.admin, session.look);
+    const unlisted = gap === undefined ? await unlistedGroups(session, listings) : [];
+    return work({ ...session, listings: [...listings, ...unlisted], gap });
   });
+}
+
+/** The named groups that the listing lacks, but that their coordinators describe. */
+async function unlistedGroups(
+  { admin, look, names }: AdminSession,
+  listings: readonly GroupListing[],
+): Promise<GroupListing[]> {
+  const listed = new Set(listings.map(({ groupId }) => groupId));
+  const ids = names.filter((name) => !listed.has(name) && !isPattern(name));
+  // Without the offsets topic there is no group, and the search for a coordinator would create that topic.
+  if (ids.length === 0 || (listed.size === 0 && !look.topics.has(OFFSETS_TOPIC))) return [];
+  const described = succeeded(await ifAnswered(describeGroups(admin, ids, { timeoutMs: look.timeoutMs })));
+  return [...described.values()]
+    .filter((group) => !isMissingGroup(group))
+    .map(({ groupId, protocolType, state, groupType }) => ({ groupId, protocolType, groupState: state, groupType }));
 }
 
 /** The error responses that keep groups from being created, by group id. */

@@ -1,5 +1,6 @@
 /** Makes the command lines of `serve`, `cluster start`, `exec` and `compose up` from the table of start options. */
 import { InvalidArgumentError, type Option } from 'commander';
+import { splitList } from '../../../base/text/lists.ts';
 import { isUuid } from '../../../base/uuid.ts';
 import {
   flagOf,
@@ -17,8 +18,8 @@ const CONTROLLER = /^(\d+)@(?:\[([^\]]+)\]|([^[\]:@]+)):(\d+):(.+)$/;
 
 /** Reads `ID@HOST:PORT:DIRECTORY_ID,...`, the format of `kafka-storage format --initial-controllers`. */
 export function parseVoters(text: string): StartOptions['initialControllers'] {
-  return text.split(',').map((part) => {
-    const [, id, ipv6, host, port, directoryId = ''] = CONTROLLER.exec(part.trim()) ?? [];
+  return splitList(text).map((part) => {
+    const [, id, ipv6, host, port, directoryId = ''] = CONTROLLER.exec(part) ?? [];
     if (id === undefined) {
       throw new InvalidArgumentError(`Each must be ID@HOST:PORT:DIRECTORY_ID, received ${JSON.stringify(part)}.`);
     }

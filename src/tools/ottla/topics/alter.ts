@@ -6,6 +6,7 @@ import { type AlterationReport, planAlteration } from '../../../operations/alter
 import { defineCommand } from '../../framework/declaration.ts';
 import { usageError } from '../../framework/error.ts';
 import { option, withAliases } from '../../framework/options/option.ts';
+import { collectList } from '../../framework/options/values.ts';
 import { askChoice, askName, askText, canAsk, numberProblem } from '../../terminal/terminal.ts';
 import { addHints, applyChange, changeResult, type ItemResult, replicasHint, siteOf } from '../admin/changes.ts';
 import { topicOptions } from '../admin/options.ts';
@@ -32,7 +33,7 @@ interface Alteration {
 
 function configNames(text: string, previous: string[] = []): string[] {
   if (!/^[^=,]+(?:,[^=,]+)*$/.test(text)) throw new InvalidArgumentError('It must be the name of a config.');
-  return [...previous, ...text.split(',').map((name) => name.trim())];
+  return collectList(text, previous);
 }
 
 export const alter = defineCommand({

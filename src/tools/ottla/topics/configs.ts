@@ -1,7 +1,9 @@
 /** The topic configs on the command line of `create` and `alter`. */
 import { closest } from '../../../base/text/closest.ts';
+import { splitConfigPairs } from '../../../base/text/lists.ts';
 import { configProblem, configRemarks, plainValue } from '../../../base/text/plain-value.ts';
-import { TOPIC_CONFIGS } from '../../../configs/topic-configs.ts';
+import { BROKER_TABLE, GROUP_TABLE } from '../../../configs/config-tables.ts';
+import { TOPIC_CONFIGS, TOPIC_TABLE } from '../../../configs/topic-configs.ts';
 import { LeftAlone, type Report } from '../../../operations/outcome.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { warn } from '../../framework/warnings.ts';
@@ -9,13 +11,23 @@ import { warn } from '../../framework/warnings.ts';
 /** The values as they were typed, such as `1d`. */
 export type TypedConfigs = ReadonlyMap<string, string>;
 
+/** Reads `a=1,b=2`, the form of kafka-configs. A password, or the value of a config that Kafka does not have, may be any text. */
+function pairsIn(word: string): string[] {
+  const name = word.slice(0, word.indexOf('='));
+  const type = (TOPIC_TABLE.get(name) ?? GROUP_TABLE.get(name) ?? BROKER_TABLE.get(name))?.type;
+  const [first = word] = type === undefined || type === 'PASSWORD' ? [] : splitConfigPairs(word);
+  return first === word ? [word] : [first, ...pairsIn(word.slice(first.length + 1).trimStart())];
+}
+
 /** Takes the arguments `name=value` for configs, as kaf does. A topic name cannot contain `=`. */
 export function splitConfigs(
   words: readonly string[],
   given: Readonly<Record<string, string>> = {},
 ): { names: string[]; typed: Map<string, string> } {
   const isConfig = (word: string): boolean => word.indexOf('=') > 0;
-  const pairs = [...Object.entries(given), ...words.filter(isConfig).map((word) => word.split(/=(.*)/s))];
+  const pairs = [...Object.entries(given).map((pair) => pair.join('=')), ...words.filter(isConfig)]
+    .flatMap(pairsIn)
+    .map((pair) => pair.split(/=(.*)/s));
   const typed = new Map(pairs.map(([name = '', value = '']) => [name, value]));
   return { names: words.filter((word) => !isConfig(word)), typed };
 }

@@ -4,6 +4,7 @@ import { safeLine } from '../../../base/text/escape.ts';
 import type { TopicFacts } from '../../../inspect/topics.ts';
 import { isPattern, wildcard } from '../../../inspect/wildcard.ts';
 import { nameText } from '../../../inspect/words.ts';
+import { withUnlistedTopics } from '../../../operations/facts.ts';
 import { mayMissTopics, orHidden } from '../../connection/security/hidden-topics.ts';
 import { CommandError, usageError } from '../../framework/error.ts';
 import { askBeforeDeletion, askName, canAsk } from '../../terminal/terminal.ts';
@@ -31,8 +32,9 @@ export function expandPatterns({ io, look, names, options }: AdminSession): stri
 /** Throws when one of the topics does not exist. */
 export async function requireTopics(session: AdminSession, names: readonly string[]): Promise<TopicFacts[]> {
   const { admin, io, look } = session;
-  const missing = names.filter((name) => !look.topics.has(name));
-  if (missing.length === 0) return names.flatMap((name) => look.topics.get(name) ?? []);
+  const topics = await withUnlistedTopics(admin, look.topics, names);
+  const missing = names.filter((name) => !topics.has(name));
+  if (missing.length === 0) return names.flatMap((name) => topics.get(name) ?? []);
   const similar = [...new Set(missing.flatMap((name) => similarName(name, look.topics.keys()) ?? []))];
   const hint =
     (similar.length > 0 ? `Did you mean ${similar.join(', ')}?` : undefined) ??

@@ -1,7 +1,15 @@
 /** `ottla users create` and `ottla users update`, which both set a password. */
 import type { Command } from 'commander';
+import { ifAnswered } from '../../../client/results.ts';
 import { listed, nameText } from '../../../inspect/words.ts';
-import { MECHANISMS, type Mechanism, setPassword } from '../../../operations/change-users.ts';
+import {
+  type Credential,
+  MECHANISMS,
+  type Mechanism,
+  readUsers,
+  setPassword,
+} from '../../../operations/change-users.ts';
+import { scramNameWarning } from '../../../security/sasl/scram-names.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { CommandError, usageError } from '../../framework/error.ts';
@@ -55,25 +63,46 @@ function warnOfListeners(offered: readonly string[], mechanisms: readonly Mechan
   );
 }
 
+/** The mechanisms among those just set that the user has now. Redpanda keeps one credential for each user, and drops the other. */
+async function storedMechanisms(
+  { admin, io }: AdminSession,
+  user: string,
+  mechanisms: Mechanism[],
+  before: readonly Credential[],
+): Promise<Mechanism[]> {
+  const users = await ifAnswered(readUsers(admin, [user]));
+  if (users === undefined) {
+    warn(io, `the credentials of user ${nameText(user)} could not be read after the change.`);
+    return mechanisms;
+  }
+  const stored = mechanismsOf(user, users);
+  for (const lost of [...mechanisms, ...before.map(({ mechanism }) => mechanism)])
+    if (!stored.includes(lost)) warn(io, `the cluster has not kept the ${lost} credential of user ${nameText(user)}.`);
+  return mechanisms.filter((mechanism) => stored.includes(mechanism));
+}
+
 async function applyPassword(
   session: AdminSession<Options>,
   user: string,
-  mechanisms: readonly Mechanism[],
-  isNew: boolean,
+  mechanisms: Mechanism[],
+  before: readonly Credential[] = [],
 ) {
   const { io, options } = session;
   const password = await readPassword(user, options.passwordStdin === true, io);
+  const isNew = !before.some(({ mechanism }) => mechanisms.includes(mechanism));
   const item = `${isNew ? '' : 'the password of '}user ${nameText(user)}`;
   return applyChange(session, async () => {
-    const ending = await setPassword(siteOf(session), user, mechanisms, password, isNew);
-    return [reportWith(wordsFor(isNew ? 'created' : 'changed', io), user, item, ending)];
+    const ending = await setPassword(siteOf(session), user, mechanisms, password, before);
+    const isShown = ending.outcome === 'done' && ending.delay === undefined;
+    const stored = isShown ? await storedMechanisms(session, user, mechanisms, before) : mechanisms;
+    return [{ ...reportWith(wordsFor(isNew ? 'created' : 'changed', io), user, item, ending), mechanisms: stored }];
   });
 }
 
 async function createUser(session: AdminSession<Options>, user: string) {
   const { admin, io, options } = session;
   requireWritable(session, 'change users');
-  const [users, offered] = await Promise.all([existingUsers(admin, io), offeredMechanisms(session)]);
+  const [users, offered] = await Promise.all([existingUsers(admin, [user], io), offeredMechanisms(session)]);
   const present = mechanismsOf(user, users).filter((it) => it === (options.mechanism ?? it));
   if (present.length > 0) {
     const message = `user ${nameText(user)} already exists`;
@@ -85,9 +114,11 @@ async function createUser(session: AdminSession<Options>, user: string) {
       text: `User ${nameText(user)} already exists.`,
     }));
   }
+  const warning = scramNameWarning(user);
+  if (warning !== undefined) warn(io, warning);
   const usable = MECHANISMS.filter((mechanism) => offered?.includes(mechanism));
-  const mechanisms = options.mechanism ? [options.mechanism] : usable.length > 0 ? usable : [...MECHANISMS];
-  return changeResult(io, await applyPassword(session, user, mechanisms, true), (report) => {
+  const wanted = options.mechanism ? [options.mechanism] : usable.length > 0 ? usable : [...MECHANISMS];
+  return changeResult(io, await applyPassword(session, user, wanted, users.get(user)), ({ mechanisms, ...report }) => {
     const isDone = report.outcome === 'done';
     if (isDone && offered !== undefined) warnOfListeners(offered, mechanisms, io);
     const text = isDone ? `Created user ${nameText(user)} with ${listed(mechanisms)}.` : undefined;
@@ -98,13 +129,13 @@ async function createUser(session: AdminSession<Options>, user: string) {
 async function updateUser(session: AdminSession<Options>, user: string) {
   const { admin, io, options } = session;
   requireWritable(session, 'change users');
-  const users = await existingUsers(admin, io);
+  const users = await existingUsers(admin, [user], io);
   const present = mechanismsOf(user, users);
-  const mechanisms = present.filter((it) => it === (options.mechanism ?? it));
-  if (mechanisms.length === 0) throw missingUsers([user], users, options.mechanism);
-  return changeResult(io, await applyPassword(session, user, mechanisms, false), (report) => {
+  const wanted = present.filter((it) => it === (options.mechanism ?? it));
+  if (wanted.length === 0) throw await missingUsers(admin, [user], options.mechanism);
+  return changeResult(io, await applyPassword(session, user, wanted, users.get(user)), ({ mechanisms, ...report }) => {
     const isDone = report.outcome === 'done';
-    const other = present.find((it) => !mechanisms.includes(it));
+    const other = present.find((it) => !wanted.includes(it));
     if (isDone && other !== undefined) warn(io, `the old password still works with ${other}.`);
     const text = isDone ? `Changed the password of user ${nameText(user)} for ${listed(mechanisms)}.` : undefined;
     return { json: { user, mechanisms, updated: unlessUnknown(report, isDone) }, text };

@@ -36,14 +36,17 @@ export const remove = defineCommand({
   run: (args, options: Options, io) =>
     withSession(args, options, io, async (session) => {
       requireWritable(session, 'change users');
-      const users = await existingUsers(session.admin, io);
+      const users = await existingUsers(session.admin, args, io);
       const chosen = (user: string): Mechanism[] =>
         mechanismsOf(user, users).filter((it) => it === (options.mechanism ?? it));
       const names = args.map((word) => userNamed(word, users));
       const missing = names.filter((user) => chosen(user).length === 0);
-      if (missing.length > 0 && !options.ifExists) throw missingUsers(missing, users, options.mechanism);
+      if (missing.length > 0 && !options.ifExists) throw await missingUsers(session.admin, missing, options.mechanism);
+      for (const name of missing.filter((user) => !users.has(user) && /[ ,]/.test(user)))
+        warn(io, `${nameText(name)} is one name. Give several users as separate arguments.`);
       const noun = options.mechanism === undefined ? 'user' : `${options.mechanism} credential of user`;
-      const acls = [...((await ifAnswered(readAcls(session.admin)))?.values() ?? [])];
+      const principals = names.map((user) => `User:${user}`);
+      const acls = [...((await ifAnswered(readAcls(session.admin, { principals })))?.values() ?? [])];
       const applied = await applyChange(session, async () => {
         const endings = await deleteCredentials(siteOf(session), new Map(names.map((user) => [user, chosen(user)])));
         return Array.from(endings, ([user, ending]) => ({

@@ -8,7 +8,13 @@ import { allowedTo } from '../../../client/refusals/allowed.ts';
 import { ifAnswered, resultOf } from '../../../client/results.ts';
 import { listOf } from '../../../configs/properties.ts';
 import { nameText } from '../../../inspect/words.ts';
-import { type Credential, MECHANISMS, type Mechanism, readUsers } from '../../../operations/change-users.ts';
+import {
+  type Credential,
+  MECHANISMS,
+  type Mechanism,
+  readAllUsers,
+  readUsers,
+} from '../../../operations/change-users.ts';
 import { withPermission } from '../../../operations/outcome.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
@@ -27,9 +33,10 @@ export function mechanismOption(help: string): Option {
   });
 }
 
-/** Alter includes Describe, so a change names only that permission. */
-export async function existingUsers(admin: KafkaClient, io: CommandContext): Promise<Users> {
-  const users = await resultOf(readUsers(admin));
+/** The users that the words may name, or all users without a word. Alter includes Describe, so a change names only that permission. */
+export async function existingUsers(admin: KafkaClient, words: readonly string[], io: CommandContext): Promise<Users> {
+  const names = words.flatMap((word) => [word, word.replace(/^User:/, '')]);
+  const users = await resultOf(words.length === 0 ? readAllUsers(admin) : readUsers(admin, names));
   if (!(users instanceof KafkaError)) return users;
   if (users.errorName !== 'UNSUPPORTED_VERSION')
     throw withPermission(users, `${io.writes ? 'Alter' : 'Describe'} on the cluster`);
@@ -43,7 +50,12 @@ export const mechanismsOf = (user: string, users: Users): Mechanism[] =>
 /** A user's name has no `User:`, which is only a part of its principal. */
 export const userNamed = (word: string, users: Users): string => (users.has(word) ? word : word.replace(/^User:/, ''));
 
-export function missingUsers(names: readonly string[], users: Users, mechanism?: Mechanism): CommandError {
+export async function missingUsers(
+  admin: KafkaClient,
+  names: readonly string[],
+  mechanism?: Mechanism,
+): Promise<CommandError> {
+  const users: Users = (await ifAnswered(readAllUsers(admin))) ?? new Map();
   const similar = names.flatMap((name) => (users.has(name) ? [] : (similarName(name, users.keys()) ?? [])));
   const message = `there is no ${mechanism ?? 'SCRAM'} user ${names.map(nameText).join(', ')}`;
   const hint = similar.length === 0 ? undefined : `Did you mean ${similar.map(nameText).join(', ')}?`;
@@ -65,12 +77,14 @@ export async function offeredMechanisms({ admin, look }: AdminSession): Promise<
   const itemsOf = (name: string): string[] =>
     listOf(described?.entries.find((entry) => entry.name === name)?.value?.toUpperCase());
   const listeners = itemsOf('listeners').map((listener) => listener.replace(/:.*/s, ''));
-  if (listeners.length === 0) return undefined;
   const protocols = new Map(
     itemsOf('listener.security.protocol.map').map((pair) => pair.split(':') as [string, string]),
   );
+  const protocolOf = (name: string): string => (protocols.get(name) ?? name).trim();
+  // Redpanda describes its listeners without their protocols.
+  if (!listeners.some((name) => /^(?:SASL_)?(?:PLAINTEXT|SSL)$/.test(protocolOf(name)))) return undefined;
   return listeners.flatMap((name) => {
-    const isSasl = (protocols.get(name) ?? name).trim().startsWith('SASL_');
+    const isSasl = protocolOf(name).startsWith('SASL_');
     if (!isSasl || itemsOf('controller.listener.names').includes(name)) return [];
     const own = itemsOf(`listener.name.${name.toLowerCase()}.sasl.enabled.mechanisms`);
     return own.length > 0 ? own : itemsOf('sasl.enabled.mechanisms');

@@ -20,10 +20,13 @@ export const list = defineCommand({
   json: 'document',
   async run(args, options: AdminOptions, io) {
     if (options.unsupported !== undefined) throw options.unsupported;
-    const users = await withTargetAdmin(io, (admin) => existingUsers(admin, io));
+    const users = await withTargetAdmin(io, async (admin) => {
+      const found = await existingUsers(admin, args, io);
+      const missing = args.map((word) => userNamed(word, found)).filter((name) => !found.has(name));
+      if (missing.length > 0) throw await missingUsers(admin, missing);
+      return found;
+    });
     const names = args.length > 0 ? args.map((word) => userNamed(word, users)) : [...users.keys()].sort();
-    const missing = names.filter((name) => !users.has(name));
-    if (missing.length > 0) throw missingUsers(missing, users);
     const json = names.map((user) => ({ user, credentials: users.get(user) ?? [] }));
     if (names.length === 0) return { json, notes: () => 'There are no SCRAM users.\n' };
     const rows = names.map((user) => [user, mechanismsOf(user, users).join(',')]);

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect } from 'vitest';
 import { systemRandom } from '../../../../src/base/random.ts';
 import { makeAuthority, makeCertificate } from '../../../../src/security/certificates/certificates.ts';
+import type { Target } from '../../../operations/named/target.ts';
 import { ottla } from '../../../support/ottla.ts';
 import { freePort, removeFolder, run, temporaryFolder } from '../../../support/processes.ts';
 import type { ToolResult } from '../../../support/tool-io.ts';
@@ -127,6 +128,11 @@ export class SharedCluster {
     }
     await cluster.ottla('profile use admin');
     return cluster;
+  }
+
+  get modelTarget(): Target {
+    const ssl = { ca: readFileSync(join(this.directory, 'ca.pem')) };
+    return { address: this.listeners.inner.advertised, scram: { address: this.listeners.secured.advertised, ssl } };
   }
 
   /** Adds a profile for a user, from the file `USER.properties`. */

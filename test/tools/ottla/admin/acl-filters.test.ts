@@ -115,6 +115,9 @@ test.each<Case>([
   [`--principal bob ${READ} ${ORDERS}`, ['target', 'longerHost', 'anyHost', 'deny', 'denyLongerHost']],
   [`--allow-host 10.0.0.10 ${ORDERS}`, ['longerHost']],
   [`${BOB} ${HOST} ${ORDERS}`, ['target', 'write', 'describe', 'allOperations']],
+  ['--principal bob --allow-host 10.0.0.10', ['longerHost']],
+  ['--deny-principal bob --allow-host 10.0.0.1 --if-exists', []],
+  [`${BOB} --allow-host 10.0.0.10 --deny-principal bob`, ['longerHost', 'deny', 'denyLongerHost']],
   ['--all --operation Write', ['write']],
   ['--all --dry-run', []],
   ['--transactional-id orders --if-exists', []],
@@ -133,4 +136,17 @@ test.each<Case>([
   ['--cluster', []],
 ])('kafka-acls --remove %s', async (filter, deleted) => {
   expect(await deletedBy(`kafka-acls --remove --force ${filter}`)).toEqual(new Set(deleted));
+});
+
+test.each([
+  ['-t orders', /also matches prefixed ACLs, on .?orders\*/],
+  ['--deny-principal bob --allow-host 10.0.0.1', /--allow-host matches nothing without --allow-principal/],
+  ['--principal bob,bobby', /is one principal/],
+  ['--principal bob --allow-host localhost', /never matches/],
+  ['-t orders* --pattern-type prefixed', /no wildcard/],
+  ...['-t orders*', ORDERS, '-t orders --pattern-type any', '--principal bob', '-g orders'].map(
+    (it) => [it, /^$/] as const,
+  ),
+])('the warning of acls delete %s is %s', async (filter, warning) => {
+  expect((await ottla(`acls delete --dry-run --json ${filter}`)).stderr).toMatch(warning);
 });

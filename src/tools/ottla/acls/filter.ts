@@ -1,0 +1,135 @@
+/** Selects existing ACLs. An ACL must fit one value of each kind of option: principal, host, resource and operation. */
+import { safeLine } from '../../../base/text/escape.ts';
+import { QUOTES_HINT, splitList } from '../../../base/text/lists.ts';
+import { type Acl, AclOperation, AclPattern, AclResource, aclName } from '../../../client/admin/security/acls.ts';
+import { listed, nameText } from '../../../inspect/words.ts';
+import type { AclScope } from '../../../operations/change-acls.ts';
+import type { CommandContext } from '../../framework/context.ts';
+import { warn } from '../../framework/warnings.ts';
+import { hostSlip, nameSlip, principalSlip } from '../../kafka/acls/slips.ts';
+import type { AclOptions } from './options.ts';
+import { hasOperations, operationsOn, principalOf, resourcesOf, sidesOf } from './selection.ts';
+
+type Predicate = (acl: Acl) => boolean;
+
+function principalsOf({ principal = [], allowPrincipal = [], denyPrincipal = [] }: AclOptions): string[] {
+  return [...principal, ...allowPrincipal, ...denyPrincipal];
+}
+
+/** The typed spelling finds an ACL that another tool has created with it. Kafka has no principal without a colon. */
+const spellingsOf = (typed: string): string[] => [principalOf(typed), ...(typed.includes(':') ? [typed] : [])];
+
+/** True when the options name a principal or a resource. An operation or a host alone may match every ACL. */
+export function isNarrow(options: AclOptions): boolean {
+  return resourcesOf(options).length + principalsOf(options).length > 0;
+}
+
+/** The part of the options that the server gets. A request has room for one resource. Throws CommandError. */
+export function scopeOf(options: AclOptions): AclScope {
+  const principals = principalsOf(options).flatMap(spellingsOf);
+  const [only, second] = resourcesOf({ ...options, topic: options.topic?.flatMap(splitList) ?? [] });
+  const patternType = options.resourcePatternType === 'MATCH' ? AclPattern.MATCH : AclPattern.ANY;
+  return {
+    principals: principals.length > 0 ? principals : undefined,
+    resource:
+      only && !second ? { resourceType: AclResource[only.type], resourceName: only.name, patternType } : undefined,
+  };
+}
+
+function resourceFilter(options: AclOptions): Predicate {
+  const { resourcePatternType: pattern = 'ANY' } = options;
+  const resources = resourcesOf(options);
+  const keys = new Set(resources.map(({ type, name, isPrefix }) => `${AclResource[type]} ${isPrefix} ${name}`));
+  return ({ resourceType, resourceName, patternType }) => {
+    if (pattern !== 'ANY' && pattern !== 'MATCH' && patternType !== AclPattern[pattern]) return false;
+    if (resources.length === 0) return true;
+    const isPrefixed = patternType === AclPattern.PREFIXED;
+    if (pattern !== 'MATCH')
+      return [false, isPrefixed].some((isPrefix) => keys.has(`${resourceType} ${isPrefix} ${resourceName}`));
+    const appliesTo = (name: string): boolean =>
+      isPrefixed ? name.startsWith(resourceName) : [name, '*'].includes(resourceName);
+    return resources.some(({ type, name }) => AclResource[type] === resourceType && appliesTo(name));
+  };
+}
+
+/** The side, `allow` or `deny`, that has a host, while all principals are on the other side. */
+function sideWithLoneHost(options: AclOptions): string | undefined {
+  if (options.principal !== undefined || principalsOf(options).length === 0) return undefined;
+  return sidesOf(options).find(({ principals, hosts }) => hosts !== undefined && principals.length === 0)?.side;
+}
+
+/**
+ * `--allow-host` selects only ACLs that allow, and `--deny-host` only those that deny. A line with principals for each side is two
+ * filters, as it is two sets of ACLs in `create`.
+ */
+function accessFilter(options: AclOptions): Predicate {
+  const hasHost = (options.allowHost ?? options.denyHost) !== undefined;
+  const isForEveryone = principalsOf(options).length === 0;
+  const filters = sidesOf(options).flatMap(({ permissionType, principals, hosts }): Predicate[] => {
+    const lacksHost = hasHost && hosts === undefined;
+    if (lacksHost && (isForEveryone || sideWithLoneHost(options) !== undefined)) return [];
+    const names = new Set([...principals, ...(lacksHost ? [] : (options.principal ?? []))].flatMap(spellingsOf));
+    return [
+      (acl) =>
+        acl.permissionType === permissionType &&
+        (isForEveryone || names.has(acl.principal)) &&
+        hosts?.includes(acl.host) !== false,
+    ];
+  });
+  return (acl) => filters.some((fits) => fits(acl));
+}
+
+function operationFilter(options: AclOptions): Predicate {
+  return (acl) =>
+    !hasOperations(options) ||
+    operationsOn(aclName(AclResource, acl.resourceType), options).some(
+      (name) => name === 'ANY' || AclOperation[name] === acl.operation,
+    );
+}
+
+/** The warnings about values that have matched nothing, and look like mistakes. */
+function unmatchedWarnings(options: AclOptions, matches: readonly Acl[]): (string | undefined)[] {
+  const found = new Set(matches.flatMap(({ resourceName, principal, host }) => [resourceName, principal, host]));
+  const isUnmatched = (value: string): boolean => !found.has(value);
+  const lone = sideWithLoneHost(options);
+  return [
+    lone && `--${lone}-host matches nothing without --${lone}-principal or --principal.`,
+    ...principalsOf(options).map(principalOf).filter(isUnmatched).map(principalSlip),
+    ...sidesOf(options).flatMap(({ hosts = [] }) => hosts.filter(isUnmatched).map(hostSlip)),
+    ...resourcesOf(options)
+      .filter(({ name }) => isUnmatched(name))
+      .map(({ type, name }) => nameSlip({ resourceType: AclResource[type], resourceName: name })),
+  ];
+}
+
+/** In `create`, a plain name is only the literal one. So a user may not expect that it deletes a prefixed ACL. */
+function prefixWarning(options: AclOptions, matches: readonly Acl[]): string | undefined {
+  const resources = resourcesOf(options);
+  if (options.resourcePatternType !== undefined || resources.length === 0) return undefined;
+  const meant = new Set(
+    resources.flatMap(({ type, name, isPrefix }) => (isPrefix ? `${AclResource[type]} ${name}` : [])),
+  );
+  const prefixes = matches.flatMap(({ resourceType, resourceName, patternType }) =>
+    patternType === AclPattern.PREFIXED && !meant.has(`${resourceType} ${resourceName}`) ? `${resourceName}*` : [],
+  );
+  if (prefixes.length === 0) return undefined;
+  return `the filter also matches prefixed ACLs, on ${listed([...new Set(prefixes)], nameText)}. To match only the exact name, add --resource-pattern-type literal.`;
+}
+
+/** The ACLs that match the options. Warns about what a user would not expect. */
+export function selectAcls(existing: readonly Acl[], given: AclOptions, io: CommandContext): Acl[] {
+  const topic = (given.topic ?? []).flatMap((typed) => {
+    const items = splitList(typed);
+    if (items.length === 1 || !existing.some(resourceFilter({ topic: [typed] }))) return items;
+    warn(io, `${nameText(typed)} is taken as one topic, because an ACL has that name. ${QUOTES_HINT}`);
+    return typed;
+  });
+  const options = { ...given, topic };
+  const matches = existing
+    .filter(resourceFilter(options))
+    .filter(accessFilter(options))
+    .filter(operationFilter(options));
+  for (const warning of [...unmatchedWarnings(options, matches), io.destroys && prefixWarning(options, matches)])
+    if (warning) warn(io, safeLine(warning));
+  return matches;
+}
