@@ -138,7 +138,7 @@ test.each<Case>([
   expect(await deletedBy(`kafka-acls --remove --force ${filter}`)).toEqual(new Set(deleted));
 });
 
-test.each([
+test.each<readonly [string, RegExp]>([
   ['-t orders', /also matches prefixed ACLs, on .?orders\*/],
   ['--deny-principal bob --allow-host 10.0.0.1', /--allow-host matches nothing without --allow-principal/],
   ['--principal bob,bobby', /is one principal/],
