@@ -2,12 +2,14 @@
  * Fills the generated regions of the hand-written pages. A page marks a region with the line `<!-- generated: NAME -->` and ends it with
  * the line `<!-- end -->`.
  */
+
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { BROKER_REGIONS } from './broker.ts';
 import { DOCTOR_REGIONS } from './doctor.ts';
 import { HTTP_REGIONS } from './http.ts';
 import { LIBRARY_REGIONS } from './library.ts';
+import { OLD_SPELLING_REGIONS } from './old-spellings.ts';
 import { VARIABLE_REGIONS } from './variables.ts';
 
 /** The Markdown of each region, by its name. */
@@ -16,6 +18,7 @@ const REGIONS: Readonly<Record<string, (root: string) => string>> = {
   ...DOCTOR_REGIONS,
   ...HTTP_REGIONS,
   ...LIBRARY_REGIONS,
+  ...OLD_SPELLING_REGIONS,
   ...VARIABLE_REGIONS,
 };
 

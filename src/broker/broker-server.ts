@@ -55,6 +55,8 @@ export interface BrokerServerOptions {
   /** The value of KAFKA_OPTS, which may name a JAAS file. */
   readonly javaOptions?: string | undefined;
   readonly environment?: Partial<BrokerEnvironment>;
+  /** True when ZooKeeper's health checks are answered. */
+  readonly answersFourLetterCommands?: boolean | undefined;
   /** The request handlers. Default: all. */
   readonly handlers?: readonly RegisteredHandler[];
   readonly faults?: FaultsOptions | undefined;
@@ -123,6 +125,7 @@ export class BrokerServer {
       listeners: node.listeners,
       interBrokerListenerName: node.interBrokerListenerName,
       logins: security.logins,
+      answersFourLetterCommands: options.answersFourLetterCommands,
       tlsAcceptors: security.tls?.acceptors,
       listen,
       config,

@@ -28,6 +28,7 @@ export const SECTIONS: Readonly<Record<string, Loaders>> = {
     compose: () => import('./ottla/compose/command.ts'),
     'zookeeper-server-start': () => import('./kafka/zookeeper-server-start/command.ts'),
     'zookeeper-server-stop': () => import('./kafka/zookeeper-server-stop/command.ts'),
+    'zookeeper-shell': () => import('./kafka/zookeeper-shell/command.ts'),
   },
   'Testing and fault injection': {
     wait: () => import('./ottla/wait/command.ts'),
@@ -74,6 +75,7 @@ export const SECTIONS: Readonly<Record<string, Loaders>> = {
     'kafka-features': () => import('./kafka/features/command.ts'),
     'kafka-metadata-quorum': () => import('./kafka/metadata-quorum/command.ts'),
     'kafka-leader-election': () => import('./kafka/leader-election/command.ts'),
+    'kafka-preferred-replica-election': () => import('./kafka/preferred-replica-election/command.ts'),
     'kafka-reassign-partitions': () => import('./kafka/reassign-partitions/command.ts'),
     'kafka-replica-verification': () => import('./kafka/replica-verification/command.ts'),
     'kafka-log-dirs': () => import('./kafka/log-dirs/command.ts'),

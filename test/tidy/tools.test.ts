@@ -9,6 +9,7 @@ const toolsFolder = join(import.meta.dirname, '../../src/tools');
 const ALLOWED: Readonly<Record<string, string>> = {
   'kafka/server-start -> ottla/serve': 'it translates its command line and runs ottla serve',
   'kafka/zookeeper-server-start -> kafka/server-start': 'it starts its controller as that script starts a broker',
+  'kafka/preferred-replica-election -> kafka/leader-election': 'it is that tool with fixed options',
   'ottla/acls -> kafka/acls': 'both show ACLs, and warn of the same mistakes in new ones',
   'ottla/configs -> ottla/topics': 'it takes units and finds topics as ottla topics alter does',
   'ottla/completion -> ottla/schemas': 'it lists the subjects of the registry that the command would use',

@@ -10,6 +10,7 @@ import {
   OtherProtocolError,
   receiveBuffer,
   TlsClientError,
+  ZooKeeperClientError,
 } from './frame-reader.ts';
 import { type HttpAcceptor, HttpStream } from './http-stream.ts';
 import type { AccountOwner, MemoryAccount, NetworkMemory } from './network-memory.ts';
@@ -58,6 +59,8 @@ export interface ConnectionOptions {
   readonly handleFrame: FrameHandler;
   /** Serves a client that speaks HTTP. Such a client is disconnected when nobody does. */
   readonly httpAcceptor: () => HttpAcceptor | undefined;
+  /** Answers a health check of ZooKeeper; undefined disconnects the client. */
+  readonly fourLetterResponse?: (command: string) => string | undefined;
   readonly problems: ClientProblems;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -214,6 +217,7 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
       if (error instanceof HttpClientError && httpAcceptor !== undefined) this.#serveHttp(httpAcceptor, error.received);
       else if (error instanceof OtherProtocolError && startsProbe(error.received)) this.close();
       else if (error instanceof TlsClientError) this.close(this.#noteTlsClient());
+      else if (error instanceof ZooKeeperClientError) this.#answerZooKeeperClient(error);
       else this.#refuseBytes(messageOf(error));
       return;
     }
@@ -221,6 +225,15 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
     if (this.#partialBytes > 0 && this.#options.memory.isCrowded) this.#restAfter(count);
     this.#next();
     if (this.#frames.length > 0) this.#copyWaitingFrames();
+  }
+
+  #answerZooKeeperClient({ command, message }: ZooKeeperClientError): void {
+    const response = this.#options.fourLetterResponse?.(command);
+    if (response === undefined) this.close(message);
+    else {
+      this.#socket.write(Buffer.from(response));
+      this.closeWhenSent();
+    }
   }
 
   // Bytes before the first request may come from a program that knows nothing of Kafka.

@@ -139,7 +139,7 @@ export class FrameReader implements ByteReader {
   #checkSize(size: number, at: number, end: number): number {
     const isAtStart = this.#isAtStart;
     this.#isAtStart = false;
-    if (isAtStart && isZooKeeperStart(size, at, end)) throw new KafkaError('INVALID_REQUEST', ZOOKEEPER_CLIENT);
+    if (isAtStart && isZooKeeperStart(size, at, end)) throw new ZooKeeperClientError(ZOOKEEPER_WORDS.get(size) ?? '');
     if (size >= 0 && size <= this.maxFrameBytes) return size;
     const start = Buffer.alloc(4);
     start.writeInt32BE(size);
@@ -163,14 +163,24 @@ export function isBorrowed(frame: Buffer): boolean {
 const ZOOKEEPER_CLIENT =
   "the client uses the ZooKeeper protocol, which ottla does not serve; use a broker's address instead, as with --bootstrap-server";
 /** ZooKeeper's four-letter commands for health checks, read as the size of a frame. */
-const ZOOKEEPER_WORDS = new Set(
-  ['ruok', 'srvr', 'stat', 'mntr', 'conf', 'dump', 'isro'].map((word) => Buffer.from(word).readInt32BE()),
+const ZOOKEEPER_WORDS = new Map(
+  ['ruok', 'srvr', 'stat', 'mntr', 'conf', 'dump', 'isro'].map((word) => [Buffer.from(word).readInt32BE(), word]),
 );
 
 /** ZooKeeper's ConnectRequest has the protocol version 0, three numbers, a password of 16 bytes, and perhaps a read-only flag. */
 function isZooKeeperStart(size: number, at: number, end: number): boolean {
   if (size !== 44 && size !== 45) return ZOOKEEPER_WORDS.has(size);
   return end - at >= 28 && receiveBuffer.readInt32BE(at) === 0 && receiveBuffer.readInt32BE(at + 24) === 16;
+}
+
+export class ZooKeeperClientError extends KafkaError {
+  /** The four-letter command; empty for a client that opens a session. */
+  readonly command: string;
+
+  constructor(command: string) {
+    super('INVALID_REQUEST', ZOOKEEPER_CLIENT);
+    this.command = command;
+  }
 }
 
 /** The first bytes of a TLS connection: a handshake record of TLS 1.0 to 1.3. */

@@ -10,6 +10,7 @@ import type { AcceptThrottle } from './accept-throttle.ts';
 import type { ClientProblems } from './client-problems.ts';
 import { Connection, type FrameHandler } from './connection.ts';
 import type { ConnectionInfo, ListenerInfo } from './connection-info.ts';
+import { fourLetterResponse } from './four-letter-commands.ts';
 import type { HttpAcceptor } from './http-stream.ts';
 import type { ListenerLogins } from './listener-logins.ts';
 import { LoginGuard } from './login-guard.ts';
@@ -118,6 +119,8 @@ export interface ListenerOptions {
   readonly turns: Turns;
   readonly handleFrame: FrameHandler;
   readonly httpAcceptor: () => HttpAcceptor | undefined;
+  /** True when ZooKeeper's health checks are answered. */
+  readonly answersFourLetterCommands?: boolean | undefined;
   readonly problems: ClientProblems;
   readonly closedReaders?: ClosedReaders;
   /** Set when the listener speaks TLS. */
@@ -299,6 +302,8 @@ export class Listener {
         ? this.#refuseFrame
         : (guard?.handleFrame ?? this.#options.handleFrame),
       httpAcceptor: this.#options.httpAcceptor,
+      fourLetterResponse: (command) =>
+        this.#options.answersFourLetterCommands ? fourLetterResponse(command, this.#connections) : undefined,
       problems: this.#options.problems,
       clock: this.#options.clock,
       logger: this.#options.logger,

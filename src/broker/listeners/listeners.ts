@@ -69,6 +69,8 @@ export interface ListenersOptions {
   /** The rules of all SASL listeners, by their names. */
   readonly logins: ReadonlyMap<string, ListenerLogins>;
   readonly listen: ListenFunction;
+  /** True when ZooKeeper's health checks are answered. */
+  readonly answersFourLetterCommands?: boolean | undefined;
   /** The handshakes of the listeners that speak TLS, by their names. */
   readonly tlsAcceptors?: ReadonlyMap<string, TlsAcceptor> | undefined;
   readonly config: BrokerConfig;
@@ -159,6 +161,7 @@ export class Listeners {
         throttle,
         isForBrokersAlone,
         httpAcceptor,
+        answersFourLetterCommands: options.answersFourLetterCommands,
         tlsAcceptor,
         logins,
         ...shared,

@@ -1,10 +1,7 @@
-/**
- * Goal: options from the time of ZooKeeper still work when a broker runs at the usual address. Elsewhere, and so in
- * scripts written for Kafka, they are refused as in Kafka.
- */
+/** Goal: options from the time of ZooKeeper still work when a broker runs at the usual address. */
 import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
-import { tool as consumerGroups } from '../../../src/tools/kafka/consumer-groups/command.ts';
 import { tool as topics } from '../../../src/tools/kafka/topics/command.ts';
+import { ottla } from '../../support/ottla.ts';
 import { ToolBench } from '../../support/tool-bench.ts';
 import { runCaptured } from '../../support/tool-io.ts';
 
@@ -29,14 +26,16 @@ beforeEach(() => {
 });
 
 describe('--zookeeper', () => {
-  test.each([[['--zookeeper', 'z:2181']], [['--zookeeper=z:2181']]])('%s means the local broker', async (old) => {
-    const result = await runCaptured(topics, [...old, '--list']);
-    expect([result.code, result.stdout]).toEqual([0, 'orders\n']);
-    expect(result.stderr).toBe(
-      'WARNING: --zookeeper is not an option any more: Kafka runs without ZooKeeper since 4.0; using the local broker ' +
-        `${local.address} instead. Give the address of a broker with --bootstrap-server.\n`,
-    );
-  });
+  test.each([[['--zookeeper', 'z:2181']], [['--zookeeper=z:2181']], [['-zookeeper', 'z']]])(
+    '%s means the local broker',
+    async (old) => {
+      const result = await runCaptured(topics, [...old, '--list']);
+      expect([result.code, result.stdout]).toEqual([0, 'orders\n']);
+      expect(result.stderr).toBe(
+        `WARNING: Kafka 4 has removed --zookeeper (using --bootstrap-server ${local.address}).\n`,
+      );
+    },
+  );
 
   test.each(['zk.example.com:2181', '192.0.2.7/kafka', '127.0.0.2:2181/staging', 'localhost:2181,zk.example.com:2181'])(
     'stops a deletion that is meant for %s',
@@ -56,31 +55,29 @@ describe('--zookeeper', () => {
   test('is ignored when --bootstrap-server is given', async () => {
     const result = await bench.run(topics, ['--zookeeper', 'z:2181', '--list']);
     expect([result.code, result.stdout]).toEqual([0, 'orders\n']);
-    expect(result.stderr).toContain('it is ignored');
+    expect(result.stderr).toContain('--zookeeper (ignored)');
   });
 
-  test('without a local broker, each tool refuses it with its own error', async () => {
+  test.each(['--config retention.ms=1', '--delete-config retention.ms'])(
+    'stops --alter %s for another machine',
+    async (change) => {
+      const result = await ottla(`kafka-topics --zookeeper zk.example.com --alter --topic orders ${change}`);
+      expect(result).toMatchObject({ code: 1, stderr: expect.stringContaining('Nothing was changed') });
+    },
+  );
+
+  test.each([
+    'kafka-topics --zookeeper z:2181 --list',
+    'kafka-consumer-groups --zookeeper z --list',
+    'kafka-preferred-replica-election --zookeeper z',
+    'kafka-acls --authorizer-properties zookeeper.connect=z:2181 --list',
+    'zookeeper-shell z:2181 ls /',
+  ])('without a local broker, %s says so', async (line) => {
     local.isThere = false;
-    const refused = 'joptsimple.UnrecognizedOptionException: zookeeper is not a recognized option';
-    const cause = `\\[.*\\] WARN .*no broker runs at ${local.address}.*\n$`;
-    expect(await runCaptured(topics, ['--zookeeper', 'z:2181', '--list'])).toEqual({
-      code: 1,
-      stdout: '',
-      stderr: expect.stringMatching(`^zookeeper is not a recognized option\n${refused}\n\n${cause}`),
-    });
-    expect((await runCaptured(consumerGroups, ['--zookeeper', 'z', '--list'])).stderr).toMatch(
-      new RegExp(`^Exception in thread "main" ${refused}\n${cause}`),
-    );
-  });
-
-  test('with a single dash it is read as a group of short options, as in Kafka', async () => {
-    expect((await runCaptured(topics, ['-zookeeper', 'x'])).stderr).toMatch(/^z is not a recognized option\n/);
-  });
-
-  test('at a terminal without a local broker, the error names the option to use', async () => {
-    local.isThere = false;
-    const { stderr } = await runCaptured(topics, ['--zookeeper', 'z:2181', '--list'], { terminal: true });
-    expect(stderr).toContain(`no broker runs at ${local.address}`);
-    expect(stderr).toContain("Kafka has removed --zookeeper. Use --bootstrap-server with a broker's address.");
+    for (const terminal of [false, true]) {
+      const { code, stderr } = await ottla(line, { terminal });
+      expect([code, stderr]).toEqual([1, expect.stringContaining(`no broker runs at ${local.address}`)]);
+      expect(stderr).not.toContain('recognized');
+    }
   });
 });

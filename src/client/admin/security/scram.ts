@@ -89,12 +89,13 @@ export async function alterUserScramCredentials(
   client: KafkaClient,
   upsertions: readonly (ScramUpsertion | StoredUpsertion)[],
   deletions: readonly ScramDeletion[],
-  options: ChangeOptions = {},
+  options: ChangeOptions & { readonly servedByControllers?: boolean } = {},
 ): Promise<Results<string, undefined>> {
   const upserted = await Promise.all(upsertions.map((upsertion) => salted(client, upsertion)));
   const users = new Set([...upsertions, ...deletions].map((change) => change.user));
   const response = await requestOfController(client, {
     name: 'alterUserScramCredentials',
+    servedByControllers: options.servedByControllers === true,
     request: alterUserScramCredentialsRequest,
     response: alterUserScramCredentialsResponse,
     body: () => {

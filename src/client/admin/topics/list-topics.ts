@@ -1,5 +1,5 @@
 import { throwIfError } from '../../../network/errors.ts';
-import { metadataRequest, metadataResponse } from '../../../protocol/messages/03-metadata.ts';
+import { type MetadataResponse, metadataRequest, metadataResponse } from '../../../protocol/messages/03-metadata.ts';
 import type { KafkaClient } from '../../client.ts';
 import { FIRST_VERSION_WITH_NULL_TOPICS } from '../../metadata.ts';
 import type { CallOptions, Uuid } from '../../types.ts';
@@ -10,11 +10,8 @@ export interface TopicListing {
   readonly isInternal: boolean;
 }
 
-/** All topics, sorted by name. Internal topics are included only with `listInternal`. */
-export async function listTopics(
-  client: KafkaClient,
-  options: CallOptions & { readonly listInternal?: boolean } = {},
-): Promise<TopicListing[]> {
+/** The brokers and all topics, from one Metadata request. */
+export async function fullMetadata(client: KafkaClient, options: CallOptions = {}): Promise<MetadataResponse> {
   const response = await client.request({
     name: 'listTopics',
     node: 'any',
@@ -25,7 +22,15 @@ export async function listTopics(
     check: ({ errorCode }) => throwIfError(errorCode),
   });
   client.takeMetadata(response);
-  return response.topics
+  return response;
+}
+
+/** All topics, sorted by name. Internal topics are included only with `listInternal`. */
+export async function listTopics(
+  client: KafkaClient,
+  options: CallOptions & { readonly listInternal?: boolean } = {},
+): Promise<TopicListing[]> {
+  return (await fullMetadata(client, options)).topics
     .filter((topic) => topic.name !== null && (options.listInternal === true || !topic.isInternal))
     .map(({ name, topicId, isInternal }) => ({ name: name ?? '', topicId, isInternal }))
     .sort((a, b) => (a.name < b.name ? -1 : 1));

@@ -7,15 +7,18 @@ function invalidConfiguration(message: string): JavaException {
   return new JavaException('org.apache.kafka.common.errors.InvalidConfigurationException', message);
 }
 
+const PUBLIC_CONFIGS = TOPIC_CONFIGS.filter(({ internal }) => !internal);
+
+export function checkTopicConfigNames(names: Iterable<string>): void {
+  for (const name of names)
+    if (PUBLIC_CONFIGS.every((config) => config.name !== name))
+      throw invalidConfiguration(`Unknown topic config name: ${name}`);
+}
+
 /** Checks names and values of topic configs like Kafka's client does. Throws {@link JavaException} with Kafka's text. */
 export function checkTopicConfigs(configs: ReadonlyMap<string, string>): void {
-  const known = TOPIC_CONFIGS.filter(({ internal }) => !internal);
-  for (const name of configs.keys()) {
-    if (known.every((config) => config.name !== name)) {
-      throw invalidConfiguration(`Unknown topic config name: ${name}`);
-    }
-  }
-  for (const config of known) {
+  checkTopicConfigNames(configs.keys());
+  for (const config of PUBLIC_CONFIGS) {
     try {
       if (configs.has(config.name)) readConfig(config, configs.get(config.name));
     } catch (error) {

@@ -58,6 +58,8 @@ function addedConfigs(line: ConfigsLine, io: CommandContext): Map<string, string
 interface Changes {
   readonly added: ReadonlyMap<string, string>;
   readonly deleted: readonly string[];
+  /** True for `--zookeeper`. Kafka's tool sends no credentials to a `--bootstrap-controller`. */
+  readonly servedByControllers?: boolean;
 }
 
 async function alterResource(
@@ -108,12 +110,16 @@ function iterationsAndPassword(mechanism: string, text: string): { iterations: n
   return { iterations, password: match[2] ?? '' };
 }
 
-async function alterCredentials(admin: KafkaClient, user: string, { added, deleted }: Changes): Promise<void> {
+async function alterCredentials(
+  admin: KafkaClient,
+  user: string,
+  { added, deleted, ...options }: Changes,
+): Promise<void> {
   const upsertions = [...added].flatMap(([name, text]) =>
     isScram(name) ? [{ user, mechanism: ScramMechanism[name], ...iterationsAndPassword(name, text) }] : [],
   );
   const deletions = deleted.flatMap((name) => (isScram(name) ? [{ user, mechanism: ScramMechanism[name] }] : []));
-  const results = await asExecution(alterUserScramCredentials(admin, upsertions, deletions));
+  const results = await asExecution(alterUserScramCredentials(admin, upsertions, deletions, options));
   for (const result of results.values()) if (result instanceof KafkaError) await asExecution(Promise.reject(result));
 }
 
@@ -179,6 +185,18 @@ async function alterEntities(admin: KafkaClient, entities: Entities, changes: Ch
   } else await alterUsersOrClients(admin, entities, changes);
 }
 
+/** ZooKeeper took a user's quotas and credentials at once. The Admin API needs a request for the quotas, and one for each mechanism. */
+function splitByMechanism({ added, deleted }: Changes): Changes[] {
+  // An invalid credential must fail before the first change.
+  for (const [name, text] of added) if (isScram(name)) iterationsAndPassword(name, text);
+  const partOf = (name: string): string => (isScram(name) ? name : '');
+  return [...new Set([...added.keys(), ...deleted].map(partOf))].sort().map((part) => ({
+    added: new Map([...added].filter(([name]) => partOf(name) === part)),
+    deleted: deleted.filter((name) => partOf(name) === part),
+    servedByControllers: true,
+  }));
+}
+
 const LOG_LEVEL = /^(?:TRACE|DEBUG|INFO|WARN|ERROR|FATAL)$/i;
 
 /** Tells a person who has set a log level as a config of a broker. Brokers store configs of any name. */
@@ -221,7 +239,10 @@ export async function alter(line: ConfigsLine, entities: Entities, io: CommandCo
   await withAdmin(io, addressOf(line), async (admin) => {
     const added = addedConfigs(line, io);
     const deleted = line.valuesGiven('delete-config').map((name) => name.trim());
-    await alterEntities(admin, entities, { added, deleted });
+    const isSplit =
+      io.tool?.oldSpellings.has('--zookeeper') && entities.types.join() === 'users' && !entities.names.includes('');
+    for (const changes of isSplit ? splitByMechanism({ added, deleted }) : [{ added, deleted }])
+      await alterEntities(admin, entities, changes);
     const [type] = entities.types;
     const [name] = entities.names;
     if (type === undefined) return;

@@ -2,6 +2,7 @@ import { addressOf } from '../admin/admin-session.ts';
 import { clusterNames } from '../admin/cluster-names.ts';
 import { withoutSecrets } from '../admin/without-secrets.ts';
 import { JavaException, javaMessageOf, javaTrace, withoutClassNames } from '../java/errors.ts';
+import type { OptionToken } from '../parsers/jopt-tokens.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
 import { javaFailure } from '../runner/failures.ts';
 import { checkLine } from './entities.ts';
@@ -15,7 +16,11 @@ const SPEC: CommandLineSpec<typeof CONFIGS_OPTIONS> = {
     'This tool helps to manipulate and describe entity config for a topic, client, user, broker, ip, client-metrics ' +
     'or group',
   parserErrors: 'message',
-  connects: { writes: ['alter'], destroys: ['delete-config'] },
+  connects: {
+    writes: ['alter'],
+    destroys: ['delete-config'],
+    prefersController: altersOnlyCredentials,
+  },
   answersInJson: true,
   examples: {
     '--bootstrap-server localhost:9092 --alter --topic orders --add-config retention.ms=3600000':
@@ -26,6 +31,13 @@ const SPEC: CommandLineSpec<typeof CONFIGS_OPTIONS> = {
       'Reset a config to its default',
   },
 };
+
+function altersOnlyCredentials(options: readonly OptionToken[]): boolean {
+  const configs = options
+    .filter(({ name }) => /^(?:add|delete)-config/.test(name))
+    .flatMap(({ value = '' }) => value.replace(/\[[^[\]]*\]/g, '').split(','));
+  return configs.length > 0 && configs.every((config) => config.trim().startsWith('SCRAM-SHA-'));
+}
 
 /** Errors for which Kafka's tool prints only the message. */
 const PLAIN = [

@@ -29,7 +29,6 @@ const SPEC: CommandLineSpec<typeof CONSOLE_CONSUMER_OPTIONS> = {
     oldConfig: 'consumer.config',
     oldProperty: 'consumer-property',
   },
-  renamedOption: 'whitelist',
   examples: {
     '--bootstrap-server localhost:9092 --topic my-topic --from-beginning': 'Print a whole topic',
     '--bootstrap-server localhost:9092 --topic t --formatter-property print.key=true':
@@ -88,7 +87,7 @@ async function openSource(settings: ConsumerSettings, io: CommandContext): Promi
   };
   if (topic === '') refuse(illegalArgument(EMPTY_TOPIC));
   if (include === '') refuse(illegalArgument('Topic pattern to subscribe to cannot be empty'));
-  if (isForPerson && topic !== undefined) void noteMissingTopic(topic, properties, io, true);
+  if (isForPerson && topic !== undefined) await noteMissingTopic(topic, properties, io, true);
   const request = topic === undefined ? { pattern: javaRegex(include ?? ''), excludeInternal } : { topics: [topic] };
   if (!properties.has('group.id')) {
     const fetcher = await Fetcher.create(properties, fetching);

@@ -94,7 +94,7 @@ async function open(
   const topic = line.valueOf('topic') ?? '';
   if (topic.trim() === '') throw illegalArgument(EMPTY_TOPIC);
   const timeoutMs = timeoutOf(line.integerOf('timeout-ms'));
-  if (io.terminal.stderr) void noteMissingTopic(topic, properties, io);
+  if (io.terminal.stderr) await noteMissingTopic(topic, properties, io);
   const consumer = await ShareConsumer.create(properties, [topic], {
     environment: clientEnvironment(io),
     onAssigned: (partitions) => notes.assigned(partitions),

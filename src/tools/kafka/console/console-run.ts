@@ -1,5 +1,8 @@
+import { silentLogger } from '../../../base/logger.ts';
 import { offeredCommand } from '../../../base/text/offered-command.ts';
+import { within } from '../../../base/waiting/deadline.ts';
 import { KafkaClient } from '../../../client/index.ts';
+import { READ_ONLY_SETTING } from '../../../client/read-only.ts';
 import type { Properties } from '../../../configs/properties.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { CLOSE_MS, EndRequest } from '../../framework/end-request.ts';
@@ -17,6 +20,8 @@ export interface ConsoleRun extends Omit<ConsumeOptions, 'maxMessages' | 'logger
   readonly formatter: MessageFormatter;
 }
 
+/** A hint does not delay the consumer for longer. */
+const MAX_LOOKUP_MS = 3000;
 const TOPIC_NAME = /^(?!\.\.?$)[\w.-]{1,249}$/;
 
 /** The option for the topics that a person means with `a,b` or `logs-*`. */
@@ -28,31 +33,43 @@ function includeOption(topics: string): string {
   return offeredCommand('--include', [pattern]);
 }
 
-/** Tells a person that a topic does not exist, with a similar name. The consumer keeps waiting for the topic. */
+/** Tells a person that a topic does not exist, with a similar name. Await it before the consumer auto-creates the topic. */
 export async function noteMissingTopic(
   topic: string,
   properties: Properties,
   io: CommandContext,
   canInclude = false,
 ): Promise<void> {
-  // With the default, a typing error in the name would create a topic.
-  if (!properties.has('allow.auto.create.topics')) properties.set('allow.auto.create.topics', 'false');
   if (!TOPIC_NAME.test(topic)) {
     // The consumer ends at once. Only kafka-console-consumer has --include.
     const several = canInclude && /[,*|\s]/.test(topic) ? `\nFor several topics use: ${includeOption(topic)}` : '';
     addAdvice(io, `No topic can have the name ${JSON.stringify(topic)}.${several}`);
     return;
   }
+  const lookup = new Promise<void>((end) => void lookUpTopic(topic, properties, () => end(), io).then(end));
+  await within(io.clock, MAX_LOOKUP_MS, lookup);
+}
+
+async function lookUpTopic(
+  topic: string,
+  properties: Properties,
+  onProblem: () => void,
+  io: CommandContext,
+): Promise<void> {
+  const creates =
+    !properties.has(READ_ONLY_SETTING) && !/false/i.test(properties.get('allow.auto.create.topics') ?? '');
+  const next = creates ? 'The broker creates it now, unless auto-creation is off.' : 'Waiting until it is created.';
   const { missingTopicText } = await import('../../records/topic-client.ts');
   let client: KafkaClient | undefined;
   try {
     client = await KafkaClient.create('admin', properties, {
       clock: io.clock,
       random: io.random,
+      logger: { ...silentLogger, warn: onProblem },
       guard: io.target.resolved?.guard,
     });
     const text = await missingTopicText(client, topic);
-    if (text !== undefined) io.stderr.write(`${text}\nWaiting until it is created.\n`);
+    if (text !== undefined) io.stderr.write(`${text}\n${next}\n`);
   } catch {
     // The consumer itself reports problems with the cluster.
   } finally {

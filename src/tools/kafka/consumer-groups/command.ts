@@ -38,6 +38,7 @@ const SPEC: CommandLineSpec<typeof CONSUMER_GROUPS_OPTIONS> = {
     destroys: ['delete', 'delete-offsets', 'execute'],
     offline: ['validate-regex'],
   },
+  promptedActions: { delete: ['group', 'all-groups'], 'delete-offsets': ['group', 'topic'] },
   examples: {
     '--bootstrap-server localhost:9092 --list': 'List all groups',
     '--bootstrap-server localhost:9092 --describe --group my-group': 'Show lag',

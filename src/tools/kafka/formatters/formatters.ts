@@ -1,6 +1,8 @@
 import type { CommandContext } from '../../framework/context.ts';
 import { type ConsoleLine, formatterProperties } from '../console/settings.ts';
 import { logLine } from '../java/log-line.ts';
+import { OLD_CLASSES } from '../old-spellings/table.ts';
+import { oldClassOf } from '../old-spellings/translate.ts';
 import { DefaultMessageFormatter, type MessageFormatter, NoOpMessageFormatter, type ReportError } from './formatter.ts';
 import { JsonMessageFormatter } from './json-formatter.ts';
 
@@ -25,17 +27,19 @@ async function formatterNamed(name: string): Promise<MakeFormatter | undefined> 
   }
 }
 
-/** Old formatters were inner classes, and a shell drops the `$Name` of one that is not quoted. */
-const FORMATTER_INSIDE: Readonly<Record<string, string>> = {
-  GroupMetadataManager: 'OffsetsMessageFormatter',
-  OffsetManager: 'OffsetsMessageFormatter',
-  TransactionLog: 'TransactionLogMessageFormatter',
-};
+async function formatterOfClass(className: string): Promise<MakeFormatter | undefined> {
+  if (className.startsWith(PACKAGE)) return formatterNamed(className.slice(PACKAGE.length));
+  const output = oldClassOf({ name: 'formatter', value: className })?.oldOutput;
+  if (output === undefined) return undefined;
+  const { OLD_FORMATTERS } = await import('./coordinator-old-formatters.ts');
+  return () => OLD_FORMATTERS[output];
+}
 
 /** Tells a person what to type in place of a class that does not exist. */
 async function missingFormatterText(className: string): Promise<string> {
-  const last = className.replace(/^.*[.$]/s, '');
-  const name = (Object.hasOwn(FORMATTER_INSIDE, last) && FORMATTER_INSIDE[last]) || last;
+  // A shell drops the `$Name` of an inner class that is not quoted.
+  const inner = OLD_CLASSES.find(({ names }) => names.some((old) => old.startsWith(`${className}$`)));
+  const name = (inner?.today ?? className).replace(/^.*[.$]/s, '');
   const wrong = `there is no formatter ${JSON.stringify(className)}.`;
   if (name === 'DefaultMessageFormatter') return `${wrong}\nLeave --formatter out: this one is the default.`;
   if ((await formatterNamed(name)) !== undefined) return `${wrong}\nToday it is: --formatter ${PACKAGE}${name}`;
@@ -49,9 +53,7 @@ export async function formatterOf(line: ConsoleLine, io: CommandContext): Promis
     io.stderr.write(`${exception}\n`);
   };
   const formatterClass = line.valueOf('formatter') ?? '';
-  const make = formatterClass.startsWith(PACKAGE)
-    ? await formatterNamed(formatterClass.slice(PACKAGE.length))
-    : undefined;
+  const make = await formatterOfClass(formatterClass);
   // Kafka's tool loads the class before it looks at the properties.
   if (make === undefined) return line.reject(formatterClass, await missingFormatterText(formatterClass));
   const properties = formatterProperties(line, io);

@@ -126,7 +126,7 @@ function wholeFailure(error: unknown, io: CommandContext): unknown {
   return new CommandError(error.errorName as ErrorCode, message, details);
 }
 
-async function elect(line: ElectionLine, io: CommandContext): Promise<void> {
+export async function elect(line: ElectionLine, io: CommandContext): Promise<void> {
   checkLine(line, io);
   const type = electionTypeOf(line);
   const partitions = partitionsOf(line, io);

@@ -2,9 +2,9 @@
 import { parseTunnels } from '../../../network/tunnels.ts';
 import { usageError } from '../../framework/error.ts';
 import { mergedOptions, type TargetOptions } from '../../targeting/words.ts';
+import { oldOptionNamed, oldOptionsOf } from '../old-spellings/translate.ts';
 import type { ToolDeclaration } from '../runner/tool.ts';
 import type { OptionToken } from './jopt-tokens.ts';
-import { SUCCESSORS } from './removed-options.ts';
 
 /** The names of the added options, by their flags. */
 export type AddedOptions = ReadonlyMap<string, string>;
@@ -30,10 +30,8 @@ const TARGET_OPTIONS: Readonly<Record<string, Exclude<keyof TargetOptions, 'prop
   '--command-property': 'commandProperty',
 };
 
-export function addedOptionsOf(
-  { name, options, parser, connects, renamedOption }: ToolDeclaration,
-  canWatch: boolean,
-): AddedOptions {
+export function addedOptionsOf(tool: ToolDeclaration, canWatch: boolean): AddedOptions {
+  const { options, parser, connects } = tool;
   const parts = parser === undefined ? [] : [parser, ...(parser.subcommands ?? [])];
   const own = [
     ...Object.keys(options ?? {}).map((option) => `--${option}`),
@@ -43,11 +41,9 @@ export function addedOptionsOf(
     '--json',
     'json',
   );
-  const isOld = options?.['bootstrap-server'] !== undefined;
-  if (isOld) added.set('--zookeeper', 'zookeeper');
   if (canWatch) added.set('-w', 'watch').set('--watch', 'watch');
-  for (const old of [renamedOption, isOld || name.startsWith('kafka-verifiable-') ? 'broker-list' : undefined])
-    if (old !== undefined && !own.includes(`--${old}`)) added.set(`--${old}`, old).set(`-${old}`, old);
+  for (const { name } of oldOptionsOf(tool))
+    if (!own.includes(`--${name}`)) added.set(`--${name}`, name).set(`-${name}`, name);
   for (const flag of own) added.delete(flag);
   return added;
 }
@@ -84,12 +80,14 @@ export class WordReader implements ScannedLine {
         ?.slice(1)
         .filter((part) => part !== undefined) ?? [];
     const name = this.#known.get(flag);
-    const isFlag = name === 'json' || name === 'watch';
+    const old = oldOptionNamed(name);
+    const isFlag = name === 'json' || name === 'watch' || old?.isFlag === true;
     if (name === undefined || (isFlag && joined !== undefined)) return this.take();
     this.rest.shift();
-    const value = joined ?? (isFlag || this.rest[0]?.startsWith('-') === true ? undefined : this.rest.shift());
+    const value = joined ?? (isFlag || /^-(?!\d+$)/.test(this.rest[0] ?? '') ? undefined : this.rest.shift());
     if (name === 'json') this.options.push({ name: 'output', value: 'json' });
     else this.added.push({ name, flag, value });
+    if (old?.subcommand !== undefined) this.rest.push(old.subcommand);
     return this.next();
   }
 }
@@ -117,18 +115,4 @@ export function addedTarget({ added }: ScannedLine, leading: TargetOptions | und
       });
   }
   return options;
-}
-
-/** The renamed options under their current names. Beside its successor an old option is ignored, as in Kafka 3. */
-export function renamedOptions({ added, options }: ScannedLine, warn: (message: string) => void): OptionToken[] {
-  return added.flatMap(({ name, flag, value }) => {
-    const successor = SUCCESSORS[name];
-    if (!successor || name === 'zookeeper') return [];
-    if (value === undefined) throw usageError(`${flag} lacks its value`);
-    const isIgnored = options.some((option) => option.name === successor);
-    warn(
-      `Kafka 4 has removed --${name}; ${isIgnored ? `it is ignored beside --${successor}` : `using --${successor} instead`}.`,
-    );
-    return isIgnored ? [] : [{ name: successor, value }];
-  });
 }

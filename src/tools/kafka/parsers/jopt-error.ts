@@ -1,6 +1,6 @@
 import { closest } from '../../../base/text/closest.ts';
 import { JavaException } from '../java/errors.ts';
-import { removedOptionText } from './removed-options.ts';
+import { oldOptionNamed } from '../old-spellings/translate.ts';
 
 type JoptClass =
   | 'UnrecognizedOptionException'
@@ -28,8 +28,9 @@ export class JoptError extends JavaException {
  */
 export function unrecognizedOption(name: string, names: readonly string[], typed = name): JoptError {
   const flagOf = (option: string) => (option.length === 1 ? `-${option}` : `--${option}`);
-  const similar = closest(typed, names).slice(0, 3).map(flagOf);
+  const successors = names.filter((known) => known === oldOptionNamed(typed)?.today);
+  const similar = (successors.length > 0 ? successors : closest(typed, names)).slice(0, 3).map(flagOf);
   const suggestion = similar.length === 0 ? '' : ` Did you mean ${similar.join(' or ')}?`;
-  const reason = removedOptionText(typed, names) ?? `there is no option ${flagOf(typed)}.${suggestion}`;
+  const reason = `there is no option ${flagOf(typed)}.${suggestion}`;
   return new JoptError('UnrecognizedOptionException', `${name} is not a recognized option`, reason);
 }

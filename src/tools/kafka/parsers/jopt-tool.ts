@@ -1,15 +1,14 @@
 /** The tools whose command line follows jopt-simple. */
 
-import type { CommandContext } from '../../framework/context.ts';
+import { type CommandContext, ioWith } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
-import { hasLocalBroker, LOCAL_BROKER } from '../../instances/local-broker.ts';
 import { KAFKA_VERSION } from '../java/kafka-version.ts';
-import { logText } from '../java/log-line.ts';
+import { withTodaysClass } from '../old-spellings/translate.ts';
 import { terse } from '../runner/failures.ts';
 import { MissingOption } from '../runner/missing-option.ts';
 import type { ParsingTool, ToolDeclaration } from '../runner/tool.ts';
 import { CommandLine } from './command-line.ts';
-import { JoptError, unrecognizedOption } from './jopt-error.ts';
+import { JoptError } from './jopt-error.ts';
 import { type OptionToken, scanOptions, type TokenizedLine } from './jopt-tokens.ts';
 import { joptUsage } from './jopt-usage.ts';
 import { type OptionDeclarations, text } from './option-types.ts';
@@ -29,6 +28,8 @@ export interface CommandLineSpec<D extends OptionDeclarations> extends ToolDecla
   readonly parserErrors: 'message and trace' | 'message and usage' | 'message' | 'uncaught' | 'error occurred';
   /** The text after the name in the usage line at a terminal; by default `[options]`. */
   readonly usage?: string;
+  /** The actions that change data and ignore foreign options, each with the options that a line may have to be prompted for it. */
+  readonly promptedActions?: Readonly<Record<string, readonly string[]>>;
   /** Converts another syntax of the tool to options. Throws CommandError. */
   readonly respell?: (line: TokenizedLine, io: CommandContext) => TokenizedLine | undefined;
   /** Runs before the parser's errors and the help, as in Kafka's tool. */
@@ -44,11 +45,7 @@ export const exitCodeOf = (result: unknown): number => (typeof result === 'numbe
 /** The option that ottla adds to every tool. */
 export const OUTPUT_OPTION = { output: text('', '') };
 
-function parserFailure(
-  { parserErrors, options }: Spec,
-  { className, message, reason }: JoptError,
-  logLines = '',
-): CommandError {
+function parserFailure({ parserErrors, options }: Spec, { className, message, reason }: JoptError): CommandError {
   const first = `${className}: ${message}`;
   const stderr = {
     'message and trace': () => `${message}\n${first}\n\n`,
@@ -57,26 +54,8 @@ function parserFailure(
     uncaught: () => `Exception in thread "main" ${first}\n`,
     'error occurred': () => `Error occurred: ${message}\n`,
   }[parserErrors]();
-  const kafka = { stderr: stderr + logLines, reason: parserErrors === 'uncaught' ? first : message };
+  const kafka = { stderr, reason: parserErrors === 'uncaught' ? first : message };
   return new CommandError('USAGE_ERROR', reason ?? message, { kafka });
-}
-
-/** `--zookeeper` is ignored beside an address. Alone it means the brokers of a local controller, or else the local broker, if one runs. */
-async function withoutZookeeper<D extends OptionDeclarations>(spec: Spec, line: CommandLine<D>, io: CommandContext) {
-  const isIgnored = line.has('bootstrap-server');
-  const brokers = io.tool?.zooKeeperBrokers;
-  if (!isIgnored && brokers === undefined && !(await hasLocalBroker())) {
-    const { message, reason } = unrecognizedOption('zookeeper', Object.keys(line.declarations));
-    const cause = `no broker runs at ${LOCAL_BROKER}`;
-    const warning = `--zookeeper means the local broker, but ${cause}. Start it, or use --bootstrap-server.`;
-    const error = new JoptError('UnrecognizedOptionException', message, `${cause}, and ${reason}`);
-    throw parserFailure(spec, error, logText(io, 'WARN', warning, 'ottla'));
-  }
-  const effect = isIgnored ? 'it is ignored' : `using the local broker ${brokers ?? LOCAL_BROKER} instead`;
-  io.stderr.write(
-    `WARNING: --zookeeper is not an option any more: Kafka runs without ZooKeeper since 4.0; ${effect}. Give the address of a broker with --bootstrap-server.\n`,
-  );
-  return isIgnored ? line : line.with(['--bootstrap-server', brokers ?? LOCAL_BROKER]);
 }
 
 /** Prints ottla's help at a terminal; otherwise Kafka's `sentence` and usage table. Resolves to the exit code. */
@@ -111,11 +90,28 @@ async function answer(
   throw terse(`--output must be text or json, received ${JSON.stringify(output)}`, 'USAGE_ERROR');
 }
 
+/** The options that every action uses. */
+const COMMON_OPTIONS = ['bootstrap-server', 'command-config', 'timeout', 'verbose', 'output'];
+
+/** The actions that would ignore a part of the line. A prompt that led to one of them would turn the line into another operation. */
+function unfitActions(
+  { promptedActions = {} }: Spec,
+  options: readonly OptionToken[],
+  leftOver: readonly string[],
+): string[] {
+  return Object.entries(promptedActions).flatMap(([action, own]) => {
+    const used = [action, ...own, ...COMMON_OPTIONS];
+    return leftOver.length === 0 && options.every(({ name }) => used.includes(name)) ? [] : action;
+  });
+}
+
 async function runPrompting<D extends OptionDeclarations>(
   action: Action<CommandLine<D>>,
   line: CommandLine<D>,
-  io: CommandContext,
+  unfit: readonly string[],
+  outer: CommandContext,
 ): Promise<number> {
+  const io = line.count(...unfit) > 0 ? ioWith(outer, { terminal: { ...outer.terminal, stdin: false } }) : outer;
   try {
     return exitCodeOf(await action(line, io));
   } catch (error) {
@@ -123,7 +119,7 @@ async function runPrompting<D extends OptionDeclarations>(
       throw error;
     await Promise.all([io.stdout.drained(), io.stderr.drained()]);
     const { askForOption } = await import('../runner/questions.ts');
-    return runPrompting(action, line.with(await askForOption(error, io)), io);
+    return runPrompting(action, line.with(await askForOption(error, unfit, io)), unfit, io);
   }
 }
 
@@ -144,16 +140,18 @@ export function joptTool<D extends OptionDeclarations>(
     }
     const run = async (filledIn: readonly OptionToken[], io: CommandContext): Promise<number> => {
       const words = [...filledIn.flatMap(({ name, value = '' }) => [`--${name}`, value]), ...scanned.words];
-      let line = new CommandLine(spec.options, [...filledIn, ...scanned.options], words);
+      const line = new CommandLine(spec.options, [...filledIn, ...scanned.options.map(withTodaysClass)], words);
       spec.beforeChecks?.(words, io);
       try {
-        if (scanned.added.some(({ name }) => name === 'zookeeper')) line = await withoutZookeeper(spec, line, io);
         if (error !== undefined) throw error;
         checkOptions(line);
       } catch (thrown) {
         throw thrown instanceof JoptError ? parserFailure(spec, thrown) : thrown;
       }
-      return (await answer(spec, line, io)) ?? runPrompting(action, line, io);
+      return (
+        (await answer(spec, line, io)) ??
+        runPrompting(action, line, unfitActions(spec, line.options, scanned.leftOver), io)
+      );
     };
     const needsNoAction = scanned.options.some(({ name }) => name === 'help' || name === 'version');
     return { ...scanned, knownOptions: Object.keys(known), isInvalid: error !== undefined, needsNoAction, run };

@@ -14,7 +14,6 @@ const SPEC: CommandLineSpec<typeof REPLICA_VERIFICATION_OPTIONS> = {
   helpSentence: 'Validate that all replicas for a set of topics have the same data.',
   parserErrors: 'message and trace',
   connects: { address: 'broker-list' },
-  renamedOption: 'topic-white-list',
   beforeChecks: (_, io) =>
     logLine(io, 'WARN', 'This tool is deprecated and may be removed in a future major release.', LOGGER),
   failure: messageAndTrace,

@@ -1,74 +1,74 @@
 import { offeredCommand } from '../../../base/text/offered-command.ts';
-import type { CommandContext } from '../../framework/context.ts';
-import { usageError } from '../../framework/error.ts';
+import { loadCommand } from '../../commands.ts';
+import { type CommandContext, ioWith } from '../../framework/context.ts';
+import { type CommandError, usageError } from '../../framework/error.ts';
 import { examplesText } from '../../framework/options/examples.ts';
 import { LOCAL_BROKER } from '../../instances/local-broker.ts';
-import { withoutSecrets } from '../admin/without-secrets.ts';
-import { withoutZookeeper } from '../parsers/removed-options.ts';
+import { MAIN_CLASSES, OLD_PACKAGES, REMOVED_TOOLS } from '../old-spellings/table.ts';
+import { runKafkaTool } from '../runner/run-tool.ts';
 import type { Tool } from '../runner/tool.ts';
 
-/** The tools by the names of their classes, which have moved from package to package. */
-const TOOL_OF_CLASS: Readonly<Record<string, string>> = {
-  AclCommand: 'kafka-acls',
-  BrokerApiVersionsCommand: 'kafka-broker-api-versions',
-  ConfigCommand: 'kafka-configs',
-  ConsoleConsumer: 'kafka-console-consumer',
-  ConsoleProducer: 'kafka-console-producer',
-  ConsumerGroupCommand: 'kafka-consumer-groups',
-  ConsumerPerformance: 'kafka-consumer-perf-test',
-  DeleteRecordsCommand: 'kafka-delete-records',
-  DumpLogSegments: 'kafka-dump-log',
-  EndToEndLatency: 'kafka-e2e-latency',
-  GetOffsetShell: 'kafka-get-offsets',
-  Kafka: 'kafka-server-start',
-  LeaderElectionCommand: 'kafka-leader-election',
-  LogDirsCommand: 'kafka-log-dirs',
-  ProducerPerformance: 'kafka-producer-perf-test',
-  ReassignPartitionsCommand: 'kafka-reassign-partitions',
-  ReplicaVerificationTool: 'kafka-replica-verification',
-  StorageTool: 'kafka-storage',
-  StreamsResetter: 'kafka-streams-application-reset',
-  TopicCommand: 'kafka-topics',
-  VerifiableConsumer: 'kafka-verifiable-consumer',
-  VerifiableProducer: 'kafka-verifiable-producer',
+const SUMMARY = 'Run a Kafka tool by the name of its Java class';
+const EXAMPLES = {
+  'kafka.tools.GetOffsetShell --broker-list localhost:9092 --topic orders': 'Run kafka-get-offsets',
 };
-/** In these tools `--broker-list` is still an option. */
-const HAS_BROKER_LIST = /^kafka-(?:log-dirs|reassign-partitions|replica-verification)$/;
 
-const EXAMPLES = { 'kafka.tools.GetOffsetShell --topic orders': 'Show the current form of an old command' };
+/** The script's own options and those for the JVM, which come before the class. */
+const LEADING_FLAG = /^-(?:daemon$|loggc$|[DX]|javaagent:)/;
+const LEADING_OPTION = /^-(?:name|cp|classpath)$/;
 
-/** The address of ZooKeeper tells nothing about the brokers, so the usual one takes its place. */
-function withTodaysAddress(name: string, given: readonly string[]): string[] {
-  const words = withoutZookeeper(given).map((word) =>
-    HAS_BROKER_LIST.test(name) ? word : word.replace(/^--broker-list(?==|$)/, '--bootstrap-server'),
-  );
-  const hasLostAddress = words.length < given.length && !words.some((word) => word.startsWith('--bootstrap-server'));
-  return hasLostAddress ? ['--bootstrap-server', LOCAL_BROKER, ...words] : words;
+function isEarlierName(typed: string, className: string): boolean {
+  return OLD_PACKAGES.some((old) => typed === `${old}.${className.split('.').at(-1)}`);
 }
 
-function answerTo([className = '', ...words]: readonly string[]): string {
-  const simpleName = className.replace(/^(?:org\.apache\.)?kafka\.(?:\w+\.)*/, '');
-  if (simpleName === 'ConsumerOffsetChecker')
-    return 'Kafka has removed this class. This shows the lag:\n  ottla groups';
-  const name = Object.hasOwn(TOOL_OF_CLASS, simpleName) ? TOOL_OF_CLASS[simpleName] : undefined;
-  if (name === undefined) return 'ottla runs no Java classes.\nottla help --all lists its tools.';
-  const line = offeredCommand(name, withTodaysAddress(name, words).map(withoutSecrets));
-  return `ottla runs no Java classes. This tool has its own command:\n  ${line}`;
+function missingClass(className: string, args: readonly string[]): CommandError {
+  const removed = REMOVED_TOOLS.find((old) => isEarlierName(className, old.className));
+  if (removed === undefined)
+    return usageError(
+      `ottla has no tool for the class ${JSON.stringify(className)}, and runs no Java`,
+      'ottla help --all lists its tools.',
+    );
+  const typed = args.flatMap((word) => word.split('='));
+  const given = (option: string) => typed.find((_, i) => typed[i - 1] === option);
+  const [name = '', ...words] = removed.today.split(' ');
+  const filledIn = words.map((word, i) => (/^(?:[A-Z]+|\d+)$/.test(word) && given(words[i - 1] ?? '')) || word);
+  const line = offeredCommand(name, ['--bootstrap-server', given('--broker-list') ?? LOCAL_BROKER, ...filledIn]);
+  return usageError(`Kafka has removed ${className}. Use:\n  ${line}`);
 }
 
-/** Kafka's script runs a Java class. This one runs nothing, and names the tool that does the work of the class. */
+/** Converts the arguments of a class where they differ from those of its script. */
+function scriptArguments(name: string, args: readonly string[]): readonly string[] {
+  if (name === 'zookeeper-shell') return args[0] === '-server' ? args.slice(1) : ['localhost:2181', ...args];
+  if (name !== 'kafka-producer-perf-test' || args[0]?.startsWith('-')) return args;
+  // The arguments were positional in Kafka 0.8.
+  const options = ['--topic', '--num-records', '--record-size', '--throughput', '--command-property'];
+  return args.flatMap((word, i) => [options[i] ?? [], word].flat());
+}
+
 async function run(argv: readonly string[], io: CommandContext): Promise<number> {
-  if (argv.length === 0 || argv[0] === '--help') {
-    const purpose = 'Names the command that does the work of a Java class of Kafka. It runs nothing.';
-    io.stdout.write(`${examplesText(EXAMPLES, io.calledAs)}\n${purpose}\n\nUsage: ${io.calledAs} <class> [options]\n`);
-    return argv.length === 0 ? 1 : 0;
+  const at = argv.findIndex(
+    (word, i) => !LEADING_FLAG.test(word) && !LEADING_OPTION.test(word) && !LEADING_OPTION.test(argv[i - 1] ?? ''),
+  );
+  const [className, args] = [argv[at], argv.slice(at + 1)];
+  if (className === undefined || className === '--help') {
+    const usage = `Usage: ${io.calledAs} [-daemon] [-name NAME] [-loggc] <class> [options]`;
+    io.stdout.write(`${examplesText(EXAMPLES, io.calledAs)}\n${SUMMARY}.\n\n${usage}\n`);
+    return className === undefined ? 1 : 0;
   }
-  throw usageError(answerTo(argv));
+  const [today, name] =
+    Object.entries(MAIN_CLASSES).find(([main]) => main === className || isEarlierName(className, main)) ?? [];
+  if (name === undefined) throw missingClass(className, args);
+  const daemon = argv.slice(0, at).includes('-daemon') ? ['-daemon'] : [];
+  if (daemon.length > 0 && !name.endsWith('-server-start'))
+    throw usageError('-daemon works only with the class of a server', 'Leave it out, and end the line with &.');
+  if (className !== today) io.tool?.oldSpellings.set(className, `using ${name}`);
+  const words = [...daemon, ...scriptArguments(name, args)];
+  return runKafkaTool(
+    (await loadCommand(name)) as Tool,
+    words,
+    ioWith(io, { calledAs: name }),
+    io.tool?.hasOttlaSyntax,
+  );
 }
 
-export const tool: Tool = {
-  name: 'kafka-run-class',
-  summary: 'Show the command that replaces a Java class',
-  examples: EXAMPLES,
-  run,
-};
+export const tool: Tool = { name: 'kafka-run-class', summary: SUMMARY, examples: EXAMPLES, run };

@@ -21,11 +21,18 @@ async function askValue({ name, description, ...option }: AskableOption, how: Mi
 }
 
 /** Asks the user to choose an option and its value. Returns the arguments that complete the command line. */
-export async function askForOption({ options, how }: MissingOption, io: CommandContext): Promise<string[]> {
+export async function askForOption(
+  missing: MissingOption,
+  unfit: readonly string[],
+  io: CommandContext,
+): Promise<string[]> {
+  const { how } = missing;
+  const options = missing.options.filter(({ name }) => !unfit.includes(name));
   const [first, ...others] = options;
-  if (first === undefined) return [];
+  if (first === undefined) throw missing;
   const texts = options.map(({ name, description }) => `${name}: ${description}`);
   const chosen = others.length === 0 ? first : (options[texts.indexOf(await askChoice('Which one?', texts))] ?? first);
+  io.tool?.checkAnswer?.(chosen.name);
   const value = chosen.takesValue ? await askValue(chosen, how) : undefined;
   if (how.deletes !== undefined) {
     await askBeforeDeletion(

@@ -1,9 +1,11 @@
 /** Runs one of Kafka's tools: parses its line, resolves its target, and prints its error. */
+
 import { type CommandContext, ioWith, type ToolOutput } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
 import { errorJson } from '../../framework/render.ts';
 import { withDiagnostics } from '../../framework/run-command.ts';
 import { NEEDS_NO_TARGET, TargetError } from '../../targeting/words.ts';
+import { warnOfOldSpellings } from '../old-spellings/translate.ts';
 import { addedOptionsOf } from '../parsers/added-options.ts';
 import { printFailure, uncaught } from './failures.ts';
 import { printJson } from './json-output.ts';
@@ -54,7 +56,8 @@ export async function runKafkaTool(
   outer: CommandContext,
   hasOttlaSyntax = false,
 ): Promise<number> {
-  const run: ToolRun = { connects: tool.connects, hasOttlaSyntax };
+  // The outer tool is kafka-run-class.
+  const run: ToolRun = { connects: tool.connects, hasOttlaSyntax, oldSpellings: new Map(outer.tool?.oldSpellings) };
   const io = ioWith(outer, { name: outer.calledAs, tool: run });
   if ('run' in tool) return runAndReport(tool, run, io, (inner) => tool.run(argv, inner));
   const line = tool.parse(argv, addedOptionsOf(tool, hasOttlaSyntax), io);
@@ -67,9 +70,11 @@ export async function runKafkaTool(
     run.json = { output: io.stdout, isPrinted: false };
   const terminal = { stdin: false, stdout: false, stderr: false };
   const shown = run.json === undefined ? io : ioWith(io, { stdout: io.stderr, terminal });
-  const exitCode = await runAndReport(tool, run, shown, async (inner) =>
-    line.run(await resolveTarget(tool, line, run, io), inner),
-  );
+  const exitCode = await runAndReport(tool, run, shown, async (inner) => {
+    const filledIn = await resolveTarget(tool, line, run, io);
+    if (!line.isInvalid && !line.needsNoAction) warnOfOldSpellings(run.oldSpellings, io);
+    return line.run(filledIn, inner);
+  });
   if (run.json?.isPrinted === false) {
     const failure =
       run.readOnlyError ??

@@ -1,4 +1,5 @@
 /** Resolves the target of a Kafka tool from its parsed command line. */
+
 import { TextError } from '../../../base/text/decode.ts';
 import { parseKeyValues } from '../../../configs/properties.ts';
 import { mergeLayers, placeOf } from '../../../security/client-settings/merging.ts';
@@ -11,7 +12,8 @@ import { LOCAL_BROKER } from '../../instances/local-broker.ts';
 import { settleTarget } from '../../targeting/announce.ts';
 import { settingsOf, type Target } from '../../targeting/target.ts';
 import { mergedOptions, TargetError, type TargetOptions } from '../../targeting/words.ts';
-import { addedTarget, renamedOptions } from '../parsers/added-options.ts';
+import { translateOptions, zooKeeperOption } from '../old-spellings/translate.ts';
+import { addedTarget } from '../parsers/added-options.ts';
 import type { OptionToken } from '../parsers/jopt-tokens.ts';
 import { ParsedOptions } from '../parsers/options.ts';
 import type { Connection, Tool, ToolLine, ToolRun } from './tool.ts';
@@ -61,15 +63,30 @@ function warnAboutReplaced(target: Target, used: ReadonlyMap<string, string>, io
 /** The actions that change nothing. */
 const READING = ['list', 'describe'];
 
-/** Adds the local cluster that `--zookeeper` names, unless the line names brokers. Throws TargetError. */
+/** Adds the local cluster that `--zookeeper` names, unless the line names brokers. An added address is a controller's. Throws TargetError. */
 async function withZooKeeper(
   given: TargetOptions,
   connect: string | undefined,
-  destroys: boolean,
+  options: readonly OptionToken[],
+  run: ToolRun,
   io: CommandContext,
 ): Promise<TargetOptions> {
   if (connect === undefined || (given.bootstrapServer ?? given.profile) !== undefined) return given;
-  return { ...given, profile: (await import('./zookeeper-option.ts')).instanceOfZooKeeper(connect, destroys, io) };
+  const { checkDeletion, chooseOwner, controllerOf, localOwners } = await import('./zookeeper-option.ts');
+  const { destroys = [], prefersController } = run.connects ?? {};
+  const names = options.map(({ name }) => name);
+  run.checkAnswer = (answer) => {
+    const all = [...names, answer];
+    // `kafka-topics --alter --config retention.ms=1000` is the old way to purge a topic.
+    const mayPurge = all.includes('alter') && (all.includes('config') || all.includes('delete-config'));
+    if (destroys === true || mayPurge || destroys.some((name) => all.includes(name))) checkDeletion(connect);
+  };
+  run.checkAnswer('');
+  const owners = localOwners(io);
+  const bootstrapServer = prefersController?.(options) ? controllerOf(connect, owners)?.controllerAddress : undefined;
+  return bootstrapServer === undefined
+    ? { ...given, profile: chooseOwner(connect, owners) }
+    : { ...given, bootstrapServer };
 }
 
 /**
@@ -82,13 +99,15 @@ export async function resolveTarget(
   run: ToolRun,
   io: CommandContext,
 ): Promise<OptionToken[]> {
-  const renamed = renamedOptions(line, (message) => warn(io, message));
+  const renamed = translateOptions(tool, line, run.oldSpellings);
+  const zooKeeper = zooKeeperOption(line);
   const options = [...line.options, ...renamed];
   const has = (...names: readonly string[]): boolean => options.some(({ name }) => names.includes(name));
   const added = addedTarget(line, io.target.options);
   io.target.options = added;
   const { connects } = tool;
-  const isEmpty = line.words.length + renamed.length === 0 && added === undefined && tool.promptsForAll?.(io) !== true;
+  const isEmpty =
+    line.words.length + renamed.length === 0 && (added ?? zooKeeper) === undefined && tool.promptsForAll?.(io) !== true;
   if (connects === undefined || isEmpty || line.needsNoAction || has(...(connects.offline ?? []))) {
     checkWords(line, options, false, io);
     return renamed;
@@ -103,24 +122,26 @@ export async function resolveTarget(
       throw new TargetError(`the line has two ${what}`, 'Leave one out.');
   const does = (names: true | readonly string[] = []): boolean => names === true || has(...names);
   const destroys = does(connects.destroys);
-  const zooKeeper = line.added.findLast(({ name }) => name === 'zookeeper');
-  const given = await withZooKeeper(
-    mergedOptions(added, own),
-    line.isInvalid ? undefined : zooKeeper?.value,
-    destroys,
-    io,
-  );
-  const isClassic = given.profile !== added?.profile;
+  const typed = mergedOptions(added, own);
+  const given = await withZooKeeper(typed, line.isInvalid ? undefined : zooKeeper?.value, options, run, io);
+  const isController = given.bootstrapServer !== typed.bootstrapServer;
+  const isClassic = isController || given.profile !== added?.profile;
   const isOurs = run.hasOttlaSyntax || added !== undefined;
   const hasVariable = Boolean(io.env['OTTLA_BOOTSTRAP_SERVERS'] || io.env['OTTLA_PROFILE']);
   // `--zookeeper` means the brokers of the controller that it names, or else localhost:9092.
-  const hasZookeeper = (added === undefined || isClassic) && zooKeeper !== undefined;
+  const hasZookeeper =
+    (added === undefined || isClassic) && zooKeeper !== undefined && own.bootstrapServer === undefined;
   const getsAddress =
     own.bootstrapServer === undefined && !hasZookeeper && (isOurs || io.terminal.stderr || hasVariable);
   const isNamed = (given.bootstrapServer ?? given.profile) !== undefined;
   checkWords(line, options, !isNamed && (getsAddress || hasZookeeper || connects.hasDefaultAddress === true), io);
-  const withAddress = (value: string) => (getsAddress ? [{ name: address, value }, ...renamed] : renamed);
+  const withAddress = (value: string): OptionToken[] => {
+    const name = isController ? 'bootstrap-controller' : address;
+    if (hasZookeeper) run.oldSpellings.set(`--${zooKeeper.name}`, `using --${name} ${value}`);
+    return getsAddress || hasZookeeper ? [{ name, value }, ...renamed] : renamed;
+  };
   if (line.isInvalid) return withAddress(LOCAL_BROKER);
+  if (hasZookeeper && !isClassic) await (await import('./zookeeper-option.ts')).checkLocalBroker();
   try {
     const inSettings = getsAddress || added !== undefined ? undefined : connects.addressInSettings?.(own, io);
     const bootstrapServer = inSettings || (getsAddress || isNamed ? given.bootstrapServer : LOCAL_BROKER);
@@ -131,7 +152,7 @@ export async function resolveTarget(
       mayChangeData: does(connects.writes) || (connects.writes !== undefined && io.terminal.stdin && !has(...READING)),
       destroys,
       isAssumed: !inSettings && !getsAddress && !isNamed && (hasZookeeper || connects.hasDefaultAddress === true),
-      usesControllers: has('bootstrap-controller'),
+      usesControllers: isController || has('bootstrap-controller'),
       imitatesKafka: !isOurs,
     };
     const isUnused = !inSettings && !getsAddress && !isNamed && !purpose.isAssumed;
@@ -140,8 +161,7 @@ export async function resolveTarget(
       { ...purpose, mayChangeData: purpose.mayChangeData && !isUnused },
       io,
     );
-    if (isClassic) run.zooKeeperBrokers = target.bootstrapServers;
-    if (has('bootstrap-controller')) io.target.addressOption = '--bootstrap-controller';
+    if (purpose.usesControllers) io.target.addressOption = '--bootstrap-controller';
     run.settings = () => {
       // jopt-simple rejects a repeated option only when its value is read.
       for (const name of ['command-config', oldConfig])

@@ -1,10 +1,12 @@
 /** The declaration of one of Kafka's tools, and the state of its run. */
+
 import type { Properties } from '../../../configs/properties.ts';
 import type { CommandContext, ToolOutput } from '../../framework/context.ts';
 import type { CommandError } from '../../framework/error.ts';
 import type { Examples } from '../../framework/options/examples.ts';
 import type { ClientUse } from '../../targeting/settings/warnings.ts';
 import type { TargetOptions } from '../../targeting/words.ts';
+import type { OldSpellings } from '../old-spellings/translate.ts';
 import type { AddedOptions, ScannedLine } from '../parsers/added-options.ts';
 import type { ArgumentParser } from '../parsers/argparse/types.ts';
 import type { OptionToken } from '../parsers/jopt-tokens.ts';
@@ -30,6 +32,8 @@ export interface Connection {
   readonly hasDefaultAddress?: true;
   /** Returns the address that Kafka's tool takes from its settings. */
   readonly addressInSettings?: (given: TargetOptions, io: CommandContext) => string | undefined;
+  /** True for a line whose `--zookeeper` means the controller itself, so that it works before the first broker starts. */
+  readonly prefersController?: (options: readonly OptionToken[]) => boolean;
   /** A request that is optional for other tools. A terminal gets advice when it is denied. */
   readonly requires?: string;
 }
@@ -46,8 +50,6 @@ export interface ToolDeclaration {
   /** The parser of a tool that uses argparse4j. */
   readonly parser?: ArgumentParser;
   readonly connects?: Connection;
-  /** An option that Kafka 4 has renamed, apart from `--broker-list`. It still works, with a warning. */
-  readonly renamedOption?: string;
   /** True when `--output json` gives one document. Other tools print records or a report line by line. */
   readonly answersInJson?: true | undefined;
   /** True when the tool prompts for missing arguments instead of printing its help. */
@@ -88,8 +90,9 @@ export interface ToolRun {
   hasOttlaSyntax: boolean;
   /** Returns the client settings of the target. Throws TextError for a file that cannot be read. */
   settings?: () => Properties;
-  /** The brokers of the local controller that `--zookeeper` names. */
-  zooKeeperBrokers?: string;
+  readonly oldSpellings: OldSpellings;
+  /** Throws TargetError when the option that a prompt adds is not allowed on the target. */
+  checkAnswer?: (option: string) => void;
   /** Warns about the user's settings that the tool has replaced. */
   checkSettings?: (used: ReadonlyMap<string, string>) => void;
   /** The real stdout with `--output json`, when the tool's other output goes to stderr. */

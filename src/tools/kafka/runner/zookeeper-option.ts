@@ -5,7 +5,7 @@ import { localInstances } from '../../../instances/instances.ts';
 import type { Address } from '../../../instances/node-addresses.ts';
 import { addressOf, parseConnect, ZOOKEEPER_PORT } from '../../../instances/node-addresses.ts';
 import type { CommandContext } from '../../framework/context.ts';
-import { LOCAL_BROKER } from '../../instances/local-broker.ts';
+import { hasLocalBroker, LOCAL_BROKER } from '../../instances/local-broker.ts';
 import { portsOf } from '../../targeting/identity.ts';
 import { isOnThisMachine } from '../../targeting/read-only-cluster.ts';
 import { TargetError } from '../../targeting/words.ts';
@@ -15,6 +15,7 @@ export interface ZooKeeperOwner {
   readonly name: string;
   /** The port of its `zookeeper-server-start`; undefined for a standalone broker. */
   readonly controllerPort: number | undefined;
+  readonly controllerAddress?: string | undefined;
   /** The servers in `zookeeper.connect` of its brokers, each with the chroot. */
   readonly keys: readonly string[];
   readonly isControllerRunning: boolean;
@@ -48,7 +49,7 @@ function composeOwners(project: LocalInstance): ZooKeeperOwner[] {
   });
 }
 
-function localOwners({ env }: CommandContext): ZooKeeperOwner[] {
+export function localOwners({ env }: CommandContext): ZooKeeperOwner[] {
   return localInstances(env).flatMap((instance) => {
     if (instance.kind === 'compose') return composeOwners(instance);
     const nodes = instance.nodes.flatMap((own) => (own.entry ? { node: own.entry, isRunning: isAlive(own) } : []));
@@ -57,6 +58,7 @@ function localOwners({ env }: CommandContext): ZooKeeperOwner[] {
     return {
       name: instance.name,
       controllerPort: controller && addressOf(controller.node.bootstrapServers).port,
+      controllerAddress: controller?.node.bootstrapServers,
       keys: (running.length > 0 ? running : nodes).flatMap(({ node }) => node.zooKeeper ?? []),
       isControllerRunning: controller?.isRunning === true,
       isBrokerRunning: running.length > 0,
@@ -131,13 +133,36 @@ export function chooseOwner(connect: string, all: readonly ZooKeeperOwner[]): st
   return name;
 }
 
-/** Like {@link chooseOwner} for this machine. Also throws TargetError for a deletion that is meant for another machine. */
-export function instanceOfZooKeeper(connect: string, destroys: boolean, io: CommandContext): string | undefined {
+/** The instance whose `zookeeper-server-start` runs at the address, unless its brokers have another chroot. */
+export function controllerOf(connect: string, all: readonly ZooKeeperOwner[]): ZooKeeperOwner | undefined {
+  const { chroot } = parseConnect(connect);
+  return ownersOf(connect, all).find(
+    ({ isControllerRunning, keys }) => isControllerRunning && keys.every((key) => parseConnect(key).chroot === chroot),
+  );
+}
+
+/** The chroots of the running clusters at an address. */
+export function chrootsAt(connect: string, all: readonly ZooKeeperOwner[]): string[] {
+  return ownersOf(connect, all, true).flatMap((owner) =>
+    rankOf(owner) > 0 ? owner.keys.map((key) => parseConnect(key).chroot) : [],
+  );
+}
+
+/** Throws TargetError for a deletion that is meant for another machine. */
+export function checkDeletion(connect: string): void {
   const remote = parseConnect(connect).servers.find(isRemote);
-  if (remote !== undefined && destroys)
+  if (remote !== undefined)
     throw new TargetError(
       `--zookeeper names ${remote.host}, but without ZooKeeper this command would delete data of the local broker`,
       'Nothing was changed. Name a broker of that cluster with --bootstrap-server.',
     );
-  return chooseOwner(connect, localOwners(io));
+}
+
+/** Throws TargetError when no broker runs on the default port. */
+export async function checkLocalBroker(): Promise<void> {
+  if (await hasLocalBroker()) return;
+  throw new TargetError(
+    `a ZooKeeper address stands for a local cluster, but no broker runs at ${LOCAL_BROKER}`,
+    `For another cluster, ${USE_BROKER}. To start a broker, run: ottla start`,
+  );
 }

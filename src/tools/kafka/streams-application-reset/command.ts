@@ -22,7 +22,6 @@ const SPEC: CommandLineSpec<typeof STREAMS_APPLICATION_RESET_OPTIONS> = {
   parserErrors: 'message and usage',
   runsWithoutArguments: true,
   connects: { writes: true, destroys: true, oldConfig: 'config-file', hasDefaultAddress: true },
-  renamedOption: 'bootstrap-servers',
   failure,
   examples: {
     '--bootstrap-server localhost:9092 --application-id my-app --input-topics t --dry-run':

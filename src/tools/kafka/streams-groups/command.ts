@@ -32,6 +32,10 @@ const SPEC: CommandLineSpec<typeof STREAMS_GROUPS_OPTIONS> = {
   helpSentence: 'This tool helps to list, describe, delete and manage the offsets of streams groups.',
   parserErrors: 'message',
   connects: { writes: ['delete', 'delete-offsets', 'execute'], destroys: ['delete', 'delete-offsets', 'execute'] },
+  promptedActions: {
+    delete: ['group', 'all-groups', 'delete-all-internal-topics'],
+    'delete-offsets': ['group', 'input-topic', 'all-input-topics'],
+  },
   examples: {
     '--bootstrap-server localhost:9092 --list': 'List all streams groups',
     '--bootstrap-server localhost:9092 --describe --group my-app': 'Show lag',

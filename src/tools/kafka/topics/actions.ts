@@ -1,6 +1,7 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { closestName } from '../../../base/text/closest.ts';
 import { isUuid, ZERO_UUID } from '../../../base/uuid.ts';
+import { AlterConfigOpType, ConfigResourceType, incrementalAlterConfigs } from '../../../client/admin/configs.ts';
 import {
   describeTopics,
   describeTopicsById,
@@ -19,14 +20,14 @@ import { CommandError } from '../../framework/error.ts';
 import { withProgress } from '../../terminal/progress.ts';
 import { writeTable } from '../../terminal/terminal.ts';
 import { type AdminRun, addressOf, runAdminCommand } from '../admin/admin-session.ts';
-import { checkTopicConfigs } from '../admin/topic-config-check.ts';
+import { checkTopicConfigNames, checkTopicConfigs } from '../admin/topic-config-check.ts';
 import { TopicFilter } from '../admin/topic-filter.ts';
 import { illegalArgument, JavaException } from '../java/errors.ts';
 import { uuidFromJavaText } from '../java/uuid.ts';
 import { printJson } from '../runner/json-output.ts';
 import type { TopicsAction } from './command.ts';
 import { printDescriptions } from './describe.ts';
-import type { TopicsLine } from './options.ts';
+import { altersConfigs, type TopicsLine } from './options.ts';
 import { parseReplicaAssignment, parseTopicConfigs } from './values.ts';
 
 /** Kafka's tool reports an exceeded `controller_mutation_rate` at once. */
@@ -123,13 +124,34 @@ async function list(run: Run): Promise<void> {
   } else run.io.stdout.write(`${topics.map(({ name }) => name).join('\n')}\n`);
 }
 
+async function alterConfigs({ line, admin, io }: Run, topics: readonly string[]): Promise<void> {
+  const added = parseTopicConfigs(line.valuesGiven('config'));
+  const deleted = new Set(line.valuesGiven('delete-config').map((name) => name.trim()));
+  checkTopicConfigs(added);
+  checkTopicConfigNames(deleted);
+  const ops = [
+    ...[...added].flatMap(([name, value]) => (deleted.has(name) ? [] : { name, op: AlterConfigOpType.SET, value })),
+    ...[...deleted].map((name) => ({ name, op: AlterConfigOpType.DELETE, value: '' })),
+  ];
+  for (const name of topics) {
+    const [error] = await incrementalAlterConfigs(admin, [{ resource: { type: ConfigResourceType.TOPIC, name }, ops }]);
+    if (error !== undefined) throw error;
+    io.stdout.write(`Updated config for topic ${name}.\n`);
+  }
+}
+
 async function alter(run: Run): Promise<void> {
   const { line, admin, io } = run;
-  const totalCount = line.integerOf('partitions') ?? 0;
+  const totalCount = line.integerOf('partitions');
   const assignment = line.valueOf('replica-assignment');
   const replicaAssignments = assignment === undefined ? undefined : parseReplicaAssignment(assignment);
   const names = await requiredTopics(run);
   if (names.length === 0) return;
+  if (altersConfigs(line, io)) await alterConfigs(run, names);
+  if (totalCount === undefined) {
+    if (line.output === 'json') printJson(io, { altered: names });
+    return;
+  }
   const changes = new Map<string, NewPartitions>();
   const described = [...allSucceeded(await describeTopics(admin, names)).values()];
   for (const { name, partitions } of described) {

@@ -5,7 +5,7 @@ import { canAsk } from '../../terminal/terminal.ts';
 import { illegalArgument } from '../java/errors.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
 import { messageAndTrace } from '../runner/failures.ts';
-import { ACTIONS, TOPICS_OPTIONS, type TopicsLine } from './options.ts';
+import { ACTIONS, altersConfigs, TOPICS_OPTIONS, type TopicsLine } from './options.ts';
 import { withoutSubcommand } from './subcommands.ts';
 
 const REPORTS = [
@@ -27,6 +27,11 @@ const SPEC: CommandLineSpec<typeof TOPICS_OPTIONS> = {
   parserErrors: 'message and trace',
   connects: { writes: ['create', 'alter', 'delete'], destroys: ['delete'] },
   answersInJson: true,
+  promptedActions: {
+    create: ['topic', 'partitions', 'replication-factor', 'replica-assignment', 'config', 'if-not-exists'],
+    alter: ['topic', 'partitions', 'if-exists'],
+    delete: ['topic', 'if-exists'],
+  },
   respell: withoutSubcommand,
   examples: {
     '--bootstrap-server localhost:9092 --create --topic orders --partitions 3': 'Create a topic',
@@ -40,13 +45,15 @@ const SPEC: CommandLineSpec<typeof TOPICS_OPTIONS> = {
 const SHOULD_EXIST_REPORTS = [...REPORTS, 'topics-with-overrides'] as const;
 
 /** Checks the options that an action does not accept, in the order of Kafka's error messages. */
-function checkForbidden(line: TopicsLine): void {
+function checkForbidden(line: TopicsLine, io: CommandContext): void {
   const allExcept = (...allowed: TopicsAction[]) => ACTIONS.filter((action) => !allowed.includes(action));
   const refuse = (option: keyof typeof TOPICS_OPTIONS & string, actions: readonly TopicsAction[]) => {
     line.forbidWith(option, ...actions);
   };
   if (line.has('create')) line.forbidWith('replica-assignment', 'partitions', 'replication-factor');
-  if (line.has('alter')) {
+  if (altersConfigs(line, io)) {
+    if (line.has('replica-assignment')) line.require('partitions');
+  } else if (line.has('alter')) {
     const hint = ' (To alter topic configurations, the kafka-configs tool can be used.)';
     line.forbidCombination(['bootstrap-server', 'config'], ['alter'], hint);
     line.require('partitions');
@@ -64,7 +71,10 @@ function checkForbidden(line: TopicsLine): void {
 
 function checkLine(line: TopicsLine, io: CommandContext): TopicsAction {
   line.oneAction(ACTIONS, '--list, --describe, --create, --alter or --delete');
-  if (line.has('delete-config')) {
+  // Kafka 2 rejected these lines, where Kafka 4 would delete the whole topic.
+  if (io.tool?.oldSpellings.has('--zookeeper') || io.tool?.oldSpellings.has('--deleteConfig'))
+    line.forbidWith('delete-config', 'delete');
+  if (line.has('delete-config') && !altersConfigs(line, io)) {
     io.stderr.write(
       'delete-config option is no longer supported and deprecated since version 4.0. ' +
         'The config will be fully removed in future releases.\n',
@@ -82,26 +92,30 @@ function checkLine(line: TopicsLine, io: CommandContext): TopicsAction {
     }
   }
   if (!line.has('list') && !line.has('describe')) line.require('topic');
-  checkForbidden(line);
+  checkForbidden(line, io);
   return ACTIONS.find((action) => line.has(action)) ?? 'list';
 }
 
-/** Suggests the kafka-configs command for a user who typed `--alter --config`. */
+/** Suggests the kafka-configs command for a user who typed `--alter` with configs. */
 function configsAdvice(line: TopicsLine, io: CommandContext): CommandError {
   const topic = line.valuesGiven('topic')[0] ?? 'TOPIC';
-  const changes = line.valuesGiven('config').join(',');
-  const command = suggestOnTarget(io, io.calledAs.replace('topics', 'configs'), [
+  const added = line.valuesGiven('config').map((config) => config.replace(/=([^=[]*,[^=]*)$/, '=[$1]'));
+  const changes = Object.entries({ '--add-config': added, '--delete-config': line.valuesGiven('delete-config') });
+  const words = changes.flatMap(([option, values]) => (values.length > 0 ? [option, values.join(',')] : []));
+  const command = suggestOnTarget(io, io.calledAs.replace(/topics?/, 'configs'), [
     '--alter',
     '--topic',
     topic,
-    '--add-config',
-    changes,
+    ...words,
   ]);
   return usageError(`the configs of a topic are changed by another tool:\n  ${command}`);
 }
 
 export const tool = joptTool(SPEC, async (given, io) => {
-  if (io.terminal.stderr && given.has('alter') && given.has('config')) throw configsAdvice(given, io);
+  // Beside --partitions, Kafka 4 accepts and ignores --delete-config.
+  const meansConfigs = given.has('config') || (given.has('delete-config') && !given.has('partitions'));
+  if (io.terminal.stderr && given.has('alter') && meansConfigs && !altersConfigs(given, io))
+    throw configsAdvice(given, io);
   const prompts = canAsk(io) && given.count(...ACTIONS) === 1;
   const line = prompts ? await (await import('./questions.ts')).completeLine(given, io) : given;
   const action = checkLine(line, io);

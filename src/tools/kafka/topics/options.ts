@@ -1,3 +1,4 @@
+import type { CommandContext } from '../../framework/context.ts';
 import { TOPIC_CONFIG_LIST } from '../admin/config-names.ts';
 import type { CommandLine } from '../parsers/command-line.ts';
 import {
@@ -70,3 +71,10 @@ export const TOPICS_OPTIONS = {
 export type TopicsLine = CommandLine<typeof TOPICS_OPTIONS>;
 
 export const ACTIONS = ['create', 'list', 'alter', 'describe', 'delete'] as const;
+
+/** True for `--alter` with `--config` or `--delete-config`, which worked only with `--zookeeper`. */
+export function altersConfigs(line: TopicsLine, io: CommandContext): boolean {
+  return (
+    io.tool?.oldSpellings.has('--zookeeper') === true && line.has('alter') && line.count('config', 'delete-config') > 0
+  );
+}

@@ -14,7 +14,7 @@ const USAGE = 'USAGE: zookeeper-server-start [-daemon] zookeeper.properties\n';
 const HELP = `${examplesText(EXAMPLES, 'zookeeper-server-start')}
 Runs a KRaft controller in ZooKeeper's place, at the file's clientPort and with
 its data in dataDir/ottla. New brokers whose zookeeper.connect names it join one
-cluster. ZooKeeper's own protocol is not served.
+cluster. It answers ruok, srvr and stat, but not ZooKeeper's own protocol.
 
 ${USAGE}`;
 

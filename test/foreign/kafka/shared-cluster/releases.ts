@@ -52,7 +52,7 @@ const KRAFT: Release = {
   },
 };
 
-const WITH_ZOOKEEPER: Release = {
+export const WITH_ZOOKEEPER: Release = {
   version: '2.8',
   script: join(repository, 'test/kafka/kafka-2.8'),
   mainClasses: {
@@ -102,14 +102,19 @@ function assertRuns({ exit, stderr }: BackgroundProcess): void {
   if (exit !== undefined) throw new Error(`Java ended with ${exit.code}: ${stderr.slice(-3000)}`);
 }
 
-/** Starts the JVM of a release's tools. The returned function runs one of them. */
-export function startTools(release: Release, defer: Defer): (tool: ToolName, args: string[]) => Promise<ToolResult> {
+/** Starts the JVM of a release's tools. The returned function runs one of them, or a main class. */
+export function startTools(
+  release: Release,
+  defer: Defer,
+): (tool: ToolName | `kafka.${string}`, args: string[]) => Promise<ToolResult> {
   const jvm = new BackgroundProcess(release.script, ['run-class', join(repository, 'test/kafka/Tools.java')]);
   defer(() => jvm.stop('SIGKILL'));
   let runs = 0;
   return async (tool, args) => {
     const index = runs++;
-    jvm.child.stdin.write(`${[release.mainClasses[tool], ...args].join('\t')}\n`);
+    jvm.child.stdin.write(
+      `${[tool in release.mainClasses ? release.mainClasses[tool as ToolName] : tool, ...args].join('\t')}\n`,
+    );
     const resultLine = (): string | undefined => {
       assertRuns(jvm);
       return jvm.stdout.split('\n').slice(0, -1)[index];

@@ -200,6 +200,6 @@ test('only the commands that run or show local brokers have no target', () => {
       .sort()
       .join(' '),
   ).toBe(
-    'cluster completion compose exec kafka-dump-log kafka-run-class kafka-server-start kafka-server-stop kafka-storage logs profile ps purge restart serve start status stop zookeeper-server-start zookeeper-server-stop',
+    'cluster completion compose exec kafka-dump-log kafka-run-class kafka-server-start kafka-server-stop kafka-storage logs profile ps purge restart serve start status stop zookeeper-server-start zookeeper-server-stop zookeeper-shell',
   );
 });

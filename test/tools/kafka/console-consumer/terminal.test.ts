@@ -47,12 +47,12 @@ test('a timeout before a broker has answered leaves the reason on the screen', a
   );
 });
 
-test('a misspelt topic is reported and not created', async () => {
+test('a misspelt topic is reported, and auto-created as in a pipe', async () => {
   const { stderr } = await bench.run(consumer, ['--topic', 'ordres', '--timeout-ms', '1500'], { terminal: true });
   expect(stderr).toBe(
-    'unknown topic "ordres". Did you mean orders?\nWaiting until it is created.\nProcessed a total of 0 messages\n',
+    'unknown topic "ordres". Did you mean orders?\nThe broker creates it now, unless auto-creation is off.\nProcessed a total of 0 messages\n',
   );
   const client = await KafkaClient.create('admin', new Map([['bootstrap.servers', bench.broker.bootstrapServers]]));
-  expect((await listTopics(client)).map(({ name }) => name)).toEqual(['orders']);
+  expect((await listTopics(client)).map(({ name }) => name)).toEqual(['orders', 'ordres']);
   client.close();
 });

@@ -2,12 +2,11 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { tool as consumer } from '../../../../src/tools/kafka/console-consumer/command.ts';
 import { tool as producer } from '../../../../src/tools/kafka/console-producer/command.ts';
-import { tool as runClass } from '../../../../src/tools/kafka/run-class/command.ts';
 import { tool as topics } from '../../../../src/tools/kafka/topics/command.ts';
 import { command as produce } from '../../../../src/tools/ottla/produce/command.ts';
 import { ToolBench } from '../../../support/tool-bench.ts';
 import type { Runnable } from '../../../support/tool-io.ts';
-import { runCaptured, runTool, TestIo } from '../../../support/tool-io.ts';
+import { runTool, TestIo } from '../../../support/tool-io.ts';
 
 let bench: ToolBench;
 beforeAll(async () => {
@@ -25,13 +24,8 @@ function piped(tool: Runnable, line: string) {
 }
 
 describe('a removed option', () => {
-  test.each([
-    ['bootstrap-servers', 'Use --bootstrap-server.'],
-    ['new-consumer', 'Leave it out.'],
-  ])("--%s is refused with today's form", async (name, advice) => {
-    const stderr = `kafka-console-consumer: Kafka has removed --${name}. ${advice}\n`;
-    expect(await atTerminal(consumer, `--${name} orders`)).toEqual({ code: 1, stdout: '', stderr });
-    expect((await bench.run(consumer, [`--${name}`])).stderr).toContain(`${name} is not a recognized option\n`);
+  test("of another tool is rejected with today's name", async () => {
+    expect((await atTerminal(consumer, '--bootstrap-servers a')).stderr).toContain('Did you mean --bootstrap-server?');
   });
 
   test('is only an unknown one in a tool that lacks its successor', async () => {
@@ -42,15 +36,20 @@ describe('a removed option', () => {
 describe('a removed class', () => {
   const TODAY = 'Today it is: --formatter org.apache.kafka.tools.consumer.';
   test.each([
-    ['kafka.tools.DefaultMessageFormatter', 'Leave --formatter out'],
-    ['kafka.tools.NoOpMessageFormatter', `${TODAY}NoOpMessageFormatter`],
-    ['kafka.coordinator.group.GroupMetadataManager$OffsetsMessageFormatter', `${TODAY}OffsetsMessageFormatter`],
+    ['DefaultMessageFormatter', 'Leave --formatter out'],
+    ['NoOpMessageFormatter', `${TODAY}NoOpMessageFormatter`],
+    ['kafka.coordinator.group.GroupMetadataManager\\$OffsetsMessageFormatter', `${TODAY}OffsetsMessageFormatter`],
     ['kafka.coordinator.transaction.TransactionLog', `${TODAY}TransactionLogMessageFormatter`],
     ['com.example.Mine', 'loads no Java classes'],
   ])('the formatter %s gets a sentence', async (name, advice) => {
     const { code, stderr } = await atTerminal(consumer, `--topic orders --formatter ${name}`);
-    expect([code, stderr.split('\n')[0]]).toEqual([1, `kafka-console-consumer: there is no formatter "${name}".`]);
+    expect([code, stderr.split('\n')[0]]).toEqual([
+      1,
+      `kafka-console-consumer: there is no formatter ${JSON.stringify(name)}.`,
+    ]);
     expect(stderr).toContain(advice);
+    const suggested = /--formatter org\S+/.exec(stderr)?.[0] ?? '';
+    expect((await atTerminal(consumer, `--topic orders --max-messages 0 ${suggested}`.trim())).code).toBe(0);
   });
 
   test('in a script, a missing formatter is refused before the notice about --property, as in Kafka', async () => {
@@ -59,24 +58,10 @@ describe('a removed class', () => {
   });
 
   test('the line reader gets a sentence, and a script the exception', async () => {
-    const line = '--topic orders --line-reader kafka.tools.LineMessageReader';
+    const line = '--topic orders --line-reader kafka.LineMessageReader';
     expect((await atTerminal(producer, line)).stderr).toContain('Leave --line-reader out: this one is the default.');
-    const stderr = 'java.lang.ClassNotFoundException: kafka.tools.LineMessageReader\n';
+    const stderr = 'java.lang.ClassNotFoundException: kafka.LineMessageReader\n';
     expect(await bench.run(producer, line.split(' '))).toEqual({ code: 1, stdout: '', stderr });
-  });
-
-  test.each([
-    [
-      'kafka.tools.GetOffsetShell --broker-list a:1 --topic t',
-      '  kafka-get-offsets --bootstrap-server a:1 --topic t\n',
-    ],
-    ['kafka.admin.TopicCommand --zookeeper z:2181 --list', '  kafka-topics --bootstrap-server localhost:9092 --list\n'],
-    ['org.apache.kafka.tools.LogDirsCommand --broker-list 1', '  kafka-log-dirs --broker-list 1\n'],
-    ['kafka.admin.ConfigCommand --add-config password=x', 'password=[hidden]'],
-    ['com.example.GetOffsetShell', 'ottla help --all lists its tools.\n'],
-  ])("kafka-run-class %s fails, and names today's command", async (line, answer) => {
-    const stderr = expect.stringContaining(answer);
-    expect(await runCaptured(runClass, line.split(' '))).toEqual({ code: 1, stdout: '', stderr });
   });
 });
 

@@ -45,6 +45,7 @@ export function placeController(start: Start): Placement {
       clusterId: meta === undefined ? newClassicClusterId(io.random) : undefined,
       // With eligible leader replicas, the controller's min.insync.replicas would override that of the brokers' files (KIP-966).
       featureLevels: new Map([...BOOTSTRAP_FEATURE_LEVELS].filter(([name]) => name !== ELR_VERSION)),
+      answersFourLetterCommands: true,
       // A broker shares its settings before it connects, so they are in effect before its first request.
       onConnection: () => readSettings(),
       onOpened({ config }) {

@@ -1,0 +1,38 @@
+import { elect } from '../leader-election/command.ts';
+import { LEADER_ELECTION_OPTIONS } from '../leader-election/options.ts';
+import { CommandLine } from '../parsers/command-line.ts';
+import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
+import { ADMIN_CONFIG, HELP_AND_VERSION, text } from '../parsers/option-types.ts';
+import { messageAndTrace } from '../runner/failures.ts';
+
+const OPTIONS = {
+  ...HELP_AND_VERSION,
+  'bootstrap-server': text('host:port', 'The brokers to connect to.'),
+  'admin.config': ADMIN_CONFIG,
+  'path-to-json-file': text(
+    'file',
+    'The partitions, as {"partitions": [{"topic": "orders", "partition": 0}]}. By default, all partitions.',
+  ),
+};
+
+const SPEC: CommandLineSpec<typeof OPTIONS> = {
+  name: 'kafka-preferred-replica-election',
+  summary: 'Elect preferred leaders, with the options of Kafka 2',
+  answersInJson: true,
+  options: OPTIONS,
+  helpSentence: 'This tool moves the leadership of partitions back to their preferred replicas.',
+  parserErrors: 'message and trace',
+  connects: { writes: true, oldConfig: 'admin.config' },
+  failure: messageAndTrace,
+  examples: { '--bootstrap-server localhost:9092': 'Elect the preferred leader of every partition' },
+};
+
+export const tool = joptTool(SPEC, (line, io) => {
+  // The target already has the settings of this file.
+  const options = line.options.filter(({ name }) => name !== 'admin.config');
+  const scope = line.has('path-to-json-file') ? [] : ['--all-topic-partitions'];
+  return elect(
+    new CommandLine(LEADER_ELECTION_OPTIONS, options, line.words).with(['--election-type', 'preferred', ...scope]),
+    io,
+  );
+});
