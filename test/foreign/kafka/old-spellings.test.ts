@@ -125,7 +125,7 @@ describe.skipIf(isMissing(apacheKafka))('Kafka 2.8', { timeout: 180_000 }, () =>
         .replace(/"timestamp":"\d+"/, '')
         .split('\n')
         .sort();
-    expect(linesOf((await ottla(['zookeeper-shell', zooKeeper], { address, stdin })).stdout)).toEqual(
+    expect(linesOf((await ottla(`ottla -b ${address} zookeeper-shell ${zooKeeper}`, { stdin })).stdout)).toEqual(
       linesOf(shell.stdout),
     );
   });

@@ -66,7 +66,7 @@ describe('options', () => {
     'console-consumer': '--topic t --partition 0 --offset 0 --max-messages 1',
     'console-producer': '--topic scratch',
     'consumer-groups': '--list',
-    'consumer-perf-test': '--topic scratch --num-records 1',
+    'consumer-perf-test': '--topic t --num-records 1 --command-property enable.auto.commit=false',
     'get-offsets': '--topic t',
     'streams-application-reset': '--application-id app',
     topics: '--list',
@@ -102,6 +102,16 @@ describe('options', () => {
     const line = 'kafka-preferred-replica-election AT --path-to-json-file election.json --admin.config';
     expect(await runOld(`${line} admin.properties`)).toBe('Valid replica already elected for partitions t-0\n');
     expect((await attempt(`${line} missing.properties`)).code).toBe(1);
+  });
+
+  test('kafka-acls --authorizer-properties removes only what a pipe confirms', async () => {
+    const acls = 'kafka-acls AT --authorizer-properties zookeeper.connect=z';
+    const acl = '--allow-principal User:bob --operation All --cluster kafka-cluster';
+    expect((await run(`${acls} --add ${acl}`, { terminal: true })).stderr).not.toContain('belongs to no option');
+    for (const stdin of ['', 'n\n', 'y\n']) {
+      expect((await attempt(`${acls} --remove ${acl}`, { stdin })).code).toBe(stdin === '' ? 1 : 0);
+      expect((await runOld(`${acls} --list`)).includes('User:bob')).toBe(stdin !== 'y\n');
+    }
   });
 
   test('kafka-configs --zookeeper sets both mechanisms and a quota, or nothing', async () => {
@@ -221,4 +231,12 @@ describe('kafka-run-class', () => {
     const { stdout } = await run(suggestionIn(stderr).replace('console-consumer', '$& --max-messages 1'));
     expect(stdout).not.toContain('Error');
   });
+});
+
+test.each([
+  'kafka-topics --zookeeper z --list',
+  'kafka-run-class kafka.admin.TopicCommand --zookeeper z --list',
+  'kafka-run-class org.apache.zookeeper.ZooKeeperMain -server z/kafka ls /brokers/topics',
+])('a target before %s replaces the ZooKeeper address', async (line) => {
+  expect((await run(`ottla AT ${line}`)).stdout).toContain('purged');
 });

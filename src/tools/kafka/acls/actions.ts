@@ -1,3 +1,4 @@
+import { createInterface } from 'node:readline';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { groupBy } from '../../../client/admin/by-topic.ts';
 import {
@@ -100,14 +101,32 @@ function filtersOf({ resource, entries }: ResourceEntries): AclFilter[] {
   return (entries.length === 0 ? [ANY_ENTRY] : entries).map((entry) => ({ ...resource, ...entry }));
 }
 
-/** Ends like Kafka's tool when it has no console for its question. */
-function failWithoutConsole({ resource, entries }: ResourceEntries, io: CommandContext): never {
+function questionText({ resource, entries }: ResourceEntries): string {
   const where = `resource filter \`${patternText(resource)}\``;
   const acls = entries.map((entry) => ({ ...resource, ...entry }));
   const what =
     acls.length === 0 ? `delete all ACLs for ${where}` : `remove ACLs: \n ${entryLines(acls)}\n from ${where}`;
+  return `Are you sure you want to ${what}? (y/n)\n`;
+}
+
+/** Reads one answer for each resource from stdin, like the releases that had `--authorizer-properties`. */
+async function confirmedOnStdin(requested: readonly ResourceEntries[], io: CommandContext): Promise<AclFilter[]> {
+  const answers = createInterface({ input: io.stdin })[Symbol.asyncIterator]();
+  const filters: AclFilter[] = [];
+  for (const each of requested) {
+    io.stdout.write(questionText(each));
+    const answer = await answers.next();
+    if (answer.done) throw usageError('cannot prompt for confirmation', 'Add --force.');
+    if (answer.value.toLowerCase() === 'y') filters.push(...filtersOf(each));
+  }
+  io.stdin.destroy();
+  return filters;
+}
+
+/** Ends like Kafka's tool when it has no console for its question. */
+function failWithoutConsole(first: ResourceEntries, io: CommandContext): never {
   if (io.terminal.stderr) throw usageError('cannot prompt for confirmation', 'Add --force.');
-  io.stdout.write(`Are you sure you want to ${what}? (y/n)\n`);
+  io.stdout.write(questionText(first));
   throw new JavaException(
     'java.lang.NullPointerException',
     'Cannot invoke "java.io.Console.readLine()" because the return value of "java.lang.System.console()" is null',
@@ -115,8 +134,14 @@ function failWithoutConsole({ resource, entries }: ResourceEntries, io: CommandC
 }
 
 /** Shows the ACLs that would be removed, and asks. Returns those ACLs: one that is added meanwhile must stay. */
-async function confirmedFilters({ admin, io }: Run, filters: readonly AclFilter[]): Promise<readonly AclFilter[]> {
-  const acls = await matchingAcls(admin, filters);
+async function confirmedFilters(
+  { admin, line, io }: Run,
+  requested: readonly ResourceEntries[],
+): Promise<readonly AclFilter[]> {
+  if (!io.terminal.stdin && line.output === 'text' && io.tool?.oldSpellings.has('--authorizer-properties'))
+    return confirmedOnStdin(requested, io);
+  if (!canAsk(io) && requested[0] !== undefined) failWithoutConsole(requested[0], io);
+  const acls = await matchingAcls(admin, requested.flatMap(filtersOf));
   if (acls.length === 0) return [];
   draw(io, await aclTable(acls, io.columns));
   await askBeforeDeletion(io, 'Remove these ACLs?');
@@ -128,8 +153,7 @@ export async function removeAcls(run: Run): Promise<void> {
   const { admin, line, io } = run;
   const requested = requestedAcls(line);
   const isForced = line.has('force');
-  if (!isForced && !canAsk(io) && requested[0] !== undefined) failWithoutConsole(requested[0], io);
-  const filters = isForced ? requested.flatMap(filtersOf) : await confirmedFilters(run, requested.flatMap(filtersOf));
+  const filters = isForced ? requested.flatMap(filtersOf) : await confirmedFilters(run, requested);
   const removed = new Map<string, Acl>();
   for (const result of filters.length === 0 ? [] : await asExecution(deleteAcls(admin, filters))) {
     if (result instanceof KafkaError) throw executionException(result);

@@ -15,6 +15,11 @@ const SPEC: CommandLineSpec<typeof ACLS_OPTIONS> = {
   parserErrors: 'message and usage',
   connects: { writes: ['add', 'remove'], destroys: ['remove'] },
   failure,
+  // Many guides write `--cluster kafka-cluster`. That is the resource's only name, so it is no stray word.
+  respell: (line) =>
+    line.options.some(({ name }) => name === 'cluster')
+      ? { ...line, leftOver: line.leftOver.filter((word) => word !== 'kafka-cluster') }
+      : undefined,
   examples: {
     '--bootstrap-server localhost:9092 --list': 'List all ACLs',
     '--bootstrap-server localhost:9092 --add --allow-principal User:bob --producer --topic orders':

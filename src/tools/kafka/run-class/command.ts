@@ -71,4 +71,4 @@ async function run(argv: readonly string[], io: CommandContext): Promise<number>
   );
 }
 
-export const tool: Tool = { name: 'kafka-run-class', summary: SUMMARY, examples: EXAMPLES, run };
+export const tool: Tool = { name: 'kafka-run-class', summary: SUMMARY, examples: EXAMPLES, takesTarget: true, run };

@@ -37,7 +37,8 @@ function runAndReport(
 ): Promise<number> {
   return withDiagnostics(io, async () => {
     try {
-      if (tool.connects === undefined && io.target.options !== undefined) throw new TargetError(NEEDS_NO_TARGET);
+      if ((tool.connects ?? tool.takesTarget) === undefined && io.target.options !== undefined)
+        throw new TargetError(NEEDS_NO_TARGET);
       const exitCode = await work(
         ioWith(io, { stdout: untilReadOnlyError(io.stdout, run), stderr: untilReadOnlyError(io.stderr, run) }),
       );

@@ -50,6 +50,8 @@ export interface ToolDeclaration {
   /** The parser of a tool that uses argparse4j. */
   readonly parser?: ArgumentParser;
   readonly connects?: Connection;
+  /** True for a script that takes a target before its name, as in `ottla -b host:9092 zookeeper-shell`. */
+  readonly takesTarget?: true;
   /** True when `--output json` gives one document. Other tools print records or a report line by line. */
   readonly answersInJson?: true | undefined;
   /** True when the tool prompts for missing arguments instead of printing its help. */

@@ -14,29 +14,26 @@ import { readZnodes, SERVED_PATH, withoutBrokers, type Znodes } from './znodes.t
 const SERVED =
   'Only ls [-R] PATH and get PATH work, for /brokers/ids, /brokers/topics, /config/topics, /controller and /cluster/id.';
 
-export interface ShellTarget {
-  /** ZooKeeper's address, with or without a chroot. */
-  readonly connect: string;
-  /** Replaces the local cluster that has this address. */
-  readonly bootstrapServer: string | undefined;
-}
+/** A cluster that is named before the tool replaces the one at ZooKeeper's address. */
+const isNamed = ({ target: { options } }: CommandContext): boolean =>
+  (options?.bootstrapServer ?? options?.profile) !== undefined;
 
 const isAtOrBelow = (path: string, parent: string): boolean => `${path}/`.startsWith(`${parent}/`);
 
-async function znodesOfCluster(
-  { connect, bootstrapServer }: ShellTarget,
-  path: string,
-  io: CommandContext,
-): Promise<Znodes> {
-  const owners = bootstrapServer === undefined ? localOwners(io) : [];
+async function znodesOfCluster(connect: string, path: string, io: CommandContext): Promise<Znodes> {
+  const owners = isNamed(io) ? [] : localOwners(io);
   const controller = controllerOf(connect, owners);
   // Start scripts poll /brokers/ids. Only a broker can list the topics of a cluster that has had brokers.
   if (controller?.isBrokerRunning === false && (controller.keys.length === 0 || !/topics|cluster/.test(path)))
     return withoutBrokers();
   const profile = chooseOwner(connect, owners);
-  const isAssumed = (profile ?? bootstrapServer) === undefined;
+  const isAssumed = profile === undefined && !isNamed(io);
   if (isAssumed) await checkLocalBroker();
-  const question = { profile, bootstrapServer: isAssumed ? LOCAL_BROKER : bootstrapServer };
+  const question = {
+    ...io.target.options,
+    ...(profile && { profile }),
+    ...(isAssumed && { bootstrapServer: LOCAL_BROKER }),
+  };
   const target = await settleTarget(question, { isAssumed, imitatesKafka: true }, io);
   const properties = settingsOf(target, io.cwd);
   const protocol = properties.get('security.protocol') ?? 'PLAINTEXT';
@@ -46,18 +43,18 @@ async function znodesOfCluster(
 }
 
 /** The znodes at and below `path`, by their paths from there. A cluster's chroot may be in the address, in the path, or in both. */
-async function subtree(target: ShellTarget, path: string, io: CommandContext): Promise<Znodes> {
-  const { chroot: typed } = parseConnect(target.connect);
+async function subtree(connect: string, path: string, io: CommandContext): Promise<Znodes> {
+  const { chroot: typed } = parseConnect(connect);
   const absolute = typed + path;
-  const known = target.bootstrapServer === undefined ? chrootsAt(target.connect, localOwners(io)) : [];
+  const known = isNamed(io) ? [] : chrootsAt(connect, localOwners(io));
   const chroots = known.length > 0 ? known : [typed];
   const all: Znodes = new Map(chroots.map((each) => [each, null]));
   const chroot = chroots.sort().findLast((each) => isAtOrBelow(absolute, each));
   if (chroot !== undefined) {
     const inner = absolute.slice(chroot.length);
     if (!SERVED_PATH.test(inner)) throw usageError(`the znode ${JSON.stringify(absolute)} is not served`, SERVED);
-    const connect = target.connect.replace(/\/.*/s, '') + chroot;
-    for (const [at, data] of await znodesOfCluster({ ...target, connect }, inner, io)) all.set(chroot + at, data);
+    const cluster = connect.replace(/\/.*/s, '') + chroot;
+    for (const [at, data] of await znodesOfCluster(cluster, inner, io)) all.set(chroot + at, data);
   }
   return new Map(
     [...all].filter(([at]) => isAtOrBelow(at, absolute)).map(([at, data]) => [at.slice(absolute.length), data]),
@@ -76,7 +73,7 @@ function childrenOf(znodes: Znodes): (parent: string) => string[] {
 }
 
 /** Resolves to false when the znode does not exist. Throws for a command that is rejected or fails. */
-export async function execute(target: ShellTarget, words: readonly string[], io: CommandContext): Promise<boolean> {
+export async function execute(connect: string, words: readonly string[], io: CommandContext): Promise<boolean> {
   const [, command, typed] = /^(ls|ls -R|get) (\S+)$/.exec(words.join(' ')) ?? [];
   if (typed === undefined) {
     const what = /^(?:ls|get)$/.test(words[0] ?? '') ? words.join(' ') : words[0];
@@ -85,7 +82,7 @@ export async function execute(target: ShellTarget, words: readonly string[], io:
   if (!typed.startsWith('/')) throw terse('Path must start with / character', 'USAGE_ERROR');
   if (/.\/$/.test(typed)) throw terse('Path must not end with / character', 'USAGE_ERROR');
   const path = typed === '/' ? '' : typed;
-  const znodes = await subtree(target, path, io);
+  const znodes = await subtree(connect, path, io);
   const children = childrenOf(znodes);
   const descendants = (parent: string): string[] => {
     const paths = children(parent).map((name) => `${parent}/${name}`);

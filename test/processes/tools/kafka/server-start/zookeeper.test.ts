@@ -14,7 +14,7 @@ test("the controller in ZooKeeper's place serves the steps of a start script", a
     ottla(line.replace('ZK', `localhost:${port}`), { env, ...options });
   const shell = async (line: string) => {
     const { code, stdout, stderr } = await tool(`zookeeper-shell ${line}`);
-    expect(stderr).toContain("answered from the local cluster's metadata");
+    expect(stderr).toContain("answered from the cluster's metadata");
     return code === 0 ? stdout.split('\n')[5] : `${code}: ${stderr.split('\n')[1]}`;
   };
   const send = (word: string, to = port) => text(connect(to, '127.0.0.1').end(word));
