@@ -90,11 +90,18 @@ test.each(IS_FULL_RUN ? [20] : [3])(
     ).toBe(0);
     const { code, stdout } = await run(`acls delete --yes ${topics}`);
     expect([code, stdout.trim().split('\n').at(-1)]).toEqual([0, `Deleted ${thousands},000 ACLs.`]);
-    expect(proxy.takeTraffic().requests).toMatchObject({ DeleteAcls: thousands });
+    expect(proxy.takeTraffic().requests).toMatchObject({ DeleteAcls: 4 * thousands });
     expect(JSON.parse((await run('acls --json')).stdout)).toMatchObject([{ resourceName: 'kept' }]);
   },
   120_000,
 );
+
+test('kafka-acls --remove --force sends a request for each resource', async () => {
+  const proxy = await DelayingProxy.start(await startBroker());
+  onTestFinished(() => proxy.close());
+  await ottla('kafka-acls --remove --force --topic a --topic b', { address: proxy.bootstrap });
+  expect(proxy.takeTraffic().requests).toMatchObject({ DeleteAcls: 2 });
+});
 
 let confirm: () => Promise<boolean>;
 answerPrompts(() => confirm());

@@ -42,6 +42,7 @@ test('Confluent Cloud lists a service account under its number, unless the filte
       stderr: '',
     });
   expect((await run('acls list')).json).toMatchObject([{ principal: 'User:4711' }]);
+  expect((await run('acls --list --principal User:sa-abc')).json).toHaveLength(1);
   expect((await run('acls delete --principal sa-abc --principal other -y')).json).toMatchObject([{ deleted: true }]);
   expect((await run('acls list')).json).toEqual([]);
 });

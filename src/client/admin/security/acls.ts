@@ -58,7 +58,7 @@ export async function describeAcls(
 }
 
 /** A controller changes at most 10,000 ACLs at once, and Kafka's compares each filter of a request with every ACL. */
-const BATCH_SIZE = 1000;
+const BATCH_SIZE = 250;
 
 type OnSend = (batch: readonly AclFilter[]) => void;
 

@@ -153,13 +153,15 @@ export async function removeAcls(run: Run): Promise<void> {
   const { admin, line, io } = run;
   const requested = requestedAcls(line);
   const isForced = line.has('force');
-  const filters = isForced ? requested.flatMap(filtersOf) : await confirmedFilters(run, requested);
+  // Like Kafka's tool, --force sends a request for each resource: a controller removes at most 10,000 ACLs at once.
+  const requests = isForced ? requested.map(filtersOf) : [await confirmedFilters(run, requested)];
   const removed = new Map<string, Acl>();
-  for (const result of filters.length === 0 ? [] : await asExecution(deleteAcls(admin, filters))) {
-    if (result instanceof KafkaError) throw executionException(result);
-    throwFirst(result.map(({ error }) => error));
-    for (const { acl } of result) removed.set(aclKey(acl), acl);
-  }
+  for (const filters of requests)
+    for (const result of filters.length === 0 ? [] : await asExecution(deleteAcls(admin, filters))) {
+      if (result instanceof KafkaError) throw executionException(result);
+      throwFirst(result.map(({ error }) => error));
+      for (const { acl } of result) removed.set(aclKey(acl), acl);
+    }
   if (line.output === 'json') printJson(io, { removed: [...removed.values()].map(aclJson) });
   else if (!io.terminal.stdout) return;
   else if (removed.size === 0) io.stdout.write('No ACL matches, so nothing was removed.\n');
@@ -181,7 +183,8 @@ export async function listAcls({ admin, line, io }: Run): Promise<void> {
     ...resource,
     ...ANY_ENTRY,
   }));
-  const all = await matchingAcls(admin, filters);
+  const named = filters.flatMap((filter) => principals.map((principal) => ({ ...filter, principal })));
+  const all = await matchingAcls(admin, principals.length === 0 ? filters : named);
   const acls = all.filter(({ principal }) => principals.length === 0 || principals.includes(principal));
   if (line.output === 'json') printJson(io, acls.map(aclJson));
   else if (io.terminal.stdout) {

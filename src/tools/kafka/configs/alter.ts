@@ -8,8 +8,10 @@ import {
 } from '../../../client/admin/security/scram.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { IP_QUOTA_CONFIGS, USER_AND_CLIENT_QUOTA_CONFIGS } from '../../../configs/client-metrics-configs.ts';
+import { scramNameWarning } from '../../../security/sasl/scram-names.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { printLine } from '../../framework/render.ts';
+import { warn } from '../../framework/warnings.ts';
 import { readSettingsFile } from '../../targeting/command-config.ts';
 import { suggestOnTarget } from '../../targeting/suggested-command.ts';
 import { addressOf, asExecution, withAdmin } from '../admin/admin-session.ts';
@@ -256,6 +258,8 @@ export async function alter(line: ConfigsLine, entities: Entities, io: CommandCo
     } else if (name === '') io.stdout.write(`Completed updating default config for ${type} in the cluster.\n`);
     else printLine(io, `Completed updating config for ${nounOf(type)} ${name}.`);
     if (type === 'brokers' && io.terminal.stderr) pointToLoggers(io, name ?? '', added);
+    const warning = type === 'users' && [...added.keys()].some(isScram) && scramNameWarning(name ?? '');
+    if (warning && io.terminal.stderr) warn(io, warning);
     if (type === 'users' && io.terminal.stderr) await pointToOtherMechanism(admin, name ?? '', { added, deleted }, io);
   });
 }

@@ -11,6 +11,7 @@ import { CommandLine } from './command-line.ts';
 import { JoptError } from './jopt-error.ts';
 import { type OptionToken, scanOptions, type TokenizedLine } from './jopt-tokens.ts';
 import { joptUsage } from './jopt-usage.ts';
+import { withRestoredLists } from './list-options.ts';
 import { type OptionDeclarations, text } from './option-types.ts';
 import { checkOptions } from './options.ts';
 
@@ -140,7 +141,8 @@ export function joptTool<D extends OptionDeclarations>(
     }
     const run = async (filledIn: readonly OptionToken[], io: CommandContext): Promise<number> => {
       const words = [...filledIn.flatMap(({ name, value = '' }) => [`--${name}`, value]), ...scanned.words];
-      const line = new CommandLine(spec.options, [...filledIn, ...scanned.options.map(withTodaysClass)], words);
+      const options = withRestoredLists(spec.name, scanned.options.map(withTodaysClass), io);
+      const line = new CommandLine(spec.options, [...filledIn, ...options], words);
       spec.beforeChecks?.(words, io);
       try {
         if (error !== undefined) throw error;

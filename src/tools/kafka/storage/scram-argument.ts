@@ -40,7 +40,8 @@ function decodeBase64(text: string, what: string): Buffer {
 
 function components(text: string): Map<string, string> {
   const parts = new Map<string, string>();
-  for (const part of text.split(',')) {
+  // Kafka needs a name and a password, so a text without a comma has lost it to PowerShell.
+  for (const part of text.split(text.includes(',') ? ',' : / (?=(?:name|password|salt|saltedpassword|iterations)=)/)) {
     const at = part.indexOf('=');
     // After a password, this may be the rest of a password with a comma.
     if (at < 0) throw terse(`No equals sign found in SCRAM component: ${parts.has('password') ? '[hidden]' : part}`);

@@ -1,3 +1,4 @@
+import { restoreCommas } from '../../../base/text/lists.ts';
 import { isUuid, type Uuid } from '../../../base/uuid.ts';
 import { listOf } from '../../../configs/properties.ts';
 import { illegalArgument } from '../java/errors.ts';
@@ -48,7 +49,7 @@ function parseVoter(text: string): VoterArgument {
 
 /** Reads `--initial-controllers`: `0@host:port:directory,1@…`; sorted by id. Throws with Kafka's texts. */
 export function parseVoters(text: string): VoterArgument[] {
-  const parts = listOf(text);
+  const parts = listOf(restoreCommas(text));
   if (parts.length === 0) throw illegalArgument('No voters given.');
   const voters = parts.map(parseVoter);
   for (const [i, { id }] of voters.entries()) {

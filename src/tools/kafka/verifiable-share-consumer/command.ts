@@ -1,3 +1,4 @@
+import { restoreCommas } from '../../../base/text/lists.ts';
 import { AlterConfigOpType, ConfigResourceType, incrementalAlterConfigs } from '../../../client/admin/configs.ts';
 import { shareConfig } from '../../../client/consumer/share/share-config.ts';
 import { ShareConsumer } from '../../../client/consumer/share/share-consumer.ts';
@@ -48,7 +49,9 @@ function constantOf<T extends string>(enumClass: string, constants: readonly T[]
 
 function settingsOf(args: ParsedArguments): ReportSettings {
   const mode = constantOf(`${LOGGER}.AcknowledgementMode`, MODES, args.valueOf('acknowledgement-mode') ?? '');
-  const names = (args.valueOf('ack-pattern') ?? '').split(',').filter((name) => name !== '');
+  const names = restoreCommas(args.valueOf('ack-pattern') ?? '')
+    .split(',')
+    .filter((name) => name !== '');
   const pattern = names.map((name) => constantOf('org.apache.kafka.clients.consumer.AcknowledgeType', TYPES, name));
   if (pattern.length > 0 && mode === 'AUTO')
     refuse("--ack-pattern requires --acknowledgement-mode to be 'sync' or 'async', not 'auto'");

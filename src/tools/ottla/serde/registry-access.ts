@@ -41,9 +41,9 @@ function credentialsIn(pair: string, decode: (text: string) => string = String):
   return { user: decode(user), password: decode(rest.join(':')) };
 }
 
-/** A password may contain a comma, so only a comma before a scheme separates URLs. */
+/** A password may contain a comma, so only a comma before a scheme separates URLs. PowerShell turns it into a blank. */
 export function splitRegistryUrls(text: string): string[] {
-  return text.split(/,(?=\s*https?:\/\/)/i);
+  return text.split(/(?:,|(?<=[^\s,]) )(?=\s*https?:\/\/)/i);
 }
 
 /**

@@ -1,7 +1,9 @@
 /** Goal: a change of a SCRAM user reaches exactly the named user and mechanisms. The test authenticates to see which passwords work. */
-import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { startBroker } from '../../../../src/index.ts';
 import { GuardedBroker } from '../../../support/guarded-broker.ts';
 import { ottlaWith } from '../../../support/ottla.ts';
+import { removeFolder, temporaryFolder } from '../../../support/processes.ts';
 
 const SCRAM_MODULE = 'org.apache.kafka.common.security.scram.ScramLoginModule';
 const MECHANISMS = ['SCRAM-SHA-256', 'SCRAM-SHA-512'];
@@ -62,4 +64,17 @@ test('update adds no mechanism, and create overwrites none', async () => {
   expect(await passwordsOf('ann')).toEqual(['none', 'new']);
   expect((await ottla('users create ann --mechanism SCRAM-SHA-256')).code).toBe(0);
   expect(await passwordsOf('ann')).toEqual(['old', 'new']);
+});
+
+test('a start with another password keeps the iterations', async () => {
+  const dataDir = temporaryFolder();
+  onTestFinished(() => removeFolder(dataDir));
+  const runOnce = async (password: string, line: string) => {
+    await using started = await startBroker({ dataDir, users: { admin: 'secret', bob: password } });
+    const args = ['--command-config', broker.settingsFile(started.clientOptions().properties)];
+    return await ottla(line, { address: started.bootstrapServers, args });
+  };
+  await runOnce('old', 'kafka-configs --alter --user bob --add-config SCRAM-SHA-512=[iterations=5000,password=old]');
+  const [{ credentials }] = JSON.parse((await runOnce('new', 'users list bob --json')).stdout);
+  expect(credentials).toMatchObject([{ iterations: 4096 }, { iterations: 5000 }]);
 });

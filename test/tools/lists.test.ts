@@ -1,0 +1,108 @@
+/** Goal: a list whose commas PowerShell has turned into blanks works, or gets a warning. So does a name that can never match. */
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { parseTopicSpec, plainConfigs } from '../../src/configs/topic-spec.ts';
+import { collectPairs } from '../../src/tools/framework/options/values.ts';
+import { splitRegistryUrls } from '../../src/tools/ottla/serde/registry-access.ts';
+import { splitConfigs } from '../../src/tools/ottla/topics/configs.ts';
+import { GuardedBroker } from '../support/guarded-broker.ts';
+import { ottlaWith } from '../support/ottla.ts';
+
+let broker: GuardedBroker;
+const ottla = ottlaWith(() => ({ address: broker.address('PLAINTEXT'), env: { OTTLA_PASSWORD: 'secret' } }));
+const viaShim = (line: string) => ottla(line.split(' ').map((word) => word.replaceAll(',', ' ')));
+
+beforeAll(async () => {
+  broker = await GuardedBroker.start();
+  await ottla('topics create a b -p 3');
+  await ottla('produce a -p 2', { stdin: 'x\n' });
+  await ottla('consume a -g g -n 1');
+});
+afterAll(() => broker.close());
+
+test.each([
+  'consume a -p 0,2 -e',
+  'groups reset g --to earliest --dry-run -t a,b',
+  'groups reset g --to earliest --dry-run -t a:0,2',
+  'groups reset g --to earliest --dry-run -t a -p 0,2',
+  'topics alter b -c cleanup.policy=compact,delete,flush.ms=5 --json',
+  'topics alter b --delete-config cleanup.policy,flush.ms --json',
+  'kafka-configs --alter --topic b --add-config flush.ms=5,cleanup.policy=[compact,delete],segment.ms=9 --output json',
+  'kafka-configs --alter --user u --add-config producer_byte_rate=5,consumer_byte_rate=6 --output json',
+  'kafka-configs --alter --user u --add-config SCRAM-SHA-256=[iterations=5000,password=x]',
+  'kafka-consumer-groups --list --state stable,empty --type classic,consumer',
+  'kafka-consumer-groups --reset-offsets --group g --to-earliest --dry-run --topic a:0,2',
+  'kafka-get-offsets --topic a --partitions 0,2',
+  'kafka-get-offsets --topic-partitions a:0,b:1-',
+  'kafka-log-dirs --describe --topic-list a --broker-list 1,1',
+])('%s means the same with blanks', async (line) => {
+  expect(await viaShim(line)).toMatchObject({
+    code: 0,
+    stdout: (await ottla(line)).stdout,
+    stderr: expect.not.stringContaining('PowerShell'),
+  });
+});
+
+test('kafka-topics takes an assignment and a config with blanks', async () => {
+  await viaShim('kafka-topics --create --topic c --replica-assignment 1,1 --config cleanup.policy=compact,delete');
+  expect((await ottla('kafka-topics --describe --topic c')).stdout).toMatch(/PartitionCount: 2.*=compact,delete/);
+});
+
+test.each([
+  ['kafka-configs --alter --topic b --delete-config flush.ms,segment.ms --output json', '"flush.ms segment.ms"'],
+  ['kafka-configs --alter --broker 1 --add-config plugin.names=[a,b] --output json', '"a b"'],
+  ['kafka-log-dirs --describe --topic-list a,b', '"partitions":[]'],
+])('Kafka accepts %s with blanks, so it only gets a warning', async (line, output) => {
+  expect(await viaShim(line)).toEqual({
+    code: 0,
+    stdout: expect.stringContaining(output),
+    stderr: expect.stringContaining('in quotes'),
+  });
+});
+
+test('start options and registry URLs get their commas back, and paths and secrets keep their blanks', () => {
+  const { configs } = parseTopicSpec('t:1:1:cleanup.policy=compact delete retention.ms=1 hour');
+  expect(plainConfigs(configs, () => {})).toEqual({ 'cleanup.policy': 'compact,delete', 'retention.ms': '3600000' });
+  expect(collectPairs('listeners=A://:1 B://[::1]:2')).toEqual({ listeners: 'A://:1,B://[::1]:2' });
+  expect(collectPairs('log.dirs=/my logs')).toEqual({ 'log.dirs': '/my logs' });
+  expect(splitRegistryUrls('http://a http://b')).toEqual(['http://a', 'http://b']);
+  for (const name of ['ssl.key.password', 'listener.name.a.plain.sasl.jaas.config', 'plugin.rule'])
+    expect([...splitConfigs([`${name}=a b.c=d,e.f=g`]).typed]).toEqual([[name, 'a b.c=d,e.f=g']]);
+});
+
+test('an ACL whose topic has a blank can be deleted by that name', async () => {
+  await viaShim('kafka-acls --add --deny-principal User:eve --operation Read --topic c,d --topic c --topic d');
+  const deleted = async () => JSON.parse((await viaShim('acls delete -t c,d --yes --json')).stdout);
+  expect(await deleted()).toMatchObject([{ resourceName: 'c d' }]);
+  expect(await deleted()).toMatchObject([{ resourceName: 'c' }, { resourceName: 'd' }]);
+});
+
+test.each([
+  ['--deny-principal', 'User:ann,User:bob', /is one principal/],
+  ['--deny-principal', 'ann bob', /is one principal/],
+  ['--deny-principal', 'CN=ann O=shop', /never matches a certificate.*quotes/],
+  ['--deny-principal', 'app-*', /no wildcard/],
+  ['--deny-principal', 'CN=Ann Lee,O=shop', /^$/],
+  ['--deny-principal', '*', /^$/],
+  ['--deny-host', '192.0.2.1 192.0.2.2', /repeat the option/],
+  ['--group', 'g,h', /is one name/],
+  ['--topic', 'a/b', /never matches/],
+])('acls create %s %s keeps the name, and warns %s', async (option, name, warning) => {
+  const result = await ottla('acls create --deny-principal x --operation read -t z --json', { args: [option, name] });
+  expect(result).toEqual({
+    code: 0,
+    stdout: expect.stringContaining(`${name}"`),
+    stderr: expect.stringMatching(warning),
+  });
+});
+
+test.each([
+  ['users create zoë', 'can never authenticate'],
+  ['kafka-configs --alter --user zoé --add-config SCRAM-SHA-256=[password=x]', 'can never authenticate'],
+  ['users create ann,bob', 'is one user'],
+  ['users delete ann,eve --if-exists', 'is one name'],
+])('%s warns', async (line, warning) => {
+  expect(await ottla(line, { terminal: { stderr: true } })).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining(warning),
+  });
+});
