@@ -1,0 +1,122 @@
+/**
+ * The model of `ottla schemas`. Its neighbours differ in context, case or suffix, and already have each schema that the subject gets.
+ * Apache Kafka has no registry, so ottla's runs here, on the target's topic `_schemas`.
+ */
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
+import { expect, onTestFinished } from 'vitest';
+import { registryAt } from '../../registry/harness.ts';
+import { removeFolder, temporaryFolder } from '../../support/processes.ts';
+import { pick } from '../cases.ts';
+import { type Model, runJson, shuffled, type Target } from './target.ts';
+
+interface Version {
+  readonly version: number;
+  readonly schema: string;
+  readonly isDeleted?: true;
+}
+
+const present = (versions: readonly Version[]): Version[] => versions.filter(({ isDeleted }) => !isDeleted);
+const numbersOf = (versions: readonly Version[]): number[] => versions.map(({ version }) => version);
+
+/** Two of these schemas are compatible when they have the same type. */
+function schemaOf(type: string, variant: number): string {
+  return JSON.stringify({
+    type: 'record',
+    name: 'Order',
+    fields: [
+      { name: 'id', type },
+      { name: `note${variant}`, type: 'string', default: '' },
+    ],
+  });
+}
+const typeOf = (schema: string): string => JSON.parse(schema).fields[0].type;
+
+async function serveRegistry({ address }: Target): Promise<string> {
+  const registry = registryAt(address);
+  const server = createServer(async (request, response) => {
+    const [path = '', query] = (request.url ?? '').split('?');
+    const { status, contentType, body } = await registry.handle({
+      method: request.method ?? '',
+      path,
+      query: new URLSearchParams(query),
+      body: await buffer(request),
+      isForwarded: false,
+    });
+    response.writeHead(status, { 'content-type': contentType, connection: 'close' }).end(body);
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => {
+    server.close();
+    registry.close();
+  });
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+/** The versions of a subject: those that are present, and all that are not deleted permanently. */
+function read(url: string, subject: string): Promise<unknown[]> {
+  const reads = [false, true].map(async (deleted) => {
+    const response = await fetch(`${url}/subjects/${encodeURIComponent(subject)}/versions?deleted=${deleted}`);
+    return response.status === 404 ? [] : response.json();
+  });
+  return Promise.all(reads);
+}
+
+export const subjectModel: Model = async (target, random) => {
+  const [url, directory] = [await serveRegistry(target), temporaryFolder()];
+  onTestFinished(() => removeFolder(directory));
+  const subject = `orders${random.int(2 ** 30)}${pick(random, ['-value', '/v1', ' eu', '%41'])}`;
+  const neighbours = [`:.staging:${subject}`, subject.toUpperCase(), `${subject}x`];
+  const schemas = ['int', 'boolean', 'int', 'int', 'boolean', 'int', 'int', 'boolean'].map(schemaOf);
+  for (const name of neighbours.map(encodeURIComponent)) {
+    await fetch(`${url}/config/${name}`, { method: 'PUT', body: JSON.stringify({ compatibility: 'NONE' }) });
+    for (const schema of schemas)
+      await fetch(`${url}/subjects/${name}/versions`, { method: 'POST', body: JSON.stringify({ schema }) });
+  }
+  let state: Version[] = [];
+
+  async function expectRun(verb: string, words: string[], report: object): Promise<void> {
+    const result = await runJson(target, ['schemas', verb, subject, ...words, '--schema-registry', url]);
+    expect(result, result.line).toMatchObject(report);
+    expect(await read(url, subject), result.line).toEqual([numbersOf(present(state)), numbersOf(state)]);
+  }
+
+  async function register(schema: string): Promise<void> {
+    const file = join(directory, 'order.avsc');
+    writeFileSync(file, schema);
+    const isAccepted = present(state).every((it) => typeOf(it.schema) === typeOf(schema));
+    await expectRun('check', [file], { code: isAccepted ? 0 : 1 });
+    if (!isAccepted) return expectRun('create', [file], { code: 1 });
+    const version = Math.max(0, ...numbersOf(state)) + 1;
+    state.push({ version, schema });
+    for (const created of [true, false])
+      await expectRun('create', [file], { code: 0, json: [{ subject, version, created }] });
+    await expectRun('get', [], { code: 0, json: { subject, version, schema } });
+  }
+
+  async function remove(isWhole: boolean, isPermanent: boolean): Promise<void> {
+    const version = isWhole ? undefined : 1 + random.int(4);
+    const named = (isPermanent ? state : present(state)).filter((it) => it.version === (version ?? it.version));
+    state = state.flatMap((it) => (named.includes(it) ? (isPermanent ? [] : { ...it, isDeleted: true }) : it));
+    const words = ['--if-exists', version ? ['--version', `${version}`] : [], isPermanent ? '--permanent' : []].flat();
+    await expectRun('delete', words, {
+      code: 0,
+      json: [{ subject, versions: numbersOf(named), deleted: named.length > 0 }],
+    });
+  }
+
+  await expectRun('get', [], { code: 1 });
+  await remove(true, true);
+  const registrations = schemas.map((schema) => () => register(schema));
+  const removals = [false, true].flatMap((isWhole) =>
+    [false, true].map((isPermanent) => () => remove(isWhole, isPermanent)),
+  );
+  for (const step of [...registrations.slice(0, 4), ...shuffled(random, [...registrations.slice(4), ...removals])])
+    await step();
+  const all = schemas.map((_, i) => i + 1);
+  for (const name of neighbours) expect(await read(url, name), name).toEqual([all, all]);
+};
