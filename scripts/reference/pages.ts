@@ -107,7 +107,9 @@ function kafkaPage(tool: Tool): string {
     `# ${tool.name}`,
     tool.name.startsWith('zookeeper-')
       ? `${prose(tool.summary)}. See [From ZooKeeper-era files](../../guides/brokers-and-clusters.md#from-zookeeper-era-files).`
-      : `${prose(tool.summary)}. In a pipe, its output and exit codes are [those of Apache Kafka's tool](../cli.md#output-formats).`,
+      : tool.connects?.readsSchemas
+        ? `${prose(tool.summary)}. See [its properties](../schema-registry.md#console-tools).`
+        : `${prose(tool.summary)}. In a pipe, its output and exit codes are [those of Apache Kafka's tool](../cli.md#output-formats).`,
     `    ${tool.name} ${command.usage()}`,
     ...exampleSection(tool.examples, tool.name),
     ...section('Options', tables(command)),

@@ -61,6 +61,12 @@ export interface ParsedSchema {
    * the rest. Throws Error, with the path of the value, when the text does not fit.
    */
   fromJson(text: string, example?: Buffer, choices?: EncodingChoices): Buffer;
+  /** The same as `toJson`, in the form of Confluent's console consumers. */
+  toConsoleJson(payload: Buffer, options: ConsoleOptions): string;
+  /** Encodes a line of Confluent's console producers. Null is a tombstone. */
+  fromConsoleJson(text: string, options: ConsoleOptions): Buffer | null;
+  /** The name for subject name strategies: that of an Avro record or of the first Protobuf message, or a JSON Schema's title. */
+  readonly recordName: string | undefined;
   /** The shapes that the schema states for a whole value. */
   readonly shapes: ReadonlySet<ValueShape>;
   /** Protobuf only: the message type of a payload, and the number of bytes that name it. Throws Error when there is no such type. */
@@ -76,6 +82,13 @@ export interface EncodingChoices {
   readonly message?: string | undefined;
   /** True when the text is known to be in the JSON encoding of Avro's specification. */
   readonly isAvroJson?: boolean | undefined;
+}
+
+export interface ConsoleOptions extends Pick<EncodingChoices, 'message'> {
+  /** True to print Protobuf fields by their names in the schema, not in camel case. */
+  readonly keepsFieldNames?: boolean;
+  /** True to take JSON that does not fit its JSON Schema. */
+  readonly skipsValidation?: boolean;
 }
 
 export interface SchemaFormat {

@@ -1,11 +1,16 @@
 /** All commands, in the sections of `ottla help --all`. A process loads only the modules of the command that it runs. */
 import type { CommandDeclaration } from './framework/declaration.ts';
+import type { FORMATS } from './kafka/console/schema-formats.ts';
 import type { Tool } from './kafka/runner/tool.ts';
 
 /** The exports of a `command.ts`: one of ottla's own commands, or one of Kafka's tools. */
 type CommandModule = { readonly command: CommandDeclaration } | { readonly tool: Tool };
 
 type Loaders = Readonly<Record<string, () => Promise<CommandModule>>>;
+
+const schemaConsole = (format: keyof typeof FORMATS, role: 'producer' | 'consumer') => async () => ({
+  tool: (await import('./kafka/schema-console/command.ts'))[role](format),
+});
 
 export const SECTIONS: Readonly<Record<string, Loaders>> = {
   'Local brokers': {
@@ -50,6 +55,14 @@ export const SECTIONS: Readonly<Record<string, Loaders>> = {
     'kafka-console-share-consumer': () => import('./kafka/console-share-consumer/command.ts'),
     'kafka-get-offsets': () => import('./kafka/get-offsets/command.ts'),
     'kafka-delete-records': () => import('./kafka/delete-records/command.ts'),
+  },
+  'Records with schemas': {
+    'kafka-avro-console-producer': schemaConsole('avro', 'producer'),
+    'kafka-avro-console-consumer': schemaConsole('avro', 'consumer'),
+    'kafka-protobuf-console-producer': schemaConsole('protobuf', 'producer'),
+    'kafka-protobuf-console-consumer': schemaConsole('protobuf', 'consumer'),
+    'kafka-json-schema-console-producer': schemaConsole('json-schema', 'producer'),
+    'kafka-json-schema-console-consumer': schemaConsole('json-schema', 'consumer'),
   },
   'Consumer groups': {
     groups: () => import('./ottla/groups/command.ts'),

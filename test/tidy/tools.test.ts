@@ -10,6 +10,8 @@ const ALLOWED: Readonly<Record<string, string>> = {
   'kafka/server-start -> ottla/serve': 'it translates its command line and runs ottla serve',
   'kafka/zookeeper-server-start -> kafka/server-start': 'it starts its controller as that script starts a broker',
   'kafka/preferred-replica-election -> kafka/leader-election': 'it is that tool with fixed options',
+  'kafka/schema-console -> kafka/console-consumer': 'it is that tool with another default formatter',
+  'kafka/schema-console -> kafka/console-producer': 'it is that tool with another default reader',
   'ottla/acls -> kafka/acls': 'both show ACLs, and warn of the same mistakes in new ones',
   'ottla/configs -> ottla/topics': 'it takes units and finds topics as ottla topics alter does',
   'ottla/completion -> ottla/schemas': 'it lists the subjects of the registry that the command would use',
@@ -73,5 +75,8 @@ test("the list names every tool's folder, and each folder is named as the comman
     name.startsWith('kafka-') ? name.replace('-', '/') : `${name.startsWith('zookeeper-') ? 'kafka' : 'ottla'}/${name}`,
   );
   expect(folders).toEqual(typed);
-  expect(new Set([...sources.keys()].flatMap((path) => toolOf(path) ?? []))).toEqual(new Set(folders));
+  // The six schema console tools have one declaration.
+  expect(new Set([...sources.keys()].flatMap((path) => toolOf(path) ?? []))).toEqual(
+    new Set([...folders, 'kafka/schema-console']),
+  );
 });

@@ -271,7 +271,7 @@ export class TopicDecoder extends RecordDecoder {
 }
 
 /** Protobuf also needs the bytes that follow the id in a header: they name the message within the schema. */
-function withHeader(bytes: Buffer, headers: readonly RecordHeader[], part: Part): Buffer {
+export function withHeader(bytes: Buffer, headers: readonly RecordHeader[], part: Part): Buffer {
   const header = schemaHeaderIn(headers, part);
   return header === undefined ? bytes : Buffer.concat([header, bytes]);
 }
@@ -281,13 +281,13 @@ function isGuess(part: Part, bytes: Buffer, name: SchemaName): boolean {
   return part === 'key' || bytes.length === NUMBER_BYTES || typeof name === 'string' || name >= UNUSUAL_ID;
 }
 
-function nameIn(bytes: Buffer): SchemaName | undefined {
+export function nameIn(bytes: Buffer): SchemaName | undefined {
   const length = lengthOfName(bytes);
   if (length === undefined) return undefined;
   return length === ID_BYTES ? bytes.readInt32BE(1) : guidText(bytes.subarray(1, length));
 }
 
-function idName(schemaId: number): Buffer {
+export function idName(schemaId: number): Buffer {
   const name = Buffer.alloc(ID_BYTES);
   name.writeInt32BE(schemaId, 1);
   return name;

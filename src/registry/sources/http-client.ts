@@ -90,6 +90,9 @@ class Refusal extends Error {
 /** The registry is reachable, but has responded to one request with HTTP 403 or a server error. */
 export class ErrorResponse extends SourceFailure {}
 
+/** No address of the registry has responded. */
+export class Unreachable extends SourceFailure {}
+
 /** The registry has asked for later attempts until the time ran out. */
 export class RateLimited extends SourceFailure {}
 
@@ -144,7 +147,8 @@ export class RegistryClient {
           this.#backPressure.onAccepted();
           return answer;
         } catch (error) {
-          const refusal = error instanceof Refusal ? error : await networkRefusal(error);
+          const refusal =
+            error instanceof Refusal ? error : Object.assign(await networkRefusal(error), { cause: error });
           if (call.isChange && refusal.isInDoubt)
             throw new ChangeInDoubt(safeLine(`the schema registry at ${endpoint.url} ${refusal.message}`));
           refusals.set(endpoint, refusal);
@@ -156,6 +160,7 @@ export class RegistryClient {
     const all = [...refusals.values()];
     if (all.some(({ retryAfterMs }) => retryAfterMs !== undefined)) throw new RateLimited(text);
     if (all.some(({ cause }) => cause === 403)) throw new Forbidden(text);
+    if (all.every(({ cause }) => cause instanceof Error)) throw new Unreachable(text);
     throw all.some(({ cause }) => Number(cause) >= 500) ? new ErrorResponse(text) : new SourceFailure(text);
   }
 

@@ -179,7 +179,7 @@ export function readProtoSchema(source: SchemaText, choice: FileChoice): FileSch
       return json;
     },
     toJsonWithDefaults: (payload) =>
-      new JsonPrinter(types, true).printMessage(message, decodeMessage(types, type, payload)),
+      new JsonPrinter(types, { withDefaults: true }).printMessage(message, decodeMessage(types, type, payload)),
     fromJson(text, example) {
       const bytes = encodeMessage(types, type, new JsonReader(types).readMessage(type, parseRecordJson(text)));
       return example === undefined ? bytes : withUnknownFields(types, type, bytes, example);

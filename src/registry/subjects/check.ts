@@ -24,21 +24,27 @@ export interface CheckedSchema extends PlannedSchema {
 
 const parse = (unit: SchemaUnit): ParsedSchema => FORMATS[unit.type].parse(unit.text, referencedTexts(unit));
 
-/** Downloads the references of a version. They have its format. */
-function storedUnit(client: SubjectsClient, stored: StoredVersion, type: SchemaUnit['type']): Promise<SchemaUnit> {
+type SchemaWithReferences = Pick<StoredVersion, 'subject' | 'schema' | 'references'>;
+
+/** Downloads the references of a schema, which have its format, and parses it. */
+export async function parseWithReferences(
+  client: SubjectsClient,
+  stored: SchemaWithReferences,
+  type: SchemaUnit['type'],
+): Promise<ParsedSchema> {
   const units = new Map<string, Promise<SchemaUnit>>();
-  const unitOf = async (parent: StoredVersion, open: readonly string[]): Promise<SchemaUnit> => {
+  const unitOf = async (parent: SchemaWithReferences, open: readonly string[]): Promise<SchemaUnit> => {
     const imports: SchemaImport[] = [];
     for (const { name, subject, version } of parent.references) {
       const fullName = referencedSubject(parent.subject, subject);
       const key = `${version} ${fullName}`;
       if (open.includes(key)) continue;
-      const load = async () => unitOf(await client.version(fullName, version, true), [...open, key]);
+      const load = async () => unitOf(await client.version(fullName, version, version !== -1), [...open, key]);
       imports.push({ name, subject, unit: await getOrInsert(units, key, load) });
     }
     return { file: parent.subject, type, text: parent.schema, imports };
   };
-  return unitOf(stored, []);
+  return parse(await unitOf(stored, []));
 }
 
 /** The metadata that a registration would give the next version. Confluent's compatibility routes do not add it. */
@@ -58,7 +64,7 @@ async function compareLocally(client: SubjectsClient, { subject, unit }: Planned
     const stored = version === latest.version ? latest : await client.version(subject, version);
     if (group && propertyOf(stored.metadata, group) !== propertyOf(nextMetadata(latest, config), group)) continue;
     if (stored.type !== unit.type) return ['Incompatible because of different schema type'];
-    const earlier = parse(await storedUnit(client, stored, unit.type));
+    const earlier = await parseWithReferences(client, stored, unit.type);
     const problems = [
       ...(level.startsWith('BACKWARD') ? [] : earlier.problemsReading(schema, 'old', options)),
       ...(level.startsWith('FORWARD') ? [] : schema.problemsReading(earlier, 'new', options)),

@@ -261,6 +261,8 @@ const TOOLS: Readonly<Record<string, readonly string[] | string>> = {
   profile: 'it asks no broker, and takes only plain names',
   serve: 'its log is checked below',
   ui: 'the commands of the page are checked below',
+  ...reason(PAYLOADS, 'avro-console-consumer protobuf-console-consumer json-schema-console-consumer'),
+  ...reason(PAYLOADS, 'avro-console-producer protobuf-console-producer json-schema-console-producer'),
   ...reason(PAYLOADS, 'console-consumer console-producer console-share-consumer'),
   ...reason('it prints JSON, one event a line', 'verifiable-consumer verifiable-producer verifiable-share-consumer'),
   ...reason(NODES, 'server-start server-stop'),

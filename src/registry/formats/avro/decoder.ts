@@ -1,3 +1,4 @@
+import { javaDouble, javaFloat } from '../../../base/java/numbers.ts';
 import { printDouble, printString } from '../../../base/text/json-values.ts';
 import { strictText } from '../mismatch.ts';
 import { logicalTypeOf } from './logical-types.ts';
@@ -14,26 +15,39 @@ const MAX_TEXT_LENGTH = 16 * 1024 * 1024;
  * each byte as in Avro's JSON encoding, and logical types as people read them. Throws Error when the payload does not fit.
  */
 export function decodeToJson(type: AvroType, payload: Buffer): string {
-  return new Decoder(payload, false).decode(type);
+  return new Decoder(payload, 'plain').decode(type);
 }
 
 /** The same text, but each value of a union is `[INDEX,VALUE]`, with the index of its type in the union. */
 export function decodeWithBranches(type: AvroType, payload: Buffer): string {
-  return new Decoder(payload, true).decode(type);
+  return new Decoder(payload, 'indexes').decode(type);
 }
+
+/**
+ * The JSON encoding of Avro's specification, as Java writes it: the value of a union names its type, and logical types have no effect.
+ * Confluent's tools leave out the name for a union at the top.
+ */
+export function decodeToAvroJson(type: AvroType, payload: Buffer): string {
+  // Jackson escapes each half of a surrogate pair.
+  return new Decoder(payload, 'avro')
+    .decode(type)
+    .replace(/[\ud800-\udfff]/g, (half) => printString(half).slice(1, -1));
+}
+
+type Style = 'plain' | 'indexes' | 'avro';
 
 class Decoder {
   readonly #payload: Buffer;
-  readonly #withBranches: boolean;
+  readonly #style: Style;
   #position = 0;
   #text = '';
   #depth = 0;
   /** Some values have no bytes, and an array can claim to have any number of them. */
   #valuesLeft: number;
 
-  constructor(payload: Buffer, withBranches: boolean) {
+  constructor(payload: Buffer, style: Style) {
     this.#payload = payload;
-    this.#withBranches = withBranches;
+    this.#style = style;
     this.#valuesLeft = 2 * payload.length + 10_000;
   }
 
@@ -72,9 +86,12 @@ class Decoder {
         break;
       case 'union': {
         const branch = this.#choice(type.branches, 'types in the union');
-        if (this.#withBranches) this.#text += `[${type.branches.indexOf(branch)},`;
+        const isNamed = this.#style === 'avro' && branch.kind !== 'null' && this.#depth > 1;
+        if (isNamed) this.#text += `{${printString('fullName' in branch ? branch.fullName : branch.kind)}:`;
+        else if (this.#style === 'indexes') this.#text += `[${type.branches.indexOf(branch)},`;
         this.#value(branch);
-        if (this.#withBranches) this.#text += ']';
+        if (isNamed) this.#text += '}';
+        else if (this.#style === 'indexes') this.#text += ']';
         break;
       }
       default:
@@ -84,7 +101,8 @@ class Decoder {
   }
 
   #scalar(type: Exclude<AvroType, { kind: 'array' | 'map' | 'record' | 'union' }>): string {
-    const logicalType = type.properties.size > 0 ? logicalTypeOf(type) : undefined;
+    const isAvro = this.#style === 'avro';
+    const logicalType = !isAvro && type.properties.size > 0 ? logicalTypeOf(type) : undefined;
     switch (type.kind) {
       case 'null':
         return 'null';
@@ -95,10 +113,14 @@ class Decoder {
         const value = type.kind === 'int' ? BigInt(this.#int()) : this.#long();
         return (logicalType && printLogical(logicalType, value)) ?? String(value);
       }
-      case 'float':
-        return printFloat(this.#take(4).readFloatLE());
-      case 'double':
-        return printDouble(this.#take(8).readDoubleLE());
+      case 'float': {
+        const value = this.#take(4).readFloatLE();
+        return isAvro && Number.isFinite(value) ? javaFloat(value) : printFloat(value);
+      }
+      case 'double': {
+        const value = this.#take(8).readDoubleLE();
+        return isAvro && Number.isFinite(value) ? javaDouble(value) : printDouble(value);
+      }
       case 'enum':
         return printString(this.#choice(type.symbols, 'symbols in the enum'));
       case 'string':

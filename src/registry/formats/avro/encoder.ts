@@ -18,9 +18,18 @@ const MAX_STEPS = 5_000_000;
  * that of the example, otherwise the first; but text is a string rather than bytes, and two records are never chosen between.
  * Throws Error when the text does not fit.
  */
-export function encodeJson(type: AvroType, text: string, example?: Buffer, isAvroJson = false): Buffer {
+export function encodeJson(
+  type: AvroType,
+  text: string,
+  example?: Buffer,
+  isAvroJson: boolean | 'unchecked' = false,
+): Buffer {
   const value = parseRecordJson(text);
-  return new Encoder(isAvroJson ? 'avro' : 'any').encode(type, value, example && branchesOf(type, example));
+  return new Encoder(isAvroJson === true ? 'avro' : isAvroJson || 'any').encode(
+    type,
+    value,
+    example && branchesOf(type, example),
+  );
 }
 
 /** The value of the example, where those of unions are arrays with the index of their type. */
@@ -117,7 +126,7 @@ class Encoder {
     const index = named ? type.branches.indexOf(named.branch) : this.#chooseBranch(type, value, preferred, place);
     const branch = type.branches[index];
     this.#output.long(BigInt(index));
-    if (named?.branch.kind === 'bytes' || named?.branch.kind === 'fixed') this.#form = 'avro';
+    if (form === 'any' && (named?.branch.kind === 'bytes' || named?.branch.kind === 'fixed')) this.#form = 'avro';
     const content = named ? named.value : value;
     if (branch) this.#write(branch, content, index === preferred ? exampleValue : undefined, place, depth + 1);
     this.#form = form;

@@ -21,6 +21,7 @@ import type {
   ValueShape,
 } from '../../types.ts';
 import { type Problem, type ProblemType, problemsOfReading } from './compatibility.ts';
+import { decodeToAvroJson } from './decoder.ts';
 import { AvroParser } from './parser.ts';
 import { decodePayload, encodePayload, shapesOf } from './payload.ts';
 import { printNormalized, printType } from './printer.ts';
@@ -87,6 +88,19 @@ class AvroSchema implements ParsedSchema {
 
   fromJson(text: string, example?: Buffer, choices?: EncodingChoices): Buffer {
     return encodePayload(this.#root, text, example, choices?.isAvroJson);
+  }
+
+  toConsoleJson(payload: Buffer): string {
+    return decodePayload(this.#root, payload, decodeToAvroJson);
+  }
+
+  fromConsoleJson(text: string): Buffer | null {
+    const payload = encodePayload(this.#root, text, undefined, 'unchecked');
+    return text.trim() === 'null' ? null : payload;
+  }
+
+  get recordName(): string | undefined {
+    return this.#root.kind === 'record' ? this.#root.fullName : undefined;
   }
 
   get shapes(): ReadonlySet<ValueShape> {

@@ -7,14 +7,19 @@ import { logicalTypeOf } from './logical-types.ts';
 import { ByteOutput } from './output.ts';
 import type { AvroType } from './types.ts';
 
-export function decodePayload(type: AvroType, payload: Buffer): string {
-  if (type.kind !== 'bytes') return decodeToJson(type, payload);
+export function decodePayload(type: AvroType, payload: Buffer, decode = decodeToJson): string {
+  if (type.kind !== 'bytes') return decode(type, payload);
   const output = new ByteOutput();
   output.sized(payload);
-  return decodeToJson(type, output.finish());
+  return decode(type, output.finish());
 }
 
-export function encodePayload(type: AvroType, text: string, example?: Buffer, isAvroJson?: boolean): Buffer {
+export function encodePayload(
+  type: AvroType,
+  text: string,
+  example?: Buffer,
+  isAvroJson?: boolean | 'unchecked',
+): Buffer {
   if (type.kind !== 'bytes') return encodeJson(type, text, example, isAvroJson);
   const sized = encodeJson(type, text, undefined, isAvroJson);
   return sized.subarray(sized.findIndex((byte) => byte < 0x80) + 1);

@@ -26,8 +26,9 @@ export const EXACT = 2;
 /**
  * The form of a value. `default` is the default of a field, which is not checked against logical types. `avro` is known to be in the
  * JSON encoding of Avro's specification, where a string holds the bytes of a decimal. `any` can be in that form or in ottla's.
+ * `unchecked` is `avro` as Java reads it: any value of the underlying type fits a logical type.
  */
-export type Form = 'default' | 'avro' | 'any';
+export type Form = 'default' | 'avro' | 'unchecked' | 'any';
 
 /** A string that a person could have typed is not taken for the bytes of a decimal: "12.34" is not meant as five bytes. */
 const TYPED_TEXT = /^[\x20-\x7e]*$|^[\u00a3\u00a5][\d .,]+$|^[\d .,]+[\u00a3\u00a5]$/;
@@ -36,6 +37,7 @@ const SPECIAL_NUMBERS = ['NaN', 'Infinity', '-Infinity'];
 /** Returns how well the value fits. When it does not fit, nothing is written, and the result is a text about what is needed. */
 export function writeScalar(output: ByteOutput, type: ScalarType, value: Json, form: Form): number | string {
   const logicalType = form !== 'default' && type.properties.size > 0 ? logicalTypeOf(type) : undefined;
+  if (logicalType && form === 'unchecked' && writeScalar(output, type, value, 'default') === EXACT) return EXACT;
   switch (type.kind) {
     case 'null':
       return value === null ? EXACT : 'null';

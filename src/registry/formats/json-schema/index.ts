@@ -1,7 +1,16 @@
 import { messageOf } from '../../../base/errors.ts';
-import { printJson } from '../../../base/text/json-values.ts';
+import { parseObject } from '../../../base/json-object.ts';
+import { AS_WRITTEN, printJson } from '../../../base/text/json-values.ts';
+import { stringIn } from '../../json.ts';
 import { finish, type Work } from '../../steps.ts';
-import type { ComparisonOptions, ParsedSchema, ReferencedSchema, SchemaFormat, ValueShape } from '../../types.ts';
+import type {
+  ComparisonOptions,
+  ConsoleOptions,
+  ParsedSchema,
+  ReferencedSchema,
+  SchemaFormat,
+  ValueShape,
+} from '../../types.ts';
 import { parseJson, parseRecordJson } from '../json-text.ts';
 import { breakingChanges } from './compatibility.ts';
 import { describe } from './descriptions.ts';
@@ -82,6 +91,24 @@ class JsonSchema implements ParsedSchema {
   fromJson(text: string): Buffer {
     this.#check().check(parseRecordJson(text));
     return Buffer.from(text);
+  }
+
+  toConsoleJson(payload: Buffer, options: ConsoleOptions): string {
+    return this.#compact(this.toJson(payload), options);
+  }
+
+  fromConsoleJson(text: string, options: ConsoleOptions): Buffer {
+    return Buffer.from(this.#compact(text, options));
+  }
+
+  #compact(text: string, { skipsValidation }: ConsoleOptions): string {
+    const value = parseRecordJson(text);
+    if (!skipsValidation) this.#check().check(value);
+    return printJson(value, AS_WRITTEN);
+  }
+
+  get recordName(): string | undefined {
+    return stringIn(parseObject(this.canonicalText) ?? {}, 'title');
   }
 
   get shapes(): ReadonlySet<ValueShape> {

@@ -3,6 +3,7 @@
 import { messageOf } from '../../../base/errors.ts';
 import { finish, type Work } from '../../steps.ts';
 import {
+  type ConsoleOptions,
   type EncodingChoices,
   InvalidSchemaError,
   type ParsedSchema,
@@ -23,7 +24,7 @@ import { printProtoFile } from './schema/printer.ts';
 import { decodeMessage, type MessageValue } from './values/message-decoder.ts';
 import { encodeMessage } from './values/message-encoder.ts';
 import { type FieldType, findValueName, MessageTypes } from './values/message-types.ts';
-import { decodePayload, encodePayload, namedMessage } from './values/payload.ts';
+import { decodePayload, encodePayload, messagesIn, namedMessage } from './values/payload.ts';
 
 const FILE_DESCRIPTOR = 'google.protobuf.FileDescriptorProto';
 const DESCRIPTOR_IMPORT = { path: 'google/protobuf/descriptor.proto', kind: 'plain' } as const;
@@ -108,11 +109,28 @@ class ProtobufSchema implements ParsedSchema {
   }
 
   toJsonWithDefaults(payload: Buffer): string {
-    return decodePayload(payload, this.#linked.file, this.#types(), true);
+    return decodePayload(payload, this.#linked.file, this.#types(), { withDefaults: true });
   }
 
   fromJson(text: string, example?: Buffer, choices?: EncodingChoices): Buffer {
     return encodePayload(text, this.#linked.file, this.#types(), example, choices?.message);
+  }
+
+  toConsoleJson(payload: Buffer, { keepsFieldNames = false }: ConsoleOptions): string {
+    return decodePayload(payload, this.#linked.file, this.#types(), {
+      withDefaults: true,
+      likeJava: true,
+      keepsFieldNames,
+    });
+  }
+
+  fromConsoleJson(text: string, options: ConsoleOptions): Buffer {
+    return this.fromJson(text, undefined, options);
+  }
+
+  get recordName(): string | undefined {
+    const { file } = this.#linked;
+    return messagesIn(file.messages, file.package, [])[0]?.name;
   }
 
   get shapes(): ReadonlySet<ValueShape> {

@@ -10,14 +10,16 @@ import { watchAvailability } from '../../records/partition-availability.ts';
 import { rebalanceWarning } from '../../records/record-output.ts';
 import { EMPTY_TOPIC, noteMissingTopic, runConsole } from '../console/console-run.ts';
 import type { RecordSource } from '../console/message-loop.ts';
+import { formatOfClass } from '../console/schema-formats.ts';
+import { formatterProperties } from '../console/settings.ts';
 import { formatterOf } from '../formatters/formatters.ts';
 import { constructionFailure, illegalArgument, type JavaException } from '../java/errors.ts';
 import { javaRegex } from '../java/regex.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
 import { CONSOLE_CONSUMER_OPTIONS } from './options.ts';
-import { type ConsumerSettings, readSettings } from './settings.ts';
+import { type ConsumerLine, type ConsumerSettings, readSettings } from './settings.ts';
 
-const SPEC: CommandLineSpec<typeof CONSOLE_CONSUMER_OPTIONS> = {
+export const SPEC: CommandLineSpec<typeof CONSOLE_CONSUMER_OPTIONS> = {
   name: 'kafka-console-consumer',
   summary: 'Print the records of topics',
   options: CONSOLE_CONSUMER_OPTIONS,
@@ -111,18 +113,27 @@ async function openSource(settings: ConsumerSettings, io: CommandContext): Promi
   };
 }
 
-/** kafka-console-consumer. A timeout and a failed poll are logged but still end with exit code 0, like in Kafka. */
-export const tool = joptTool(SPEC, async (line, io) => {
+async function schemaFormatterOf(line: ConsumerLine, io: CommandContext) {
+  if (formatOfClass(line.valueOf('formatter'), 'Formatter') === undefined) return undefined;
+  const { SchemaMessageFormatter } = await import('./schema-formatter.ts');
+  return new SchemaMessageFormatter(formatterProperties(line, io), line.output === 'json', io);
+}
+
+/** A timeout and a failed poll are logged but still end with exit code 0, like in Kafka. */
+export function runConsumer(line: ConsumerLine, io: CommandContext): Promise<number> {
   return runConsole(line, io, LOGGER, async () => {
     const settings = readSettings(line, io);
-    const formatter = await formatterOf(line, io);
+    const withSchemas = await schemaFormatterOf(line, io);
+    const formatter = withSchemas ?? (await formatterOf(line, io));
     const { partition, properties, timeoutMs } = settings;
     return async () => ({
-      source: await openConstructed(settings, io),
+      source: await openConstructed(settings, io).then((source) => withSchemas?.withLookups(source) ?? source),
       formatter,
       timeoutMs,
       onError: line.has('skip-message-on-error') ? 'skipping' : undefined,
       commits: partition === undefined && properties.get('enable.auto.commit')?.trim().toLowerCase() !== 'false',
     });
   });
-});
+}
+
+export const tool = joptTool(SPEC, runConsumer);

@@ -6,17 +6,19 @@ import type { CommandContext } from '../../framework/context.ts';
 import { EndRequest } from '../../framework/end-request.ts';
 import type { CommandError } from '../../framework/error.ts';
 import { NO_PROGRESS, type Progress, startProgress } from '../../terminal/progress.ts';
+import { formatOfClass } from '../console/schema-formats.ts';
+import { SerializationError } from '../formatters/deserializers.ts';
 import { constructionFailure, illegalArgument, JavaException, javaTrace } from '../java/errors.ts';
 import { JoptError } from '../parsers/jopt-error.ts';
 import { type CommandLineSpec, joptTool } from '../parsers/jopt-tool.ts';
 import { javaFailure, terse, uncaught } from '../runner/failures.ts';
 import { LineFormatError, LineMessageReader } from './line-message-reader.ts';
 import { CONSOLE_PRODUCER_OPTIONS } from './options.ts';
-import { DeliveryReport, LineProducer } from './producing.ts';
+import { DeliveryReport, LineProducer, type LineSerializer } from './producing.ts';
 import { onePartitionText } from './remarks.ts';
 import { checkLine, hasBatchSize, type ProducerLine, producerProperties, readerProperties } from './settings.ts';
 
-const SPEC: CommandLineSpec<typeof CONSOLE_PRODUCER_OPTIONS> = {
+export const SPEC: CommandLineSpec<typeof CONSOLE_PRODUCER_OPTIONS> = {
   name: 'kafka-console-producer',
   summary: 'Send each line of the input as a record',
   options: CONSOLE_PRODUCER_OPTIONS,
@@ -33,12 +35,23 @@ const SPEC: CommandLineSpec<typeof CONSOLE_PRODUCER_OPTIONS> = {
 
 const KNOWN_READERS = ['org.apache.kafka.tools.LineMessageReader', 'LineMessageReader'];
 
-function readerOf(line: ProducerLine, io: CommandContext): LineMessageReader {
+interface Input {
+  readonly reader: LineMessageReader;
+  readonly serializer?: LineSerializer;
+}
+
+async function inputOf(line: ProducerLine, io: CommandContext): Promise<Input> {
   const className = line.valueOf('line-reader') ?? '';
   if (/^java\./.test(className)) {
     throw illegalArgument('The reader must implement org.apache.kafka.tools.api.RecordReader interface');
   }
-  if (KNOWN_READERS.includes(className)) return new LineMessageReader(readerProperties(line, io));
+  if (KNOWN_READERS.includes(className)) return { reader: new LineMessageReader(readerProperties(line, io)) };
+  const format = formatOfClass(className, 'Reader');
+  if (format !== undefined) {
+    const properties = readerProperties(line, io);
+    const { openSerializer } = await import('./schema-serializer.ts');
+    return { reader: new LineMessageReader(properties), serializer: await openSerializer(format, properties, io) };
+  }
   const why = className.endsWith('LineMessageReader') ? 'this one is the default' : 'ottla loads no Java classes';
   const message = `there is no line reader ${JSON.stringify(className)}.\nLeave --line-reader out: ${why}.`;
   throw terse(traceHead(new JavaException('java.lang.ClassNotFoundException', className)), 'USAGE_ERROR', message);
@@ -47,6 +60,8 @@ function readerOf(line: ProducerLine, io: CommandContext): LineMessageReader {
 /** The first line of the stack trace that Kafka's tool prints before it ends. */
 function traceHead(error: unknown): string {
   if (error instanceof LineFormatError) return `org.apache.kafka.common.KafkaException: ${error.message}`;
+  if (error instanceof SerializationError)
+    return `org.apache.kafka.common.errors.SerializationException: ${error.message}`;
   if (error instanceof SyntaxError) return `java.util.regex.PatternSyntaxException: ${error.message}`;
   const exception = exceptionName(error);
   const message = messageOf(error);
@@ -55,20 +70,27 @@ function traceHead(error: unknown): string {
   return exception === 'java.lang.RuntimeException' ? javaTrace(error) : `${exception}: ${message}`;
 }
 
-async function produce(line: ProducerLine, io: CommandContext): Promise<number> {
+export async function runProducer(line: ProducerLine, io: CommandContext): Promise<number> {
+  checkLine(line, io);
+  const input = await inputOf(line, io);
   // A person who types lines sees the progress without a display.
   const progress = io.terminal.stdin ? NO_PROGRESS : startProgress(io, { what: 'Sent', unit: 'records' });
   try {
-    return await produceWithProgress(progress, line, io);
+    return await produceWithProgress(progress, input, line, io);
   } finally {
+    input.serializer?.close();
     progress.stop();
   }
 }
 
-async function produceWithProgress(progress: Progress, line: ProducerLine, io: CommandContext): Promise<number> {
+async function produceWithProgress(
+  progress: Progress,
+  { reader, serializer }: Input,
+  line: ProducerLine,
+  io: CommandContext,
+): Promise<number> {
   const report = new DeliveryReport(io, progress);
   const sync = line.has('sync');
-  const reader = readerOf(line, io);
   const producer = await Producer.create(producerProperties(line, io), {
     environment: clientEnvironment(io),
     // Records that are lost because of a signal are counted but not listed.
@@ -78,11 +100,18 @@ async function produceWithProgress(progress: Progress, line: ProducerLine, io: C
   const endRequest = new EndRequest(
     io,
     () => io.stdin.destroy(),
-    () => void producer.close(0),
+    () => {
+      serializer?.close();
+      void producer.close(0);
+    },
   );
   let thrown: unknown;
   try {
-    await new LineProducer(producer, reader, report, io, { sync, hasBatchSize: hasBatchSize(line, io) }).run();
+    await new LineProducer(producer, reader, report, io, {
+      sync,
+      serializer,
+      hasBatchSize: hasBatchSize(line, io),
+    }).run();
   } catch (error) {
     if (endRequest.exitCode === undefined) thrown = error;
   }
@@ -110,7 +139,4 @@ function failure(error: unknown): CommandError {
   return javaFailure(error, { stderr: `${error instanceof JoptError ? error.message : traceHead(error)}\n` });
 }
 
-export const tool = joptTool(SPEC, async (line, io) => {
-  checkLine(line, io);
-  return await produce(line, io);
-});
+export const tool = joptTool(SPEC, runProducer);

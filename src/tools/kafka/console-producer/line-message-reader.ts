@@ -59,7 +59,16 @@ export class LineMessageReader {
     rejectEqualSeparators(separators, this.#headersDelimiter, this.#headersKeySeparator);
   }
 
-  /** Counts a line that the cutter has read, so that later errors have the right line number. */
+  get lineNumber(): number {
+    return this.#lineNumber;
+  }
+
+  /** True for a line of white space, unless that is the null marker. */
+  isBlank(line: string): boolean {
+    return line.trim() === '' && line !== this.#nullMarker;
+  }
+
+  /** Counts a line that {@link read} does not get, so that later errors have the right line number. */
   skipLine(): void {
     this.#lineNumber++;
   }

@@ -10,7 +10,7 @@ import type { TypedLines } from '../../records/typed-lines.ts';
 import type { Progress } from '../../terminal/progress.ts';
 import { JavaException } from '../java/errors.ts';
 import { logLine } from '../java/log-line.ts';
-import type { LineMessageReader, LineRecord } from './line-message-reader.ts';
+import { LineFormatError, type LineMessageReader, type LineRecord } from './line-message-reader.ts';
 import { connectAndWarning } from './remarks.ts';
 
 const CALLBACK_LOGGER = 'org.apache.kafka.clients.producer.internals.ErrorLoggingCallback';
@@ -23,13 +23,21 @@ function sizeText(bytes: number): string {
   return bytes < 0 ? 'null' : `${bytes} bytes`;
 }
 
+/** Encodes the key and value of a line with their schemas. */
+export interface LineSerializer {
+  /** Rejects with LineFormatError when they do not fit. */
+  serialize(record: LineRecord, lineNumber: number): Promise<LineRecord>;
+  close(): void;
+}
+
 /**
  * Sends lines as records. Most lines are copied from the input directly into the producer's batch. An object is only created for
- * a line that has headers, or that arrives before the topic is known.
+ * a line that has headers or a schema, or that arrives before the topic is known.
  */
 export class LineProducer {
   readonly #producer: Producer;
   readonly #reader: LineMessageReader;
+  readonly #serializer: LineSerializer | undefined;
   readonly #report: DeliveryReport;
   readonly #io: CommandContext;
   readonly #sync: boolean;
@@ -51,10 +59,15 @@ export class LineProducer {
     reader: LineMessageReader,
     report: DeliveryReport,
     io: CommandContext,
-    options: { readonly sync: boolean; readonly hasBatchSize: boolean },
+    options: {
+      readonly sync: boolean;
+      readonly hasBatchSize: boolean;
+      readonly serializer: LineSerializer | undefined;
+    },
   ) {
     this.#producer = producer;
     this.#reader = reader;
+    this.#serializer = options.serializer;
     this.#report = report;
     this.#io = io;
     this.#sync = options.sync;
@@ -106,7 +119,7 @@ export class LineProducer {
   }
 
   #sendOrHold(source: Buffer, start: number, end: number): void {
-    if (!this.#isConnected || this.#sync) {
+    if (!this.#isConnected || this.#sync || this.#serializer !== undefined) {
       this.#held.push(Buffer.from(source.subarray(start, end)));
       return;
     }
@@ -123,8 +136,9 @@ export class LineProducer {
     const lines = this.#held;
     this.#held = [];
     for (const line of lines) {
-      const record = this.#reader.read(line.toString());
-      if (await this.#connect(record)) {
+      const text = line.toString();
+      const record = this.#serializer ? await this.#serialized(text, this.#serializer) : this.#reader.read(text);
+      if (record !== undefined && (await this.#connect(record))) {
         this.#send(record);
         if (this.#sync) await this.#waitForDelivery();
       }
@@ -132,6 +146,18 @@ export class LineProducer {
     while (this.#mustDrain) {
       this.#mustDrain = false;
       await this.#producer.drained();
+    }
+  }
+
+  /** Undefined for a blank line, and for a wrong one that a person can type again. */
+  async #serialized(line: string, serializer: LineSerializer): Promise<LineRecord | undefined> {
+    const reader = this.#reader;
+    if (reader.isBlank(line)) return void reader.skipLine();
+    try {
+      return await serializer.serialize(reader.read(line), reader.lineNumber);
+    } catch (error) {
+      if (this.#typed === undefined || !(error instanceof LineFormatError)) throw error;
+      return void this.#typed.print(`not sent: ${error.message}`);
     }
   }
 

@@ -1,16 +1,17 @@
 import { KafkaError } from '../../../base/kafka-error.ts';
-import type { RecordCursor } from '../../../client/consumer/fetcher.ts';
 import { exceptionName } from '../../../network/errors.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { RecordOutput } from '../../records/record-output.ts';
 import { SerializationError } from '../formatters/deserializers.ts';
-import type { MessageFormatter, RecordOrigin } from '../formatters/formatter.ts';
+import type { MessageFormatter, RecordOrigin, RecordView } from '../formatters/formatter.ts';
 import { JavaException, javaMessageOf, withoutClassNames } from '../java/errors.ts';
 import { logLine } from '../java/log-line.ts';
 import { printProblem } from '../runner/failures.ts';
 
+type PolledRecord = RecordView & Pick<RecordOrigin, 'timestampType'>;
+
 /** Called for each record; the result false stops the poll. Only share groups count deliveries. */
-type VisitRecord = (cursor: RecordCursor, topic: string, partition: number, deliveryCount?: number) => unknown;
+export type VisitRecord = (cursor: PolledRecord, topic: string, partition: number, deliveryCount?: number) => unknown;
 
 /** The functions of a consumer that the loop uses. The consumer may be in a group or not. */
 export interface RecordSource {
@@ -89,7 +90,7 @@ export class MessageLoop {
     this.output.stop.stop();
   }
 
-  /** Rejects only with an error from the formatter. */
+  /** Rejects only with an error from the formatter, or from its lookup of a schema. */
   async run(): Promise<void> {
     const visit: VisitRecord = this.#visit.bind(this);
     const { output } = this;
@@ -107,6 +108,7 @@ export class MessageLoop {
         leftMs = output.count > count ? timeoutMs : leftMs - pollMs;
       } catch (error) {
         output.buffer.flush();
+        if (error instanceof SerializationError) throw error;
         logError(this.#io, 'Error processing message, terminating consumer process: ', error, logger);
         return;
       }
@@ -115,7 +117,7 @@ export class MessageLoop {
     if (stdout.closed) stderr.write('Unable to write to standard out, closing consumer.\n');
   }
 
-  #visit(cursor: RecordCursor, topic: string, partition: number, deliveryCount?: number): boolean {
+  #visit(cursor: PolledRecord, topic: string, partition: number, deliveryCount?: number): boolean {
     if (this.output.stop.isStopped) return false;
     const { timestampType } = cursor;
     const known = this.#origin;

@@ -147,6 +147,7 @@ export async function resolveTarget(
     const bootstrapServer = inSettings || (getsAddress || isNamed ? given.bootstrapServer : LOCAL_BROKER);
     const purpose = {
       uses,
+      readsSchemas: connects.readsSchemas === true,
       changesData: isOurs && does(connects.writes),
       // A terminal may be asked for the action later.
       mayChangeData: does(connects.writes) || (connects.writes !== undefined && io.terminal.stdin && !has(...READING)),

@@ -22,6 +22,8 @@ export interface Connection {
   readonly oldProperty?: string;
   /** The kinds of clients; by default an admin client. */
   readonly uses?: readonly ClientUse[];
+  /** True when the settings of a schema registry have an effect. */
+  readonly readsSchemas?: true;
   /** The options and subcommands that change data; true when every run does. */
   readonly writes?: true | readonly string[];
   /** Those of them that delete data. */

@@ -3,6 +3,7 @@
  * form of their own, e.g. `"2024-02-29T12:00:00Z"` for a Timestamp.
  */
 
+import { javaDouble, javaFloat } from '../../../../base/java/numbers.ts';
 import { printDouble } from '../../../../base/text/json-values.ts';
 import { MAX_DURATION_SECONDS } from './json-times.ts';
 import { decodeMessage, type MessageValue } from './message-decoder.ts';
@@ -15,14 +16,21 @@ export const WRAPPERS: ReadonlySet<string> = new Set(
 /** The bytes of an `Any` are a message, which can contain another one. */
 const MAX_ANY_DEPTH = 20;
 
+export interface PrintOptions {
+  /** True to print also the fields that writers leave out because they are zero or empty. */
+  readonly withDefaults?: boolean;
+  /** True to order fields by number, and to print floats as Java does. */
+  readonly likeJava?: boolean;
+  readonly keepsFieldNames?: boolean;
+}
+
 export class JsonPrinter {
   readonly #types: MessageTypes;
-  readonly #withDefaults: boolean;
+  readonly #options: PrintOptions;
   #anyDepth = 0;
 
-  /** @param withDefaults true to print also the fields that writers leave out because they are zero or empty */
-  constructor(types: MessageTypes, withDefaults = false) {
-    this.#withDefaults = withDefaults;
+  constructor(types: MessageTypes, options: PrintOptions = {}) {
+    this.#options = options;
     this.#types = types;
   }
 
@@ -31,14 +39,20 @@ export class JsonPrinter {
   }
 
   #printMembers(fullName: string, message: MessageValue): string[] {
+    const { withDefaults, likeJava, keepsFieldNames } = this.#options;
     const members: [FieldType, unknown][] = [...message];
-    for (const field of this.#withDefaults ? this.#types.get(fullName).fieldsByNumber.values() : []) {
+    for (const field of withDefaults ? this.#types.get(fullName).fieldsByNumber.values() : []) {
       if (message.has(field)) continue;
       if (field.isRepeated || field.isMap) members.push([field, []]);
       else if (!field.hasPresence && !field.isMessage) members.push([field, defaultOf(field)]);
     }
+    if (likeJava) members.sort(([a], [b]) => a.number - b.number);
     return members.map(([field, value]) => {
-      const name = field.name.startsWith('.') ? `[${field.name.slice(1)}]` : field.jsonName;
+      const name = field.name.startsWith('.')
+        ? `[${field.name.slice(1)}]`
+        : keepsFieldNames
+          ? field.name
+          : field.jsonName;
       return `${JSON.stringify(name)}:${this.#printField(field, value)}`;
     });
   }
@@ -73,6 +87,10 @@ export class JsonPrinter {
     if (field.enum) {
       const name = findValueName(field.enum, value);
       return name === undefined ? `${value}` : JSON.stringify(name);
+    }
+    if (this.#options.likeJava && Number.isFinite(value)) {
+      if (field.type === 'float') return javaFloat(value);
+      if (field.type === 'double') return javaDouble(value);
     }
     return printDouble(field.type === 'float' ? shortenFloat(value) : value);
   }

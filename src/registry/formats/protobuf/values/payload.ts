@@ -15,7 +15,7 @@ import { ByteOutput } from '../../avro/output.ts';
 import { parseRecordJson } from '../../json-text.ts';
 import { join } from '../schema/linker.ts';
 import { isMapEntry, type Message, type ProtoFile } from '../schema/model.ts';
-import { JsonPrinter } from './json-printer.ts';
+import { JsonPrinter, type PrintOptions } from './json-printer.ts';
 import { JsonReader } from './json-reader.ts';
 import { decodeMessage } from './message-decoder.ts';
 import { encodeMessage } from './message-encoder.ts';
@@ -29,10 +29,10 @@ const FIRST_MESSAGE = Buffer.from([0]);
 const MAX_LISTED = 20;
 
 /** The payload begins with the place of the message's type in the schema; Confluent calls it the message indexes. */
-export function decodePayload(payload: Buffer, file: ProtoFile, types: MessageTypes, withDefaults = false): string {
+export function decodePayload(payload: Buffer, file: ProtoFile, types: MessageTypes, options?: PrintOptions): string {
   const { name, length } = namedMessage(payload, file);
   const type = types.get(name);
-  return new JsonPrinter(types, withDefaults).printMessage(
+  return new JsonPrinter(types, options).printMessage(
     type.fullName,
     decodeMessage(types, type, payload.subarray(length)),
   );

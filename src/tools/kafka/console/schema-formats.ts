@@ -1,0 +1,24 @@
+const PACKAGE = 'io.confluent.kafka.formatter.';
+
+/** The formats by their names in the tools. With `Reader` or `Formatter`, the prefix names a class of Confluent's. */
+export const FORMATS = {
+  avro: { type: 'AVRO', title: 'Avro', file: 'order.avsc', classPrefix: `${PACKAGE}AvroMessage` },
+  protobuf: {
+    type: 'PROTOBUF',
+    title: 'Protobuf',
+    file: 'order.proto',
+    classPrefix: `${PACKAGE}protobuf.ProtobufMessage`,
+  },
+  'json-schema': {
+    type: 'JSON',
+    title: 'JSON Schema',
+    file: 'order.json',
+    classPrefix: `${PACKAGE}json.JsonSchemaMessage`,
+  },
+} as const;
+
+export type Format = (typeof FORMATS)[keyof typeof FORMATS];
+
+export function formatOfClass(className: string | undefined, role: 'Reader' | 'Formatter'): Format | undefined {
+  return Object.values(FORMATS).find(({ classPrefix }) => className === classPrefix + role);
+}
