@@ -1,7 +1,9 @@
 /** Goal: options from the time of ZooKeeper still work when a broker runs at the usual address. */
+
 import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
 import { tool as topics } from '../../../src/tools/kafka/topics/command.ts';
 import { ottla } from '../../support/ottla.ts';
+import { answerPrompts } from '../../support/prompts.ts';
 import { ToolBench } from '../../support/tool-bench.ts';
 import { runCaptured } from '../../support/tool-io.ts';
 
@@ -50,6 +52,20 @@ describe('--zookeeper', () => {
     await bench.run(topics, ['--create', '--topic', 'doomed']);
     expect((await runCaptured(topics, ['--zookeeper', near, '--delete', '--topic', 'doomed'])).code).toBe(0);
     expect((await bench.run(topics, ['--list'])).stdout).toBe('orders\n');
+  });
+
+  test('does not mean the default target', async () => {
+    const { stderr } = await ottla('kafka-topics --zookeeper z:1 --list', {
+      defaultAddress: 'localhost:1',
+      terminal: true,
+    });
+    expect(stderr).toContain(`(using --bootstrap-server ${local.address})`);
+  });
+
+  answerPrompts(({ choices }: { choices: string[] }) => choices.find((choice) => choice.startsWith('delete')));
+  test('stops a deletion for another machine that is chosen at a prompt', async () => {
+    const result = await ottla('kafka-topics --zookeeper zk.example.com --topic orders', { terminal: true });
+    expect(result).toMatchObject({ code: 1, stderr: expect.stringContaining('Nothing was changed') });
   });
 
   test('is ignored when --bootstrap-server is given', async () => {

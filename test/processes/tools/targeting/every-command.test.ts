@@ -105,6 +105,7 @@ const OWN_LINES: Record<string, () => string> = {
   wait: () => '--topic orders --count 0',
   fault: () => 'list',
   'kafka-broker-api-versions': () => '--output text',
+  'kafka-preferred-replica-election': () => '--output text',
   ui: () => '--port 0',
   'kafka-delete-records': () => `--offset-json-file ${files.get('offsets')}`,
   'kafka-reassign-partitions': () => '--list',

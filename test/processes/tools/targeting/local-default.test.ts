@@ -188,7 +188,6 @@ describe('a command line without an address', () => {
     ['kafka-topics', ['--help']],
     ['kafka-topics', []],
     ['kafka-topics', ['--list', '--bootstrap-server=b:1']],
-    ['kafka-topics', ['--list', '--zookeeper', 'z:1']],
     ['kafka-replica-verification', ['--broker-list', 'b:1']],
     ['kafka-configs', ['--describe', '--bootstrap-controller', 'b:1']],
     ['kafka-cluster', ['cluster-id', '-b', 'b:1']],

@@ -1,15 +1,14 @@
 /** Goal: no prompt leads to an operation that ignores a part of the command line. */
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ottla } from '../../../support/ottla.ts';
+import { answerPrompts } from '../../../support/prompts.ts';
 import { ToolBench } from '../../../support/tool-bench.ts';
 
-const asked = vi.hoisted((): string[] => []);
-vi.mock('../../../../src/tools/terminal/terminal.ts', async (original) => {
-  const ask = async (message: string, choices: unknown) => {
-    asked.push(Array.isArray(choices) ? choices.map((choice) => choice.split(':')[0]).join() : message);
-    throw new Error('cancelled');
-  };
-  return { ...(await original<object>()), askChoice: ask, askName: ask, askText: ask };
+const asked: string[] = [];
+answerPrompts(({ message, choices }: { message: string; choices?: string[] }) => {
+  asked.push(choices?.map((choice) => choice.split(':')[0]).join() ?? message);
+  throw new Error('cancelled');
 });
 
 let bench: ToolBench;
