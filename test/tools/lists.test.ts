@@ -99,6 +99,8 @@ test.each([
   ['users create zoë', 'can never authenticate'],
   ['kafka-configs --alter --user zoé --add-config SCRAM-SHA-256=[password=x]', 'can never authenticate'],
   ['users create ann,bob', 'is one user'],
+  ['topics delete a,b --if-exists', 'is one name'],
+  ['groups delete g,h --if-exists', 'is one name'],
   ['users delete ann,eve --if-exists', 'is one name'],
 ])('%s warns', async (line, warning) => {
   expect(await ottla(line, { terminal: { stderr: true } })).toMatchObject({

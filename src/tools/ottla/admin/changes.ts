@@ -116,8 +116,10 @@ export function changeResult<Done extends Report, Json>(
   return { json: items.map(({ json }) => json), text: items.flatMap(({ text }) => text), errors, exitCode };
 }
 
-/** The `deleted` field and the text for a topic or group. */
-export function deletionOf(noun: string, report: Report & { readonly wasMissing: boolean }) {
+/** The `deleted` field and the text for a topic, group or user. Warns about a missing name that looks like a list. */
+export function deletionOf(io: CommandContext, noun: string, report: Report & { readonly wasMissing: boolean }) {
+  if (report.wasMissing && /[ ,]/.test(report.name))
+    warn(io, `${nameText(report.name)} is one name. Give several names as separate arguments.`);
   const item = `${noun} ${nameText(report.name)}`;
   const deleted = report.outcome === 'done' && !report.wasMissing;
   const text = deleted ? `Deleted ${item}.` : report.wasMissing ? `There is no ${item}.` : undefined;

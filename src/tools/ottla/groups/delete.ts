@@ -29,7 +29,7 @@ export const remove = defineCommand({
       if (session.names.length === 0 && !options.yes)
         await askBeforeDeletion(io, `Delete group ${nameText(names[0] ?? '')} with its offsets?`);
       return changeResult(io, await applyChange(session, plan.apply), (report) => {
-        const { deleted, text } = deletionOf('group', report);
+        const { deleted, text } = deletionOf(io, 'group', report);
         return { json: { group: report.name, deleted }, text };
       });
     }),

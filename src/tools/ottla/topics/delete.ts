@@ -40,7 +40,7 @@ export const remove = defineCommand({
       const applied = await withProgress(io, { what: 'Deleting' }, () => applyChange(session, plan.apply));
       for (const { name, outcome } of applied.reports) if (outcome === 'done') warnIfOnlyMarked(session, name);
       return changeResult(io, applied, (report) => {
-        const { deleted, text } = deletionOf('topic', report);
+        const { deleted, text } = deletionOf(io, 'topic', report);
         return { json: { topic: report.name, deleted }, text };
       });
     }),

@@ -42,8 +42,6 @@ export const remove = defineCommand({
       const names = args.map((word) => userNamed(word, users));
       const missing = names.filter((user) => chosen(user).length === 0);
       if (missing.length > 0 && !options.ifExists) throw await missingUsers(session.admin, missing, options.mechanism);
-      for (const name of missing.filter((user) => !users.has(user) && /[ ,]/.test(user)))
-        warn(io, `${nameText(name)} is one name. Give several users as separate arguments.`);
       const noun = options.mechanism === undefined ? 'user' : `${options.mechanism} credential of user`;
       const principals = names.map((user) => `User:${user}`);
       const acls = [...((await ifAnswered(readAcls(session.admin, { principals })))?.values() ?? [])];
@@ -55,7 +53,7 @@ export const remove = defineCommand({
         }));
       });
       return changeResult(io, applied, (report) => {
-        const { deleted, text } = deletionOf(noun, report);
+        const { deleted, text } = deletionOf(io, noun, report);
         const principal = `User:${report.name}`;
         const aclCount = acls.filter((acl) => acl.principal === principal).length;
         if (deleted && aclCount > 0 && chosen(report.name).length === mechanismsOf(report.name, users).length) {
