@@ -1,24 +1,20 @@
-/**
- * The model of `ottla schemas`. Its neighbours differ in context, case or suffix, and already have each schema that the subject gets.
- * Apache Kafka has no registry, so ottla's runs here, on the target's topic `_schemas`.
- */
-import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
-import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { buffer } from 'node:stream/consumers';
 import { expect, onTestFinished } from 'vitest';
-import { registryAt } from '../../registry/harness.ts';
+import { startBroker } from '../../../src/index.ts';
+import { createKafka } from '../../support/kafkajs.ts';
+import { ottla } from '../../support/ottla.ts';
 import { removeFolder, temporaryFolder } from '../../support/processes.ts';
 import { pick } from '../cases.ts';
-import { type Model, runJson, shuffled, type Target } from './target.ts';
+import { type Model, runJson, SOON, shuffled, type Target } from './target.ts';
 
 interface Version {
   readonly version: number;
   readonly schema: string;
   readonly isDeleted?: true;
 }
+
+const HEADERS = { 'content-type': 'application/vnd.schemaregistry.v1+json' };
 
 const present = (versions: readonly Version[]): Version[] => versions.filter(({ isDeleted }) => !isDeleted);
 const numbersOf = (versions: readonly Version[]): number[] => versions.map(({ version }) => version);
@@ -36,25 +32,18 @@ function schemaOf(type: string, variant: number): string {
 }
 const typeOf = (schema: string): string => JSON.parse(schema).fields[0].type;
 
-async function serveRegistry({ address }: Target): Promise<string> {
-  const registry = registryAt(address);
-  const server = createServer(async (request, response) => {
-    const [path = '', query] = (request.url ?? '').split('?');
-    const { status, contentType, body } = await registry.handle({
-      method: request.method ?? '',
-      path,
-      query: new URLSearchParams(query),
-      body: await buffer(request),
-      isForwarded: false,
-    });
-    response.writeHead(status, { 'content-type': contentType, connection: 'close' }).end(body);
-  });
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  onTestFinished(() => {
-    server.close();
-    registry.close();
-  });
-  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+/** Replaces the target's topic `_schemas` by the registry's. */
+async function copySchemasTopic(registryAddress: string, target: Target): Promise<void> {
+  const { stdout } = await ottla('consume _schemas -e -f %k\\t%s\\n', { address: registryAddress });
+  const messages = Array.from(stdout.matchAll(/(.+)\t(.*)/g), ([, key = '', value]) => ({ key, value: value || null }));
+  for (const words of [
+    ['delete', '--if-exists'],
+    ['create', '-p', '1'],
+  ])
+    await expect.poll(() => runJson(target, ['topics', ...words, '_schemas']), SOON).toMatchObject({ code: 0 });
+  const producer = createKafka(target.address).producer();
+  await producer.connect();
+  await producer.send({ topic: '_schemas', messages }).finally(() => producer.disconnect());
 }
 
 /** The versions of a subject: those that are present, and all that are not deleted permanently. */
@@ -67,15 +56,24 @@ function read(url: string, subject: string): Promise<unknown[]> {
 }
 
 export const subjectModel: Model = async (target, random) => {
-  const [url, directory] = [await serveRegistry(target), temporaryFolder()];
+  await using registry = await startBroker({ schemaRegistry: true });
+  const [url, directory] = [registry.url, temporaryFolder()];
   onTestFinished(() => removeFolder(directory));
   const subject = `orders${random.int(2 ** 30)}${pick(random, ['-value', '/v1', ' eu', '%41'])}`;
   const neighbours = [`:.staging:${subject}`, subject.toUpperCase(), `${subject}x`];
   const schemas = ['int', 'boolean', 'int', 'int', 'boolean', 'int', 'int', 'boolean'].map(schemaOf);
   for (const name of neighbours.map(encodeURIComponent)) {
-    await fetch(`${url}/config/${name}`, { method: 'PUT', body: JSON.stringify({ compatibility: 'NONE' }) });
+    await fetch(`${url}/config/${name}`, {
+      method: 'PUT',
+      headers: HEADERS,
+      body: JSON.stringify({ compatibility: 'NONE' }),
+    });
     for (const schema of schemas)
-      await fetch(`${url}/subjects/${name}/versions`, { method: 'POST', body: JSON.stringify({ schema }) });
+      await fetch(`${url}/subjects/${name}/versions`, {
+        method: 'POST',
+        headers: HEADERS,
+        body: JSON.stringify({ schema }),
+      });
   }
   let state: Version[] = [];
 
@@ -119,4 +117,10 @@ export const subjectModel: Model = async (target, random) => {
     await step();
   const all = schemas.map((_, i) => i + 1);
   for (const name of neighbours) expect(await read(url, name), name).toEqual([all, all]);
+
+  await copySchemasTopic(registry.bootstrapServers, target);
+  const latest = present(state).at(-1);
+  const get = (name: string) => runJson(target, ['schemas', 'get', name]);
+  expect(await get(subject)).toMatchObject(latest ? { json: { subject, ...latest } } : { code: 1 });
+  for (const name of neighbours) expect((await get(name)).json).toMatchObject({ subject: name, version: all.length });
 };
