@@ -41,6 +41,11 @@ export function isOttlaClient(clientId: string): boolean {
   return kind === 'internal' || kind === 'ottla-command';
 }
 
+/** Gives a part of ottla its own client id, unless the user has set one. Quotas and the routing of some services depend on that. */
+export function withClientId(settings: Map<string, string>, clientId: string): Map<string, string> {
+  return isOttlaClient(settings.get('client.id') ?? clientId) ? settings.set('client.id', clientId) : settings;
+}
+
 /** True for a client that sets the offsets of groups and never consumes for them. */
 export function isOffsetTool(clientId: string): boolean {
   const kind = classifyClient(clientId);

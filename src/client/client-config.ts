@@ -2,6 +2,8 @@ import type { X509Certificate } from 'node:crypto';
 import { configError } from '../network/errors.ts';
 import { CONNECT_TO_SETTING, parseTunnels, type Tunnel } from '../network/tunnels.ts';
 import { type ConfigDefinitions, ConfigValues, invalid } from './config-parser.ts';
+import { normalizeAddresses } from './connections/bootstrap.ts';
+import { THROTTLED_TIMEOUT_SETTING } from './own-defaults.ts';
 
 export type ClientKind = 'admin' | 'producer' | 'consumer';
 export type SecurityProtocol = 'PLAINTEXT' | 'SSL' | 'SASL_PLAINTEXT' | 'SASL_SSL';
@@ -88,6 +90,8 @@ export class ClientConfig {
   readonly setupTimeoutMs: number;
   readonly requestTimeoutMs: number;
   readonly defaultApiTimeoutMs: number;
+  /** The time that a call may take, despite a shorter timeout, while brokers throttle the client. */
+  readonly throttledTimeoutMs: number;
   /** Negative when idle connections are kept for ever. */
   readonly maxIdleMs: number;
   readonly metadataMaxAgeMs: number;
@@ -117,13 +121,16 @@ export class ClientConfig {
     const servers = values.list('bootstrap.servers');
     if (kind === 'admin') checkAddresses(servers, controllers);
     this.usesControllers = controllers.length > 0;
-    this.bootstrapServers = this.usesControllers ? controllers : servers;
+    this.bootstrapServers = (this.usesControllers ? controllers : servers).flatMap((item) =>
+      normalizeAddresses(item).split(','),
+    );
     this.tunnels = tunnelsOf(values.string(CONNECT_TO_SETTING));
     const protocol = values.string('security.protocol').toUpperCase();
     this.securityProtocol = SECURITY_PROTOCOLS.find((name) => name === protocol) ?? 'PLAINTEXT';
     this.setupTimeoutMs = values.number('socket.connection.setup.timeout.ms');
     this.requestTimeoutMs = values.number('request.timeout.ms');
     this.defaultApiTimeoutMs = apiTimeoutMs(values);
+    this.throttledTimeoutMs = Math.max(this.defaultApiTimeoutMs, values.number(THROTTLED_TIMEOUT_SETTING) || 0);
     // librdkafka's 0 means no limit.
     this.maxIdleMs = values.number('connections.max.idle.ms') || -1;
     this.metadataMaxAgeMs = values.number('metadata.max.age.ms');

@@ -100,7 +100,11 @@ export class KafkaClient {
     this.config = config;
     const guard = environment.guard ?? new ClusterGuard();
     this.environment = { ...environment, guard };
-    this.network = new Network(config, this.environment, guard, { bootstrap, brokers: () => this.metadata.brokers });
+    this.network = new Network(config, this.environment, guard, {
+      bootstrap,
+      brokers: () => this.metadata.brokers,
+      clusterId: () => this.metadata.clusterId,
+    });
     const { answered } = environment.logger;
     if (answered !== undefined) {
       this.network.onResponse = (apiName, request, response) => answered({ client: this, apiName, request, response });
@@ -184,17 +188,17 @@ export class KafkaClient {
 
   async #attempts<T>(call: Call<T>, wait: Wait): Promise<T> {
     const { clock } = this.environment;
-    const deadlineMs = clock.nowMs() + (call.timeoutMs ?? this.config.defaultApiTimeoutMs);
+    const deadline = this.network.throttle.deadline(call.timeoutMs ?? this.config.defaultApiTimeoutMs);
     let lastError: unknown;
     for (let tries = 0; ; ) {
-      const connection = await this.assign(call.node, deadlineMs, call.name, lastError, wait);
+      const connection = await this.assign(call.node, deadline(), call.name, lastError, wait);
       try {
-        return await call.attempt(connection, this.#attemptMs(deadlineMs));
+        return await call.attempt(connection, this.#attemptMs(deadline()));
       } catch (error) {
         lastError = error;
         wait.note(error);
         const backoffMs = this.retryBackoffMs(tries++);
-        const nowMs = clock.nowMs();
+        const [nowMs, deadlineMs] = [clock.nowMs(), deadline()];
         const isOver = nowMs >= deadlineMs || (isRetriable(error) && tries > this.config.retries);
         if (isOver && error instanceof KafkaError && error.errorName === 'REQUEST_TIMED_OUT') throw error;
         if (isOver)
@@ -249,19 +253,25 @@ export class KafkaClient {
   ): Promise<Connection> {
     if (wait === undefined)
       return this.waits.during(subjectOf(choice), (own) => this.assign(choice, deadlineMs, callName, lastError, own));
+    const { clock } = this.environment;
+    const limitMs = Math.max(deadlineMs, wait.sinceMs + this.config.throttledTimeoutMs);
+    const postponed = this.network.throttle.deadline(deadlineMs - clock.nowMs());
+    const deadline = (): number => Math.min(postponed(), limitMs);
     for (;;) {
       if (this.#isClosed) throw closedError();
-      const node = await this.#chooseNode(choice, deadlineMs);
+      const node = await this.#chooseNode(choice, deadline());
       let waitMs = this.config.reconnectBackoffMs;
       if (node !== undefined) {
         waitMs = this.network.backoffMs(node);
         if (waitMs === 0) {
-          const connection = await this.#tryConnect(node, deadlineMs, wait, choice);
-          if (connection?.throttleDelayMs === 0) return connection;
+          const connection = await this.#tryConnect(node, deadline(), wait, choice);
+          // The connection holds the request back until the pause is over.
+          if (connection !== undefined && connection.throttleDelayMs <= Math.max(0, limitMs - clock.nowMs()))
+            return connection;
           waitMs = connection?.throttleDelayMs ?? (choice === 'any' ? 0 : this.network.backoffMs(node));
         }
       }
-      const leftMs = deadlineMs - this.environment.clock.nowMs();
+      const leftMs = deadline() - clock.nowMs();
       this.#checkPeers(leftMs <= 0);
       if (leftMs <= 0) throw this.waits.timeout(wait, NO_NODE + callName, lastError);
       await this.sleep(Math.min(Math.max(waitMs, 1), leftMs));
@@ -325,7 +335,11 @@ export class KafkaClient {
   }
 
   #isTriable(node: Node): boolean {
-    return this.network.backoffMs(node) === 0 && !this.network.isForeign(node);
+    return (
+      this.network.backoffMs(node) === 0 &&
+      !this.network.isForeign(node) &&
+      this.environment.guard?.misrouted.has(node.id) !== true
+    );
   }
 
   /** Refreshes the metadata. Ignores temporary failures, because the next attempt refreshes again. */

@@ -56,7 +56,7 @@ const COORDINATOR_MOVED = new Set(['NOT_COORDINATOR', 'COORDINATOR_NOT_AVAILABLE
 class KeyedRun<K, V> {
   readonly #client: KafkaClient;
   readonly #call: KeyedCall<K, V>;
-  readonly #deadlineMs: number;
+  readonly #deadline: () => number;
   readonly #results = new Map<string, { readonly result: Result<V> }>();
   readonly #places = new Map<string, number>();
   /** The last retriable error of a key. */
@@ -74,7 +74,7 @@ class KeyedRun<K, V> {
     this.#client = client;
     this.#call = call;
     this.#startMs = client.environment.clock.nowMs();
-    this.#deadlineMs = this.#startMs + (call.timeoutMs ?? client.config.defaultApiTimeoutMs);
+    this.#deadline = client.network.throttle.deadline(call.timeoutMs ?? client.config.defaultApiTimeoutMs);
     for (const [id, key] of call.keys) {
       const place = call.knownPlace?.(key);
       if (place !== undefined) this.#places.set(id, place);
@@ -111,12 +111,12 @@ class KeyedRun<K, V> {
       if (this.#pending().size === 0) return;
       if (!this.#wasUnreachable) this.#tries++;
       const nowMs = this.#client.environment.clock.nowMs();
-      if (nowMs >= this.#deadlineMs || this.#tries > this.#client.config.retries || this.#client.isClosed) {
+      if (nowMs >= this.#deadline() || this.#tries > this.#client.config.retries || this.#client.isClosed) {
         this.#giveUp(nowMs);
         return;
       }
       const backoffMs = this.#client.retryBackoffMs(Math.max(0, this.#tries - 1));
-      await this.#client.sleep(Math.min(backoffMs, this.#deadlineMs - nowMs));
+      await this.#client.sleep(Math.min(backoffMs, this.#deadline() - nowMs));
     }
   }
 
@@ -125,7 +125,7 @@ class KeyedRun<K, V> {
   }
 
   #timeLeftMs(): number {
-    const leftMs = this.#deadlineMs - this.#client.environment.clock.nowMs();
+    const leftMs = this.#deadline() - this.#client.environment.clock.nowMs();
     return Math.max(1, Math.min(leftMs, this.#client.config.requestTimeoutMs));
   }
 
@@ -133,7 +133,7 @@ class KeyedRun<K, V> {
     const { name, lookupApi, lookup } = this.#call;
     const unplacedKeys = new Map([...this.#pending()].filter(([id]) => !this.#places.has(id)));
     if (unplacedKeys.size === 0) return;
-    const connection = await this.#assignOrFail('any', `${name}(api=${lookupApi})`, unplacedKeys, this.#deadlineMs);
+    const connection = await this.#assignOrFail('any', `${name}(api=${lookupApi})`, unplacedKeys, this.#deadline());
     if (connection === undefined) return;
     try {
       const places = await lookup(unplacedKeys, connection, this.#timeLeftMs(), this.#note);
@@ -159,7 +159,7 @@ class KeyedRun<K, V> {
   async #askBroker(brokerId: number, keys: ReadonlyMap<string, K>): Promise<void> {
     const { name, api, attempt } = this.#call;
     for (const id of keys.keys()) this.#lastPlaces.set(id, brokerId);
-    const untilMs = Math.min(this.#deadlineMs, this.#client.environment.clock.nowMs() + UNREACHABLE_MS);
+    const untilMs = Math.min(this.#deadline(), this.#client.environment.clock.nowMs() + UNREACHABLE_MS);
     const connection = await this.#assignOrFail(brokerId, `${name}(api=${api})`, keys, untilMs);
     if (connection === undefined) return;
     try {
@@ -183,7 +183,7 @@ class KeyedRun<K, V> {
       return await this.#client.assign(choice, untilMs, callName, undefined, first && this.#waitOf(...first));
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;
-      if (untilMs < this.#deadlineMs && isRetriable(error)) {
+      if (untilMs < this.#deadline() && isRetriable(error)) {
         this.#wasUnreachable = true;
         for (const id of keys.keys()) {
           this.#places.delete(id);
@@ -226,7 +226,7 @@ class KeyedRun<K, V> {
     const { name, api, lookupApi } = this.#call;
     for (const [id, key] of this.#pending()) {
       const callName = `${name}(api=${this.#places.has(id) ? api : lookupApi})`;
-      const text = callText(callName, this.#deadlineMs, this.#tries, nowMs, nowMs);
+      const text = callText(callName, this.#deadline(), this.#tries, nowMs, nowMs);
       const error = this.#client.waits.timeout(this.#waitOf(id, key), text, this.#lastErrors.get(id));
       this.#finishKey(id, error);
     }

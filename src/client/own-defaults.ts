@@ -16,6 +16,9 @@ const KAFKA_MS = {
 };
 type Time = keyof typeof KAFKA_MS;
 
+/** Set when the API timeout is ottla's own. That is short to find a dead broker soon, so a throttled client gets Kafka's instead. */
+export const THROTTLED_TIMEOUT_SETTING = 'ottla.throttled.timeout.ms';
+
 const INT_MAX = 0x7fffffff;
 /** The time for the answer to a fetch, after the broker has waited for records. */
 const FETCH_ANSWER_MS = 5000;
@@ -48,6 +51,8 @@ export function withOwnDefaults(defaults: Entries, settings: Entries): Map<strin
   if (given.has('default.api.timeout.ms') && !given.has('request.timeout.ms'))
     lower('request.timeout.ms', msOf('default.api.timeout.ms'));
   if (own.has('default.api.timeout.ms')) raise('default.api.timeout.ms', msOf('request.timeout.ms'));
+  if (own.has('default.api.timeout.ms') && !given.has('default.api.timeout.ms'))
+    merged.set(THROTTLED_TIMEOUT_SETTING, String(KAFKA_MS['default.api.timeout.ms']));
   if (own.has('max.block.ms') && given.has('request.timeout.ms')) raise('max.block.ms', msOf('request.timeout.ms'));
   if (given.has('socket.connection.setup.timeout.ms')) {
     // The handshake and the first request of a call come after the connection.

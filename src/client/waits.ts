@@ -3,6 +3,7 @@ import { KafkaError } from '../base/kafka-error.ts';
 import { safeLine } from '../base/text/escape.ts';
 import { isRetriable, PeerError, timeoutError } from '../network/errors.ts';
 import type { KafkaClient } from './client.ts';
+import { obstacleOf } from './connections/obstacles.ts';
 import { partitionName } from './types.ts';
 
 /** The part of the cluster that some work needs. */
@@ -138,6 +139,9 @@ export class Waits {
   /** Marks an error as the end of a wait, for {@link endedWaitOf}. */
   ended<E>(wait: Wait, error: E): E {
     if (error instanceof Error) ENDS.set(error, { client: this.#client, wait, error });
+    // Kafka's tools print no cause, and a view goes on without the broker.
+    const obstacle = obstacleOf(this.#client, wait);
+    if (obstacle !== undefined) this.#client.environment.guard?.warn(`${obstacle.text}. ${obstacle.hint}`);
     return error;
   }
 

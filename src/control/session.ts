@@ -1,6 +1,6 @@
 import { type Clock, systemClock } from '../base/clock.ts';
 import { KafkaError } from '../base/kafka-error.ts';
-import { CONTROL_CLIENT_ID } from '../base/own-clients.ts';
+import { CONTROL_CLIENT_ID, withClientId } from '../base/own-clients.ts';
 import { type ClientEnvironment, KafkaClient } from '../client/index.ts';
 import { withOwnDefaults } from '../client/own-defaults.ts';
 import { countControllers } from '../cluster/faults/unavailable-nodes.ts';
@@ -78,7 +78,7 @@ export class Session {
       'request.timeout.ms': String(isReal ? realMs : REQUEST_TIMEOUT_MS),
       'default.api.timeout.ms': String(isReal ? 2 * realMs : API_TIMEOUT_MS),
     };
-    return withOwnDefaults(Object.entries(timeouts), given).set('client.id', CONTROL_CLIENT_ID);
+    return withClientId(withOwnDefaults(Object.entries(timeouts), given), CONTROL_CLIENT_ID);
   }
 
   /** Runs work that uses a client. {@link end} closes the client, and the work then fails. */

@@ -1,6 +1,7 @@
 /** The one answer to "why has this failed?" and "why does this wait?". It works with any Kafka. */
 import { KafkaError } from '../base/kafka-error.ts';
 import type { KafkaClient } from '../client/client.ts';
+import { obstacleOf } from '../client/connections/obstacles.ts';
 import { endedWaitOf, Wait } from '../client/waits.ts';
 import { hasReason, isRetriable, PeerError } from '../network/errors.ts';
 import type { Reason } from './problems/reasons.ts';
@@ -17,6 +18,8 @@ function isExplained(error: unknown): boolean {
  * The client may be closed.
  */
 export async function problemOf(client: KafkaClient, wait: Wait): Promise<Reason | undefined> {
+  const obstacle = obstacleOf(client, wait);
+  if (obstacle !== undefined) return obstacle;
   const [{ mayBeExplained, reasonFor, topicsFor }, { surveyCluster }] = await Promise.all([
     import('./problems/reasons.ts'),
     import('./problems/survey.ts'),

@@ -49,7 +49,10 @@ export interface ZooKeeperConnect {
 
 export function parseConnect(text: string): ZooKeeperConnect {
   const [hosts, ...path] = text.trim().split('/');
-  const servers = listOf(hosts).map((server) => addressOf(server, ZOOKEEPER_PORT));
+  // PowerShell turns commas into blanks.
+  const servers = listOf(hosts?.replaceAll(/(?<=\w)\s+(?=[\w[])/g, ',')).map((server) =>
+    addressOf(server, ZOOKEEPER_PORT),
+  );
   const chroot = path.flatMap((part) => (part === '' ? [] : `/${part}`)).join('');
   return { servers, chroot, keys: servers.map((server) => keyOf(server) + chroot) };
 }

@@ -94,6 +94,9 @@ export class Connection {
   onClose: (error: KafkaError) => void = () => {};
   /** Sees each decoded response, with the body of its request or the function that has made that. */
   onResponse: ((apiName: string, request: object, response: object) => void) | undefined;
+  onThrottle: ((apiName: string, throttleTimeMs: number) => void) | undefined;
+  /** A request does not outlast its timeout for a longer pause than this. */
+  maxThrottleMs = Number.POSITIVE_INFINITY;
   /** Sees each request before it is encoded. */
   gate: RequestGate | undefined;
   peerCheck: PeerCheck | undefined;
@@ -215,7 +218,7 @@ export class Connection {
         this.hasServed = true;
         this.onServed();
       }
-      this.#throttle(decoded);
+      this.#throttle(request.name, decoded);
       this.onResponse?.(request.name, body, decoded);
       done(undefined, decoded);
     });
@@ -233,11 +236,12 @@ export class Connection {
   }
 
   // The node reads no request during the pause that a response names (KIP-219).
-  #throttle(response: object): void {
+  #throttle(apiName: string, response: object): void {
     const throttleTimeMs = 'throttleTimeMs' in response ? response.throttleTimeMs : 0;
     if (typeof throttleTimeMs !== 'number' || throttleTimeMs <= 0 || !this.isOpen) return;
     const { clock } = this.#environment;
     this.#throttledUntilMs = clock.monotonicMs() + throttleTimeMs;
+    this.onThrottle?.(apiName, throttleTimeMs);
     if (this.#throttleTimer === undefined) this.#stream.cork();
     else this.#throttleTimer.cancel();
     this.#throttleTimer = clock.schedule(throttleTimeMs, () => this.#releaseRequests(), true);
@@ -397,7 +401,7 @@ export class Connection {
     // The time of a request begins when a pause for a quota is over.
     const { clock } = this.#environment;
     const leftMs = this.#throttledUntilMs + timeoutMs - clock.monotonicMs();
-    if (leftMs > 0) {
+    if (leftMs > 0 && this.throttleDelayMs <= this.maxThrottleMs) {
       inFlight.timer = clock.schedule(leftMs, () => this.#timeOut(inFlight, timeoutMs));
       return;
     }

@@ -15,6 +15,9 @@ import { NO_VERSIONS, NodeVersions } from './node-versions.ts';
 /** The software name and version that every connection sends (KIP-511). */
 export const SOFTWARE = { clientSoftwareName: 'ottla', clientSoftwareVersion: '0.7.0' };
 
+/** The version of ApiVersions from which a broker checks the expected cluster and node (KIP-1242). */
+export const FIRST_VERSION_WITH_NODE_ID = 5;
+
 /**
  * Requests the API versions of a node and stores them in the connection. It starts with the newest ApiVersions version
  * and falls back to an older one that the node supports, as Kafka's clients do (KIP-511). `done` gets an error when the

@@ -16,7 +16,7 @@ export interface Tunnel {
 
 const FORM = 'ADVERTISED_HOST:PORT=LOCAL_HOST:PORT';
 const ADDRESS = /^(?:\[([^\]]+)\]|([\w.-]+)):(\d+)$/;
-const MAX_PORT = 65_535;
+export const MAX_PORT = 65_535;
 
 /** `host:port`, with brackets around an IPv6 address. */
 export function hostPortText({ host, port }: Address): string {
@@ -39,10 +39,10 @@ function addressIn(text: string, side: string): Address | string {
   return port >= 1 && port <= MAX_PORT ? { host, port } : `The ${side} port must be from 1 to ${MAX_PORT}.`;
 }
 
-/** Parses a list with commas. Returns a sentence about the first flaw instead, which does not quote the text. */
+/** Parses a list with commas, or with the blanks that PowerShell makes of them. Returns a sentence about the first flaw instead, which does not quote the text. */
 export function parseTunnels(text: string): Tunnel[] | string {
   const tunnels: Tunnel[] = [];
-  for (const item of text.split(',')) {
+  for (const item of text.split(/,|(?<=\d)\s+(?=[\w[])/)) {
     const [left = '', right, ...rest] = item.split('=');
     if (right === undefined || rest.length > 0) return `Use ${FORM}, such as kafka-0.kafka:9092=localhost:9192.`;
     const [advertised, local] = [addressIn(left, 'advertised'), addressIn(right, 'local')];

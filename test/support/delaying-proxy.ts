@@ -7,9 +7,12 @@ import { type AddressInfo, connect, createServer, type Server, type Socket } fro
 import { HTTP_SIGN } from '../../src/base/own-clients.ts';
 import { FrameSplitter } from '../../src/network/frame-splitter.ts';
 import { ApiKey, apiNames } from '../../src/protocol/api-keys.ts';
+import { ErrorCode } from '../../src/protocol/error-codes.ts';
 import { encodeResponse, readResponseHeader } from '../../src/protocol/header.ts';
 import { apiVersionsResponse } from '../../src/protocol/messages/18-api-versions.ts';
+import * as messages from '../../src/protocol/messages/index.ts';
 import { Reader } from '../../src/protocol/reader.ts';
+import type { Fields, MessageSchema } from '../../src/protocol/schema.ts';
 
 type ApiName = keyof typeof ApiKey;
 
@@ -20,6 +23,8 @@ export interface ProxyOptions {
   readonly maxVersions?: Partial<Record<ApiName, number>>;
   /** Replaces the frame of a response, to imitate another server. Frames are without their size. */
   readonly rewrite?: (response: Buffer, request: Buffer) => Buffer;
+  /** Returns fields to replace in a response. Those that it does not have are ignored. */
+  readonly override?: (apiName: ApiName) => object | undefined;
 }
 
 export interface Traffic {
@@ -63,6 +68,15 @@ function framed(frame: Buffer): Buffer {
   return bytes;
 }
 
+function withFields(frame: Buffer, apiName: string, version: number, fields: object): Buffer {
+  const name = `${apiName.replace(/^./, (first) => first.toLowerCase())}Response`;
+  const schema = Reflect.get(messages, name) as MessageSchema<Fields>;
+  const reader = new Reader(frame);
+  const correlationId = readResponseHeader(schema, version, reader);
+  const body = { ...schema.decode(reader, version), ...fields };
+  return Buffer.concat(encodeResponse(schema, version, correlationId, body as never));
+}
+
 /** Returns a function that runs steps in their order, none before its time. */
 function timedQueue(): (atMs: number, step: () => void) => void {
   const steps: [number, () => void][] = [];
@@ -78,6 +92,7 @@ function timedQueue(): (atMs: number, step: () => void) => void {
 export class DelayingProxy {
   /** The proxy's address for each broker, in the order of the given ones. */
   readonly addresses: string[] = [];
+  readonly clientIds = new Set<string>();
   readonly #options: ProxyOptions;
   readonly #servers: Server[] = [];
   readonly #sockets = new Set<Socket>();
@@ -150,6 +165,7 @@ export class DelayingProxy {
       const [apiKey, version] = [frame.readInt16BE(0), frame.readInt16BE(2)];
       const depth = Math.max(opening.depth, this.#answeredDepth) + 1;
       opening.isProbe = false;
+      this.clientIds.add(frame.toString('utf8', 10, 10 + frame.readInt16BE(8)));
       events.push({ name: apiNames.get(apiKey) as ApiName, depth });
       pending.set(frame.readInt32BE(4), {
         apiKey,
@@ -181,6 +197,11 @@ export class DelayingProxy {
 
   #rewritten(frame: Buffer, apiKey: number, version: number): Buffer {
     const { maxVersions } = this.#options;
+    const maxVersion = maxVersions?.ApiVersions ?? version;
+    if (apiKey === ApiKey.ApiVersions && version > maxVersion) {
+      const body = { errorCode: ErrorCode.UNSUPPORTED_VERSION, apiKeys: [{ apiKey, maxVersion }] };
+      return Buffer.concat(encodeResponse(apiVersionsResponse, 0, frame.readInt32BE(0), body));
+    }
     if (apiKey === ApiKey.ApiVersions && maxVersions !== undefined && frame.readInt16BE(4) === 0) {
       const reader = new Reader(frame);
       const correlationId = readResponseHeader(apiVersionsResponse, version, reader);
@@ -191,7 +212,9 @@ export class DelayingProxy {
       });
       return Buffer.concat(encodeResponse(apiVersionsResponse, version, correlationId, { ...body, apiKeys }));
     }
-    const bytes = framed(frame);
+    const apiName = apiNames.get(apiKey) as ApiName;
+    const fields = apiKey === ApiKey.ApiVersions ? undefined : this.#options.override?.(apiName);
+    const bytes = fields === undefined ? framed(frame) : withFields(frame, apiName, version, fields);
     if (apiKey === ApiKey.DescribeConfigs && bytes.includes(HTTP_SIGN)) bytes.write('x', bytes.indexOf(HTTP_SIGN));
     for (const [advertised, own] of WITH_ADDRESSES.has(apiKey) ? this.#replacements : [])
       for (let at = bytes.indexOf(advertised); at >= 0; at = bytes.indexOf(advertised, at + 1)) own.copy(bytes, at);

@@ -8,12 +8,33 @@ import type { ClientLogger } from '../environment.ts';
 
 const HOST_PORT = /^(?:[0-9a-zA-Z\-%._]*:\/\/)?\[?([0-9a-zA-Z\-%._:]*)\]?:([0-9]+)$/;
 
-/** Splits `[protocol://]host:port`. Returns undefined for a text of another form. */
+/** The dotted form of an IPv4 address as Java reads it: all parts are decimal, and the last one fills the remaining bytes. */
+function ipv4In(host: string): string | undefined {
+  const parts = /^(?:::ffff:(?=.*\.))?(\d+(?:\.\d+){0,3})$/i.exec(host)?.[1]?.split('.').map(Number) ?? [];
+  const last = parts.pop();
+  if (last === undefined || last >= 256 ** (4 - parts.length) || parts.some((part) => part > 255)) return undefined;
+  return [24, 16, 8, 0].map((shift, i) => parts[i] ?? (last >>> shift) & 255).join('.');
+}
+
+/** Splits `[protocol://][host]:port` like Kafka's client. Returns undefined for a text of another form. */
 export function parseHostPort(url: string): { host: string; port: number } | undefined {
-  const match = HOST_PORT.exec(url.trim());
-  const host = match?.[1];
-  if (host === undefined || host === '') return undefined;
-  return { host, port: Number(match?.[2]) };
+  const [, host, port] = HOST_PORT.exec(url.trim()) ?? [];
+  if (host === undefined) return undefined;
+  return { host: /^(?:localhost)?$/i.test(host) ? 'localhost' : (ipv4In(host) ?? host), port: Number(port) };
+}
+
+/**
+ * Writes out an empty host, and restores the commas that PowerShell turns into blanks. Anything else stays as typed, also when it is
+ * invalid.
+ */
+export function normalizeAddresses(list: string): string {
+  const normalize = (item: string): string => {
+    const addresses = item.trim().split(/\s+/);
+    if (addresses.some((address) => !HOST_PORT.test(address))) return item;
+    const withHosts = addresses.map((address) => address.replace(/(^|\/\/)\[?\]?(?=:\d+$)/, '$1localhost'));
+    return item.replace(item.trim(), withHosts.join());
+  };
+  return list.split(',').map(normalize).join();
 }
 
 /** The addresses of a host (KIP-302). IPv4 comes first, as in Java. */

@@ -7,7 +7,8 @@
  */
 
 import type { KafkaError } from '../../base/kafka-error.ts';
-import type { Connection, PeerCheck } from '../../network/connection.ts';
+import { ZERO_UUID } from '../../base/uuid.ts';
+import type { Connection, Node, PeerCheck } from '../../network/connection.ts';
 import { PeerError } from '../../network/errors.ts';
 import { hostPortText } from '../../network/tunnels.ts';
 import { metadataRequest, metadataResponse } from '../../protocol/messages/03-metadata.ts';
@@ -25,7 +26,8 @@ const FIRST_METADATA_VERSION_WITH_CLUSTER_ID = 2;
 
 /** A node's answer about its cluster. */
 export interface ClusterAnswer {
-  readonly clusterId: string;
+  /** Some services have none. */
+  readonly clusterId: string | undefined;
   /** The advertised addresses. */
   readonly brokers: readonly NodeAddress[];
 }
@@ -38,8 +40,8 @@ export interface GuardOptions {
   readonly nameOf?: (clusterId: string) => string | undefined;
   /** Called when the first answer has fixed the cluster. */
   readonly onIdentified?: (clusterId: string) => void;
-  /** Sees each address that is rejected. The work may still succeed with other brokers. */
-  readonly onRejected?: (error: PeerError) => void;
+  /** Gets each rejected address, and each quota that has made a call time out. The work may still succeed. */
+  readonly warn?: (message: string) => void;
   /** Returns the process that has an address in place of the cluster's own node; `clusterId` is undefined for an unknown program. */
   readonly strangerAt?: ((address: NodeAddress) => { readonly clusterId?: string } | undefined) | undefined;
 }
@@ -55,6 +57,8 @@ export class ClusterGuard {
   onReplaced: ((cluster: string) => void) | undefined;
   /** Set for the clients of a command. */
   readonly addresses: AddressWatch | undefined;
+  /** The brokers whose addresses have last led to another broker, by id. */
+  readonly misrouted = new Map<number, Node>();
   readonly versions = new VersionMemory();
   readonly #options: GuardOptions;
   /** The addresses at which the cluster has answered. They were advertised correctly. */
@@ -64,6 +68,10 @@ export class ClusterGuard {
     this.#options = options;
     this.addresses = options.addresses;
     this.clusterId = options.clusterId;
+  }
+
+  warn(message: string): void {
+    this.#options.warn?.(message);
   }
 
   /** Fixes the cluster at the first answer. Returns the error for a later answer from another cluster. */
@@ -102,7 +110,7 @@ export class ClusterGuard {
         : 'another broker has reused the port, or the data was deleted';
     const what = `belongs to ${this.#describe(found)}, but this command works on ${this.#describe(this.clusterId ?? '')}: ${cause}`;
     this.lastRejection = new PeerError(address, what, 'wrong answer', { reason: 'other-cluster' });
-    this.#options.onRejected?.(this.lastRejection);
+    this.warn(this.lastRejection.message);
     return this.lastRejection;
   }
 
@@ -119,14 +127,23 @@ export function tellsCluster({ versions }: Connection, { usesControllers }: Clie
   return maxVersion >= (usesControllers ? 1 : FIRST_METADATA_VERSION_WITH_CLUSTER_ID);
 }
 
-/** Asks a node for its cluster, which changes nothing. Resolves to undefined when it does not tell. */
+/** Asks a node for its cluster, which changes nothing. Resolves to undefined for a controller that does not tell. */
 export async function askCluster(connection: Connection, config: ClientConfig): Promise<ClusterAnswer | undefined> {
-  if (!tellsCluster(connection, config)) return undefined;
+  if (config.usesControllers && !tellsCluster(connection, config)) return undefined;
   const options = { timeoutMs: config.requestTimeoutMs };
   const { clusterId, brokers } = await (config.usesControllers
     ? connection.send(describeClusterRequest, describeClusterResponse, { endpointType: CONTROLLER_ENDPOINT }, options)
     : connection.send(metadataRequest, metadataResponse, { topics: [] }, options));
-  return clusterId ? { clusterId, brokers } : undefined;
+  return { clusterId: clusterId || undefined, brokers };
+}
+
+/** The ids and names of all topics, by which a cluster without an id is recognized. */
+export async function askTopics(connection: Connection, { requestTimeoutMs: timeoutMs }: ClientConfig) {
+  const { topics } = await connection.send(metadataRequest, metadataResponse, { topics: null }, { timeoutMs });
+  return {
+    ids: topics.map(({ topicId }) => topicId).filter((id) => id !== ZERO_UUID),
+    names: topics.map(({ name }) => name),
+  };
 }
 
 /**

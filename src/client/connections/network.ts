@@ -10,31 +10,36 @@ import {
   PeerError,
   withReason,
 } from '../../network/errors.ts';
+import { FIRST_VERSION_WITH_NODE_ID } from '../../network/negotiation.ts';
+import { tunnelTo } from '../../network/tunnels.ts';
 import { ExponentialBackoff } from '../backoff.ts';
 import type { ClientConfig } from '../client-config.ts';
 import type { ClientEnvironment, NodeNews } from '../environment.ts';
 import { readOnlyGate, readOnlyProfile } from '../read-only.ts';
 import { cutOffError, failureText } from './address-watch.ts';
+import { isOtherBroker, WRONG_BROKER_HINT, wrongBrokerText } from './broker-identity.ts';
 import { askCluster, type ClusterAnswer, type ClusterGuard, clusterCheck, tellsCluster } from './cluster-guard.ts';
 import { isSamePlace, type Link, newLink, type Suspicion } from './link.ts';
 import { type Attempt, openConnection } from './open-connection.ts';
+import { Throttle } from './throttle.ts';
 
 /** A broker that does not trust a certificate may hang up without a TLS alert. One hang-up alone can have other reasons. */
 const HANG_UPS_FOR_CERTIFICATE = 3;
 /** A frozen broker accepts connections and never answers. After this time, a call that any broker can serve tries another one. */
 export const SLOW_CONNECTION_MS = 1000;
-const FIRST_VERSION_WITH_CLUSTER_ID = 5;
 
 /** The nodes that a client knows. */
 interface KnownNodes {
   readonly bootstrap: readonly Node[];
   brokers(): ReadonlyMap<number, Node>;
+  clusterId(): string | null;
 }
 
 /** The connections of a client: one per node, opened when first needed, with Kafka's backoff between attempts. */
 export class Network {
   /** Sees the responses on all connections that are opened afterwards. */
   onResponse: Connection['onResponse'];
+  readonly throttle: Throttle;
   readonly #guard: ClusterGuard;
   readonly #nodes: KnownNodes;
   readonly #config: ClientConfig;
@@ -51,6 +56,7 @@ export class Network {
 
   constructor(config: ClientConfig, environment: ClientEnvironment, guard: ClusterGuard, nodes: KnownNodes) {
     const { random } = environment;
+    this.throttle = new Throttle(environment.clock, config);
     this.#guard = guard;
     this.#nodes = nodes;
     this.#config = config;
@@ -154,6 +160,7 @@ export class Network {
     const from = this.#links.get(bootstrap.id);
     const connection = from?.connection;
     if (from === undefined || connection === undefined || this.#links.get(node.id)?.connection !== undefined) return;
+    if (this.#brokerToVerify(node) !== undefined) return;
     this.#links.delete(bootstrap.id);
     const link: Link = { ...from, node };
     this.#links.set(node.id, link);
@@ -225,6 +232,8 @@ export class Network {
         if (isBootstrap && 'brokers' in response) this.#noteAdvertised(response as ClusterAnswer);
         this.onResponse?.(apiName, request, response);
       };
+      connection.onThrottle = (apiName, timeMs) => this.throttle.record(link.node, apiName, timeMs);
+      if (this.#config.kind === 'admin') connection.maxThrottleMs = this.#config.throttledTimeoutMs;
       const profile = readOnlyProfile(this.#config);
       if (profile !== undefined) connection.gate = readOnlyGate(profile, this.#environment);
       link.failures = 0;
@@ -237,9 +246,9 @@ export class Network {
       return connection;
     } catch (failure) {
       const error = link.isAccepted ? failure : await this.#explained(link, failure);
-      if (hasReason(error, 'other-cluster')) {
+      if (hasReason(error, 'other-cluster', 'other-broker')) {
         this.#backOff(link, error);
-        throw this.#finalIfLast(link.node, error);
+        throw error.reason === 'other-broker' ? error : this.#finalIfLast(link.node, error);
       }
       this.#report(link.node, 'failed', { error: error instanceof KafkaError ? error : undefined });
       link.uselessSinceMs = error instanceof PeerError ? (link.uselessSinceMs ?? startedMs) : undefined;
@@ -316,20 +325,57 @@ export class Network {
     return isOn && !isNamed && this.#nodes.brokers().has(node.id) ? this.#guard.clusterId : undefined;
   }
 
+  /** The broker at a node's address, when a tunnel may lead to another one. */
+  #brokerToVerify(node: Node): Node | undefined {
+    const brokers = this.#nodes.brokers();
+    const { tunnels, values } = this.#config;
+    if (node.id < 0 || brokers.size < 2 || tunnelTo(tunnels, node) === undefined) return undefined;
+    if (!values.boolean('metadata.cluster.check.enable')) return undefined;
+    // The connection to a coordinator has an id that no broker has.
+    return brokers.get(node.id) ?? [...brokers.values()].find((broker) => isSamePlace(broker, node));
+  }
+
+  /** Rejects when the address leads to another broker. */
+  async #openToBroker(node: Node, attempt: Attempt): Promise<{ connection: Connection; isProven: boolean }> {
+    const [config, guard] = [this.#config, this.#guard];
+    const open = (clusterId?: string) => openConnection(node, config, this.#environment, { ...attempt, clusterId });
+    const broker = this.#brokerToVerify(node);
+    const reject = async (connection: Connection, expected: Node): Promise<never> => {
+      // It may belong to another cluster.
+      (await this.#verified(connection)).close();
+      const text = wrongBrokerText(expected, config.tunnels);
+      guard.misrouted.set(expected.id, expected);
+      guard.warn(`${text}. ${WRONG_BROKER_HINT}`);
+      throw disconnectError(text, undefined, 'other-broker');
+    };
+    const connection = await open(attempt.clusterId).catch(async (error: unknown) =>
+      hasReason(error, 'other-broker') ? reject(await open(), node) : Promise.reject(error),
+    );
+    // Before SASL, a broker does not compare the ids.
+    const comparesIds = connection.versions.askedVersion >= FIRST_VERSION_WITH_NODE_ID && !connection.hasServed;
+    const isProven = comparesIds && attempt.clusterId !== undefined;
+    if (broker !== undefined && !isProven) {
+      const isOther = await isOtherBroker(
+        connection,
+        broker.id,
+        this.#nodes.clusterId(),
+        config.requestTimeoutMs,
+      ).catch((error: unknown) => {
+        connection.close();
+        throw error;
+      });
+      if (isOther) return reject(connection, broker);
+    }
+    guard.misrouted.delete(node.id);
+    return { connection, isProven };
+  }
+
   /** Opens a connection on which no change reaches another cluster. */
   async #openGuarded(link: Link, attempt: Attempt): Promise<Connection> {
-    const [config, guard, { node }] = [this.#config, this.#guard, link];
-    const open = (clusterId?: string) => openConnection(node, config, this.#environment, { ...attempt, clusterId });
-    const connection = await open(attempt.clusterId).catch(async (error: unknown) => {
-      // The rejection does not tell whose broker it is.
-      if (hasReason(error, 'other-broker')) (await this.#verified(await open())).close();
-      throw error;
-    });
+    const [config, guard] = [this.#config, this.#guard];
+    const { connection, isProven } = await this.#openToBroker(link.node, attempt);
     if (guard.approve !== undefined) return this.#verified(connection);
-    // A broker compares the ids only on a listener without SASL.
-    const version = connection.versions.askedVersion;
-    if (attempt.clusterId !== undefined && version >= FIRST_VERSION_WITH_CLUSTER_ID && !connection.hasServed)
-      return connection;
+    if (isProven) return connection;
     if (!config.values.boolean('metadata.cluster.check.enable') || !tellsCluster(connection, config)) return connection;
     if (hasReason(link.lastError, 'other-cluster')) return this.#verified(connection);
     connection.peerCheck = clusterCheck(connection, config, guard, (clusterId) => {
@@ -343,9 +389,9 @@ export class Network {
   async #verified(connection: Connection): Promise<Connection> {
     try {
       const answer = await askCluster(connection, this.#config);
-      const error = answer && this.#admit(connection.node, answer.clusterId);
-      if (error !== undefined) throw error;
       if (answer === undefined) return connection;
+      const error = answer.clusterId === undefined ? undefined : this.#admit(connection.node, answer.clusterId);
+      if (error !== undefined) throw error;
       if (connection.node.id < 0) this.#noteAdvertised(answer);
       await this.#guard.approve?.(answer);
       return connection;

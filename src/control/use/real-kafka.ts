@@ -2,7 +2,8 @@
 import { messageOf } from '../../base/errors.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { describeCluster } from '../../client/admin/cluster/cluster.ts';
-import { parseHostPort } from '../../client/connections/bootstrap.ts';
+import { normalizeAddresses, parseHostPort } from '../../client/connections/bootstrap.ts';
+import { hostPortText } from '../../network/tunnels.ts';
 import { readClientFile } from '../../security/client-settings/client-file.ts';
 import { kafkaSettings } from '../../security/client-settings/kafka-settings.ts';
 import { parseJaasConfig } from '../../security/sasl/jaas.ts';
@@ -25,8 +26,10 @@ export interface KafkaSettings {
 
 /** Throws KafkaError INVALID_CONFIG. */
 export function settingsOf(env: Environment, cwd: string): KafkaSettings {
-  const addresses = (env['OTTLA_USE'] ?? '').split(',').map((part) => part.trim());
-  if (addresses.some((part) => part.includes('/') || parseHostPort(part) === undefined)) {
+  const parts = normalizeAddresses(env['OTTLA_USE'] ?? '').split(',');
+  // Not every client of a test takes all forms that Kafka's does.
+  const addresses = parts.flatMap((part) => parseHostPort(part) ?? []).map(hostPortText);
+  if (addresses.length < parts.length) {
     const problem = `OTTLA_USE must be host:port, or several with commas; received ${JSON.stringify(env['OTTLA_USE'])}`;
     throw new KafkaError('INVALID_CONFIG', problem);
   }

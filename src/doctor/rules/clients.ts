@@ -62,7 +62,8 @@ function* faultFindings({ inside, prefix }: Facts): Generator<Draft> {
 
 /** False for a problem that has expired, and for the optional requests of the doctor and the web UI, which report it themselves. */
 function isReported({ kind, clientId, lastMs, subject }: ClientProblem, nowMs: number): boolean {
-  if (clientId === DOCTOR_CLIENT_ID && (kind === 'not-allowed' || kind === 'missing-login')) return false;
+  if (clientId === DOCTOR_CLIENT_ID && ['not-allowed', 'missing-login', 'other-broker-expected'].includes(kind))
+    return false;
   if (clientId === 'ottla-ui' && subject.denied?.operation.startsWith('DESCRIBE')) return false;
   // A leniency does not expire, because a client creates its topic only once.
   return kind === 'relies-on-kindness' || nowMs - lastMs <= REMEMBERED_MS;

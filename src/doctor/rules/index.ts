@@ -27,7 +27,7 @@ export const RULES: readonly Rule[] = [
   ...PASSED_RECORD_RULES,
   IDLE_MEMBERS_RULE,
   // These come from addresses.ts, unknown-names.ts and gaps.ts.
-  { names: ['advertised-address-unreachable', 'other-cluster'], needs: [], healthy: null },
+  { names: ['advertised-address-unreachable', 'other-cluster', 'other-broker'], needs: [], healthy: null },
   { names: ['no-such-group', 'no-such-topic', 'group-not-examined', 'topic-not-examined'], needs: [], healthy: null },
   { names: ['not-examined', 'clients-not-examined', 'history-not-examined'], needs: [], healthy: null, isDoubt: true },
 ];

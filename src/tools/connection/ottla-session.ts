@@ -6,7 +6,7 @@ import { KafkaClient } from '../../client/index.ts';
 import { withOwnDefaults } from '../../client/own-defaults.ts';
 import type { Properties } from '../../configs/properties.ts';
 import { hasReason, reportWrongSettings } from '../../network/errors.ts';
-import { hostPortText, tunnelTo } from '../../network/tunnels.ts';
+import { hostPortText, MAX_PORT, tunnelTo } from '../../network/tunnels.ts';
 import type { CommandContext } from '../framework/context.ts';
 import { CommandError } from '../framework/error.ts';
 import { isListening, LOCAL_HOST } from '../instances/local-broker.ts';
@@ -22,7 +22,10 @@ const TIMEOUT_MS = 10_000;
 
 /** The addresses of a list, or the local ends of their tunnels. */
 export function endpointsOf(addresses: string, io: CommandContext): { host: string; port: number }[] {
-  const given = addresses.split(',').flatMap((address) => parseHostPort(address) ?? []);
+  const given = addresses
+    .split(',')
+    .flatMap((address) => parseHostPort(address) ?? [])
+    .filter(({ port }) => port <= MAX_PORT);
   return given.map((address) => tunnelTo(io.target.resolved?.tunnels ?? [], address) ?? address);
 }
 

@@ -103,7 +103,7 @@ export function guardOf(target: Omit<Target, 'guard'>, io: Place): ClusterGuard 
       if (profile?.isReadOnly === true && isPartOf(bootstrapServers, profile.bootstrapServers))
         rememberCluster(profile, id, env);
     },
-    onRejected: ({ message }) => report(safeLine(message)),
+    warn: (message) => report(safeLine(message)),
   });
   return guard;
 }

@@ -1,6 +1,6 @@
 /** Chooses among the brokers that run on this machine, for a command that names none. */
 import { groupBy } from '../../client/admin/by-topic.ts';
-import { parseHostPort } from '../../client/connections/bootstrap.ts';
+import { normalizeAddresses, parseHostPort } from '../../client/connections/bootstrap.ts';
 import { type RunningNode, runningNodes } from '../../instances/running-nodes.ts';
 import type { CommandContext } from '../framework/context.ts';
 import { LOCAL_HOST } from '../instances/local-broker.ts';
@@ -33,10 +33,12 @@ export function addressesOf(cluster: LocalCluster): string {
 
 /** The addresses of a list in a form that can be compared. All names of this machine count as one. */
 export function placesOf(addresses: string): string[] {
-  return addresses.split(',').map((address) => {
-    const { host = address, port = '' } = parseHostPort(address) ?? {};
-    return `${LOCAL_HOST.test(host.toLowerCase()) ? 'localhost' : host.toLowerCase()}:${port}`;
-  });
+  return normalizeAddresses(addresses)
+    .split(',')
+    .map((address) => {
+      const { host = address, port = '' } = parseHostPort(address) ?? {};
+      return `${LOCAL_HOST.test(host.toLowerCase()) ? 'localhost' : host.toLowerCase()}:${port}`;
+    });
 }
 
 /** True when each address of the first list is in the second one. */

@@ -2,11 +2,19 @@
 import { hostname, networkInterfaces } from 'node:os';
 import { attempt } from '../../base/errors.ts';
 import { within } from '../../base/waiting/deadline.ts';
-import { askCluster, CLUSTER_CHECK_SETTING, type ClusterAnswer } from '../../client/connections/cluster-guard.ts';
+import type { ClientConfig } from '../../client/client-config.ts';
+import {
+  askCluster,
+  askTopics,
+  CLUSTER_CHECK_SETTING,
+  type ClusterAnswer,
+} from '../../client/connections/cluster-guard.ts';
 import { KafkaClient } from '../../client/index.ts';
 import { readOnlyError } from '../../client/read-only.ts';
 import type { Properties } from '../../configs/properties.ts';
 import { EXEC_CLUSTER_VARIABLE, startedNodes } from '../../instances/running-nodes.ts';
+import type { Connection } from '../../network/connection.ts';
+import { hostPortText } from '../../network/tunnels.ts';
 import { kafkaSettings } from '../../security/client-settings/kafka-settings.ts';
 import type { CommandContext } from '../framework/context.ts';
 import { instancesOf, localPortsOf, portsOf } from './identity.ts';
@@ -30,16 +38,17 @@ export function isOnThisMachine(addresses: string): boolean {
 }
 
 /** Asks each address once, and resolves to the first answer; undefined when there is none. */
-async function clusterAt(
+async function askAt<T>(
   settings: Properties,
+  ask: (connection: Connection, config: ClientConfig) => Promise<T>,
   timeoutMs: number,
   io: CommandContext,
   guard?: Target['guard'],
-): Promise<ClusterAnswer | undefined> {
-  const properties = new Map(settings).set('client.id', 'ottla-ready').set(CLUSTER_CHECK_SETTING, 'false');
+): Promise<T | undefined> {
+  const properties = new Map([['client.id', 'ottla-ready'], ...settings, [CLUSTER_CHECK_SETTING, 'false']]);
   const creating = KafkaClient.create('admin', properties, { clock: io.clock, random: io.random, guard });
   const asking = creating.then((client) =>
-    Promise.any(client.knownNodes.map(async (node) => askCluster(await client.network.connect(node), client.config))),
+    Promise.any(client.knownNodes.map(async (node) => ask(await client.network.connect(node), client.config))),
   );
   const setupMs = Number(settings.get('socket.connection.setup.timeout.ms')) || 0;
   const answer = await within(io.clock, timeoutMs + setupMs, asking).catch(() => undefined);
@@ -47,24 +56,50 @@ async function clusterAt(
   return answer;
 }
 
+/**
+ * Two listeners of a cluster advertise different addresses, so without a cluster id only the topics tell clusters apart. Without topic
+ * ids, each must have a topic that the other lacks, because a user may see only some.
+ */
+async function haveOtherTopics(settings: readonly Properties[], io: CommandContext): Promise<boolean> {
+  const [one, other] = await Promise.all(settings.map((each) => askAt(each, askTopics, PATIENCE_MS, io)));
+  if (one === undefined || other === undefined) return false;
+  if (one.ids.length > 0 && other.ids.length > 0)
+    return new Set([...one.ids, ...other.ids]).size === one.ids.length + other.ids.length;
+  return new Set([...one.names, ...other.names]).size > Math.max(one.names.length, other.names.length);
+}
+
+function advertisedBy({ brokers }: ClusterAnswer): string {
+  return brokers.map(hostPortText).join();
+}
+
 /** The addresses of a cluster that are known without asking the profile's brokers. */
-function addressesOf({ clusterId, brokers }: ClusterAnswer, { env }: CommandContext): string {
+function addressesOf(answer: ClusterAnswer, { env }: CommandContext): string {
+  const { clusterId } = answer;
+  if (clusterId === undefined) return advertisedBy(answer);
   const running = startedNodes(env).filter((node) => node.clusterId === clusterId);
   const ports = [...running.flatMap(portsOf), ...localPortsOf(clusterId, env).map(({ port }) => port)];
-  return [...brokers.map(({ host, port }) => `${host}:${port}`), ...ports.map((port) => `localhost:${port}`)].join();
+  return [advertisedBy(answer), ...ports.map((port) => `localhost:${port}`)].join();
 }
 
 /** Returns the remedy when the cluster may be the profile's, and undefined when it may be changed. */
-async function remedyFor(profile: ReadOnlyProfile, answer: ClusterAnswer, target: Target, io: CommandContext) {
-  const { name, bootstrapServers, problem, clusterId: rememberedId } = profile;
-  const { clusterId, brokers } = answer;
+async function remedyFor(
+  profile: ReadOnlyProfile,
+  answer: ClusterAnswer,
+  target: Target,
+  targetSettings: Properties,
+  io: CommandContext,
+) {
+  const { name, bootstrapServers, problem } = profile;
+  const { clusterId } = answer;
+  const hasId = clusterId !== undefined;
+  const rememberedId = hasId ? profile.clusterId : undefined;
   const deselect = 'To change it anyway, run ottla profile use --none, and unset OTTLA_PROFILE';
   const isSame = `${target.bootstrapServers} belongs to the cluster of the selected profile. ${problem ?? deselect}`;
-  if (clusterId === rememberedId) return isSame;
-  if (clusterId === io.env[EXEC_CLUSTER_VARIABLE] && !io.env['OTTLA_USE']) return undefined;
-  const isInstance = instancesOf(clusterId, io.env).length > 0;
+  if (hasId && clusterId === rememberedId) return isSame;
+  if (hasId && clusterId === io.env[EXEC_CLUSTER_VARIABLE] && !io.env['OTTLA_USE']) return undefined;
+  const isInstance = hasId && instancesOf(clusterId, io.env).length > 0;
   // A tunnel also has a local port, but its brokers advertise other hosts.
-  const isLocal = isInstance || isOnThisMachine(brokers.map(({ host, port }) => `${host}:${port}`).join());
+  const isLocal = isInstance || isOnThisMachine(advertisedBy(answer));
   if (bootstrapServers === undefined) {
     const isTestBroker = isLocal && !isInstance && target.origin === 'OTTLA_BOOTSTRAP_SERVERS';
     return isTestBroker || (isLocal && rememberedId !== undefined) ? undefined : problem;
@@ -76,10 +111,13 @@ async function remedyFor(profile: ReadOnlyProfile, answer: ClusterAnswer, target
   const layer = attempt(() => namedCluster(name, '--profile', io).layer);
   const settings = attempt(() => kafkaSettings(layer ? [layer] : [], io.cwd)) ?? new Map<string, string>();
   settings.set('bootstrap.servers', bootstrapServers);
-  const own = await clusterAt(settings, isLocal && !isListed ? LOCAL_PATIENCE_MS : PATIENCE_MS, io);
+  const own = await askAt(settings, askCluster, isLocal && !isListed ? LOCAL_PATIENCE_MS : PATIENCE_MS, io);
   if (own !== undefined) {
-    rememberCluster({ name, bootstrapServers }, own.clusterId, io.env);
-    return own.clusterId === clusterId ? isSame : undefined;
+    if (own.clusterId !== undefined) rememberCluster({ name, bootstrapServers }, own.clusterId, io.env);
+    if (hasId && own.clusterId !== undefined) return own.clusterId === clusterId ? isSame : undefined;
+    if (isListed || isAmong(advertisedBy(own), advertisedBy(answer))) return isSame;
+    if (hasId || (await haveOtherTopics([settings, targetSettings], io))) return undefined;
+    return `${target.bootstrapServers} has no cluster id, and its topics do not tell it from the cluster of the selected profile. ${problem ?? deselect}`;
   }
   if (isListed) return isSame;
   if (isLocal || rememberedId !== undefined) return undefined;
@@ -101,17 +139,17 @@ export async function withReadOnlyCluster(
   const { guard, bootstrapServers, url } = target;
   const settings = attempt(() => settingsOf(target, io.cwd)) ?? new Map<string, string>();
   if (url?.protocol === 'https:' && !settings.has('security.protocol')) settings.set('security.protocol', 'SSL');
-  const answer = await clusterAt(settings.set(addressSetting, bootstrapServers), PATIENCE_MS, io, guard);
+  const answer = await askAt(settings.set(addressSetting, bootstrapServers), askCluster, PATIENCE_MS, io, guard);
   if (answer === undefined) {
     guard.approve = async (late) => {
-      io.target.readOnlyRemedy = await remedyFor(profile, late, target, io);
+      io.target.readOnlyRemedy = await remedyFor(profile, late, target, settings, io);
       if (io.target.readOnlyRemedy === undefined) guard.approve = undefined;
       else throw readOnlyError(profile.name, 'connect to its cluster for a change');
     };
     return target;
   }
   guard.clusterId ??= answer.clusterId;
-  const remedy = await remedyFor(profile, answer, target, io);
+  const remedy = await remedyFor(profile, answer, target, settings, io);
   io.target.readOnlyRemedy = remedy;
   return remedy === undefined ? target : { ...target, readOnlyProfile: profile.name };
 }

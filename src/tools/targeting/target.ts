@@ -2,6 +2,7 @@
 
 import { attempt } from '../../base/errors.ts';
 import { quotedAddress } from '../../base/text/secret-names.ts';
+import { normalizeAddresses } from '../../client/connections/bootstrap.ts';
 import type { ClusterGuard } from '../../client/connections/cluster-guard.ts';
 import { profileIn, READ_ONLY_SETTING } from '../../client/read-only.ts';
 import type { Properties } from '../../configs/properties.ts';
@@ -280,7 +281,8 @@ export async function findTarget(options: TargetQuestion, io: Place): Promise<Ta
     given,
     file: path === undefined ? undefined : readLayer(path, question.commandConfig === undefined, io),
   };
-  const address = await chooseAddress(question, layers, io);
+  const chosen = await chooseAddress(question, layers, io);
+  const address = { ...chosen, bootstrapServers: normalizeAddresses(chosen.bootstrapServers) };
   const overruled = overruledBy(address, layers, io.env);
   let { file } = layers;
   if (file !== undefined && question.commandConfig === undefined) {

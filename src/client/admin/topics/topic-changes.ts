@@ -50,13 +50,13 @@ async function withQuotaRetries<T>(
   change: (isDue: (name: string) => boolean, timeoutMs: number | undefined) => Promise<Results<string, T>>,
 ): Promise<Results<string, T>> {
   const { clock } = client.environment;
-  const deadlineMs = clock.nowMs() + (options.timeoutMs ?? client.config.defaultApiTimeoutMs);
+  const deadline = client.network.throttle.deadline(options.timeoutMs ?? client.config.defaultApiTimeoutMs);
   const results = await change(() => true, options.timeoutMs);
   const isThrottled = (name: string): boolean => isError(results.get(name), 'THROTTLING_QUOTA_EXCEEDED');
   while (options.retryOnQuotaViolation !== false && [...results.keys()].some(isThrottled)) {
     // The call itself waits for the pause that the response has named.
     await client.sleep(client.config.retryBackoffMs);
-    const timeoutMs = deadlineMs - clock.nowMs();
+    const timeoutMs = deadline() - clock.nowMs();
     if (timeoutMs <= 0) break;
     try {
       for (const [name, result] of await change(isThrottled, timeoutMs)) results.set(name, result);

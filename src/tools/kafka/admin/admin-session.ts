@@ -13,6 +13,7 @@ import { javaFailure, messageAndTrace, oneLine } from '../runner/failures.ts';
 export interface AdminAddress {
   readonly bootstrapServer?: string | undefined;
   readonly bootstrapController?: string | undefined;
+  readonly defaultClientId?: string;
   /** Settings that take precedence over those of the target. */
   readonly properties?: Properties | undefined;
 }
@@ -43,6 +44,7 @@ export function addressOf(line: { valueOf(name: string): string | undefined }): 
  */
 async function openAdmin(io: CommandContext, address: AdminAddress): Promise<KafkaClient> {
   const properties = clientSettings(io);
+  if (address.defaultClientId && !properties.has('client.id')) properties.set('client.id', address.defaultClientId);
   for (const [name, value] of address.properties ?? []) properties.set(name, value);
   if (address.bootstrapServer !== undefined) {
     properties.set('bootstrap.servers', address.bootstrapServer);

@@ -1,4 +1,4 @@
-import { parseHostPort } from '../../../client/connections/bootstrap.ts';
+import { normalizeAddresses, parseHostPort } from '../../../client/connections/bootstrap.ts';
 import { reportWrongSettings } from '../../../network/errors.ts';
 
 /**
@@ -9,7 +9,7 @@ export function bootstrapAddressProblem(addresses: string): string | undefined {
   if (addresses.trim() === '') return 'Error while validating the bootstrap address\n';
   // Java's String.split drops empty strings at the end.
   if (
-    addresses
+    normalizeAddresses(addresses)
       .replace(/(?<!,),+$/, '')
       .split(',')
       .every((address) => parseHostPort(address) !== undefined)

@@ -62,7 +62,7 @@ async function fetchOffsets(line: GetOffsetsLine, io: CommandContext): Promise<P
   const timestamp = parseTime(line.valueOf('time') ?? 'latest');
   // The filter is parsed before the connection is opened, so that its errors come first.
   partitionFilterOf(line.valueOf('topic-partitions'), line.valueOf('topic'), line.valueOf('partitions'));
-  const address = { ...addressOf(line), properties: new Map([['client.id', 'GetOffsetShell']]) };
+  const address = { ...addressOf(line), defaultClientId: 'GetOffsetShell' };
   return withAdmin(io, address, async (admin) => {
     const partitions = await matchingPartitions(admin, line);
     if (partitions.length === 0) {

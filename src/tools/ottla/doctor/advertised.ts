@@ -1,11 +1,14 @@
 /** A broker that answers at the given address, but not at the one that it advertises, is not down: its configuration is wrong. */
 
 import { UNKNOWN_HOST } from '../../../client/connections/address-watch.ts';
+import { isOtherBroker, WRONG_BROKER_HINT, wrongBrokerText } from '../../../client/connections/broker-identity.ts';
 import { isSamePlace } from '../../../client/connections/link.ts';
 import type { Exchange, NodeNews } from '../../../client/environment.ts';
 import type { KafkaClient } from '../../../client/index.ts';
 import { otherClusterFinding, unreachableFinding } from '../../../doctor/addresses.ts';
+import { requestOptions } from '../../../doctor/collect-cluster.ts';
 import type { ClusterFacts } from '../../../doctor/facts.ts';
+import { findingOf } from '../../../doctor/rule.ts';
 import type { Finding } from '../../../doctor/types.ts';
 import { hostPortText } from '../../../network/tunnels.ts';
 import { isUnknownHost } from '../../connection/broker-watch.ts';
@@ -47,6 +50,26 @@ export class AdvertisedAddresses {
       return finding;
     return unreachableFinding(node.id, node.address, isUnknown ? event?.host : undefined);
   }
+}
+
+/** One finding for each broker whose address leads to another broker. Never rejects. */
+export async function misroutedFindings(client: KafkaClient): Promise<Finding[]> {
+  const { brokers, clusterId } = client.metadata;
+  if (brokers.size < 2) return [];
+  const sorted = [...brokers.values()].sort((a, b) => a.id - b.id);
+  const findings = sorted.map(async (broker) => {
+    const node = broker.id;
+    const isOther = client.call({
+      ...requestOptions(client),
+      name: 'verifyBroker',
+      node,
+      attempt: (connection, timeoutMs) => isOtherBroker(connection, node, clusterId, timeoutMs),
+    });
+    if (!(await isOther.catch(() => false))) return [];
+    const sentence = `Broker ${node} cannot be reached: ${wrongBrokerText(broker, client.config.tunnels)}. ${WRONG_BROKER_HINT}.`;
+    return findingOf('other-broker', { severity: 'problem', about: { node }, sentence });
+  });
+  return (await Promise.all(findings)).flat();
 }
 
 /** One finding for each broker whose address is unreachable, when all are. The last one has the hint. */

@@ -28,7 +28,7 @@ import type { Result } from '../../framework/render.ts';
 import { localAccounts } from '../../instances/local-accounts.ts';
 import { LOCAL_HOST } from '../../instances/local-broker.ts';
 import { commandPrefixFor } from '../../targeting/suggested-command.ts';
-import { AdvertisedAddresses, cutOffFindings, withCutOff } from './advertised.ts';
+import { AdvertisedAddresses, cutOffFindings, misroutedFindings, withCutOff } from './advertised.ts';
 import { type InsideAnswers, insideFindings } from './inside.ts';
 import { diagnosisText } from './print.ts';
 
@@ -65,7 +65,7 @@ export async function examine(options: DoctorOptions, io: CommandContext): Promi
     view: () => diagnosisText(json, options.group, io),
     exitCode,
   });
-  const properties = withOwnDefaults(timeoutsOf(timeoutFor(addresses)), settings).set('client.id', DOCTOR_CLIENT_ID);
+  const properties = withOwnDefaults(timeoutsOf(timeoutFor(addresses)).set('client.id', DOCTOR_CLIENT_ID), settings);
   // The doctor only reads, and must see when an advertised address leads to another cluster.
   properties.set(CLUSTER_CHECK_SETTING, 'false');
   let client: KafkaClient | undefined;
@@ -97,6 +97,7 @@ export async function examine(options: DoctorOptions, io: CommandContext): Promi
     const accounts = localAccounts(client, io);
     const admin = client;
     let asked: Promise<InsideAnswers> | undefined;
+    let misrouted: Promise<Finding[]> | undefined;
     const askBrokers = () => (asked ??= insideFindings(admin, io));
     const counter = new RecordCounter(target.isNamed ? FETCH_LIMITS : undefined);
     const doctor = new Doctor(client, {
@@ -104,7 +105,10 @@ export async function examine(options: DoctorOptions, io: CommandContext): Promi
       observer: new GroupObserver(accounts, prefix, { counter }),
       missingHistory: accounts.missing,
       // Both wait a while when a broker does not answer. A failure is thrown below.
-      onConnected: () => void askBrokers().catch(() => {}),
+      onConnected() {
+        misrouted ??= misroutedFindings(admin);
+        askBrokers().catch(() => {});
+      },
       knowsController: async () =>
         (await askBrokers()).diagnoses.some((it) => it?.checked.includes(CONTROLLER_IS_ACTIVE)),
     });
@@ -115,11 +119,17 @@ export async function examine(options: DoctorOptions, io: CommandContext): Promi
     );
     const all = withInside({ ...examination, findings }, await askBrokers());
     const otherCluster = advertised.otherCluster(addresses);
-    const unknown = otherCluster
-      ? []
-      : [...(await unknownGroup(client, options.group, facts)), ...(await unknownTopic(client, options.topic, facts))];
+    // Other findings would be about the wrong brokers.
+    const wrongAddresses = otherCluster ? [otherCluster] : ((await misrouted) ?? []);
+    const unknown =
+      wrongAddresses.length > 0
+        ? []
+        : [
+            ...(await unknownGroup(client, options.group, facts)),
+            ...(await unknownTopic(client, options.topic, facts)),
+          ];
     const wanted = concluded(all, (about) => isWanted({ about }, options, examination));
-    const shown = otherCluster ? [otherCluster] : [...unknown, ...wanted.findings];
+    const shown = wrongAddresses.length > 0 ? wrongAddresses : [...unknown, ...wanted.findings];
     const hasProblems = shown.some(({ severity }) => severity === 'problem');
     const headline = hasProblems ? null : wanted.headline;
     return resultOf({ ...wanted, findings: shown, headline }, hasProblems ? PROBLEMS : 0);

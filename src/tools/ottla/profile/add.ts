@@ -7,7 +7,7 @@ import { OWNER_ONLY } from '../../../base/system/files/safe-removal.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { offeredCommand } from '../../../base/text/offered-command.ts';
 import { isSecretProperty, quotedAddress } from '../../../base/text/secret-names.ts';
-import { parseHostPort } from '../../../client/connections/bootstrap.ts';
+import { normalizeAddresses, parseHostPort } from '../../../client/connections/bootstrap.ts';
 import { READ_ONLY_SETTING } from '../../../client/read-only.ts';
 import { type Properties, propertiesText } from '../../../configs/properties.ts';
 import { isGone, withMembers } from '../../../instances/instance.ts';
@@ -107,12 +107,13 @@ function flattened(layers: readonly SettingsLayer[], cwd: string): Properties {
 }
 
 function addressOf({ bootstrapServer }: AddOptions, layers: readonly SettingsLayer[]): string {
-  const address = bootstrapServer ?? layers.map(({ properties }) => addressIn(properties)).findLast(Boolean);
-  if (address === undefined) {
+  const given = bootstrapServer ?? layers.map(({ properties }) => addressIn(properties)).findLast(Boolean);
+  if (given === undefined) {
     const doubt = layers.map(({ properties }) => doubtfulAddressIn(properties)).find(Boolean);
     const hint = doubt === undefined ? '' : `, and ${JSON.stringify(doubt)} is no setting for it`;
     throw usageError(`the address of the brokers is missing${hint}`, 'Add -b HOST:PORT.');
   }
+  const address = normalizeAddresses(given);
   if (!address.includes('\u0024{env:') && address.split(',').some((part) => parseHostPort(part) === undefined))
     throw new TargetError(`a broker's address is HOST:PORT, received ${quotedAddress(address)}`);
   return address;

@@ -6,12 +6,14 @@ import { pollUntil, within } from '../../../base/waiting/deadline.ts';
 import { describeTopics } from '../../../client/admin/topics/describe-topics.ts';
 import { listTopics } from '../../../client/admin/topics/list-topics.ts';
 import { cutOffError } from '../../../client/connections/address-watch.ts';
+import { wrongBrokerText } from '../../../client/connections/broker-identity.ts';
 import { KafkaClient } from '../../../client/index.ts';
 import { withOwnDefaults } from '../../../client/own-defaults.ts';
 import type { Properties } from '../../../configs/properties.ts';
 import { nodeOnPort } from '../../../instances/running-nodes.ts';
 import { isSeeding } from '../../../instances/seeding.ts';
 import { hasReason } from '../../../network/errors.ts';
+import { tunnelTo } from '../../../network/tunnels.ts';
 import { endpointsOf, mayBeListening, openTarget, timeoutsOf } from '../../connection/ottla-session.ts';
 import { authenticationErrorText } from '../../connection/security/authentication-errors.ts';
 import type { CommandContext } from '../../framework/context.ts';
@@ -40,16 +42,21 @@ const ANSWER_MS = 10_000;
 /** The time that a terminal waits without `--wait` for a local broker that may be starting. */
 const START_MS = 10_000;
 
-/** The problem when clients on this machine reach no advertised address. */
+/** The problem when clients on this machine reach no advertised address, or the wrong broker. */
 async function addressProblem(admin: KafkaClient, isLocal: boolean, io: CommandContext): Promise<Problem | undefined> {
   const watch = admin.environment.guard?.addresses;
+  const { tunnels } = admin.config;
   const examine = async (): Promise<void> => {
     for (const broker of admin.metadata.brokers.values()) {
       await admin.network.examineAddress(broker);
       if (watch?.cutOff !== undefined) return;
     }
+    const tunneled = [...admin.metadata.brokers.values()].filter((broker) => tunnelTo(tunnels, broker));
+    await Promise.allSettled(tunneled.map((broker) => admin.network.connect(broker)));
   };
   await within(io.clock, isLocal ? LOCAL_ANSWER_MS : admin.config.setupTimeoutMs + ANSWER_MS, examine());
+  const [misrouted] = admin.environment.guard?.misrouted.values() ?? [];
+  if (misrouted !== undefined) return ['BROKER_UNREACHABLE', wrongBrokerText(misrouted, tunnels)];
   // A node in a container rightly advertises the port that the host publishes, so its health check only gets the warning.
   const [first] = watch?.cutOff?.brokers ?? [];
   if (isLocal || first === undefined || watch?.cutOff?.isFinal !== true) return undefined;

@@ -1,0 +1,53 @@
+/** Finds out whether the address of a broker leads to that broker. Metadata does not say who has sent it. */
+import { safeLine } from '../../base/text/escape.ts';
+import type { Connection, Node } from '../../network/connection.ts';
+import { FIRST_VERSION_WITH_NODE_ID, SOFTWARE } from '../../network/negotiation.ts';
+import { hostPortText, type Tunnel, tunnelText, tunnelTo } from '../../network/tunnels.ts';
+import { ErrorCode } from '../../protocol/error-codes.ts';
+import { apiVersionsRequest, apiVersionsResponse } from '../../protocol/messages/18-api-versions.ts';
+import { describeConfigsRequest, describeConfigsResponse } from '../../protocol/messages/32-describe-configs.ts';
+
+const BROKER_RESOURCE = 4;
+
+export const WRONG_BROKER_HINT =
+  'Each broker needs its own address: forward one port to each pod, not to their service, and check the order in --connect-to';
+
+/** The way to a broker, as the subject of a sentence. */
+export function routeText(advertised: Node, tunnels: readonly Tunnel[]): string {
+  const local = tunnelTo(tunnels, advertised);
+  return safeLine(
+    local ? `the tunnel ${tunnelText({ advertised, local })}` : `the address ${hostPortText(advertised)}`,
+  );
+}
+
+export function wrongBrokerText(broker: Node, tunnels: readonly Tunnel[]): string {
+  return `${routeText(broker, tunnels)} does not lead to broker ${broker.id}, but to another broker`;
+}
+
+/**
+ * True when the peer says that it is not this broker. Kafka 4.4 compares the ids in ApiVersions (KIP-1242), with SASL only after
+ * authentication. An older broker rejects the request for another one's configs, if the user may describe the cluster's configs.
+ */
+export async function isOtherBroker(
+  connection: Connection,
+  nodeId: number,
+  clusterId: string | null,
+  timeoutMs: number,
+): Promise<boolean> {
+  const { versions } = connection;
+  if (clusterId && versions.askedVersion >= FIRST_VERSION_WITH_NODE_ID) {
+    const body = { ...SOFTWARE, clusterId, nodeId };
+    const { errorCode } = await connection.send(apiVersionsRequest, apiVersionsResponse, body, { timeoutMs });
+    return errorCode === ErrorCode.REBOOTSTRAP_REQUIRED;
+  }
+  const maxVersion = versions.apiVersions.get(describeConfigsRequest.apiKey)?.maxVersion ?? -1;
+  if (maxVersion < describeConfigsRequest.versions.min) return false;
+  const resources = [{ resourceType: BROKER_RESOURCE, resourceName: String(nodeId), configurationKeys: ['broker.id'] }];
+  const { results } = await connection.send(
+    describeConfigsRequest,
+    describeConfigsResponse,
+    { resources },
+    { timeoutMs },
+  );
+  return results.some(({ errorMessage }) => errorMessage?.includes('Unexpected broker id'));
+}

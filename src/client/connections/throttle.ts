@@ -1,0 +1,60 @@
+/** The pauses that brokers ask of a client that exceeds a quota (KIP-219). A broker that throttles is alive, so ottla waits for it. */
+import type { Clock } from '../../base/clock.ts';
+import { safeLine } from '../../base/text/escape.ts';
+import type { Node } from '../../network/connection.ts';
+import type { ClientConfig } from '../client-config.ts';
+
+/** A response does not say which quota applies. `request_percentage` applies to every API. */
+function quotasOf(apiName: string): string {
+  if (apiName === 'Produce') return 'producer_byte_rate or request_percentage';
+  if (/^(?:Share)?Fetch$/.test(apiName)) return 'consumer_byte_rate or request_percentage';
+  const isMutation = ['CreateTopics', 'CreatePartitions', 'DeleteTopics'].includes(apiName);
+  return `${isMutation ? 'controller_mutation_rate or ' : ''}request_percentage`;
+}
+
+/** The next response comes within this time after a pause. */
+const RESPONSE_MS = 1000;
+
+export class Throttle {
+  readonly #clock: Clock;
+  readonly #config: ClientConfig;
+  /** The last pause of each address. Times are wall times. */
+  readonly #pauses = new Map<string, { readonly apiName: string; readonly untilMs: number }>();
+  /** The time in which any broker has paused the client, up to {@link #countedUntilMs}. */
+  #totalMs = 0;
+  #countedUntilMs = 0;
+
+  constructor(clock: Clock, config: ClientConfig) {
+    this.#clock = clock;
+    this.#config = config;
+  }
+
+  record({ host, port }: Node, apiName: string, throttleTimeMs: number): void {
+    const nowMs = this.#clock.nowMs();
+    const untilMs = nowMs + throttleTimeMs;
+    this.#pauses.set(`${host}:${port}`, { apiName, untilMs });
+    // No call outlasts a longer pause.
+    if (throttleTimeMs > this.#config.throttledTimeoutMs || untilMs <= this.#countedUntilMs) return;
+    this.#totalMs += untilMs - Math.max(nowMs, this.#countedUntilMs);
+    this.#countedUntilMs = untilMs;
+  }
+
+  /** Starts a timeout, and returns a function for its deadline. Pauses postpone it, until the call has taken `throttledTimeoutMs`. */
+  deadline(timeoutMs: number): () => number {
+    const startMs = this.#clock.nowMs();
+    const earlierMs = this.#totalMs - Math.max(0, this.#countedUntilMs - startMs);
+    const maxMs = Math.max(timeoutMs, this.#config.throttledTimeoutMs);
+    return () => startMs + Math.min(timeoutMs + this.#totalMs - earlierMs, maxMs);
+  }
+
+  /** A clause about the current pause of a broker, or of any broker; undefined when there is none. */
+  describe(broker?: Node): string | undefined {
+    for (const [address, { apiName, untilMs }] of this.#pauses) {
+      if (untilMs + RESPONSE_MS < this.#clock.nowMs()) continue;
+      if (broker !== undefined && address !== `${broker.host}:${broker.port}`) continue;
+      const client = JSON.stringify(this.#config.clientId);
+      return safeLine(`${address} throttles the client ${client} for exceeding a quota (${quotasOf(apiName)})`);
+    }
+    return undefined;
+  }
+}

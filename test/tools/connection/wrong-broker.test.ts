@@ -1,0 +1,70 @@
+/** Goal: a tunnel that leads to another broker of the same cluster is reported as that, and correct tunnels are not. */
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { ErrorCode } from '../../../src/protocol/error-codes.ts';
+import { clusters } from '../../broker/cluster-harness.ts';
+import { DelayingProxy, type ProxyOptions } from '../../support/delaying-proxy.ts';
+import { fastForwardClock } from '../../support/fast-forward-clock.ts';
+import { ottlaWith } from '../../support/ottla.ts';
+
+const clock = fastForwardClock();
+const { startAll } = clusters(clock);
+const run = ottlaWith({ clock, stdin: 'x\n' });
+const LINES = ['brokers', 'topics', 'groups', 'produce orders', 'consume orders -e', 'ready', 'kafka-get-offsets'];
+const OLD = { maxVersions: { ApiVersions: 3 } };
+
+/** Returns the addresses of two brokers. The second one leads `orders`. */
+async function twoBrokers(options: ProxyOptions): Promise<string[]> {
+  const properties = {
+    'broker.heartbeat.interval.ms': '1000',
+    'broker.session.timeout.ms': '600000',
+    'controller.quorum.fetch.timeout.ms': '600000',
+    'controlled.shutdown.enable': 'false',
+  };
+  const nodes = await startAll(['broker,controller', 'broker'].map((roles, i) => ({ id: i + 1, roles, properties })));
+  const address = [...nodes.values()].map((node) => node.bootstrapServers).join();
+  await run('kafka-topics --create --topic orders --replica-assignment 2', { address });
+  await run('produce orders', { address });
+  const proxy = await DelayingProxy.start(address, options);
+  onTestFinished(() => proxy.close());
+  return proxy.addresses;
+}
+
+describe.each([
+  ['Kafka 4.4', {}],
+  ['an older broker', OLD],
+])('with %s', (_name, options) => {
+  test.each(['one port for both', 'swapped'])('%s', async (kind) => {
+    const [one, two] = await twoBrokers(options);
+    // The bootstrap address is an advertised one, as in Kubernetes.
+    const tunnels = `--bootstrap-server ${two} --connect-to ${two}=${one},${one}=${kind === 'swapped' ? two : one}`;
+    const cause = `the tunnel ${two}=${one} does not lead to broker 2`;
+    const check = async (line: string): Promise<void> => {
+      const limits = '-X default.api.timeout.ms=10000 -X request.timeout.ms=5000 -X delivery.timeout.ms=10000';
+      const { code, stderr } = await run(`${line} ${tunnels} ${limits}`);
+      expect.soft(stderr, line).toContain(cause);
+      if (/^(?:produce|consume|ready)/.test(line)) expect.soft(code, line).toBe(1);
+    };
+    await Promise.all(LINES.map(check));
+    const doctor = await run(`doctor --json ${tunnels}`);
+    expect(doctor.code).toBe(1);
+    expect(JSON.parse(doctor.stdout).findings).toMatchObject(
+      (kind === 'swapped' ? [1, 2] : [2]).map((node) => ({ rule: 'other-broker', about: { node } })),
+    );
+    expect(await run(`kafka-topics --create --topic any-broker ${tunnels}`)).toMatchObject({ code: 0 });
+  });
+
+  test('correct tunnels', async () => {
+    const [one, two] = await twoBrokers(options);
+    for (const line of [...LINES, 'doctor']) {
+      const { code, stderr } = await run(`${line} --bootstrap-server ${two} --connect-to ${one}=${one},${two}=${two}`);
+      expect([line, code, stderr]).toEqual([line, 0, expect.not.stringContaining('tunnel')]);
+    }
+  });
+});
+
+test('when the broker does not tell its id, a timeout names the tunnel as a suspect', async () => {
+  const results = [{ errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED }];
+  const [one, two] = await twoBrokers({ ...OLD, override: (api) => (api === 'DescribeConfigs' ? { results } : {}) });
+  const { stderr } = await run(`consume orders -e -b ${one} --connect-to ${two}=${one}`);
+  expect(stderr).toContain(`the tunnel ${two}=${one} may not lead to broker 2`);
+});
