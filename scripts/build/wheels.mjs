@@ -108,6 +108,7 @@ export function buildWheels(kinds) {
   const python = filesIn(join(root, 'bindings/python/ottla'), 'ottla/', (path) => /\.(?:py|typed)$/.test(path));
   const own = [
     ...['package.json', 'bin/ottla', 'bin/package.json'].map((path) => [path, read(path)]),
+    ...filesIn(join(root, 'config'), 'config/', () => true),
     ...filesIn(join(root, 'dist'), 'dist/', (path) => !NOT_NEEDED.test(path)),
   ];
   const packages = readPackages(kinds.flatMap(foldersOf));

@@ -82,6 +82,7 @@ const DESCRIPTIONS: Readonly<Record<string, Description>> = {
   'more-members-than-partitions': [W, 'Some members are idle, because there are too few partitions.'],
   'advertised-address-unreachable': [P, 'An advertised address does not resolve, or is unreachable from here.'],
   'other-cluster': [P, 'An advertised address belongs to another cluster.'],
+  'other-broker': [P, 'An advertised address, or its tunnel, leads to another broker of the cluster.'],
   'no-such-group': [P, 'The group of `--group` does not exist.'],
   'no-such-topic': [P, 'The topic of `--topic` does not exist.'],
   'group-not-examined': [P, 'You may not describe that group, or its coordinator does not answer.'],

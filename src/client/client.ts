@@ -100,11 +100,7 @@ export class KafkaClient {
     this.config = config;
     const guard = environment.guard ?? new ClusterGuard();
     this.environment = { ...environment, guard };
-    this.network = new Network(config, this.environment, guard, {
-      bootstrap,
-      brokers: () => this.metadata.brokers,
-      clusterId: () => this.metadata.clusterId,
-    });
+    this.network = new Network(config, this.environment, guard, { bootstrap, metadata: this.metadata });
     const { answered } = environment.logger;
     if (answered !== undefined) {
       this.network.onResponse = (apiName, request, response) => answered({ client: this, apiName, request, response });

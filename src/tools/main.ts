@@ -5,13 +5,20 @@ import { endSoon, processIo } from './framework/process-io.ts';
 import { hideSecretsOfProcess } from './framework/process-title.ts';
 import type { Tool } from './kafka/runner/tool.ts';
 
-/** Runs `ottla`, or one of Kafka's tools by its own name. Resolves to the exit code. Exported for tests. */
-export async function runNamed(name: string, argv: readonly string[], io: ProcessIo): Promise<number> {
+async function dispatch(name: string, argv: readonly string[], io: ProcessIo): Promise<number> {
   const toolName = isScriptName(name) ? await resolveName(name) : undefined;
   if (toolName === undefined)
     return (await import('./program.ts')).runProgram(name === 'ottla' ? argv : [name, ...argv], createContext(io));
   const { runKafkaTool } = await import('./kafka/runner/run-tool.ts');
   return runKafkaTool((await loadCommand(toolName)) as Tool, argv, createContext(io));
+}
+
+/** Runs `ottla`, or one of Kafka's tools by its own name. Resolves to the exit code. Exported for tests. */
+export async function runNamed(name: string, argv: readonly string[], io: ProcessIo): Promise<number> {
+  const exitCode = await dispatch(name, argv, io);
+  if (exitCode === 1 && argv.some((word) => word.endsWith('.properties')))
+    (await import('./instances/shipped-configs.ts')).suggestShippedConfig(argv, io);
+  return exitCode;
 }
 
 /**

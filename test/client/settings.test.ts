@@ -87,7 +87,7 @@ describe('bootstrap addresses', () => {
     ['127.0.0.1:9092', { host: '127.0.0.1', port: 9092 }],
     ['localhost', undefined],
     ['localhost:', undefined],
-    [':9092', undefined],
+    [':9092', { host: 'localhost', port: 9092 }],
     ['a b:9092', undefined],
   ])('%s', (url, expected) => {
     expect(parseHostPort(url)).toEqual(expected);

@@ -6,6 +6,7 @@ import { hostPortText, type Tunnel, tunnelText, tunnelTo } from '../../network/t
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import { apiVersionsRequest, apiVersionsResponse } from '../../protocol/messages/18-api-versions.ts';
 import { describeConfigsRequest, describeConfigsResponse } from '../../protocol/messages/32-describe-configs.ts';
+import type { ClusterMetadata } from '../metadata.ts';
 
 const BROKER_RESOURCE = 4;
 
@@ -31,7 +32,7 @@ export function wrongBrokerText(broker: Node, tunnels: readonly Tunnel[]): strin
 export async function isOtherBroker(
   connection: Connection,
   nodeId: number,
-  clusterId: string | null,
+  { clusterId, brokers }: Pick<ClusterMetadata, 'clusterId' | 'brokers'>,
   timeoutMs: number,
 ): Promise<boolean> {
   const { versions } = connection;
@@ -42,12 +43,21 @@ export async function isOtherBroker(
   }
   const maxVersion = versions.apiVersions.get(describeConfigsRequest.apiKey)?.maxVersion ?? -1;
   if (maxVersion < describeConfigsRequest.versions.min) return false;
-  const resources = [{ resourceType: BROKER_RESOURCE, resourceName: String(nodeId), configurationKeys: ['broker.id'] }];
-  const { results } = await connection.send(
-    describeConfigsRequest,
-    describeConfigsResponse,
-    { resources },
-    { timeoutMs },
-  );
-  return results.some(({ errorMessage }) => errorMessage?.includes('Unexpected broker id'));
+  const describe = async (ids: number[]): Promise<number[]> => {
+    const resources = ids.map((id) => ({
+      resourceType: BROKER_RESOURCE,
+      resourceName: String(id),
+      configurationKeys: ['broker.id'],
+    }));
+    const { results } = await connection.send(
+      describeConfigsRequest,
+      describeConfigsResponse,
+      { resources },
+      { timeoutMs },
+    );
+    return results.map(({ errorCode }) => errorCode);
+  };
+  if (!(await describe([nodeId])).includes(ErrorCode.INVALID_REQUEST)) return false;
+  // Some services reject the request for every broker.
+  return (await describe([...brokers.keys()])).includes(ErrorCode.NONE);
 }

@@ -15,6 +15,7 @@ import { tunnelTo } from '../../network/tunnels.ts';
 import { ExponentialBackoff } from '../backoff.ts';
 import type { ClientConfig } from '../client-config.ts';
 import type { ClientEnvironment, NodeNews } from '../environment.ts';
+import type { ClusterMetadata } from '../metadata.ts';
 import { readOnlyGate, readOnlyProfile } from '../read-only.ts';
 import { cutOffError, failureText } from './address-watch.ts';
 import { isOtherBroker, WRONG_BROKER_HINT, wrongBrokerText } from './broker-identity.ts';
@@ -31,8 +32,7 @@ export const SLOW_CONNECTION_MS = 1000;
 /** The nodes that a client knows. */
 interface KnownNodes {
   readonly bootstrap: readonly Node[];
-  brokers(): ReadonlyMap<number, Node>;
-  clusterId(): string | null;
+  readonly metadata: ClusterMetadata;
 }
 
 /** The connections of a client: one per node, opened when first needed, with Kafka's backoff between attempts. */
@@ -279,7 +279,7 @@ export class Network {
     const { bootstrap } = this.#nodes;
     await this.#guard.addresses?.examine(broker, {
       bootstrap,
-      brokers: [...this.#nodes.brokers().values()],
+      brokers: [...this.#nodes.metadata.brokers.values()],
       tunnels: this.#config.tunnels,
       setupTimeoutMs: this.#config.setupTimeoutMs,
       signal: this.#closing.signal,
@@ -322,12 +322,12 @@ export class Network {
     const isOn =
       values.boolean('metadata.cluster.check.enable') && values.string('metadata.recovery.strategy') !== 'none';
     const isNamed = this.#nodes.bootstrap.some(({ port }) => port === node.port);
-    return isOn && !isNamed && this.#nodes.brokers().has(node.id) ? this.#guard.clusterId : undefined;
+    return isOn && !isNamed && this.#nodes.metadata.brokers.has(node.id) ? this.#guard.clusterId : undefined;
   }
 
   /** The broker at a node's address, when a tunnel may lead to another one. */
   #brokerToVerify(node: Node): Node | undefined {
-    const brokers = this.#nodes.brokers();
+    const brokers = this.#nodes.metadata.brokers;
     const { tunnels, values } = this.#config;
     if (node.id < 0 || brokers.size < 2 || tunnelTo(tunnels, node) === undefined) return undefined;
     if (!values.boolean('metadata.cluster.check.enable')) return undefined;
@@ -355,15 +355,12 @@ export class Network {
     const comparesIds = connection.versions.askedVersion >= FIRST_VERSION_WITH_NODE_ID && !connection.hasServed;
     const isProven = comparesIds && attempt.clusterId !== undefined;
     if (broker !== undefined && !isProven) {
-      const isOther = await isOtherBroker(
-        connection,
-        broker.id,
-        this.#nodes.clusterId(),
-        config.requestTimeoutMs,
-      ).catch((error: unknown) => {
-        connection.close();
-        throw error;
-      });
+      const isOther = await isOtherBroker(connection, broker.id, this.#nodes.metadata, config.requestTimeoutMs).catch(
+        (error: unknown) => {
+          connection.close();
+          throw error;
+        },
+      );
       if (isOther) return reject(connection, broker);
     }
     guard.misrouted.delete(node.id);
@@ -407,7 +404,7 @@ export class Network {
 
   /** A dead broker whose port was reused may come back, or leave the metadata. Nothing helps when all lead to another cluster. */
   #finalIfLast(node: Node, error: KafkaError): KafkaError {
-    const brokers = [...this.#nodes.brokers().values()];
+    const brokers = [...this.#nodes.metadata.brokers.values()];
     const all = brokers.length > 0 ? brokers : this.#nodes.bootstrap;
     return all.every((other) => isSamePlace(other, node) || this.isForeign(other)) ? finalError(error) : error;
   }

@@ -27,6 +27,7 @@ export function obstacleOf(client: KafkaClient, { subject, refusal, loss }: Wait
   const misrouted = [...(environment.guard?.misrouted.values() ?? [])].find(({ id }) => ids?.includes(id) ?? true);
   if (misrouted !== undefined) return { text: wrongBrokerText(misrouted, config.tunnels), hint: WRONG_BROKER_HINT };
   const isConnected = loss === undefined || (loss instanceof PeerError && loss.kind === 'silent');
-  const text = isConnected && (ids === undefined || broker !== undefined) ? network.throttle.describe(broker) : undefined;
+  const text =
+    isConnected && (ids === undefined || broker !== undefined) ? network.throttle.describe(broker) : undefined;
   return text === undefined ? undefined : { text, hint: QUOTA_HINT };
 }

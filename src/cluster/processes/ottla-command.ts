@@ -11,10 +11,15 @@ export interface OttlaCommand {
 
 let root: string | undefined;
 
-/** The command that runs this package. It is looked up once, because the files are absent during a reinstall. */
-export function ottlaCommand(): OttlaCommand {
+/** A path in this package. Its directory is looked up once, because the files are absent during a reinstall. */
+export function packagePath(...names: string[]): string {
   root ??= findPackage(dirname(fileURLToPath(import.meta.url)));
-  return { program: process.execPath, args: [join(root, 'bin', 'ottla')] };
+  return join(root, ...names);
+}
+
+/** The command that runs this package. */
+export function ottlaCommand(): OttlaCommand {
+  return { program: process.execPath, args: [packagePath('bin', 'ottla')] };
 }
 
 /** The source and the bundles lie at different depths. */

@@ -3,6 +3,7 @@ import { join, resolve } from 'node:path';
 import { safeLine } from '../../base/text/escape.ts';
 import { isBrokerProperty } from '../../configs/config-tables.ts';
 import { logDirsText } from '../../configs/log-dirs.ts';
+import { listOf } from '../../configs/properties.ts';
 import { InstanceError } from '../error.ts';
 import { hostAndPort } from '../node-addresses.ts';
 import type { ServeOptions } from './broker-options.ts';
@@ -24,13 +25,51 @@ export function configProblem(message: string, hint: string): InstanceError {
   return new InstanceError('INVALID_CONFIG', safeLine(message), { hint });
 }
 
-/** True for a broker that has a file with `zookeeper.connect` and without KRaft's settings, and that keeps its data. */
+/**
+ * The quickstarts of Kafka 2 and 4 both start `config/server.properties`. With this setting, a KRaft file also serves as a ZooKeeper-era
+ * one.
+ */
+export const OPTIONAL_ZOOKEEPER = 'ottla.zookeeper.optional';
+
+export function hasOptionalZooKeeper(properties: Properties): boolean {
+  return properties.get(OPTIONAL_ZOOKEEPER)?.trim() === 'true';
+}
+
+/** The listeners of a KRaft file that are not the controller's. */
+export function brokerListenersOf(properties: Properties, name = 'listeners'): string[] {
+  const controllers = listOf(properties.get('controller.listener.names')?.toUpperCase());
+  return listOf(properties.get(name)).filter(
+    (listener) => !controllers.includes(listener.replace(/:.*/s, '').toUpperCase()),
+  );
+}
+
+/** The ZooKeeper-era reading of a file with {@link OPTIONAL_ZOOKEEPER}. */
+export function withoutKraft(properties: Properties): Map<string, string> {
+  const isKraft = (name: string): boolean =>
+    /^(?:process\.roles|node\.id|controller\.(?:quorum|listener)\..*)$/.test(name);
+  const kept = new Map([...properties].filter(([name]) => !isKraft(name)));
+  // Kafka's own file had no listeners, so older tutorials set only `port` in a copy.
+  const port = properties.get('port')?.trim() || '9092';
+  for (const name of ['listeners', 'advertised.listeners'])
+    if (kept.has(name))
+      kept.set(
+        name,
+        brokerListenersOf(properties, name)
+          .join()
+          .replace(/:9092$/, `:${port}`),
+      );
+  return kept;
+}
+
+/** True for a broker that has a file with `zookeeper.connect`, which KRaft's settings do not overrule, and that keeps its data. */
 export function isClassicBroker(
   properties: Properties,
   options: Partial<Pick<ServeOptions, 'configFile' | 'clusterDir' | 'ephemeral'>>,
 ): boolean {
   const has = (name: string): boolean => Boolean(properties.get(name)?.trim());
-  const isKraft = ['process.roles', 'controller.quorum.voters', 'controller.quorum.bootstrap.servers'].some(has);
+  const isKraft =
+    !hasOptionalZooKeeper(properties) &&
+    ['process.roles', 'controller.quorum.voters', 'controller.quorum.bootstrap.servers'].some(has);
   const { configFile, clusterDir, ephemeral } = options;
   return has('zookeeper.connect') && !isKraft && configFile !== undefined && clusterDir === undefined && !ephemeral;
 }

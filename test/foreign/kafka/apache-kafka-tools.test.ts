@@ -1,6 +1,7 @@
 /** Goal: Apache Kafka's tools, and so its Java clients, work with ottla unchanged. A JVM takes over a second to start. */
 
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { ottla as inProcess } from '../../support/ottla.ts';
 import {
   apacheKafka,
   BackgroundProcess,
@@ -11,6 +12,8 @@ import {
   serve,
 } from '../../support/processes.ts';
 import { until } from '../../support/wait.ts';
+import { INVALID_ADDRESSES, VALID_ADDRESSES } from '../../tools/connection/command-lines.ts';
+import { RELEASES, type Release, startTools } from './shared-cluster/releases.ts';
 
 describe.skipIf(isMissing(apacheKafka, 'java'))("Apache Kafka's tools", () => {
   let broker: ServedBroker;
@@ -29,6 +32,16 @@ describe.skipIf(isMissing(apacheKafka, 'java'))("Apache Kafka's tools", () => {
 
   const kafka = (tool: string, args: string[], input = '') =>
     run(apacheKafka, [tool, '--bootstrap-server', broker.bootstrap, ...args], { input });
+
+  test("kafka-topics accepts and rejects the same addresses as ottla's", async () => {
+    const runTool = startTools(RELEASES[0] as Release, (step) => onTestFinished(async () => void (await step())));
+    for (const form of [...VALID_ADDRESSES, ...INVALID_ADDRESSES]) {
+      const args = ['--bootstrap-server', form.replaceAll('#', broker.bootstrap.replace(/.*:/, '')), '--list'];
+      const [theirs, ours] = [await runTool('topics', args), await inProcess(['kafka-topics', ...args])];
+      const code = VALID_ADDRESSES.includes(form) ? 0 : 1;
+      expect([form, theirs.code, ours.code, ours.stdout]).toEqual([form, code, code, theirs.stdout]);
+    }
+  });
 
   test('kafka-topics creates, lists, describes, alters and deletes', async () => {
     const created = await kafka('kafka-topics', ['--create', '--topic', 'first_kafka_topic', '--partitions', '3']);

@@ -1,11 +1,12 @@
 /**
- * Goal: the tarball installs with every package manager, in every usual way and without warnings, is small, and runs the main job.
- * Outside the full run, it is installed once, with npm.
+ * Goal: the tarball installs with every package manager, in every usual way and without warnings, is small, and runs the main job
+ * and Kafka's quickstarts. Outside the full run, it is installed once, with npm.
  */
 import { chmodSync, cpSync, lstatSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { beforeAll, expect, test, vi } from 'vitest';
 import { IS_FULL_RUN } from '../../support/full-run.ts';
+import { kafkaHome, playKraftQuickstart, playZooKeeperQuickstart } from '../../support/quickstarts.ts';
 import {
   cleanMainJob,
   INSTALL_MS,
@@ -55,6 +56,8 @@ test('npm install --ignore-scripts, by its name; the package has at most 10 MB, 
   expect(sizeOf(join(project, 'node_modules/ottla'))).toBe(size);
   const { stdout } = await runAsUser(['node_modules/.bin/kafka-topics.sh', '--version'], { cwd: project });
   expect(stdout).toMatch(/^4\.4/);
+  for (const play of [playKraftQuickstart, playZooKeeperQuickstart])
+    await play(await kafkaHome(join(project, 'node_modules/ottla')));
 });
 
 if (IS_FULL_RUN) {

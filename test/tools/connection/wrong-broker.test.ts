@@ -68,3 +68,9 @@ test('when the broker does not tell its id, a timeout names the tunnel as a susp
   const { stderr } = await run(`consume orders -e -b ${one} --connect-to ${two}=${one}`);
   expect(stderr).toContain(`the tunnel ${two}=${one} may not lead to broker 2`);
 });
+
+test("a service that rejects every broker's configs is not taken for another broker", async () => {
+  const results = [{ errorCode: ErrorCode.INVALID_REQUEST }];
+  const [one, two] = await twoBrokers({ ...OLD, override: (api) => (api === 'DescribeConfigs' ? { results } : {}) });
+  expect(await run(`consume orders -e -b ${one} --connect-to ${two}=${two}`)).toMatchObject({ stdout: 'x\n' });
+});

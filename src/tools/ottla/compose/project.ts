@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { basename, dirname, join, resolve } from 'node:path';
 import { nodeFileSystem } from '../../../base/system/files/file-system.ts';
 import { leftAlone } from '../../../base/system/files/safe-removal.ts';
+import { parseHostPort } from '../../../client/connections/bootstrap.ts';
 import { Cluster, type ClusterEnvironment } from '../../../cluster/cluster.ts';
 import type { FormerCluster, PlannedCluster, ServiceAddress } from '../../../cluster/compose/planning/plan.ts';
 import type { ComposeFile } from '../../../cluster/compose/project/file.ts';
@@ -224,8 +225,8 @@ export function addressHere(
   clusters: readonly ProjectCluster[],
   service?: string,
 ): FoundAddress | undefined {
-  const [, host = '', port = '0'] = /^(.*?)(?::(\d+))?$/.exec(address) ?? [];
-  const isLocal = /^(?:localhost|127\.0\.0\.1|0\.0\.0\.0|)$/.test(host);
+  const { host, port } = parseHostPort(address) ?? { host: address, port: 0 };
+  const isLocal = /^(?:localhost|127\.0\.0\.1|0\.0\.0\.0|::1|)$/.test(host);
   for (const { notes, cluster } of clusters) {
     for (const [name, { nodeId, hostNames, ports, servedPorts }] of Object.entries(notes.addresses ?? {})) {
       if (isLocal ? name !== service : !hostNames.includes(host)) continue;
@@ -236,7 +237,7 @@ export function addressHere(
       const mapped = `localhost:${ports[port] ?? main}`;
       const { internalPort } = cluster.nodes.find(({ id }) => id === nodeId) ?? {};
       const internal = internalPort === undefined ? mapped : `localhost:${internalPort}`;
-      return { address: mapped, isServed: servedPorts?.includes(Number(port)) ?? true, internal, cluster };
+      return { address: mapped, isServed: servedPorts?.includes(port) ?? true, internal, cluster };
     }
   }
   return undefined;

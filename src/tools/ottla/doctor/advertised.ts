@@ -54,7 +54,7 @@ export class AdvertisedAddresses {
 
 /** One finding for each broker whose address leads to another broker. Never rejects. */
 export async function misroutedFindings(client: KafkaClient): Promise<Finding[]> {
-  const { brokers, clusterId } = client.metadata;
+  const { brokers } = client.metadata;
   if (brokers.size < 2) return [];
   const sorted = [...brokers.values()].sort((a, b) => a.id - b.id);
   const findings = sorted.map(async (broker) => {
@@ -63,7 +63,7 @@ export async function misroutedFindings(client: KafkaClient): Promise<Finding[]>
       ...requestOptions(client),
       name: 'verifyBroker',
       node,
-      attempt: (connection, timeoutMs) => isOtherBroker(connection, node, clusterId, timeoutMs),
+      attempt: (connection, timeoutMs) => isOtherBroker(connection, node, client.metadata, timeoutMs),
     });
     if (!(await isOther.catch(() => false))) return [];
     const sentence = `Broker ${node} cannot be reached: ${wrongBrokerText(broker, client.config.tunnels)}. ${WRONG_BROKER_HINT}.`;

@@ -8,7 +8,12 @@ import { INTERNAL_LISTENER } from '../../../cluster/spec/server-properties.ts';
 import { isBrokerProperty } from '../../../configs/config-tables.ts';
 import type { ServeOptions } from '../../../instances/options/broker-options.ts';
 import { brokerProperties, DEFAULT_HOST } from '../../../instances/options/broker-options.ts';
-import { isClassicBroker, ZOOKEEPER_ERA_PROPERTY } from '../../../instances/options/zookeeper-files.ts';
+import {
+  hasOptionalZooKeeper,
+  isClassicBroker,
+  OPTIONAL_ZOOKEEPER,
+  ZOOKEEPER_ERA_PROPERTY,
+} from '../../../instances/options/zookeeper-files.ts';
 import { nodeOptionsOf, otherHostsOf } from '../../../node/options/node-options.ts';
 import type { StartOptions } from '../../../node/options/table.ts';
 import type { NodeOptions } from '../../../node/start-node.ts';
@@ -39,7 +44,9 @@ export function nodeOptions(
 ): NodeOptions {
   const { properties, hasListeners, warnings, origins } = brokerProperties(options, io);
   for (const warning of warnings) logger.warn(warning);
-  const isTranslated = (name: string) => ZOOKEEPER_ERA_PROPERTY.test(name) && isClassicBroker(properties, options);
+  const isTranslated = (name: string) =>
+    name === OPTIONAL_ZOOKEEPER ||
+    (ZOOKEEPER_ERA_PROPERTY.test(name) && (hasOptionalZooKeeper(properties) || isClassicBroker(properties, options)));
   const unknown = [...properties.keys()].filter((name) => !isBrokerProperty(name) && !isTranslated(name));
   const sources = unknown.length > 0 ? origins() : undefined;
   for (const name of unknown) warnOfUnknownProperty(name, sources?.get(name), logger);

@@ -3,6 +3,7 @@ import { basename, dirname, resolve } from 'node:path';
 import { realDirectory } from '../../../../base/system/files/real-directory.ts';
 import { type RecentProcess, recentProcesses } from '../../../../base/system/processes/recent-processes.ts';
 import { pollUntil } from '../../../../base/waiting/deadline.ts';
+import { listOf } from '../../../../configs/properties.ts';
 import { isClassicClusterId, isZooKeeperNode } from '../../../../instances/classic-clusters.ts';
 import { holdsCluster } from '../../../../instances/instance-records.ts';
 import type { ZooKeeperConnect } from '../../../../instances/node-addresses.ts';
@@ -15,9 +16,12 @@ import {
 } from '../../../../instances/node-addresses.ts';
 import { brokerProperties, DEFAULT_HOST, DEFAULT_PORT } from '../../../../instances/options/broker-options.ts';
 import {
+  brokerListenersOf,
   CONTROLLER_ID,
   CONTROLLER_LISTENER,
   configProblem,
+  hasOptionalZooKeeper,
+  withoutKraft,
   ZOOKEEPER_ERA_PROPERTY,
 } from '../../../../instances/options/zookeeper-files.ts';
 import { type RunningNode, startedNodes } from '../../../../instances/running-nodes.ts';
@@ -186,7 +190,10 @@ function nodeIdOf({ id, meta, node }: ClassicStart, members: readonly LocalNode[
   }
   const reserved = Number(node.properties.get('reserved.broker.max.id')) || RESERVED_MAX_ID;
   const used = members.map((other) => other.node.nodeId).filter((other) => other !== CONTROLLER_ID);
-  return own ?? String(Math.max(reserved, ...used) + 1);
+  if (own !== undefined) return own;
+  if (!hasOptionalZooKeeper(node.properties)) return String(Math.max(reserved, ...used) + 1);
+  // Tutorials expect the unedited file to be broker 0, also when its copies start first.
+  return String(used.includes(0) ? Math.max(...used) + 1 : 0);
 }
 
 function checkCanJoin({ node, connect }: ClassicStart, members: readonly LocalNode[]): void {
@@ -232,14 +239,46 @@ function member(start: ClassicStart, clusterId: string, running: RunningNode | u
   return { node: { properties, clusterId: node.clusterId ?? clusterId, onOpened }, note: { zooKeeper: connect.keys } };
 }
 
-/** Throws CommandError, before anything is written, when the broker would end up in another cluster than its file means. */
-export async function placeClassicBroker(given: Start): Promise<Placement> {
-  const { properties } = given.node;
+function classicStartOf(given: Start, properties: Properties): ClassicStart {
   const connectText = properties.get('zookeeper.connect')?.trim() ?? '';
   const configured = (properties.get('node.id') ?? properties.get('broker.id'))?.trim();
   const id = configured === '-1' || configured === '' ? undefined : configured;
-  const start: ClassicStart = { ...given, ...dataOf(given), connectText, connect: parseConnect(connectText), id };
-  const { directory, meta, io } = start;
+  return {
+    ...given,
+    node: { ...given.node, properties },
+    ...dataOf(given),
+    connectText,
+    connect: parseConnect(connectText),
+    id,
+  };
+}
+
+/** Chooses between the two readings of a file with an optional ZooKeeper: by its data, else by its edits, else by a running controller. */
+async function staysKraft(start: ClassicStart, properties: Properties): Promise<boolean> {
+  const { meta, id, directory, connect, connectText, io } = start;
+  if (meta?.get('version') === '0' || isClassicClusterId(meta?.get('cluster.id'))) return false;
+  const roles = listOf(properties.get('process.roles'));
+  if (roles.length === 1) return true;
+  const hasControllerListener = brokerListenersOf(properties).length < listOf(properties.get('listeners')).length;
+  if (id !== undefined && (id !== properties.get('node.id') || !hasControllerListener)) return false;
+  if (meta === undefined) return (await awaitController(start)) === undefined;
+  if ((await runningController(connect, io)) !== undefined)
+    start.warn(
+      `${directory} holds a KRaft cluster of its own. To join the controller at ${connectText}, give this broker new log.dirs`,
+    );
+  return true;
+}
+
+/**
+ * Resolves to undefined for a KRaft node. Throws CommandError, before anything is written, when the broker would end up in another
+ * cluster than its file means.
+ */
+export async function placeClassicBroker(given: Start): Promise<Placement | undefined> {
+  const { properties } = given.node;
+  const isOptional = hasOptionalZooKeeper(properties);
+  const start = classicStartOf(given, isOptional ? withoutKraft(properties) : properties);
+  if (isOptional && (await staysKraft(start, properties))) return undefined;
+  const { directory, meta, connectText, io } = start;
   if (meta?.get('version') === '0') {
     throw configProblem(
       `${directory} holds the data of a Kafka broker that used ZooKeeper, which ottla cannot read`,

@@ -16,7 +16,10 @@ import type { Placement, Start } from './local-nodes.ts';
 async function placementOf(start: Start): Promise<Placement> {
   const { node, options } = start;
   if (options.isZooKeeper === true) return (await import('./classic-controller.ts')).placeController(start);
-  if (isClassicBroker(node.properties, options)) return (await import('./classic-broker.ts')).placeClassicBroker(start);
+  if (isClassicBroker(node.properties, options)) {
+    const placement = await (await import('./classic-broker.ts')).placeClassicBroker(start);
+    if (placement !== undefined) return placement;
+  }
   const hasQuorum = ['voters', 'bootstrap.servers'].some((name) => node.properties.get(`controller.quorum.${name}`));
   // A launcher chooses the id of its cluster.
   if (!hasQuorum || options.clusterDir !== undefined) return {};

@@ -1,0 +1,24 @@
+/** Quickstarts run in Kafka's own directory. Anywhere else, the files of its `config/` are missing. */
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { shellWord } from '../../base/system/shell-word.ts';
+import { packagePath } from '../../cluster/processes/ottla-command.ts';
+import type { ProcessIo } from '../framework/context.ts';
+
+/** The name of a file, or of a numbered copy such as `server-1.properties`. */
+const NAME = /(?:^|[\\/])(kraft[\\/])?([a-z-]+?)[-_.]?\d*\.properties$/;
+
+/** After a failed command, names the package's own version of a missing file. Each tool has reported the file in its own way. */
+export function suggestShippedConfig(argv: readonly string[], io: ProcessIo): void {
+  // With JSON output, stderr may have the error as JSON. The paths of `exec` are another program's.
+  if (argv.some((word) => /^(?:exec|compose|(?:--|--output=)?json)$/.test(word))) return;
+  for (const path of argv.map((word) => word.replace(/^--?[\w.-]+=/, ''))) {
+    const [, kraft, name] = NAME.exec(path) ?? [];
+    const shipped = packagePath('config', kraft ? 'kraft' : '', `${name}.properties`);
+    if (name === undefined || existsSync(resolve(io.cwd, path)) || !existsSync(shipped)) continue;
+    io.stderr.write(
+      `ottla comes with such a file: ${shellWord(shipped)}\nTo run a local broker without any file: ottla start\n`,
+    );
+    return;
+  }
+}

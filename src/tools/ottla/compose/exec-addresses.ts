@@ -1,0 +1,68 @@
+/** Translates the addresses in the arguments of `ottla compose exec`, which are written for the network of the containers. */
+import { normalizeAddresses } from '../../../client/connections/bootstrap.ts';
+import { allNodes, type ComposeContext, registriesOf, registryUrl } from './context.ts';
+import { CONFIG_OPTION, type Credentials } from './exec-credentials.ts';
+import { addressHere, type ProjectCluster } from './project.ts';
+
+/** Options of Kafka's tools that take the addresses of brokers. */
+const ADDRESS_OPTION = /^--?(?:b|bootstrap-servers?|broker-list|bootstrap-controller|brokers)$/;
+const ADDRESS_PROPERTY = /(?<=^(?:--[\w.-]+=)?bootstrap\.servers=).*/;
+const REGISTRY_PROPERTY = /(?<=^(?:--[\w.-]+=)?schema\.registry\.url=).*/;
+
+/** Makes two words of `--option=value`, for the options that are changed. */
+export function splitOptions(args: readonly string[]): string[] {
+  return args.flatMap((arg) => {
+    const [, option = '', value = ''] = /^(--?[\w.-]+)=(.*)$/s.exec(arg) ?? [];
+    return ADDRESS_OPTION.test(option) || CONFIG_OPTION.test(option) ? [option, value] : [arg];
+  });
+}
+
+export function firstBrokerIn(words: readonly string[]): string | undefined {
+  const lists = words.map((word, i) =>
+    ADDRESS_OPTION.test(words[i - 1] ?? '') ? word : ADDRESS_PROPERTY.exec(word)?.[0],
+  );
+  return lists.find(Boolean)?.trim().split(/[,\s]/)[0];
+}
+
+export function namesZooKeeper(tool: string, words: readonly string[]): boolean {
+  return (
+    tool === 'zookeeper-shell' || words.some((word) => /^--?(?:zookeeper|authorizer-properties)(?:=|$)/.test(word))
+  );
+}
+
+/** The address at which the container of a service reaches a broker. */
+export function addressInContainer(clusters: readonly ProjectCluster[], service: string): string {
+  const brokers = clusters
+    .flatMap(({ notes }) => Object.entries(notes.addresses ?? {}))
+    .filter(([, { ports }]) => ports['0']);
+  const [name = 'localhost', broker] = brokers.find(([own]) => own === service) ?? brokers[0] ?? [];
+  return broker?.inFile.find((address) => addressHere(address, clusters, service)) ?? `${name}:9092`;
+}
+
+/** Replaces the addresses of the project's brokers and schema registries by those on this machine. */
+export function addressesHere(
+  { words, isOwn }: Credentials,
+  { project, file }: ComposeContext,
+  service: string,
+): string[] {
+  const clusters = project.clusters();
+  const brokersHere = (list: string): string =>
+    normalizeAddresses(list)
+      .split(',')
+      .map((address) => addressHere(address.trim(), clusters, service)?.[isOwn ? 'address' : 'internal'] ?? address)
+      .join();
+  const registryHere = (url: string): string => {
+    const [, login = '', host = '', path = ''] = /^(?:https?:\/\/)?(.*@)?([^:/]*)(?::\d+)?(.*)$/.exec(url) ?? [];
+    const isLocal = /^(?:localhost|127\.0\.0\.1|0\.0\.0\.0)$/.test(host);
+    const name = isLocal ? service : (file?.services.find(({ hostNames }) => hostNames.includes(host))?.name ?? host);
+    const [registry] = registriesOf(allNodes(clusters), [name]);
+    return registry === undefined ? url : registryUrl(registry).replace('//', () => `//${login}`) + path;
+  };
+  return words.map((word, i) =>
+    ADDRESS_OPTION.test(words[i - 1] ?? '')
+      ? brokersHere(word)
+      : word
+          .replace(ADDRESS_PROPERTY, brokersHere)
+          .replace(REGISTRY_PROPERTY, (urls) => urls.split(',').map(registryHere).join()),
+  );
+}
