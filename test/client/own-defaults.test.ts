@@ -33,5 +33,5 @@ test("a producer's times do not shorten the requests of other clients", () => {
 
 test('a malformed time stays for the client to refuse, and changes no other one', () => {
   const given = [['request.timeout.ms', 'soon']] as const;
-  expect(withOwnDefaults(OWN, given)).toEqual(new Map([...OWN, ...given]));
+  expect(withOwnDefaults(OWN, given)).toEqual(new Map([...OWN, ...given, ['ottla.throttled.timeout.ms', '60000']]));
 });

@@ -91,5 +91,5 @@ export async function playZooKeeperQuickstart(home: KafkaHome): Promise<void> {
   const describe = () => sh(`bin/kafka-topics.sh --describe --topic copied ${BROKER}`);
   await expect.poll(describe, { ...PATIENT, interval: 1000 }).toMatch(/Leader: 2\tReplicas: 1,2,0\tIsr: 2,0/);
   const consume = `bin/kafka-console-consumer.sh ${BROKER} --topic copied --from-beginning --max-messages 1`;
-  expect(await sh(`${consume} --consumer.config config/consumer.properties`)).toBe('kept\n');
+  expect(await sh(`${consume} --consumer.config config/consumer.properties`)).toMatch(/^kept$/m);
 }

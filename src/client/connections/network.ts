@@ -10,18 +10,15 @@ import {
   PeerError,
   withReason,
 } from '../../network/errors.ts';
-import { FIRST_VERSION_WITH_NODE_ID } from '../../network/negotiation.ts';
-import { tunnelTo } from '../../network/tunnels.ts';
 import { ExponentialBackoff } from '../backoff.ts';
 import type { ClientConfig } from '../client-config.ts';
 import type { ClientEnvironment, NodeNews } from '../environment.ts';
-import type { ClusterMetadata } from '../metadata.ts';
 import { readOnlyGate, readOnlyProfile } from '../read-only.ts';
 import { cutOffError, failureText } from './address-watch.ts';
-import { isOtherBroker, WRONG_BROKER_HINT, wrongBrokerText } from './broker-identity.ts';
 import { askCluster, type ClusterAnswer, type ClusterGuard, clusterCheck, tellsCluster } from './cluster-guard.ts';
 import { isSamePlace, type Link, newLink, type Suspicion } from './link.ts';
-import { type Attempt, openConnection } from './open-connection.ts';
+import type { Attempt } from './open-connection.ts';
+import { type KnownNodes, PeerVerifier } from './peer-verifier.ts';
 import { Throttle } from './throttle.ts';
 
 /** A broker that does not trust a certificate may hang up without a TLS alert. One hang-up alone can have other reasons. */
@@ -29,18 +26,13 @@ const HANG_UPS_FOR_CERTIFICATE = 3;
 /** A frozen broker accepts connections and never answers. After this time, a call that any broker can serve tries another one. */
 export const SLOW_CONNECTION_MS = 1000;
 
-/** The nodes that a client knows. */
-interface KnownNodes {
-  readonly bootstrap: readonly Node[];
-  readonly metadata: ClusterMetadata;
-}
-
 /** The connections of a client: one per node, opened when first needed, with Kafka's backoff between attempts. */
 export class Network {
   /** Sees the responses on all connections that are opened afterwards. */
   onResponse: Connection['onResponse'];
   readonly throttle: Throttle;
   readonly #guard: ClusterGuard;
+  readonly #verifier: PeerVerifier;
   readonly #nodes: KnownNodes;
   readonly #config: ClientConfig;
   readonly #environment: ClientEnvironment;
@@ -58,6 +50,7 @@ export class Network {
     const { random } = environment;
     this.throttle = new Throttle(environment.clock, config);
     this.#guard = guard;
+    this.#verifier = new PeerVerifier(config, environment, guard, nodes);
     this.#nodes = nodes;
     this.#config = config;
     this.#environment = environment;
@@ -160,7 +153,7 @@ export class Network {
     const from = this.#links.get(bootstrap.id);
     const connection = from?.connection;
     if (from === undefined || connection === undefined || this.#links.get(node.id)?.connection !== undefined) return;
-    if (this.#brokerToVerify(node) !== undefined) return;
+    if (this.#verifier.brokerToVerify(node) !== undefined) return;
     this.#links.delete(bootstrap.id);
     const link: Link = { ...from, node };
     this.#links.set(node.id, link);
@@ -225,11 +218,16 @@ export class Network {
         watch?.onAccepted(link.node, startedMs);
         this.#report(link.node, 'accepted');
       };
-      const attempt = { setupTimeoutMs, onTaken, signal: abort.signal, clusterId: this.#clusterToName(link) };
+      const attempt = {
+        setupTimeoutMs,
+        onTaken,
+        signal: abort.signal,
+        clusterId: this.#verifier.clusterToName(link.node),
+      };
       if (link.suspicion !== undefined) await unlessAborted(abort.signal, this.#examine(link, link.suspicion, attempt));
       const connection = await unlessAborted(abort.signal, this.#openGuarded(link, attempt));
       connection.onResponse = (apiName, request, response) => {
-        if (isBootstrap && 'brokers' in response) this.#noteAdvertised(response as ClusterAnswer);
+        if (isBootstrap && 'brokers' in response) this.#verifier.noteAdvertised(response as ClusterAnswer);
         this.onResponse?.(apiName, request, response);
       };
       connection.onThrottle = (apiName, timeMs) => this.throttle.record(link.node, apiName, timeMs);
@@ -268,10 +266,6 @@ export class Network {
       link.slowFromMs = undefined;
       link.isAccepted = false;
     }
-  }
-
-  #noteAdvertised({ brokers }: ClusterAnswer): void {
-    this.#guard.addresses?.onAdvertised({ bootstrap: this.#nodes.bootstrap, brokers, tunnels: this.#config.tunnels });
   }
 
   /** Finds out whether a broker's address is out of reach like all others; the guard's `addresses` then have the finding. */
@@ -313,93 +307,19 @@ export class Network {
       : error;
   }
 
-  /**
-   * The cluster id for ApiVersions (KIP-1242), which needs the node's id too. A port that the user has named may be a tunnel to
-   * any node, and the connection to a group's coordinator has an id that no broker has. Kafka names none without rebootstrapping.
-   */
-  #clusterToName({ node }: Link): string | undefined {
-    const { values } = this.#config;
-    const isOn =
-      values.boolean('metadata.cluster.check.enable') && values.string('metadata.recovery.strategy') !== 'none';
-    const isNamed = this.#nodes.bootstrap.some(({ port }) => port === node.port);
-    return isOn && !isNamed && this.#nodes.metadata.brokers.has(node.id) ? this.#guard.clusterId : undefined;
-  }
-
-  /** The broker at a node's address, when a tunnel may lead to another one. */
-  #brokerToVerify(node: Node): Node | undefined {
-    const brokers = this.#nodes.metadata.brokers;
-    const { tunnels, values } = this.#config;
-    if (node.id < 0 || brokers.size < 2 || tunnelTo(tunnels, node) === undefined) return undefined;
-    if (!values.boolean('metadata.cluster.check.enable')) return undefined;
-    // The connection to a coordinator has an id that no broker has.
-    return brokers.get(node.id) ?? [...brokers.values()].find((broker) => isSamePlace(broker, node));
-  }
-
-  /** Rejects when the address leads to another broker. */
-  async #openToBroker(node: Node, attempt: Attempt): Promise<{ connection: Connection; isProven: boolean }> {
-    const [config, guard] = [this.#config, this.#guard];
-    const open = (clusterId?: string) => openConnection(node, config, this.#environment, { ...attempt, clusterId });
-    const broker = this.#brokerToVerify(node);
-    const reject = async (connection: Connection, expected: Node): Promise<never> => {
-      // It may belong to another cluster.
-      (await this.#verified(connection)).close();
-      const text = wrongBrokerText(expected, config.tunnels);
-      guard.misrouted.set(expected.id, expected);
-      guard.warn(`${text}. ${WRONG_BROKER_HINT}`);
-      throw disconnectError(text, undefined, 'other-broker');
-    };
-    const connection = await open(attempt.clusterId).catch(async (error: unknown) =>
-      hasReason(error, 'other-broker') ? reject(await open(), node) : Promise.reject(error),
-    );
-    // Before SASL, a broker does not compare the ids.
-    const comparesIds = connection.versions.askedVersion >= FIRST_VERSION_WITH_NODE_ID && !connection.hasServed;
-    const isProven = comparesIds && attempt.clusterId !== undefined;
-    if (broker !== undefined && !isProven) {
-      const isOther = await isOtherBroker(connection, broker.id, this.#nodes.metadata, config.requestTimeoutMs).catch(
-        (error: unknown) => {
-          connection.close();
-          throw error;
-        },
-      );
-      if (isOther) return reject(connection, broker);
-    }
-    guard.misrouted.delete(node.id);
-    return { connection, isProven };
-  }
-
   /** Opens a connection on which no change reaches another cluster. */
   async #openGuarded(link: Link, attempt: Attempt): Promise<Connection> {
     const [config, guard] = [this.#config, this.#guard];
-    const { connection, isProven } = await this.#openToBroker(link.node, attempt);
-    if (guard.approve !== undefined) return this.#verified(connection);
+    const { connection, isProven } = await this.#verifier.openToBroker(link.node, attempt);
+    if (guard.approve !== undefined) return this.#verifier.verified(connection);
     if (isProven) return connection;
     if (!config.values.boolean('metadata.cluster.check.enable') || !tellsCluster(connection, config)) return connection;
-    if (hasReason(link.lastError, 'other-cluster')) return this.#verified(connection);
+    if (hasReason(link.lastError, 'other-cluster')) return this.#verifier.verified(connection);
     connection.peerCheck = clusterCheck(connection, config, guard, (clusterId) => {
-      const error = this.#admit(connection.node, clusterId);
+      const error = this.#verifier.admit(connection.node, clusterId);
       return error && this.#finalIfLast(connection.node, error);
     });
     return connection;
-  }
-
-  /** Asks a node for its cluster before anything else. Closes the connection when that fails. */
-  async #verified(connection: Connection): Promise<Connection> {
-    try {
-      const answer = await askCluster(connection, this.#config);
-      if (answer === undefined) return connection;
-      const error = answer.clusterId === undefined ? undefined : this.#admit(connection.node, answer.clusterId);
-      if (error !== undefined) throw error;
-      if (connection.node.id < 0) this.#noteAdvertised(answer);
-      await this.#guard.approve?.(answer);
-      return connection;
-    } catch (error) {
-      connection.close();
-      throw error;
-    }
-  }
-
-  #admit(node: Node, clusterId: string): PeerError | undefined {
-    return this.#guard.admit(node, clusterId, !this.#nodes.bootstrap.some((named) => isSamePlace(named, node)));
   }
 
   /** A dead broker whose port was reused may come back, or leave the metadata. Nothing helps when all lead to another cluster. */

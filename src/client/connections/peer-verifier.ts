@@ -1,0 +1,110 @@
+import type { Connection, Node } from '../../network/connection.ts';
+import { disconnectError, hasReason, type PeerError } from '../../network/errors.ts';
+import { FIRST_VERSION_WITH_NODE_ID } from '../../network/negotiation.ts';
+import { tunnelTo } from '../../network/tunnels.ts';
+import type { ClientConfig } from '../client-config.ts';
+import type { ClientEnvironment } from '../environment.ts';
+import type { ClusterMetadata } from '../metadata.ts';
+import { isOtherBroker, WRONG_BROKER_HINT, wrongBrokerText } from './broker-identity.ts';
+import { askCluster, type ClusterAnswer, type ClusterGuard } from './cluster-guard.ts';
+import { isSamePlace } from './link.ts';
+import { type Attempt, openConnection } from './open-connection.ts';
+
+/** The nodes that a client knows. */
+export interface KnownNodes {
+  readonly bootstrap: readonly Node[];
+  readonly metadata: ClusterMetadata;
+}
+
+/** Checks that a client's new connection leads to the expected cluster and broker. */
+export class PeerVerifier {
+  readonly #config: ClientConfig;
+  readonly #environment: ClientEnvironment;
+  readonly #guard: ClusterGuard;
+  readonly #nodes: KnownNodes;
+
+  constructor(config: ClientConfig, environment: ClientEnvironment, guard: ClusterGuard, nodes: KnownNodes) {
+    this.#config = config;
+    this.#environment = environment;
+    this.#guard = guard;
+    this.#nodes = nodes;
+  }
+
+  /**
+   * The cluster id for ApiVersions (KIP-1242), which needs the node's id too. A port that the user has named may be a tunnel to
+   * any node, and the connection to a group's coordinator has an id that no broker has. Kafka names none without rebootstrapping.
+   */
+  clusterToName(node: Node): string | undefined {
+    const { values } = this.#config;
+    const isOn =
+      values.boolean('metadata.cluster.check.enable') && values.string('metadata.recovery.strategy') !== 'none';
+    const isNamed = this.#nodes.bootstrap.some(({ port }) => port === node.port);
+    return isOn && !isNamed && this.#nodes.metadata.brokers.has(node.id) ? this.#guard.clusterId : undefined;
+  }
+
+  /** The broker at a node's address, when a tunnel may lead to another one. */
+  brokerToVerify(node: Node): Node | undefined {
+    const brokers = this.#nodes.metadata.brokers;
+    const { tunnels, values } = this.#config;
+    if (node.id < 0 || brokers.size < 2 || tunnelTo(tunnels, node) === undefined) return undefined;
+    if (!values.boolean('metadata.cluster.check.enable')) return undefined;
+    // The connection to a coordinator has an id that no broker has.
+    return brokers.get(node.id) ?? [...brokers.values()].find((broker) => isSamePlace(broker, node));
+  }
+
+  /** Rejects when the address leads to another broker. */
+  async openToBroker(node: Node, attempt: Attempt): Promise<{ connection: Connection; isProven: boolean }> {
+    const [config, guard] = [this.#config, this.#guard];
+    const open = (clusterId?: string) => openConnection(node, config, this.#environment, { ...attempt, clusterId });
+    const broker = this.brokerToVerify(node);
+    const reject = async (connection: Connection, expected: Node): Promise<never> => {
+      // It may belong to another cluster.
+      (await this.verified(connection)).close();
+      const text = wrongBrokerText(expected, config.tunnels);
+      guard.misrouted.set(expected.id, expected);
+      guard.warn(`${text}. ${WRONG_BROKER_HINT}`);
+      throw disconnectError(text, undefined, 'other-broker');
+    };
+    const connection = await open(attempt.clusterId).catch(async (error: unknown) =>
+      hasReason(error, 'other-broker') ? reject(await open(), node) : Promise.reject(error),
+    );
+    // Before SASL, a broker does not compare the ids.
+    const comparesIds = connection.versions.askedVersion >= FIRST_VERSION_WITH_NODE_ID && !connection.hasServed;
+    const isProven = comparesIds && attempt.clusterId !== undefined;
+    if (broker !== undefined && !isProven) {
+      const isOther = await isOtherBroker(connection, broker.id, this.#nodes.metadata, config.requestTimeoutMs).catch(
+        (error: unknown) => {
+          connection.close();
+          throw error;
+        },
+      );
+      if (isOther) return reject(connection, broker);
+    }
+    guard.misrouted.delete(node.id);
+    return { connection, isProven };
+  }
+
+  /** Asks a node for its cluster before anything else. Closes the connection when that fails. */
+  async verified(connection: Connection): Promise<Connection> {
+    try {
+      const answer = await askCluster(connection, this.#config);
+      if (answer === undefined) return connection;
+      const error = answer.clusterId === undefined ? undefined : this.admit(connection.node, answer.clusterId);
+      if (error !== undefined) throw error;
+      if (connection.node.id < 0) this.noteAdvertised(answer);
+      await this.#guard.approve?.(answer);
+      return connection;
+    } catch (error) {
+      connection.close();
+      throw error;
+    }
+  }
+
+  admit(node: Node, clusterId: string): PeerError | undefined {
+    return this.#guard.admit(node, clusterId, !this.#nodes.bootstrap.some((named) => isSamePlace(named, node)));
+  }
+
+  noteAdvertised({ brokers }: ClusterAnswer): void {
+    this.#guard.addresses?.onAdvertised({ bootstrap: this.#nodes.bootstrap, brokers, tunnels: this.#config.tunnels });
+  }
+}
