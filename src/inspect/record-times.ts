@@ -86,7 +86,9 @@ export async function recordTimes(
   // Brokers before 3.0 do not name the newest record, and their searches may take another round.
   const firstTimes = [0, ...ageTimes, OffsetSpec.MAX_TIMESTAMP];
   let open = searches;
-  for (let round = 0; round < MAX_ROUNDS && open.length > 0 && clock.monotonicMs() < endMs; round++) {
+  // Under a quota, each of the many requests would earn another pause.
+  const hasTime = (): boolean => clock.monotonicMs() < endMs && !client.network.throttle.isActive;
+  for (let round = 0; round < MAX_ROUNDS && open.length > 0 && hasTime(); round++) {
     // A request may name a partition only once, but its answer serves all searches there.
     const byPartition = groupBy(open, nameOfPartition);
     const requests: (TopicPartition & { readonly timestamp: number })[][] = [];

@@ -47,6 +47,10 @@ export class Throttle {
     return () => startMs + Math.min(timeoutMs + this.#totalMs - earlierMs, maxMs);
   }
 
+  get isActive(): boolean {
+    return this.describe() !== undefined;
+  }
+
   /** A clause about the current pause of a broker, or of any broker; undefined when there is none. */
   describe(broker?: Node): string | undefined {
     for (const [address, { apiName, untilMs }] of this.#pauses) {

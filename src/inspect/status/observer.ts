@@ -86,7 +86,7 @@ export class GroupObserver {
       ifAnswered(this.#timestampsOf(client, sampled, timeoutMs)),
       ifAnswered(withTransactions(client, sampled, { timeoutMs })),
     ]);
-    this.wasLate = clock.monotonicMs() - startMs >= timeoutMs;
+    this.wasLate = client.network.throttle.isActive || clock.monotonicMs() - startMs >= timeoutMs;
     const evidence = held.map((group) => ({
       ...group,
       partitions: group.partitions.map((entry) => ({ ...entry, nextRecordMs: times?.get(keyOf(entry)) ?? null })),

@@ -59,3 +59,9 @@ test("a pause does not extend the user's own timeout", async () => {
   const { code, stderr } = await run('groups describe billing -X default.api.timeout.ms=3000', { address: bootstrap });
   expect([code, stderr]).toEqual([1, expect.stringContaining('request_percentage')]);
 });
+
+test('a throttled command does not search for the age of a lag, and says so', async () => {
+  const proxy = await throttled(1000);
+  expect((await run('groups describe billing', { address: proxy.bootstrap })).stdout).toContain('quota of this client');
+  expect(proxy.takeTraffic().requests.ListOffsets).toBeLessThan(5);
+});

@@ -56,7 +56,7 @@ export function historyNote(io: CommandContext): string {
   const reason = missingHistory?.();
   const history = `The history of the groups was not seen, so a status may miss a problem: ${reason}.`;
   const late =
-    'Some responses came too late, so a status may lack the age of its lag or an open transaction. Raise default.api.timeout.ms.';
+    'Some responses came too late, so a status may lack the age of its lag or an open transaction. Raise default.api.timeout.ms, or the quota of this client.';
   return (reason === undefined ? '' : paragraph(history, io)) + (observer?.wasLate ? paragraph(late, io) : '');
 }
 
