@@ -62,6 +62,6 @@ test("a pause does not extend the user's own timeout", async () => {
 
 test('a throttled command does not search for the age of a lag, and says so', async () => {
   const proxy = await throttled(1000);
-  expect((await run('groups describe billing', { address: proxy.bootstrap })).stdout).toContain('quota of this client');
+  expect((await run('groups describe billing', { address: proxy.bootstrap })).stderr).toContain('quota of this client');
   expect(proxy.takeTraffic().requests.ListOffsets).toBeLessThan(5);
 });

@@ -1,18 +1,10 @@
 /** The shell of `ottla compose exec SERVICE sh`. It runs on this machine, in a temporary directory with the layout of Kafka's images. */
-import {
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmdirSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, posix } from 'node:path';
 import { attempt } from '../../../base/errors.ts';
 import { startCommand } from '../../../base/system/processes/user-command.ts';
+import { readTextFile } from '../../../base/text/decode.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { ottlaCommand, packagePath } from '../../../cluster/processes/ottla-command.ts';
 import { COMMANDS, isScriptName } from '../../commands.ts';
@@ -99,7 +91,7 @@ function filesOf(shell: Shell, cwd: string): Map<string, string> {
   const files = new Map([[STARTUP_FILE, startupScript(tools, shell)]]);
   for (const home of KAFKA_HOMES) {
     for (const name of tools) files.set(`${home}/bin/${name}`, toolScript(name, shell, cwd));
-    for (const name of configs) files.set(`${home}/config/${name}`, readFileSync(packagePath('config', name), 'utf8'));
+    for (const name of configs) files.set(`${home}/config/${name}`, readTextFile(packagePath('config', name)));
   }
   return files;
 }
@@ -108,7 +100,7 @@ function filesOf(shell: Shell, cwd: string): Map<string, string> {
 function removeUnchanged(root: string, files: ReadonlyMap<string, string>): void {
   for (const [name, text] of files) {
     const path = join(root, name);
-    attempt(() => readFileSync(path, 'utf8') === text && rmSync(path));
+    attempt(() => readTextFile(path) === text && rmSync(path));
     for (let parent = dirname(path); parent.length >= root.length; parent = dirname(parent))
       attempt(() => rmdirSync(parent));
   }
