@@ -1,3 +1,7 @@
+/**
+ * The model of `ottla schemas`. Its neighbours differ in context, case or suffix, and already have each schema that the subject gets.
+ * Apache Kafka has no registry, so ottla's runs beside the target. At the end, the command reads a copy of its topic from the target.
+ */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
