@@ -83,7 +83,7 @@ export async function playZooKeeperQuickstart(home: KafkaHome): Promise<void> {
     printf '%s\\n' broker.id=1 listeners=PLAINTEXT://localhost:9093 log.dirs=/tmp/kafka-logs-1 >> server-1.properties
     sed 's/broker.id=0/broker.id=2/; s/9092/9094/; s/kafka-logs/kafka-logs-2/' server.properties > server-2.properties`);
   servers.push(await start('server-1'), await start('server-2'));
-  await sh(`bin/kafka-topics.sh --create --topic copied --replica-assignment 1:2:0 --zookeeper localhost:2181`);
+  await sh(`bin/kafka-topics.sh --create --topic copied --replica-assignment 1:2:0 --zookeeper localhost:2181/kafka`);
   await sh(
     'echo kept | bin/kafka-console-producer.sh --broker-list localhost:9092 --topic copied --producer.config config/producer.properties',
   );

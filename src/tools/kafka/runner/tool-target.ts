@@ -72,20 +72,23 @@ async function withZooKeeper(
   io: CommandContext,
 ): Promise<TargetOptions> {
   if (connect === undefined || (given.bootstrapServer ?? given.profile) !== undefined) return given;
-  const { checkDeletion, chooseOwner, controllerOf, localOwners } = await import('./zookeeper-option.ts');
+  const { checkDeletion, chooseOwner, controllerOf, localOwners, withoutUnknownChroot } = await import(
+    './zookeeper-option.ts'
+  );
   const { destroys = [], prefersController } = run.connects ?? {};
   const names = options.map(({ name }) => name);
+  const owners = localOwners(io);
   run.checkAnswer = (answer) => {
     const all = [...names, answer];
     // `kafka-topics --alter --config retention.ms=1000` is the old way to purge a topic.
     const mayPurge = all.includes('alter') && (all.includes('config') || all.includes('delete-config'));
-    if (destroys === true || mayPurge || destroys.some((name) => all.includes(name))) checkDeletion(connect);
+    if (destroys === true || mayPurge || destroys.some((name) => all.includes(name))) checkDeletion(connect, owners);
   };
   run.checkAnswer('');
-  const owners = localOwners(io);
-  const bootstrapServer = prefersController?.(options) ? controllerOf(connect, owners)?.controllerAddress : undefined;
+  const known = withoutUnknownChroot(connect, owners);
+  const bootstrapServer = prefersController?.(options) ? controllerOf(known, owners)?.controllerAddress : undefined;
   return bootstrapServer === undefined
-    ? { ...given, profile: chooseOwner(connect, owners) }
+    ? { ...given, profile: chooseOwner(known, owners) }
     : { ...given, bootstrapServer };
 }
 

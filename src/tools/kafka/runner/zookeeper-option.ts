@@ -133,6 +133,13 @@ export function chooseOwner(connect: string, all: readonly ZooKeeperOwner[]): st
   return name;
 }
 
+/** Published lines have the chroot of their author's cluster. It is ignored when no local instance has it, and the one at the address has none. */
+export function withoutUnknownChroot(connect: string, all: readonly ZooKeeperOwner[]): string {
+  const { chroot } = parseConnect(connect);
+  const isKnown = all.some(({ keys }) => keys.some((key) => parseConnect(key).chroot === chroot));
+  return !isKnown && chrootsAt(connect, all).includes('') ? connect.replace(/\/.*/s, '') : connect;
+}
+
 /** The instance whose `zookeeper-server-start` runs at the address, unless its brokers have another chroot. */
 export function controllerOf(connect: string, all: readonly ZooKeeperOwner[]): ZooKeeperOwner | undefined {
   const { chroot } = parseConnect(connect);
@@ -148,14 +155,15 @@ export function chrootsAt(connect: string, all: readonly ZooKeeperOwner[]): stri
   );
 }
 
-/** Throws TargetError for a deletion that is meant for another machine. */
-export function checkDeletion(connect: string): void {
+/** Throws TargetError for a deletion that is meant for another machine or chroot. */
+export function checkDeletion(connect: string, all: readonly ZooKeeperOwner[]): void {
   const remote = parseConnect(connect).servers.find(isRemote);
   if (remote !== undefined)
     throw new TargetError(
       `--zookeeper names ${remote.host}, but without ZooKeeper this command would delete data of the local broker`,
       'Nothing was changed. Name a broker of that cluster with --bootstrap-server.',
     );
+  if (withoutUnknownChroot(connect, all) !== connect) chooseOwner(connect, all);
 }
 
 /** Throws TargetError when no broker runs on the default port. */

@@ -1,6 +1,11 @@
 /** Goal: a `--zookeeper` address that belongs to one cluster never reaches another. */
 import { expect, test } from 'vitest';
-import { chooseOwner, type ZooKeeperOwner } from '../../../../src/tools/kafka/runner/zookeeper-option.ts';
+import {
+  checkDeletion,
+  chooseOwner,
+  withoutUnknownChroot,
+  type ZooKeeperOwner,
+} from '../../../../src/tools/kafka/runner/zookeeper-option.ts';
 
 const standalone = (name: string, ...keys: string[]): ZooKeeperOwner => ({
   name,
@@ -59,4 +64,14 @@ test.each([
   ['localhost:2181/b', [plain, stopped(standalone('b', 'localhost:2181/b'))], '"b", which has no running broker'],
 ])('%s is rejected (%#)', (connect, instances, cause) => {
   expect(() => chooseOwner(connect, instances)).toThrow(cause);
+});
+
+test('a chroot that no instance has is ignored, except in a deletion', () => {
+  const connect = 'localhost:2181/kafka';
+  for (const owner of [first, single]) {
+    expect(withoutUnknownChroot(connect, [owner])).toBe('localhost:2181');
+    expect(() => checkDeletion(connect, [owner])).toThrow('"a" has localhost:2181');
+  }
+  expect(withoutUnknownChroot(connect, [first, stopped(classic('b', 2181, '/kafka'))])).toBe(connect);
+  expect(withoutUnknownChroot(connect, [classic('b', 2181, '/other')])).toBe(connect);
 });
