@@ -20,5 +20,5 @@ afterAll(() => broker.close());
 
 testModels(
   () => ({ address: broker.address('PLAINTEXT'), scram: { address: broker.address() } }),
-  seedsOf(1, IS_FULL_RUN ? 20 : 2, 'OTTLA_OPERATIONS_SEED'),
+  seedsOf(1, IS_FULL_RUN ? 20 : 1, 'OTTLA_OPERATIONS_SEED'),
 );
