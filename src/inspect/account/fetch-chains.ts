@@ -155,6 +155,11 @@ export function chainsOf(session: ConsumerSession, all: readonly FetchChain[]) {
   return { own, sole, possible, startMs: starts.at(-1)?.first.firstMs };
 }
 
+/** True when a chain begins at the committed offset, or where another chain of the session has stopped. */
+export function resumes(chain: FetchChain, committed: number | null, own: readonly FetchChain[]): boolean {
+  return chain.first.firstOffset === committed || own.some((other) => other !== chain && takesOver(chain, other));
+}
+
 /** The offsets that a chain has jumped over, without those that its consumer may have received from another broker or before a reconnect. */
 export function jumpsOf(chain: FetchChain, fromOffset: number, own: readonly FetchChain[]): Spans {
   const { first, deliveries } = chain;

@@ -10,6 +10,7 @@ import {
   fitsOnlyGroup,
   jumpsOf,
   offsetsIn,
+  resumes,
   sentToMembers,
 } from './fetch-chains.ts';
 import type { Recreation, SkipCause, UnknownCause } from './kinds.ts';
@@ -90,9 +91,16 @@ function sentToGroup({ groupId, chains, series }: PartitionHistory, { lastMs }: 
   return union(sentToMembers(groupId, lastMs, chains), offsetsIn(unjoined));
 }
 
+/** True when the brokers have lost both the join and the first fetches of a member. Its chains may all be another application's. */
+function isStartLost(session: ConsumerSession, own: readonly FetchChain[], history: PartitionHistory): boolean {
+  const { completeSinceMs } = history;
+  const isRestored = session.memberId !== '' && session.connectedMs === 0;
+  return isRestored && completeSinceMs > 0 && own.every(({ first }) => first.firstMs >= completeSinceMs);
+}
+
 /**
  * Enters offsets that a consumer has passed and that no delivery covers. The delivery after each gap tells the cause. A start at the end
- * is a fact by itself; any other gap is a skip only where no replica has lost its history.
+ * is a fact by itself, unless the member began earlier; any other gap is a skip only where no replica has lost its history.
  */
 function enterGaps(
   ledger: Ledger,
@@ -111,7 +119,7 @@ function enterGaps(
     // A client follows auto.offset.reset when it has no commit, or when its offset is deleted.
     const followsReset = (beforeOffset === null && after === deliveries[0]) || offset < logStartOffset;
     const isFromEnd = followsReset && after?.isFromEnd === true;
-    const isCertain = isComplete || (isFromEnd && offset >= logStartOffset);
+    const isCertain = isComplete || (isFromEnd && offset >= logStartOffset && !isStartLost(session, own, history));
     const from = isCertain ? offset : Math.min(endOffset, Math.max(offset, history.completeFromOffset));
     if (ledger.enter('deleted', span(from, Math.min(endOffset, logStartOffset))).length > 0)
       ledger.lossMs = after?.firstMs ?? firstMs;
@@ -196,6 +204,17 @@ function enterSeries(ledger: Ledger, series: CommitSeries, history: PartitionHis
   enterGaps(ledger, without(passed, received), session, own, history, log);
 }
 
+/** Only a member's first connection may begin anywhere. While it reconnects, another application with its client id fits as well. */
+function showsPosition(
+  current: readonly FetchChain[],
+  { memberId, connectedMs, beforeOffset }: ConsumerSession,
+  own: readonly FetchChain[],
+  { completeSinceMs }: PartitionHistory,
+): boolean {
+  const first = connectedMs > 0 && completeSinceMs <= connectedMs ? own[0] : undefined;
+  return memberId === '' || current.some((chain) => chain === first || resumes(chain, beforeOffset, own));
+}
+
 /** Enters the offsets after the commit. The consumer may have passed some of them without committing yet. */
 function enterUncommitted(ledger: Ledger, committed: number | null, history: PartitionHistory, log: LogOffsets): void {
   const { groupId, consumer, series, chains } = history;
@@ -229,11 +248,22 @@ function enterUncommitted(ledger: Ledger, committed: number | null, history: Par
   const certain = isLive ? without(common(jumped, span(0, Math.min(...positions))), offsetsIn(own)) : [];
   const forgotten = without(enterGaps(ledger, without(certain, received), session, own, history, log), gone);
   const uncommitted = without(ledger.enterUnknown(common(certain, received), 'uncommitted'), gone);
-  // A record after the commit is lag unless it was certainly skipped: a consumer that reconnects still has its fetched records.
-  if (committed !== null) ledger.enter('waiting', union(forgotten, uncommitted));
+  if (committed !== null) {
+    const unproven = showsPosition(current, session, own, history)
+      ? []
+      : common(certain, union(...ledger.skipped.values()));
+    ledger.enter('deleted', common(unproven, gone));
+    // A record after the commit is lag unless it was certainly skipped: a consumer that reconnects still has its fetched records.
+    ledger.enter('waiting', union(forgotten, uncommitted, without(unproven, gone)));
+    return;
+  }
   // A member that joined under an earlier coordinator may have begun anywhere.
-  else if (own.length === 0 && session.connectedMs === 0)
-    ledger.mayWait = ledger.enterUnknown(ledger.waiting, 'forgotten');
+  if (own.length === 0 && session.connectedMs === 0) ledger.mayWait = ledger.enterUnknown(ledger.waiting, 'forgotten');
+  else if (isStartLost(session, own, history))
+    ledger.mayWait = ledger.enterUnknown(
+      without(union(jumped, span(from, history.completeFromOffset)), gone),
+      'forgotten',
+    );
   else ledger.mayWait = union(forgotten, ledger.enterUnknown(without(jumped, certain, gone), 'ambiguous'));
 }
 

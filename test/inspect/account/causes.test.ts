@@ -147,3 +147,61 @@ test('a stopped group loses deleted records that another group with its client i
   ];
   expect(ledgerFor('billing', 9, runs, { deletions: [[9000, 0]] }, 9).deleted).toEqual([[3, 9]]);
 });
+
+/** The ledger of a live member in a log of 9 records. Each fetch has its client id and a connection of its own. */
+function ledgerOfLiveMember(
+  connectedMs: number,
+  committed: number | null,
+  fetches: Partial<SeenDelivery>[],
+  changes: Partial<PartitionHistory> = {},
+) {
+  const consumer = { memberId: 'm', clientId: 'app', connectedMs, lastMs: Number.POSITIVE_INFINITY };
+  const chains = fetchChainsOf(
+    fetches.map(
+      (delivery, at) => member({ startMs: 10_000 * (at + 1), fetched: [0, 0], commit: [0, 0], delivery }).delivery,
+    ),
+    connectedMs === 0 ? [] : [{ ...consumer, groupId: 'g', assignedMs: connectedMs }],
+  );
+  const complete = { completeSinceMs: 0, completeFromOffset: 0, deletions: [], beganMs: 1000 };
+  const history = { groupId: 'g', chains, consumer, series: [], ...complete, ...changes };
+  return ledgerOf(committed, { startOffset: 0, endOffset: 9 }, 0, history);
+}
+
+const AT_END = { firstOffset: 9, responseOffset: 9, endOffset: 9, isFromEnd: true, closedMs: null };
+const RESTARTED = { completeSinceMs: 5000, completeFromOffset: 4 };
+
+test.each([
+  ['the broker has restarted', 0, [AT_END], RESTARTED],
+  ['the broker has restarted with an empty log', 0, [AT_END], {}],
+  ['only the leader has restarted', 1000, [AT_END], RESTARTED],
+  ['the member has lost its connection', 1000, [{}, AT_END], {}],
+  ['the leader has moved', 1000, [{ nodeId: 2, closedMs: null }, AT_END], {}],
+])('a new connection at the end leaves the lag as it is when %s', (_, connectedMs, fetches, changes) => {
+  expect(ledgerOfLiveMember(connectedMs, 0, fetches, changes).waiting).toEqual([[0, 9]]);
+});
+
+test.each([
+  ['with its first fetch', 1000, [AT_END], 0],
+  ['after it has resumed at the commit', 0, [{ connection: 1 }, { ...AT_END, connection: 1 }], 0],
+  [
+    'after a reconnect',
+    1000,
+    [{ endOffset: 2 }, { firstOffset: 2, endOffset: 2, connection: 1 }, { ...AT_END, connection: 1 }],
+    2,
+  ],
+])('a member that seeks to the end %s skips records before it commits', (_, connectedMs, fetches, offset) => {
+  expect([...ledgerOfLiveMember(connectedMs, 0, fetches).skipped]).toEqual([['seek', [[offset, 9]]]]);
+});
+
+test.each([
+  ['end', AT_END, [[0, 9]]],
+  ['start', { endOffset: 9 }, [[0, 4]]],
+])('after a restart, a fetch from the %s does not show where a member without a commit began', (_, fetch, unknown) => {
+  expect(ledgerOfLiveMember(0, null, [fetch], RESTARTED)).toMatchObject({ unknown, mayWait: unknown });
+});
+
+test('a fetch from the end does not make a skip of the records that a member may have read before a restart', () => {
+  const series = [seriesOf({ memberId: 'm', clientId: 'app', connectedMs: 0, assignedMs: 0 }, 20_000, null, 4)];
+  const ledger = ledgerOfLiveMember(0, 4, [AT_END], { ...RESTARTED, series });
+  expect(ledger).toMatchObject({ unknown: [[0, 4]], waiting: [[4, 9]] });
+});
