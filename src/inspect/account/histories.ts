@@ -30,15 +30,16 @@ function memberOf(owner: Owner, place: TopicPartition): Member | undefined {
 function unjoinedConsumer({ commits }: CoordinatedGroup, seen: BrokerAccount): PartitionHistory['consumer'] {
   const [last] = commits.flatMap(({ series }) => series?.at(-1) ?? []).sort((a, b) => b.lastMs - a.lastMs);
   if (last?.memberId !== '' || isOffsetTool(last.clientId)) return undefined;
-  const open = seen.deliveries
+  const connected = seen.deliveries
     .flatMap(({ all }) => all)
     .filter(
-      (it) => it.clientId === last.clientId && it.firstMs <= last.lastMs && (it.closedMs ?? Infinity) > last.lastMs,
+      (it) => it.clientId === last.clientId && it.connectedMs <= last.lastMs && (it.closedMs ?? Infinity) > last.lastMs,
     );
-  // With two connections to one broker, its commit does not show which is its own.
+  const open = connected.filter(({ firstMs }) => firstMs <= last.lastMs);
+  // With two connections to one broker, or with none as after a restart, its commit does not show which is its own.
   const isShared =
     new Set(open.map((it) => `${it.nodeId} ${it.connectedMs}`)).size > new Set(open.map((it) => it.nodeId)).size;
-  return isShared ? { ...last, lastMs: 0 } : last;
+  return isShared || connected.length === 0 ? { ...last, lastMs: 0 } : last;
 }
 
 export class Histories {
