@@ -5,7 +5,7 @@ import { EventReader } from '../../page/event-reader.ts';
 import { until } from '../../support/wait.ts';
 import { History, type Stage } from './history.ts';
 import { CLASSES, type Counts, type PartitionLedger } from './ledger.ts';
-import { createSecondTopic, join, nextStep } from './steps.ts';
+import { createSecondTopic, join, nextStep, pollStrangers } from './steps.ts';
 
 interface ShownStatus {
   readonly group: string;
@@ -118,6 +118,8 @@ async function checkOtherViews(
 
 async function checkHealth(history: History, { verdict, records }: ShownGroup): Promise<void> {
   expect([verdict?.label, records.unknown]).toEqual(['caught up', 0]);
+  // On a slow machine, the other groups would really be stalled by now.
+  await pollStrangers(history);
   const hasIdleMembers = history.consumers.length > history.ledgers.length;
   const findings = (await history.stage.kafka.doctor()).filter(
     ({ severity, rule }) => severity !== 'note' && !(hasIdleMembers && rule === 'more-members-than-partitions'),

@@ -130,14 +130,18 @@ function stranger(isTwin: boolean): Step {
     });
     it.strangers.push(consumer);
     await consumer.own(it.ledgers);
-    for (const each of it.strangers) {
-      for (const ledger of [...each.places.keys()]) {
-        await each.fetch(ledger, 1 << 20);
-        each.process(ledger, 100);
-      }
-      if (each.settings.groupId !== '') await each.commit();
-    }
+    await pollStrangers(it);
   };
+}
+
+export async function pollStrangers({ strangers }: History): Promise<void> {
+  for (const each of strangers) {
+    for (const ledger of [...each.places.keys()]) {
+      await each.fetch(ledger, 1 << 20);
+      each.process(ledger, 100);
+    }
+    if (each.settings.groupId !== '') await each.commit();
+  }
 }
 
 const seek = ofConsumer(async (it, consumer, ledger) => {
