@@ -12,12 +12,16 @@ export interface Place {
   readonly name: string | number;
 }
 
+/** What the JSON schema `false` needs, as for a property that `additionalProperties` forbids. */
+export const NO_VALUE = 'no value';
+
 /** An error like `items[2].total: a number is needed, received "x"`. */
 export function mismatch(place: Place | undefined, needed: string, received: Json | undefined): Error {
   const path = pathOf(place);
   const text = received === undefined ? 'nothing' : printJson(received, AS_WRITTEN);
   const shown = text.length > MAX_SHOWN_LENGTH ? `${text.slice(0, MAX_SHOWN_LENGTH)}...` : text;
-  return new Error(`${path === '' ? '' : `${path}: `}${needed} is needed, received ${shown}`);
+  const problem = needed === NO_VALUE ? 'not allowed by the schema' : `${needed} is needed`;
+  return new Error(`${path === '' ? '' : `${path}: `}${problem}, received ${shown}`);
 }
 
 export const WHOLE_CHARACTERS = 'a string without half a surrogate pair';

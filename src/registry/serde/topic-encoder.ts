@@ -59,9 +59,6 @@ export class TopicEncoder {
         : '';
       throw new Error(`there is no schema with the subject or id ${JSON.stringify(schema)}${advice}`);
     }
-    // Deserializers look in other contexts only for the topic's own subject.
-    if (schema !== undefined && schema !== `${topic}-value` && decoder.source.isFallback(schema))
-      throw new Error(`there is no subject ${schema}. Did you mean ${decoder.source.subjectFor(schema)}?`);
     if (!isFromJson) {
       if (ids.value.length === 0 && usesRegistry('value', options)) throw noSubject(topic, 'value');
       if (ids.key.length === 0 && usesRegistry('key', options) && options.keyMessage !== undefined)

@@ -71,7 +71,7 @@ test.each<[ParsedSchema, string, string]>([
   [DOCUMENT, '{"total":1,"kids":[null,{}]}', 'kids[1].total: a value is needed, received nothing'],
   [DOCUMENT, '{"total":1,"state":"OLD"}', 'state: one of "NEW", 1 is needed, received "OLD"'],
   [DOCUMENT, '{"total":1,"name":"abcd"}', 'name: a string with a length up to 3 is needed, received "abcd"'],
-  [DOCUMENT, '{"total":1,"other":1}', 'other: no value is needed, received 1'],
+  [DOCUMENT, '{"total":1,"other":1}', 'other: not allowed by the schema, received 1'],
 ])('%# is refused: %s %s', (schema, text, message) => {
   expect(() => schema.fromJson(text)).toThrow(new Error(message));
 });

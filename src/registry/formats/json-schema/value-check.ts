@@ -2,7 +2,7 @@
 
 import type { Json, JsonObject } from '../../../base/text/json-values.ts';
 import type { ValueShape } from '../../types.ts';
-import { mismatch, type Place } from '../mismatch.ts';
+import { mismatch, NO_VALUE, type Place } from '../mismatch.ts';
 import type { Documents } from './documents.ts';
 import { Patterns } from './patterns.ts';
 import { canonicalText, type Rule, Rules } from './value-rules.ts';
@@ -66,7 +66,7 @@ export class ValueCheck {
   #find(rule: Rule, outer: Subject): Problem | undefined {
     this.#spend(CHARACTERS_A_STEP);
     const { value, place } = outer;
-    const needed = rule.isNever ? 'no value' : rule.needed(value, this.#patterns, this.#spend);
+    const needed = rule.isNever ? NO_VALUE : rule.needed(value, this.#patterns, this.#spend);
     if (needed !== undefined) return { place, needed, received: value };
     const rest = rule.part(Array.isArray(value) ? 'unevaluatedItems' : 'unevaluatedProperties');
     const subject = rest ? { value, place, seen: new Set<string | number>() } : outer;

@@ -74,7 +74,7 @@ export function registryOpener(
 }
 
 export function registryError(action: string, error: unknown): SerializationError {
-  const hint = error instanceof Unreachable ? `. Without ${REGISTRY_SETTING}, the broker's own registry is used.` : '';
+  const hint = error instanceof Unreachable ? `. To use the broker's own registry, remove ${REGISTRY_SETTING}.` : '';
   const reason = error instanceof CommandError ? errorSentences(error) : messageOf(error);
   return new SerializationError(safeLine(`Error ${action}: ${reason}${hint}`));
 }

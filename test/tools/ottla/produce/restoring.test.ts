@@ -116,6 +116,10 @@ test('an id of another context gets a remark where it is written and where it is
   for (const argv of [['--schema', ':.stg:cw-value'], ['--schema']]) {
     expect(await restore(a, 'cwcopy', edited(line, { celsius: 0 }), ...argv)).toMatchObject({ code: 0, stderr });
   }
+  expect(await restore(a, 'cwcopy', edited(line, { celsius: 0 }), '--schema', 'cw-value')).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining('so :.stg:cw-value is used'),
+  });
   expect((await consume(a, 'cwcopy')).stderr).toEqual(oneLine('schema 1 of orders-value.*:.stg:cw-value'));
   await register(a, 'own-value', record('Weather', { place: 'string', celsius: 'int' }));
   expect(await restore(a, 'own', line, '--schema')).toMatchObject(QUIET);

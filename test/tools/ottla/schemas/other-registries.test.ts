@@ -52,7 +52,9 @@ test.each(['topic', 'http'])('a namesake in another context is not the subject (
   for (const schema of ['"int"', '"long"']) await register(`:.staging:${name}`, schema);
   for (const command of ['get', 'list', 'delete', 'delete --version 1', 'delete --version latest --permanent'])
     expect(await schemas(`${command} ${subject}`)).toMatchObject({ code: 'NOT_FOUND' });
-  expect((await ottla(`produce pay --schema ${subject}`, { stdin: '1' })).stderr).toContain(`mean :.staging:${name}?`);
+  expect((await ottla(`produce pay --schema ${subject}`, { stdin: '1' })).stderr).toContain(
+    `so :.staging:${name} is used`,
+  );
   expect(await schemas(`create ${subject} -`, '"long"')).toMatchObject([{ created: true, version: 1 }]);
   expect(await schemas(`check ${subject} -`, '"int"')).toMatchObject([{ compatible: false, version: null }]);
   expect(await schemas(`get ${subject} --version 2`)).toMatchObject({ code: 'NOT_FOUND' });
