@@ -81,15 +81,15 @@ export async function playZooKeeperQuickstart(home: KafkaHome): Promise<void> {
   expect(await useTopic(home, 'events')).toContain('Leader: 0');
   await sh(`cd config; cp server.properties server-1.properties
     printf '%s\\n' broker.id=1 listeners=PLAINTEXT://localhost:9093 log.dirs=/tmp/kafka-logs-1 >> server-1.properties
-    sed 's/broker.id=0/broker.id=2/; s/9092/9094/; s/kafka-logs/kafka-logs-2/' server.properties > server-2.properties`);
+    sed 's/broker.id=0/broker.id=7/; s/9092/9094/; s/kafka-logs/kafka-logs-2/' server.properties > server-2.properties`);
   servers.push(await start('server-1'), await start('server-2'));
-  await sh(`bin/kafka-topics.sh --create --topic copied --replica-assignment 1:2:0 --zookeeper localhost:2181/kafka`);
+  await sh(`bin/kafka-topics.sh --create --topic copied --replica-assignment 1:7:0 --zookeeper localhost:2181/kafka`);
   await sh(
     'echo kept | bin/kafka-console-producer.sh --broker-list localhost:9092 --topic copied --producer.config config/producer.properties',
   );
   await servers[1]?.stop('SIGKILL');
   const describe = () => sh(`bin/kafka-topics.sh --describe --topic copied ${BROKER}`);
-  await expect.poll(describe, { ...PATIENT, interval: 1000 }).toMatch(/Leader: 2\tReplicas: 1,2,0\tIsr: 2,0/);
+  await expect.poll(describe, { ...PATIENT, interval: 1000 }).toMatch(/Leader: 7\tReplicas: 1,7,0\tIsr: 7,0/);
   const consume = `bin/kafka-console-consumer.sh ${BROKER} --topic copied --from-beginning --max-messages 1`;
   expect(await sh(`${consume} --consumer.config config/consumer.properties`)).toMatch(/^kept$/m);
 }

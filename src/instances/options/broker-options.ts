@@ -137,6 +137,8 @@ export function brokerProperties(
     if (options.ownLogDirs === undefined) setLogDirs(folder, directoriesAt);
     else properties.set('log.dirs', folder);
   }
+  const hasLostLogDir =
+    given.has('log.dir') && inFile.has('log.dirs') && given.get('log.dir') !== given.get('log.dirs');
   const hasListeners = properties.has('listeners');
   if (options.port !== undefined || options.host !== undefined || !hasListeners) {
     const host = options.host ?? DEFAULT_HOST;
@@ -148,6 +150,7 @@ export function brokerProperties(
     hasListeners,
     warnings: [
       ...splits,
+      ...(hasLostLogDir ? ['log.dir has no effect, because log.dirs is set; change that instead'] : []),
       ...lostDirectories(properties, options, context),
       ...lostListeners(given, properties, options).map((text) => withOrigins(text, ['listeners'], origins)),
     ],

@@ -27,12 +27,12 @@ export function configProblem(message: string, hint: string): InstanceError {
 
 /**
  * The quickstarts of Kafka 2 and 4 both start `config/server.properties`. With this setting, a KRaft file also serves as a ZooKeeper-era
- * one.
+ * one. It cannot be `broker.id`, which Kafka 4 compares with `node.id`, but the usual `s/broker.id=0/broker.id=1/` edits it too.
  */
-export const OPTIONAL_ZOOKEEPER = 'ottla.zookeeper.optional';
+export const OPTIONAL_ZOOKEEPER = 'ottla.zookeeper.broker.id';
 
 export function hasOptionalZooKeeper(properties: Properties): boolean {
-  return properties.get(OPTIONAL_ZOOKEEPER)?.trim() === 'true';
+  return properties.has(OPTIONAL_ZOOKEEPER);
 }
 
 /** The listeners of a KRaft file that are not the controller's. */
@@ -48,6 +48,8 @@ export function withoutKraft(properties: Properties): Map<string, string> {
   const isKraft = (name: string): boolean =>
     /^(?:process\.roles|node\.id|controller\.(?:quorum|listener)\..*)$/.test(name);
   const kept = new Map([...properties].filter(([name]) => !isKraft(name)));
+  const id = properties.get(OPTIONAL_ZOOKEEPER)?.trim() ?? '0';
+  if (id !== '0' && !kept.has('broker.id')) kept.set('broker.id', id);
   // Kafka's own file had no listeners, so older tutorials set only `port` in a copy.
   const port = properties.get('port')?.trim() || '9092';
   for (const name of ['listeners', 'advertised.listeners'])

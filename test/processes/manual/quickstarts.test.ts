@@ -42,6 +42,16 @@ test('the data decides between KRaft and ZooKeeper at later starts', async () =>
   expect(await brokers()).toEqual(['id: 0']);
 });
 
+test('a copy for ZooKeeper names the missing controller, and a log.dir that has no effect', async () => {
+  const { sh, start } = await kafkaHome(repository);
+  await start('server');
+  const startCopy = (directory: string) =>
+    sh(`printf '%s\\n' listeners=PLAINTEXT://localhost:9094 ${directory} | cat config/server.properties - > config/copy.properties
+      bin/kafka-server-start.sh -daemon config/copy.properties 2>&1 && bin/kafka-server-stop.sh config/copy.properties || true`);
+  expect(await startCopy('log.dir=/tmp/copy')).toContain('log.dir has no effect');
+  expect(await startCopy('log.dirs=/tmp/copy')).toContain('run zookeeper-server-start first');
+});
+
 if (IS_FULL_RUN) {
   test('Kafka 3', async () => playKraftQuickstart(await kafkaHome(repository), 'kraft/server', ''));
   test('Kafka 3.9', async () => playKraftQuickstart(await kafkaHome(repository), 'kraft/reconfig-server'));

@@ -1,5 +1,6 @@
 /** Translates the addresses in the arguments of `ottla compose exec`, which are written for the network of the containers. */
 import { normalizeAddresses } from '../../../client/connections/bootstrap.ts';
+import { pathHere } from '../../../cluster/compose/document/mounts.ts';
 import { allNodes, type ComposeContext, registriesOf, registryUrl } from './context.ts';
 import { CONFIG_OPTION, type Credentials } from './exec-credentials.ts';
 import { addressHere, type ProjectCluster } from './project.ts';
@@ -8,6 +9,7 @@ import { addressHere, type ProjectCluster } from './project.ts';
 const ADDRESS_OPTION = /^--?(?:b|bootstrap-servers?|broker-list|bootstrap-controller|brokers)$/;
 const ADDRESS_PROPERTY = /(?<=^(?:--[\w.-]+=)?bootstrap\.servers=).*/;
 const REGISTRY_PROPERTY = /(?<=^(?:--[\w.-]+=)?schema\.registry\.url=).*/;
+const SCHEMA_FILE_PROPERTY = /(?<=^(?:--[\w.-]+=)?(?:key|value)\.schema\.file=).*/;
 
 /** Makes two words of `--option=value`, for the options that are changed. */
 export function splitOptions(args: readonly string[]): string[] {
@@ -39,13 +41,14 @@ export function addressInContainer(clusters: readonly ProjectCluster[], service:
   return broker?.inFile.find((address) => addressHere(address, clusters, service)) ?? `${name}:9092`;
 }
 
-/** Replaces the addresses of the project's brokers and schema registries by those on this machine. */
+/** Replaces the addresses of the project's brokers and schema registries, and mounted schema files, by those on this machine. */
 export function addressesHere(
   { words, isOwn }: Credentials,
   { project, file }: ComposeContext,
   service: string,
 ): string[] {
   const clusters = project.clusters();
+  const container = file?.services.find(({ name }) => name === service);
   const brokersHere = (list: string): string =>
     normalizeAddresses(list)
       .split(',')
@@ -63,6 +66,7 @@ export function addressesHere(
       ? brokersHere(word)
       : word
           .replace(ADDRESS_PROPERTY, brokersHere)
+          .replace(SCHEMA_FILE_PROPERTY, (path) => (container && pathHere(container, path)) ?? path)
           .replace(REGISTRY_PROPERTY, (urls) => urls.split(',').map(registryHere).join()),
   );
 }

@@ -82,6 +82,11 @@ async function runCommand(
     const hint = `${isShell ? 'A shell needs a terminal. ' : ''}Run one Kafka tool at a time: ottla compose exec ${shellWord(service)} ${example}`;
     throw usageError(`there is no container to run ${JSON.stringify(command.join(' '))} in`, hint);
   }
+  if (tool?.name.endsWith('console-producer') && redirectsInput(command))
+    throw usageError(
+      'there is no container to run the pipe or redirection of this script in',
+      `Pipe from outside: seq 3 | ottla compose exec -T ${shellWord(service)} ${tool.name} ...`,
+    );
   const running = clusters.find(({ cluster }) => cluster.runningIds().length > 0);
   if (running === undefined)
     throw new CommandError('INSTANCE_ERROR', 'no broker is running', { hint: 'Run ottla compose up -d' });
@@ -113,6 +118,12 @@ async function runCommand(
 
 function isInteractiveShell([name = '', ...flags]: readonly string[]): boolean {
   return /^(?:ba|a|da|z)?sh$/.test(basename(name)) && flags.every((flag) => /^(?:-[il]+|--login)$/.test(flag));
+}
+
+/** Of the script in `sh -c`, only the tool runs. */
+function redirectsInput([name = '', ...args]: readonly string[]): boolean {
+  const unquoted = args.join(' ').replaceAll(/\\.|'[^']*'|"(?:\\.|[^"\\])*"|\|\|/gs, '');
+  return isInteractiveShell([name]) && /<|\|.*console-producer/s.test(unquoted);
 }
 
 function toolOf(words: readonly string[]): { name: string; args: readonly string[] } | undefined {

@@ -31,9 +31,15 @@ beforeAll(async () => {
   const services = {
     zookeeper: { image: 'confluentinc/cp-zookeeper' },
     broker: { image: 'confluentinc/cp-kafka:7.4.1', ports: [`${port}:${port}`], environment },
-    registry: { image: 'confluentinc/cp-schema-registry', ports: [`${registryPort}:8081`], hostname: 'schemas' },
+    registry: {
+      image: 'confluentinc/cp-schema-registry',
+      ports: [`${registryPort}:8081`],
+      hostname: 'schemas',
+      volumes: ['./:/etc/tutorial'],
+    },
   };
   mkdirSync(cwd);
+  writeFileSync(join(cwd, 'int.avsc'), '"int"');
   writeFileSync(join(cwd, 'stack.yaml'), JSON.stringify({ services }));
   expect(await compose('up -d')).toMatchObject({ code: 0 });
   expect(
@@ -106,7 +112,7 @@ test.each([
 test('the schema tools find the registry by its name, as localhost, and without a URL', async () => {
   const options = '--bootstrap-server broker:9092 --topic notes';
   for (const host of ['schemas', 'localhost']) {
-    const properties = `--property value.schema="int" --property schema.registry.url=http://${host}:8081`;
+    const properties = `--property value.schema.file=/etc/tutorial/int.avsc --property schema.registry.url=http://${host}:8081`;
     expect(await compose(`exec registry kafka-avro-console-producer ${options} ${properties}`, '7\n')).toMatchObject({
       code: 0,
     });
@@ -115,4 +121,17 @@ test('the schema tools find the registry by its name, as localhost, and without 
     `exec registry kafka-avro-console-consumer ${options} --from-beginning --max-messages 2`,
   );
   expect(consumed).toMatchObject({ code: 0, stdout: '7\n7\n' });
+});
+
+test.each([
+  ['seq 3 | PRODUCE && echo done', 1],
+  ['PRODUCE < /data/lines', 1],
+  ["PRODUCE --property 'key.separator=<'", 0],
+])('the input in the script "%s" is not dropped in silence', async (script, code) => {
+  const line = script.replace('PRODUCE', 'kafka-console-producer --bootstrap-server :9092 --topic first');
+  const { stderr, ...result } = await ottla('ottla', [...PROJECT, 'exec', 'broker', 'bash', '-c', line], {
+    cwd,
+    input: '',
+  });
+  expect([result.code, stderr.includes('| ottla compose exec -T broker')]).toEqual([code, code === 1]);
 });

@@ -260,7 +260,7 @@ async function staysKraft(start: ClassicStart, properties: Properties): Promise<
   const roles = listOf(properties.get('process.roles'));
   if (roles.length === 1) return true;
   const hasControllerListener = brokerListenersOf(properties).length < listOf(properties.get('listeners')).length;
-  if (id !== undefined && (id !== properties.get('node.id') || !hasControllerListener)) return false;
+  if (!hasControllerListener || (id !== undefined && id !== properties.get('node.id'))) return false;
   if (meta === undefined) return (await awaitController(start)) === undefined;
   if ((await runningController(connect, io)) !== undefined)
     start.warn(
