@@ -172,7 +172,12 @@ export class ProducerSender {
   // A request has at most one batch per partition, as in Kafka. Several requests may be in flight.
   #sendTo(connection: Connection, queues: readonly PartitionQueue[], nowMs: number): void {
     for (;;) {
-      if (connection.inFlightCount >= this.#config.maxInFlight) return;
+      if (connection.inFlightCount >= this.#config.maxInFlight) {
+        // Only a response to Produce pumps again, but other requests count too.
+        if (queues.every(({ inFlight }) => inFlight.length === 0))
+          this.#pumpWhenDue(this.#client.config.retryBackoffMs);
+        return;
+      }
       const batches = this.#drain(queues, nowMs);
       if (batches.length === 0) return;
       this.#produce(connection, batches);
