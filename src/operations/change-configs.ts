@@ -8,9 +8,12 @@ import {
   incrementalAlterConfigs,
 } from '../client/admin/configs.ts';
 import type { KafkaClient } from '../client/index.ts';
+import { ifAnswered } from '../client/results.ts';
 import { setConfigs } from './alter-steps.ts';
-import type { Ending, Site } from './outcome.ts';
+import type { Ending, Report, Site } from './outcome.ts';
 import { carryOut, joinEndings, type Question, type Step, unlessShown } from './step.ts';
+
+export type AdjustedConfigs = readonly (readonly [name: string, value: string | null])[];
 
 /** The source of the values that are set on the resource itself. */
 export function ownSourceOf({ type, name }: ConfigResource): number {
@@ -26,7 +29,7 @@ function normalised(value: string | null): string {
 }
 
 /** The overrides that are not as the changes should have left them; null for one that is not set. Throws KafkaError. */
-export async function differingConfigs(
+async function differingConfigs(
   client: KafkaClient,
   resource: ConfigResource,
   ops: readonly AlterConfigOp[],
@@ -43,6 +46,17 @@ export async function differingConfigs(
       differing.set(name, own.value ?? '(hidden)');
   }
   return differing;
+}
+
+/** The configs that a server has accepted, and then adjusted or ignored. Without a delay, the brokers have shown the new values. */
+export async function adjustedConfigs(
+  client: KafkaClient,
+  resource: ConfigResource,
+  ops: readonly AlterConfigOp[],
+  { delay }: Report,
+): Promise<AdjustedConfigs> {
+  if (delay === undefined || ops.length === 0) return [];
+  return [...((await ifAnswered(differingConfigs(client, resource, ops))) ?? [])];
 }
 
 function stepFor({ client }: Site, resource: ConfigResource, ops: readonly AlterConfigOp[]): Step {

@@ -12,7 +12,7 @@ import {
 import { type KafkaClient, nameOfPartition, partitionName, type TopicPartition } from '../client/index.ts';
 import { FIRST_VERSION_WITH_AUTO_TOPIC_CREATION } from '../client/metadata.ts';
 import { ALL_ALLOWED, type Allowed, allowedTo } from '../client/refusals/allowed.ts';
-import { ifAnswered } from '../client/results.ts';
+import { ifAnswered, resultOf } from '../client/results.ts';
 import { isSameTopicConfig } from '../configs/topic-configs.ts';
 import { absenceOf } from '../inspect/cause.ts';
 import { awaitedBrokers, silentAmong, unledPartitions } from '../inspect/silent-brokers.ts';
@@ -90,11 +90,12 @@ export async function withUnlistedTopics(
   listing: ReadonlyMap<string, TopicFacts>,
   names: readonly string[],
 ): Promise<ReadonlyMap<string, TopicFacts>> {
-  const found = await topicsAt(
-    client,
-    names.filter((name) => !listing.has(name)),
-  );
-  return found.size === 0 ? listing : new Map([...listing, ...found]);
+  const unlisted = names.filter((name) => !listing.has(name));
+  const found = await resultOf(topicsAt(client, unlisted));
+  if (!(found instanceof KafkaError)) return found.size === 0 ? listing : new Map([...listing, ...found]);
+  // Before Metadata v4, the request would create the topics.
+  if (found.errorName === 'UNSUPPORTED_VERSION') return listing;
+  throw found;
 }
 
 /** The named topics. Throws KafkaError UNKNOWN_TOPIC_OR_PARTITION when one is missing. */

@@ -6,6 +6,7 @@ import { decideDeleteAcls } from '../../src/metadata/controller/security/acls.ts
 import type { MetadataLoader } from '../../src/metadata/metadata-loader.ts';
 import { metadataRecord } from '../../src/metadata/metadata-record.ts';
 import { SecurityImage, type SecurityRecord } from '../../src/metadata/security-image.ts';
+import { ApiKey } from '../../src/protocol/api-keys.ts';
 import { recordedPrincipal } from '../../src/security/delegation-tokens.ts';
 import { DelayingProxy } from '../support/delaying-proxy.ts';
 import { IS_FULL_RUN } from '../support/full-run.ts';
@@ -114,4 +115,24 @@ test('an ACL that is created during the confirmation stays', async () => {
   confirm = async () => (await create('write')).code === 0;
   expect(await ottla('acls delete --principal bob', { address, terminal: true })).toMatchObject({ code: 0 });
   expect(JSON.parse((await ottla('acls --json', { address })).stdout)).toMatchObject([{ operation: 'WRITE' }]);
+});
+
+test('after a batch without a response, each ACL has its true outcome', async () => {
+  let batches = 0;
+  const address = await startBroker();
+  const proxy = await DelayingProxy.start(address, {
+    rewrite: (response, request) =>
+      request.readInt16BE(0) === ApiKey.DeleteAcls && ++batches > 1 ? response.subarray(0, 6) : response,
+  });
+  onTestFinished(() => proxy.close());
+  await ottla(`acls create --operation read --allow-principal bob -t ${times(510, (i) => `t${i}`)}`, { address });
+  const { code, stdout } = await ottla('acls delete --principal bob -y --json -X retries=0', {
+    address: proxy.bootstrap,
+  });
+  const left: object[] = JSON.parse((await ottla('acls --json', { address })).stdout);
+  expect([code, left.length]).toEqual([1, 10]);
+  expect(JSON.parse(stdout)).toMatchObject([
+    ...Array(500).fill({ outcome: 'done', deleted: true }),
+    ...left.map((acl) => ({ ...acl, outcome: 'refused', deleted: false })),
+  ]);
 });

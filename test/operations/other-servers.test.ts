@@ -82,10 +82,10 @@ test('a response about another topic does not confirm a config', async () => {
 test('a config is reported with the value that the server has', async () => {
   await direct('topics create adjusted');
   const run = await imitate('DescribeConfigs', replacing('12345', '600000'));
-  const { json } = await run(
-    'configs set segment.ms=12345 flush.ms=7 -t adjusted -X default.api.timeout.ms=3000 -X request.timeout.ms=3000',
-  );
-  expect(json).toMatchObject([{ configs: { 'segment.ms': '600000', 'flush.ms': '7' } }]);
+  const change = 'segment.ms=12345 flush.ms=7 -X default.api.timeout.ms=3000 -X request.timeout.ms=3000';
+  const results = ['configs set -t', 'topics alter'].map((command) => run(`${command} adjusted ${change}`));
+  for (const { json } of await Promise.all(results))
+    expect(json).toMatchObject([{ configs: { 'segment.ms': '600000', 'flush.ms': '7' } }]);
 });
 
 test('a topic or group that the listing lacks is found by its name', async () => {
@@ -100,4 +100,24 @@ test('a topic or group that the listing lacks is found by its name', async () =>
     expect((await run(`${noun}s describe unlisted`)).json).toMatchObject([{ [noun]: 'unlisted' }]);
     expect((await run(`${noun}s delete unlisted`)).json).toMatchObject([{ deleted: true }]);
   }
+});
+
+test('the listing decides for a broker that would create a topic that it is asked for', async () => {
+  const proxy = await DelayingProxy.start(broker.address('PLAINTEXT'), { maxVersions: { Metadata: 3 } });
+  onTestFinished(() => proxy.close());
+  const address = proxy.bootstrap;
+  expect((await direct('topics describe absent', { address })).stderr).toContain('there is no topic absent');
+  expect(await direct('topics delete absent --if-exists', { address })).toMatchObject({ code: 0 });
+});
+
+test('a user that is listed under its URL-encoded name has its own name', async () => {
+  await direct('users create app@example.com');
+  const run = await imitate('DescribeUserScramCredentials', listingAs('app@example.com', 'app%40example.com'));
+  expect((await run('users list')).json).toContainEqual(expect.objectContaining({ user: 'app@example.com' }));
+});
+
+test("a response with another principal's ACL deletes nothing", async () => {
+  await direct('acls create --allow-principal ann --allow-principal eve --operation read -t shared');
+  const run = await imitate('DescribeAcls', replacing('User:ann', 'User:eve'));
+  expect((await run('acls delete --principal ann -y --if-exists')).json).toEqual([]);
 });

@@ -1,6 +1,5 @@
 /** `ottla configs set` and `ottla configs unset`. */
 import { similarName } from '../../../base/text/closest.ts';
-import { safeLine } from '../../../base/text/escape.ts';
 import { splitList } from '../../../base/text/lists.ts';
 import { configProblem } from '../../../base/text/plain-value.ts';
 import { isSecretProperty } from '../../../base/text/secret-names.ts';
@@ -9,7 +8,7 @@ import { listGroups } from '../../../client/admin/groups/list-groups.ts';
 import { ifAnswered } from '../../../client/results.ts';
 import { BROKER_TABLE, withoutListenerPrefix } from '../../../configs/config-tables.ts';
 import { nameText } from '../../../inspect/words.ts';
-import { changeConfigs, differingConfigs, ownSourceOf } from '../../../operations/change-configs.ts';
+import { adjustedConfigs, changeConfigs, ownSourceOf } from '../../../operations/change-configs.ts';
 import { orHidden } from '../../connection/security/hidden-topics.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { usageError } from '../../framework/error.ts';
@@ -18,7 +17,7 @@ import { suggestOnTarget } from '../../targeting/suggested-command.ts';
 import { applyChange, changeResult, siteOf } from '../admin/changes.ts';
 import { reportWith } from '../admin/resources.ts';
 import { type AdminSession, requireWritable, withSession } from '../admin/session.ts';
-import { configsText, plainConfigs, splitConfigs, warnOfConfigs } from '../topics/configs.ts';
+import { adjustedText, configsText, plainConfigs, splitConfigs, warnOfConfigs } from '../topics/configs.ts';
 import {
   configResourceOf,
   existingConfigs,
@@ -85,12 +84,8 @@ async function apply(
   const words = { participle: 'changed', permission: permissionFor(resource, true), showCommand };
   const applied = await applyChange(session, async () => {
     const ending = await changeConfigs(siteOf(session), configResourceOf(resource), ops);
-    // Without a delay, the brokers have shown the new values. A server may also accept a value, and then adjust or ignore it.
-    const isInDoubt = ending.outcome === 'done' && ending.delay !== undefined;
-    const differing = isInDoubt
-      ? await ifAnswered(differingConfigs(session.admin, configResourceOf(resource), ops))
-      : [];
-    return [{ ...reportWith(words, resource.name, resourceText(resource), ending), differing: [...(differing ?? [])] }];
+    const report = reportWith(words, resource.name, resourceText(resource), ending);
+    return [{ ...report, differing: await adjustedConfigs(session.admin, configResourceOf(resource), ops, report) }];
   });
   return changeResult(io, applied, ({ outcome, failure, differing }) => {
     const isDone = outcome === 'done';
@@ -100,13 +95,10 @@ async function apply(
       configs: isDone ? { ...described.configs, ...Object.fromEntries(differing) } : {},
     };
     const isInvalid = failure?.errorName === 'INVALID_CONFIG' || failure?.errorName === 'INVALID_REQUEST';
-    const shown = differing.map(([name, value]) =>
-      safeLine(value === null ? `no override of ${name}` : `${name}=${value}`),
-    );
     const text =
-      shown.length === 0
+      differing.length === 0
         ? described.text
-        : `The change was accepted, but ${resourceText(resource)} has ${shown.join(', ')}.`;
+        : `The change was accepted, but ${resourceText(resource)} has ${adjustedText(differing)}.`;
     return { json, text: isDone ? text : [], hint: isInvalid ? described.hint : undefined };
   });
 }

@@ -1,8 +1,10 @@
 import { InvalidArgumentError } from 'commander';
 import { counted } from '../../../base/text/counts.ts';
+import { ConfigResourceType } from '../../../client/admin/configs.ts';
 import { TOPIC_CONFIGS } from '../../../configs/topic-configs.ts';
 import type { TopicFacts } from '../../../inspect/topics.ts';
 import { type AlterationReport, planAlteration } from '../../../operations/alter-topics.ts';
+import { type AdjustedConfigs, adjustedConfigs } from '../../../operations/change-configs.ts';
 import { defineCommand } from '../../framework/declaration.ts';
 import { usageError } from '../../framework/error.ts';
 import { option, withAliases } from '../../framework/options/option.ts';
@@ -110,23 +112,28 @@ async function alterTopics(session: AdminSession<Options>) {
       'unknown-config': configs.configSuggestion(resetConfigs) ?? `Run ${io.name} describe -c for a list.`,
     }),
   );
-  const applied = await applyChange(session, plan.apply);
+  const withAdjusted = async (report: AlterationReport) => {
+    const resource = { type: ConfigResourceType.TOPIC, name: report.name };
+    return { ...report, adjusted: await adjustedConfigs(session.admin, resource, report.item.ops, report) };
+  };
+  const applied = await applyChange(session, async () => Promise.all((await plan.apply()).map(withAdjusted)));
   configs.warnOfConfigs(io, typed);
   return changeResult(io, applied, (report) => describeAlteration(report, options, typed));
 }
 
 function describeAlteration(
-  report: AlterationReport,
+  report: AlterationReport & { readonly adjusted: AdjustedConfigs },
   { partitions, num, replicationFactor }: Options,
   typed: configs.TypedConfigs,
 ): ItemResult<Alteration> {
-  const { name: topic, item, doneParts } = report;
+  const { name: topic, item, doneParts, adjusted } = report;
   const json: Alteration = { topic };
   const clauses: string[] = [];
   if (item.ops.length > 0 && doneParts.includes('configs')) {
     const defaults = item.ops.flatMap(({ name, value }) => (value === null ? `the default ${name}` : []));
-    json.configs = Object.fromEntries(item.ops.map(({ name, value }) => [name, value]));
-    clauses.push(`now has ${[configs.configsText(typed), ...defaults].filter(Boolean).join(', ')}`);
+    json.configs = Object.fromEntries([...item.ops.map(({ name, value }) => [name, value]), ...adjusted]);
+    if (adjusted.length > 0) clauses.push(`has ${configs.adjustedText(adjusted)}, although the change was accepted`);
+    else clauses.push(`now has ${[configs.configsText(typed), ...defaults].filter(Boolean).join(', ')}`);
   }
   if ((partitions ?? num) !== undefined && doneParts.includes('partitions')) {
     json.partitions = item.newPartitions;

@@ -1,9 +1,11 @@
 /** The topic configs on the command line of `create` and `alter`. */
 import { closest } from '../../../base/text/closest.ts';
+import { safeLine } from '../../../base/text/escape.ts';
 import { splitConfigPairs } from '../../../base/text/lists.ts';
 import { configProblem, configRemarks, plainValue } from '../../../base/text/plain-value.ts';
 import { BROKER_TABLE, GROUP_TABLE } from '../../../configs/config-tables.ts';
 import { TOPIC_CONFIGS, TOPIC_TABLE } from '../../../configs/topic-configs.ts';
+import type { AdjustedConfigs } from '../../../operations/change-configs.ts';
 import { LeftAlone, type Report } from '../../../operations/outcome.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { warn } from '../../framework/warnings.ts';
@@ -66,4 +68,10 @@ export function configSuggestion(names: Iterable<string>): string | undefined {
   const known: string[] = TOPIC_CONFIGS.map(({ name }) => name);
   const [similar] = [...names].flatMap((name) => (known.includes(name) ? [] : closest(name, known)));
   return similar && `Did you mean ${similar}?`;
+}
+
+export function adjustedText(configs: AdjustedConfigs): string {
+  return safeLine(
+    configs.map(([name, value]) => (value === null ? `no override of ${name}` : `${name}=${value}`)).join(', '),
+  );
 }
