@@ -1,7 +1,9 @@
 /** Goal: a list whose commas PowerShell has turned into blanks works, or gets a warning. So does a name that can never match. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parseTopicSpec, plainConfigs } from '../../src/configs/topic-spec.ts';
+import type { CommandContext } from '../../src/tools/framework/context.ts';
 import { collectPairs } from '../../src/tools/framework/options/values.ts';
+import { withRestoredLists } from '../../src/tools/kafka/parsers/list-options.ts';
 import { splitRegistryUrls } from '../../src/tools/ottla/serde/registry-access.ts';
 import { splitConfigs } from '../../src/tools/ottla/topics/configs.ts';
 import { GuardedBroker } from '../support/guarded-broker.ts';
@@ -107,4 +109,50 @@ test.each([
     code: 0,
     stderr: expect.stringContaining(warning),
   });
+});
+
+/** The value that one of Kafka's tools gets for an option, and the number of warnings. */
+function received(tool: string, name: string, value: string) {
+  const io = { stderr: { write() {} }, warnings: { printed: new Set() } } as unknown as CommandContext;
+  return [withRestoredLists(tool, [{ name, value }], io)[0]?.value, io.warnings.printed.size];
+}
+
+test.each([
+  'kafka-client-metrics match a=1,b=2 warns',
+  'kafka-client-metrics metrics a,b warns',
+  'kafka-configs add-config flush.ms=1,segment.ms=2 works',
+  'kafka-configs add-config SCRAM-SHA-256=[iterations=8192,password=a],SCRAM-SHA-512=[iterations=8192,password=b] works',
+  'kafka-configs delete-config a,b warns',
+  'kafka-console-consumer include a,b warns',
+  'kafka-console-consumer command-property partition.assignment.strategy=a,b warns',
+  'kafka-consumer-groups topic a:0,1 works',
+  'kafka-consumer-groups topic a,b warns',
+  'kafka-consumer-groups state stable,empty works',
+  'kafka-consumer-groups type classic,consumer works',
+  'kafka-dump-log files 0.log,0.index warns',
+  'kafka-get-offsets topic a,b warns',
+  'kafka-get-offsets partitions 0,1 works',
+  'kafka-get-offsets topic-partitions a:0,b works',
+  'kafka-get-offsets topic-partitions a,b:0 warns',
+  'kafka-log-dirs broker-list 1,2 works',
+  'kafka-log-dirs topic-list a,b warns',
+  'kafka-reassign-partitions broker-list 1,2 works',
+  'kafka-replica-verification topics-include a,b warns',
+  'kafka-share-groups topic a:0,1 works',
+  'kafka-share-groups state stable,empty works',
+  'kafka-streams-application-reset input-topics a,b warns',
+  'kafka-streams-application-reset intermediate-topics a,b warns',
+  'kafka-streams-application-reset internal-topics a,b warns',
+  'kafka-streams-groups input-topic a:0,1 works',
+  'kafka-streams-groups state stable,empty works',
+  'kafka-topics topic a,b warns',
+  'kafka-topics replica-assignment 1:2,2:1 works',
+  'kafka-topics config cleanup.policy=compact,delete works',
+])('%s with blanks', async (row) => {
+  const [tool = '', name = '', value = '', effect] = row.split(' ');
+  const withBlanks = value.replaceAll(',', ' ');
+  expect(received(tool, name, value)).toEqual([value, 0]);
+  expect(received(tool, name, withBlanks)).toEqual(effect === 'works' ? [value, 0] : [withBlanks, 1]);
+  const { stdout, stderr } = await ottla([tool, '--help'], { address: undefined });
+  expect(stdout + stderr).toContain(`--${name} `);
 });

@@ -19,6 +19,7 @@ const restoreIf =
 const topicWithPartitions = restoreIf(/^[^\s:]+:[\d ]+$/);
 /** A broker validates the items of these lists. */
 const VALIDATED_LIST = /^(?:(?:log\.)?cleanup\.policy|\w+\.replication\.throttled\.replicas)=[^=]*$/;
+const SCRAM_SEPARATORS = /(?<=SCRAM-SHA-\d+=\[iterations=\d+) (?=password=)|(?<=\]) (?=SCRAM-SHA-\d+=\[)/g;
 
 /** Any `name=value`, such as a client's property. */
 const property: Restore = (pair) => {
@@ -28,7 +29,7 @@ const property: Restore = (pair) => {
 
 const addedConfigs: Restore = (text) => {
   if (text.includes(',')) return text;
-  if (text.startsWith('SCRAM-')) return text.replace(/(?<=^SCRAM-SHA-\d+=\[iterations=\d+) (?=password=)/, ',');
+  if (text.startsWith('SCRAM-')) return text.replace(SCRAM_SEPARATORS, ',');
   const pairs = splitConfigPairs(text);
   // Brackets protect any text, and a secret may look like several configs.
   if (pairs.some((pair) => /\[[^\]]*$/.test(pair) || isSecretProperty(pair.replace(/=.*/s, '')))) return text;
