@@ -6,6 +6,10 @@ export const CONTROL_CLIENT_ID = 'ottla-test-suite';
 /** The client id with which the web UI consumes. */
 export const PAGE_CLIENT_ID = 'ottla-page';
 
+/** These two are also sent as software names, by which the clients are recognized when the user has set `client.id`. */
+export const DOCTOR_CLIENT_ID = 'ottla-doctor';
+export const REGISTRY_CLIENT_ID = 'ottla-schema-registry';
+
 /**
  * Marks a connection that only finds out the protocol of a port: as its client id, or as its ALPN protocol in TLS. A broker responds as to
  * any client, but does not report the wrong protocol.
@@ -27,6 +31,8 @@ export type ClientKind = 'internal' | 'ottla-command' | 'admin-tool' | 'applicat
 
 const INTERNAL =
   /^(?:broker-\d+-|ottla-(?:test-suite|page|ui|schema-registry|doctor|cluster|ready|probe|topics|groups)$)/;
+/** The default ids of the other commands that read schemas. */
+const SCHEMA_COMMAND = /^ottla-(?:consume|produce|schemas)$/;
 const ADMIN_TOOL = /^(?:adminclient-|rpk|kaf$|kafkactl|kcl$)/;
 
 export function classifyClient(clientId: string): ClientKind {
@@ -43,7 +49,8 @@ export function isOttlaClient(clientId: string): boolean {
 
 /** Gives a part of ottla its own client id, unless the user has set one. Quotas and the routing of some services depend on that. */
 export function withClientId(settings: Map<string, string>, clientId: string): Map<string, string> {
-  return isOttlaClient(settings.get('client.id') ?? clientId) ? settings.set('client.id', clientId) : settings;
+  const given = settings.get('client.id') ?? clientId;
+  return INTERNAL.test(given) || SCHEMA_COMMAND.test(given) ? settings.set('client.id', clientId) : settings;
 }
 
 /** True for a client that sets the offsets of groups and never consumes for them. */

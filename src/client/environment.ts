@@ -65,6 +65,8 @@ export interface ControllerCount {
 
 /** The dependencies of a client: time, random numbers and the logger. */
 export interface ClientEnvironment {
+  /** Replaces `ottla` as the software name in ApiVersions. */
+  readonly softwareName?: string;
   readonly clock: Clock;
   readonly random: Random;
   /** Receives the log lines of Kafka's clients, without time and level. */

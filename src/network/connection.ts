@@ -64,6 +64,7 @@ export interface ConnectionOptions {
   readonly clientId: string;
   readonly environment: {
     readonly clock: Clock;
+    readonly softwareName?: string;
     /** The logger for the lines that Kafka's clients log. */
     readonly logger: Pick<Logger, 'info'>;
   };
@@ -233,6 +234,10 @@ export class Connection {
     for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) next.send();
     this.#unchecked = undefined;
     return rejection === undefined;
+  }
+
+  get softwareName(): string | undefined {
+    return this.#environment.softwareName;
   }
 
   // The node reads no request during the pause that a response names (KIP-219).

@@ -15,6 +15,10 @@ import { NO_VERSIONS, NodeVersions } from './node-versions.ts';
 /** The software name and version that every connection sends (KIP-511). */
 export const SOFTWARE = { clientSoftwareName: 'ottla', clientSoftwareVersion: '0.7.0' };
 
+export function softwareFields({ softwareName }: { readonly softwareName?: string | undefined }): typeof SOFTWARE {
+  return { ...SOFTWARE, clientSoftwareName: softwareName ?? SOFTWARE.clientSoftwareName };
+}
+
 /** The version of ApiVersions from which a broker checks the expected cluster and node (KIP-1242). */
 export const FIRST_VERSION_WITH_NODE_ID = 5;
 
@@ -31,7 +35,10 @@ export function negotiateVersions(
   clusterId?: string,
   version = apiVersionsRequest.versions.max,
 ): void {
-  const body = clusterId === undefined ? SOFTWARE : { ...SOFTWARE, clusterId, nodeId: connection.node.id };
+  const body = {
+    ...softwareFields(connection),
+    ...(clusterId !== undefined && { clusterId, nodeId: connection.node.id }),
+  };
   connection.requestRaw(apiVersionsRequest, version, body, timeoutMs, (failure, frame) => {
     if (frame === undefined) return done(failure);
     let response: ApiVersionsResponse;

@@ -92,6 +92,11 @@ describe('a doctor that is let in', () => {
     });
   });
 
+  test('its own denied requests are no problem of the application whose client.id it has', async () => {
+    await run({ ...loginOf('eve'), 'client.id': 'shop-app' }, ['--topic', 'salaries']);
+    expect(JSON.stringify((await diagnose('admin')).findings)).not.toContain('shop-app');
+  });
+
   test('a hidden topic or group is not said to be missing', async () => {
     expect((await diagnose('eve', '--topic', 'salaries')).rules[0]).toBe('topic-not-examined');
     expect((await diagnose('eve', '--group', 'payroll')).rules[0]).toBe('group-not-examined');

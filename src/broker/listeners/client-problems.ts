@@ -1,5 +1,6 @@
 import type { Clock } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
+import { DOCTOR_CLIENT_ID } from '../../base/own-clients.ts';
 import type { LeniencyId } from '../../configs/leniencies.ts';
 import type { Operation, ResourceType } from '../../protocol/acls.ts';
 import { REMEMBERED_MS } from '../../protocol/expected-errors.ts';
@@ -105,7 +106,8 @@ export class ClientProblems {
     subject: ProblemSubject = {},
   ): ClientProblem {
     const { remoteAddress: address } = connection;
-    const key = keyOf(kind, address, clientId, subject);
+    const owner = connection.clientSoftwareName === DOCTOR_CLIENT_ID ? DOCTOR_CLIENT_ID : clientId;
+    const key = keyOf(kind, address, owner, subject);
     const nowMs = this.#clock.nowMs();
     const known = this.#problems.get(key);
     this.#problems.delete(key);
@@ -113,7 +115,7 @@ export class ClientProblems {
       known === undefined
         ? {
             kind,
-            clientId: cut(clientId),
+            clientId: cut(owner),
             address,
             subject,
             sentence: `${clientText(connection, clientId)} ${describe()}`,

@@ -1,7 +1,7 @@
 /** Finds out whether the address of a broker leads to that broker. Metadata does not say who has sent it. */
 import { safeLine } from '../../base/text/escape.ts';
 import type { Connection, Node } from '../../network/connection.ts';
-import { FIRST_VERSION_WITH_NODE_ID, SOFTWARE } from '../../network/negotiation.ts';
+import { FIRST_VERSION_WITH_NODE_ID, softwareFields } from '../../network/negotiation.ts';
 import { hostPortText, type Tunnel, tunnelText, tunnelTo } from '../../network/tunnels.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
 import { apiVersionsRequest, apiVersionsResponse } from '../../protocol/messages/18-api-versions.ts';
@@ -37,7 +37,7 @@ export async function isOtherBroker(
 ): Promise<boolean> {
   const { versions } = connection;
   if (clusterId && versions.askedVersion >= FIRST_VERSION_WITH_NODE_ID) {
-    const body = { ...SOFTWARE, clusterId, nodeId };
+    const body = { ...softwareFields(connection), clusterId, nodeId };
     const { errorCode } = await connection.send(apiVersionsRequest, apiVersionsResponse, body, { timeoutMs });
     return errorCode === ErrorCode.REBOOTSTRAP_REQUIRED;
   }

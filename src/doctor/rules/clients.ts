@@ -1,3 +1,4 @@
+import { DOCTOR_CLIENT_ID } from '../../base/own-clients.ts';
 import { counted } from '../../base/text/counts.ts';
 import { offeredCommand } from '../../base/text/offered-command.ts';
 import type { ClientProblem, ClientProblemKind, Quota } from '../../broker/broker-view.ts';
@@ -10,8 +11,6 @@ import type { Facts } from '../facts.ts';
 import type { Draft, Rule } from '../rule.ts';
 import type { Finding } from '../types.ts';
 import { aclFor, grantCommand } from './permissions.ts';
-
-export const DOCTOR_CLIENT_ID = 'ottla-doctor';
 
 const CONTAINER_ADVICE =
   'In a container or on another machine, that address leads elsewhere. Restart ottla with --containers (serve, cluster start, exec or compose up), and give such clients the address that it prints.';

@@ -4,7 +4,7 @@
  */
 import { SCHEMAS_TOPIC as TOPIC } from '../../base/internal-topics.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
-import { withClientId } from '../../base/own-clients.ts';
+import { REGISTRY_CLIENT_ID, withClientId } from '../../base/own-clients.ts';
 import { ZERO_UUID } from '../../base/uuid.ts';
 import { pollUntil } from '../../base/waiting/deadline.ts';
 import { waitUntilTopicsKnown } from '../../client/admin/topics/known-topics.ts';
@@ -236,8 +236,8 @@ export class SchemasTopic {
     const isTooShort = ([name, value]: [string, string]): boolean =>
       TIMEOUTS.some(([own]) => own === name) && Number(value) < TIMEOUT_MS;
     const given = [...properties].filter((setting) => !isTooShort(setting));
-    const settings = withClientId(withOwnDefaults(TIMEOUTS, given), 'ottla-schema-registry');
-    const client = await KafkaClient.create('admin', settings, environment);
+    const settings = withClientId(withOwnDefaults(TIMEOUTS, given), REGISTRY_CLIENT_ID);
+    const client = await KafkaClient.create('admin', settings, { ...environment, softwareName: REGISTRY_CLIENT_ID });
     const fetcher = await Fetcher.create(new Map([...settings, ...FETCHER_SETTINGS]), { environment });
     this.#clients = { client, fetcher };
     if (this.#isClosed) this.close();

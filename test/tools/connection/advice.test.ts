@@ -71,9 +71,9 @@ describe('a broker with --user, --tls and --acls', () => {
     expect((await run('weak', 'kafka-topics @ --create --topic a,b')).stderr).not.toContain('acls create');
   });
 
-  test('a schema that may not be read is not said to be missing', async () => {
+  test.each(['', ' -X client.id=mine'])('a schema that may not be read is not said to be missing%s', async (more) => {
     await run('admin', 'kafka-acls @ --add --allow-principal User:billing --operation Read --topic payroll');
-    const { stderr } = await run('billing', 'consume @ payroll --exit');
+    const { stderr } = await run('billing', `consume @ payroll --exit${more}`);
     expect(stderr).toContain('schema 1 cannot be looked up: this user may not read _schemas');
     expect(stderr).toContain('--operation Read --topic _schemas');
     expect(stderr).not.toContain('Describe');

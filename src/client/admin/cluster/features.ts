@@ -1,5 +1,5 @@
 import { errorOf, namedError, throwIfError } from '../../../network/errors.ts';
-import { SOFTWARE } from '../../../network/negotiation.ts';
+import { softwareFields } from '../../../network/negotiation.ts';
 import { apiVersionsRequest, apiVersionsResponse } from '../../../protocol/messages/18-api-versions.ts';
 import { updateFeaturesRequest, updateFeaturesResponse } from '../../../protocol/messages/57-update-features.ts';
 import type { KafkaClient } from '../../client.ts';
@@ -32,7 +32,7 @@ export async function describeFeatures(
     servedByControllers: true,
     request: apiVersionsRequest,
     response: apiVersionsResponse,
-    body: () => SOFTWARE,
+    body: () => softwareFields(client.environment),
   });
   throwIfError(response.errorCode);
   const finalized = response.finalizedFeatures.map(

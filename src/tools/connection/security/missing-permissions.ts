@@ -1,4 +1,5 @@
 /** Finds the permissions that a broker's response says are missing, and the command that grants each. */
+import { REGISTRY_CLIENT_ID } from '../../../base/own-clients.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { offeredCommand } from '../../../base/text/offered-command.ts';
 import type { Exchange } from '../../../client/environment.ts';
@@ -55,7 +56,8 @@ function operationOf({ apiName, client }: Exchange, resource: Resource): string 
   if (client.config.kind === 'producer') return 'Write';
   if (client.config.kind === 'consumer') return 'Read';
   // The reader of `_schemas` looks for the topic with an admin client.
-  if (client.config.clientId === 'ottla-schema-registry' && /^(?:Metadata|ListOffsets)$/.test(apiName)) return 'Read';
+  if (client.environment.softwareName === REGISTRY_CLIENT_ID && /^(?:Metadata|ListOffsets)$/.test(apiName))
+    return 'Read';
   // A controller describes its cluster only to those who may alter it (KIP-919).
   if (apiName === 'DescribeCluster' && client.config.usesControllers) return 'Alter';
   if (resource === 'topic' && /^(?:OffsetDelete|DeleteShareGroupOffsets)$/.test(apiName)) return 'Read';

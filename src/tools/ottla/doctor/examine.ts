@@ -1,6 +1,7 @@
 import { causesOf } from '../../../base/errors.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { silentLogger } from '../../../base/logger.ts';
+import { DOCTOR_CLIENT_ID } from '../../../base/own-clients.ts';
 import { beginSnapshot } from '../../../client/admin/snapshot.ts';
 import { parseHostPort } from '../../../client/connections/bootstrap.ts';
 import { CLUSTER_CHECK_SETTING } from '../../../client/connections/cluster-guard.ts';
@@ -10,7 +11,6 @@ import { withOwnDefaults } from '../../../client/own-defaults.ts';
 import { Doctor, type Examination } from '../../../doctor/diagnose.ts';
 import { concluded, withBrokers } from '../../../doctor/diagnosis.ts';
 import { CLIENTS_NOT_EXAMINED } from '../../../doctor/gaps.ts';
-import { DOCTOR_CLIENT_ID } from '../../../doctor/rules/clients.ts';
 import { CONTROLLER_IS_ACTIVE } from '../../../doctor/rules/cluster.ts';
 import type { Diagnosis, Finding } from '../../../doctor/types.ts';
 import { unknownGroup, unknownTopic } from '../../../doctor/unknown-names.ts';
@@ -89,6 +89,7 @@ export async function examine(options: DoctorOptions, io: CommandContext): Promi
     client = await KafkaClient.create('admin', properties, {
       clock,
       random,
+      softwareName: DOCTOR_CLIENT_ID,
       guard: target.guard,
       logger: { ...silentLogger, nodeNews, answered: advertised.answered },
     });
