@@ -1,28 +1,34 @@
 /** Goal: commands finish under a quota, name it when time runs out, and keep the `client.id` by which quotas and routes are chosen. */
 import { expect, onTestFinished, test } from 'vitest';
+import { startBroker } from '../../../src/index.ts';
 import { clusters } from '../../broker/cluster-harness.ts';
 import { DelayingProxy } from '../../support/delaying-proxy.ts';
 import { fastForwardClock } from '../../support/fast-forward-clock.ts';
 import { ottlaWith } from '../../support/ottla.ts';
+import { until } from '../../support/wait.ts';
 import { COMMAND_LINES, prepare, withOptions } from './command-lines.ts';
 
 const clock = fastForwardClock();
 const { startAll } = clusters(clock);
 const run = ottlaWith({ clock, stdin: 'x\n' });
 
-/** Two brokers whose responses all have this throttle time. */
-async function throttled(throttleTimeMs: number): Promise<DelayingProxy> {
+async function startNodes(...roleLists: string[]): Promise<string> {
   const properties = {
     'offsets.topic.num.partitions': '1',
-    'offsets.topic.replication.factor': '2',
+    'offsets.topic.replication.factor': String(roleLists.length),
     'group.initial.rebalance.delay.ms': '0',
     'broker.heartbeat.interval.ms': '1000',
     'broker.session.timeout.ms': '600000',
     'controller.quorum.fetch.timeout.ms': '600000',
     'controlled.shutdown.enable': 'false',
   };
-  const nodes = await startAll(['broker,controller', 'broker'].map((roles, i) => ({ id: i + 1, roles, properties })));
-  const addresses = [...nodes.values()].map((node) => node.bootstrapServers).join();
+  const nodes = await startAll(roleLists.map((roles, i) => ({ id: i + 1, roles, properties })));
+  return [...nodes.values()].map((node) => node.bootstrapServers).join();
+}
+
+/** Two brokers whose responses all have this throttle time. */
+async function throttled(throttleTimeMs: number): Promise<DelayingProxy> {
+  const addresses = await startNodes('broker,controller', 'broker');
   await prepare(run, addresses);
   const proxy = await DelayingProxy.start(addresses, { override: () => ({ throttleTimeMs }) });
   onTestFinished(() => proxy.close());
@@ -64,4 +70,57 @@ test('a throttled command does not search for the age of a lag, and says so', as
   const proxy = await throttled(1000);
   expect((await run('groups describe billing', { address: proxy.bootstrap })).stderr).toContain('quota of this client');
   expect(proxy.takeTraffic().requests.ListOffsets).toBeLessThan(5);
+});
+
+/** Runs commands as a client for which the broker enforces these quotas. */
+async function withQuotas(quotas: string) {
+  const address = await startNodes('broker,controller');
+  for (const line of ['topics create orders -p 1', `kafka-configs --alter --client mine --add-config ${quotas}`])
+    expect(await run(line, { address })).toMatchObject({ code: 0 });
+  return ottlaWith({ clock, address, args: ['-X', 'client.id=mine'] });
+}
+
+test('a producer and a consumer finish under byte-rate quotas', async () => {
+  const limited = await withQuotas('producer_byte_rate=1000,consumer_byte_rate=2600');
+  // The first record earns a pause of 15 s.
+  const stdin = `${'a'.repeat(25_000)}\nb\n`;
+  const oneByOne = '-X batch.size=1 -X max.in.flight.requests.per.connection=1';
+  expect(await limited(`produce orders ${oneByOne}`, { stdin })).toMatchObject({ code: 0 });
+  // The first consumer uses up the quota.
+  for (let i = 0; i < 2; i++) expect(await limited('consume orders -e')).toMatchObject({ code: 0, stdout: stdin });
+});
+
+test('topics create outlasts its usual timeout under controller_mutation_rate', async () => {
+  const limited = await withQuotas('controller_mutation_rate=0.1');
+  // This overdraws the quota for 19 s.
+  expect(await limited('kafka-topics --create --topic a --partitions 3')).toMatchObject({ code: 0 });
+  const { code, stdout, stderr } = await limited('topics create b -p 1');
+  expect([code, stdout], stderr).toEqual([0, 'Created topic b with 1 partition.\n']);
+  expect(stderr).toMatch(/waiting, because .*controller_mutation_rate/);
+});
+
+test('topics create names controller_mutation_rate when its time runs out', async () => {
+  const limited = await withQuotas('controller_mutation_rate=0.001');
+  const { code, stdout, stderr } = await limited('topics create a b -p 3 --json -X default.api.timeout.ms=3000');
+  expect([code, JSON.parse(stdout)]).toMatchObject([1, Array(2).fill({ outcome: 'refused' })]);
+  expect(stderr).toContain('controller_mutation_rate');
+});
+
+test.each(['mine', 'ottla-ci'])('the web UI and the readers of schemas keep the client.id %s', async (clientId) => {
+  await using broker = await startBroker({ topics: [{ name: 'orders', partitions: 1 }], page: true });
+  const direct = ottlaWith({ address: broker.bootstrapServers });
+  expect(await direct('schemas create orders-value -', { stdin: '"int"' })).toMatchObject({ code: 0 });
+  const proxy = await DelayingProxy.start(broker.bootstrapServers);
+  onTestFinished(() => proxy.close());
+  const named = ottlaWith({ address: proxy.bootstrap, args: ['-X', `client.id=${clientId}`], stdin: '4711' });
+  for (const line of ['produce orders --schema orders-value', 'schemas list', 'wait --topic orders --count 1'])
+    expect(await named(line), line).toMatchObject({ code: 0 });
+  const ui = named('ui --port 0');
+  await until('the web UI is served', () => ui.io.isInterruptible);
+  const record = await (await fetch(`${/http:\S+/.exec(ui.io.stdout.text)}/_/records/orders/0/0`)).text();
+  ui.io.interrupt('SIGINT');
+  await ui;
+  expect(record).toContain('4711');
+  expect((await named('consume orders -e --json')).stdout).toContain('4711');
+  expect([...proxy.clientIds]).toEqual([clientId]);
 });

@@ -4,23 +4,27 @@ import { ErrorCode } from '../../../src/protocol/error-codes.ts';
 import { clusters } from '../../broker/cluster-harness.ts';
 import { DelayingProxy, type ProxyOptions } from '../../support/delaying-proxy.ts';
 import { fastForwardClock } from '../../support/fast-forward-clock.ts';
+import { GUARDED, loginSettings } from '../../support/guarded-broker.ts';
 import { ottlaWith } from '../../support/ottla.ts';
+import { until } from '../../support/wait.ts';
 
 const clock = fastForwardClock();
 const { startAll } = clusters(clock);
 const run = ottlaWith({ clock, stdin: 'x\n' });
 const LINES = ['brokers', 'topics', 'groups', 'produce orders', 'consume orders -e', 'ready', 'kafka-get-offsets'];
 const OLD = { maxVersions: { ApiVersions: 3 } };
+const PATIENT = {
+  'broker.heartbeat.interval.ms': '1000',
+  'broker.session.timeout.ms': '600000',
+  'controller.quorum.fetch.timeout.ms': '600000',
+  'controlled.shutdown.enable': 'false',
+};
 
 /** Returns the addresses of two brokers. The second one leads `orders`. */
 async function twoBrokers(options: ProxyOptions): Promise<string[]> {
-  const properties = {
-    'broker.heartbeat.interval.ms': '1000',
-    'broker.session.timeout.ms': '600000',
-    'controller.quorum.fetch.timeout.ms': '600000',
-    'controlled.shutdown.enable': 'false',
-  };
-  const nodes = await startAll(['broker,controller', 'broker'].map((roles, i) => ({ id: i + 1, roles, properties })));
+  const nodes = await startAll(
+    ['broker,controller', 'broker'].map((roles, i) => ({ id: i + 1, roles, properties: PATIENT })),
+  );
   const address = [...nodes.values()].map((node) => node.bootstrapServers).join();
   await run('kafka-topics --create --topic orders --replica-assignment 2', { address });
   await run('produce orders', { address });
@@ -73,4 +77,43 @@ test("a service that rejects every broker's configs is not taken for another bro
   const results = [{ errorCode: ErrorCode.INVALID_REQUEST }];
   const [one, two] = await twoBrokers({ ...OLD, override: (api) => (api === 'DescribeConfigs' ? { results } : {}) });
   expect(await run(`consume orders -e -b ${one} --connect-to ${two}=${two}`)).toMatchObject({ stdout: 'x\n' });
+});
+
+test('with SASL, the broker is verified after authentication', async () => {
+  const listeners = 'LOGIN://localhost:0,PLAINTEXT://localhost:0';
+  const nodes = await startAll([
+    { id: 3, roles: 'controller', properties: PATIENT },
+    ...[1, 2].map((id) => ({
+      id,
+      roles: 'broker',
+      properties: { ...PATIENT, ...GUARDED, listeners },
+    })),
+  ]);
+  const [one, two] = [1, 2].map((id) => `localhost:${nodes.get(id)?.port('LOGIN')}`);
+  const args = Object.entries(loginSettings('alice')).flatMap((pair) => ['-X', pair.join('=')]);
+  expect(await run(`ready -b ${one} --connect-to ${two}=${two}`, { args })).toMatchObject({ code: 0 });
+  for (const command of ['ready', 'doctor']) {
+    const { code, stdout, stderr } = await run(`${command} -b ${one} --connect-to ${two}=${one}`, { args });
+    expect([code, stdout + stderr]).toEqual([1, expect.stringMatching(/not\slead\sto\sbroker\s2/)]);
+  }
+});
+
+test("a consumer reports the wrong tunnel to its group's coordinator", async () => {
+  const coordinator = { key: 'g', nodeId: 1, host: 'localhost', port: 0 };
+  const [one = '', two] = await twoBrokers({ override: () => ({ coordinators: [coordinator] }) });
+  coordinator.port = Number(one.split(':')[1]);
+  const consumer = run(`kafka-console-consumer --topic orders --group g --timeout-ms 5000 --connect-to ${one}=${two}`, {
+    address: two,
+  });
+  expect((await consumer).stderr).toContain('does not lead to broker 1');
+});
+
+test('a broker is no longer misrouted once its tunnel leads to it', async () => {
+  let errorCode: number = ErrorCode.INVALID_REQUEST;
+  const override = (api: string) => (api === 'DescribeConfigs' ? { results: [{ errorCode }, { errorCode: 0 }] } : {});
+  const [one = '', two] = await twoBrokers({ ...OLD, override });
+  const ready = run(`ready --wait 1m -b ${one} --connect-to ${two}=${two}`);
+  await until('the tunnel is reported', () => ready.io.stderr.text.includes('does not lead'));
+  errorCode = ErrorCode.NONE;
+  expect(await ready).toMatchObject({ code: 0 });
 });

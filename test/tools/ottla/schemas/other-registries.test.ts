@@ -198,3 +198,15 @@ test.each(['5', '3600'])('a rate limit that lasts is named (Retry-After: %s)', a
     { outcome: 'refused', error: expect.stringContaining('rate limit') },
   ]);
 });
+
+test('a list that hits the rate limit fails as a whole', async () => {
+  await register('listed', '"int"');
+  const option = await proxy(({ line }) => (/latest/.test(line) ? [429, { 'retry-after': '3600' }] : undefined));
+  expect(await schemas(`list listed* ${option}`)).toMatchObject({ error: expect.stringContaining('rate limit') });
+});
+
+test('a registration that returns an existing version has created nothing', async () => {
+  await register('same', '"int"');
+  const option = await rejecting(/POST .subjects.same$/, 40403);
+  expect(await schemas(`create same - ${option}`, '"int"')).toMatchObject([{ version: 1, created: false }]);
+});
