@@ -1,12 +1,13 @@
 /** Goal: a tunnel that leads to another broker of the same cluster is reported as that, and correct tunnels are not. */
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { KafkaClient } from '../../../src/client/index.ts';
+import { CONNECT_TO_SETTING } from '../../../src/network/tunnels.ts';
 import { ErrorCode } from '../../../src/protocol/error-codes.ts';
 import { clusters } from '../../broker/cluster-harness.ts';
 import { DelayingProxy, type ProxyOptions } from '../../support/delaying-proxy.ts';
 import { fastForwardClock } from '../../support/fast-forward-clock.ts';
 import { GUARDED, loginSettings } from '../../support/guarded-broker.ts';
 import { ottlaWith } from '../../support/ottla.ts';
-import { until } from '../../support/wait.ts';
 
 const clock = fastForwardClock();
 const { startAll } = clusters(clock);
@@ -98,22 +99,18 @@ test('with SASL, the broker is verified after authentication', async () => {
   }
 });
 
-test("a consumer reports the wrong tunnel to its group's coordinator", async () => {
-  const coordinator = { key: 'g', nodeId: 1, host: 'localhost', port: 0 };
-  const [one = '', two] = await twoBrokers({ override: () => ({ coordinators: [coordinator] }) });
-  coordinator.port = Number(one.split(':')[1]);
-  const consumer = run(`kafka-console-consumer --topic orders --group g --timeout-ms 5000 --connect-to ${one}=${two}`, {
-    address: two,
-  });
-  expect((await consumer).stderr).toContain('does not lead to broker 1');
-});
-
-test('a broker is no longer misrouted once its tunnel leads to it', async () => {
+test('the connection to a coordinator is verified too, and a corrected tunnel is trusted again', async () => {
   let errorCode: number = ErrorCode.INVALID_REQUEST;
   const override = (api: string) => (api === 'DescribeConfigs' ? { results: [{ errorCode }, { errorCode: 0 }] } : {});
-  const [one = '', two] = await twoBrokers({ ...OLD, override });
-  const ready = run(`ready --wait 1m -b ${one} --connect-to ${two}=${two}`);
-  await until('the tunnel is reported', () => ready.io.stderr.text.includes('does not lead'));
+  const [one = '', two = ''] = await twoBrokers({ ...OLD, override });
+  const settings = new Map([['bootstrap.servers', one]]).set(CONNECT_TO_SETTING, `${two}=${two}`);
+  const client = await KafkaClient.create('admin', settings, { clock });
+  onTestFinished(() => client.close());
+  await client.fetchMetadata([], clock.nowMs() + 60_000);
+  const broker = { id: 2, host: 'localhost', port: Number(two.split(':')[1]), rack: null };
+  await expect(client.network.connect({ ...broker, id: 2 ** 31 - 3 })).rejects.toThrow('does not lead to broker 2');
+  expect(client.environment.guard?.misrouted.has(2)).toBe(true);
   errorCode = ErrorCode.NONE;
-  expect(await ready).toMatchObject({ code: 0 });
+  await client.network.connect(broker);
+  expect(client.environment.guard?.misrouted.has(2)).toBe(false);
 });
