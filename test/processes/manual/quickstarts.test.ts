@@ -3,6 +3,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { listOf, readPropertiesFile } from '../../../src/configs/properties.ts';
+import { withoutKraft } from '../../../src/instances/options/zookeeper-files.ts';
 import { IS_FULL_RUN } from '../../support/full-run.ts';
 import { ottla } from '../../support/ottla.ts';
 import { repository } from '../../support/processes.ts';
@@ -40,6 +41,19 @@ test('the data decides between KRaft and ZooKeeper at later starts', async () =>
   await (await start('server')).stop();
   await start('server');
   expect(await brokers()).toEqual(['id: 0']);
+});
+
+test('a copy with one role does not join the ZooKeeper cluster', async () => {
+  const { sh, start } = await kafkaHome(repository);
+  await start('zookeeper');
+  await sh(`sed 's/=broker,/=/; s/PLAINTEXT[^,]*,//' config/server.properties > config/copy.properties`);
+  await start('copy');
+  expect(await sh('cat /tmp/kafka-logs/meta.properties')).toContain('node.id=1\n');
+});
+
+test('a copy for ZooKeeper may set only the port', () => {
+  const copy = readPropertiesFile('server.properties', CONFIG).set('port', '9094');
+  expect(withoutKraft(copy).get('listeners')).toBe('PLAINTEXT://localhost:9094');
 });
 
 test('a copy for ZooKeeper names the missing controller, and a log.dir that has no effect', async () => {

@@ -83,6 +83,13 @@ describe('--zookeeper', () => {
   );
 
   test.each([
+    'kafka-streams-application-reset --zookeeper zk.example.com --application-id app',
+    'kafka-acls --authorizer-properties zookeeper.connect=zk.example.com --authorizer-properties a=b --remove --topic orders --force',
+  ])('stops %s', async (line) => {
+    expect(await ottla(line)).toMatchObject({ code: 1, stderr: expect.stringContaining('Nothing was changed') });
+  });
+
+  test.each([
     'kafka-topics --zookeeper z:2181 --list',
     'kafka-consumer-groups --zookeeper z --list',
     'kafka-preferred-replica-election --zookeeper z',

@@ -96,6 +96,14 @@ describe('options', () => {
     expect(withoutEpoch(await runOld(old))).toBe(withoutEpoch((await run(today)).stdout));
   });
 
+  test('an old option is ignored beside its successor', async () => {
+    expect(await runOld('kafka-get-offsets AT --topic t --partitions 0 --partition 1')).toBe('t:0:1\n');
+  });
+
+  test.each(['--typo', '--version'])('a line with %s gets no warning', async (option) => {
+    expect((await attempt(`kafka-topics AT --force ${option}`)).stderr).not.toContain('has removed');
+  });
+
   test('kafka-preferred-replica-election reads its files', async () => {
     writeFileSync(join(cwd, 'election.json'), '{"partitions":[{"topic":"t","partition":0}]}');
     writeFileSync(join(cwd, 'admin.properties'), 'client.id=old');
@@ -148,10 +156,16 @@ describe('kafka-topics --alter with configs', () => {
     }
   });
 
-  test('does not delete the topic for --delete --delete-config', async () => {
-    expect((await attempt('kafka-topics --zookeeper z AT --delete --topic purged --delete-config flush.ms')).code).toBe(
-      1,
-    );
+  test.each([
+    ['--zookeeper z --config flush.ms=7', 2],
+    ['--delete-config flush.ms', 3],
+  ])('%s also adds partitions, and changes configs only with --zookeeper', async (change, count) => {
+    await run(`kafka-topics AT --alter --topic purged ${change} --partitions ${count}`, { terminal: { stderr: true } });
+    expect(await described()).toMatch(new RegExp(`PartitionCount: ${count}.*flush.ms=7`));
+  });
+
+  test.each(['--zookeeper z --delete-config', '--deleteConfig'])('keeps the topic for --delete %s', async (old) => {
+    expect((await attempt(`kafka-topics AT --delete --topic purged ${old} flush.ms`)).code).toBe(1);
     expect(await described()).toContain('purged');
   });
 });
@@ -216,6 +230,11 @@ describe('kafka-run-class', () => {
     });
   });
 
+  test('rejects -daemon for a tool', async () => {
+    const { code, stderr } = await attempt('kafka-run-class -daemon kafka.admin.TopicCommand AT --list');
+    expect([code, stderr]).toEqual([1, expect.stringContaining('only with the class of a server')]);
+  });
+
   test('rejects a foreign class', async () => {
     const { code, stderr } = await attempt('kafka-run-class com.example.GetOffsetShell');
     expect([code, stderr]).toEqual([1, expect.stringContaining('ottla help --all')]);
@@ -239,4 +258,10 @@ test.each([
   'kafka-run-class org.apache.zookeeper.ZooKeeperMain -server z/kafka ls /brokers/topics',
 ])('a target before %s replaces the ZooKeeper address', async (line) => {
   expect((await run(`ottla AT ${line}`)).stdout).toContain('purged');
+});
+
+test('zookeeper-shell ls -R lists all descendants', async () => {
+  expect((await run('ottla AT zookeeper-shell z ls -R /brokers/topics/t')).stdout).toContain(
+    '\n/brokers/topics/t/partitions/0/state\n',
+  );
 });

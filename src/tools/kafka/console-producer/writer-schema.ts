@@ -92,8 +92,8 @@ export async function writerSchema(
   };
   const given = givenSchema(part, format, properties, cwd);
   const own = typeof given === 'number' ? await stored(given, '') : given && (await parse(given));
-  const message = properties.get(`${part}.schema.full.name`)?.trim();
-  const subject = subjectOf(part, properties, own?.parsed.recordName);
+  const message = format.type === 'PROTOBUF' ? properties.get(`${part}.schema.full.name`)?.trim() : undefined;
+  const subject = subjectOf(part, properties, message ?? own?.parsed.recordName);
   const registers = own !== undefined && autoRegisters(properties);
   const fixedId = idIn(properties, 'use.schema.id');
   if (!registers && (fixedId !== undefined || flagIn(properties, 'use.latest.version'))) {

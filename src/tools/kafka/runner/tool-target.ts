@@ -85,7 +85,10 @@ async function withZooKeeper(
     if (destroys === true || mayPurge || destroys.some((name) => all.includes(name))) checkDeletion(connect, owners);
   };
   run.checkAnswer('');
-  const known = withoutUnknownChroot(connect, owners);
+  const maySetRetention = options.some(
+    ({ name, value = '' }) => name === 'add-config-file' || (name === 'add-config' && value.includes('retention.')),
+  );
+  const known = maySetRetention ? connect : withoutUnknownChroot(connect, owners);
   const bootstrapServer = prefersController?.(options) ? controllerOf(known, owners)?.controllerAddress : undefined;
   return bootstrapServer === undefined
     ? { ...given, profile: chooseOwner(known, owners) }

@@ -2,6 +2,7 @@
 import { mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { namesZooKeeper } from '../../../../src/tools/ottla/compose/exec-addresses.ts';
 import {
   BackgroundProcess,
   freePort,
@@ -107,6 +108,10 @@ test.each([
   ],
 ])('%s', async (line, stdout) => {
   expect(await compose(`exec ${line}`)).toMatchObject({ code: 0, stdout: expect.stringContaining(stdout) });
+});
+
+test("--authorizer-properties names the project's ZooKeeper", () => {
+  expect(namesZooKeeper('kafka-acls', ['--authorizer-properties', 'zookeeper.connect=zookeeper'])).toBe(true);
 });
 
 test('the schema tools find the registry by its name, as localhost, and without a URL', async () => {

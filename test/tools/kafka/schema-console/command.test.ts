@@ -98,6 +98,33 @@ test('Protobuf has a named message, and prints defaults in the order of the fiel
   expect((await consume('protobuf', 1, 'preserve.json.field.name=true')).stdout).toContain('unit_price');
 });
 
+test('the named Protobuf message is the record name of the subject', async () => {
+  const words = [
+    'value.schema=syntax = "proto3"; package p; message A {} message B {}',
+    'value.schema.full.name=p.B',
+    'value.subject.name.strategy=RecordNameStrategy',
+  ];
+  expect(await produce('protobuf', '{}', words)).toEqual(DONE);
+  expect(await latest('p.B')).toMatchObject({ version: 1 });
+});
+
+test('use.latest.version takes the last of several versions', async () => {
+  for (const type of ['int', 'double']) await produce('avro', '1', [`value.schema="${type}"`]);
+  expect(await produce('avro', '1.5', ['use.latest.version=true'])).toEqual(DONE);
+});
+
+test('a registered schema of another format is rejected', async () => {
+  await produce('avro', '{"total":1}', [ORDER]);
+  expect(await produce('protobuf', '', ['use.latest.version=true'])).toMatchObject(failure('is AVRO, not PROTOBUF'));
+});
+
+test.each([
+  ['key.schema="string"', DONE],
+  [`key.serializer=${KAFKA}ShortSerializer`, failure('key on line 1: an integer of 16 bits')],
+])('the unquoted key 32768 with %s', async (key, result) => {
+  expect(await produce('avro', '32768\t{"total":1}', [ORDER, 'parse.key=true', key])).toMatchObject(result);
+});
+
 test('JSON Schema is validated unless that is turned off', async () => {
   const lenient = 'json.fail.invalid.schema=false';
   expect(await produce('json-schema', '1', ['value.schema={"type":"string"}', lenient])).toEqual(DONE);

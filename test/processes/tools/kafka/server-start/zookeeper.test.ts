@@ -1,9 +1,10 @@
 /** Goal: a start script for ZooKeeper can check its health, create users and list znodes, before and after a broker has started. */
+import { readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
 import { type OttlaOptions, ottla } from '../../../../support/ottla.ts';
-import { freePort } from '../../../../support/processes.ts';
+import { freePort, repository } from '../../../../support/processes.ts';
 import { until } from '../../../../support/wait.ts';
 import { newMachine } from './machine.ts';
 
@@ -64,6 +65,7 @@ test("the controller in ZooKeeper's place serves the steps of a start script", a
     'ZK/kafka get /config/topics/t': '{"version":1,"config":{"retention.ms":"5"}}',
     'ZK ls /brokers/ids': '1: Node does not exist: /brokers/ids',
     'ZK/kafka get /brokers/ids/8': '1: Node does not exist',
+    'ZK ls /kaf': '1: Node does not exist',
     'ZK/kafka ls /consumers': /^1: .*not served/,
     'ZK/kafka rmr /brokers/topics/t': /^1: .*"rmr" is not supported/,
   }))
@@ -76,3 +78,18 @@ test("the controller in ZooKeeper's place serves the steps of a start script", a
   });
   expect(await tool('zookeeper-shell ZK/kafka', { stdin, terminal: true })).toMatchObject({ code: 0, stdout: '[t]\n' });
 }, 120_000);
+
+test('a ZooKeeper-era copy of server.properties runs alone, and is not purged for another chroot', async () => {
+  const { run, write, env } = newMachine();
+  const [zooKeeper, broker] = [`localhost:${await freePort()}`, `localhost:${await freePort()}`];
+  const edits = ['broker.id=5', `listeners=PLAINTEXT://${broker}`, 'log.dirs=logs', `zookeeper.connect=${zooKeeper}`];
+  write('server.properties', readFileSync(`${repository}/config/server.properties`, 'utf8'), ...edits);
+  await run('kafka-server-start.sh -daemon server.properties');
+  const codeOf = async (line: string, chroot: string) =>
+    (await ottla(`${line} --topic t --zookeeper ${zooKeeper}${chroot}`, { env })).code;
+  expect(await codeOf('kafka-topics --create --replica-assignment 5', '/other')).toBe(0);
+  for (const config of ['retention.ms=1', 'flush.ms=5,retention.bytes=1']) {
+    const line = `kafka-configs --alter --add-config ${config}`;
+    expect([await codeOf(line, '/other'), await codeOf(line, '')]).toEqual([1, 0]);
+  }
+});
