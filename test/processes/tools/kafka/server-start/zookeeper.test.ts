@@ -82,7 +82,13 @@ test("the controller in ZooKeeper's place serves the steps of a start script", a
 test('a ZooKeeper-era copy of server.properties runs alone, and is not purged for another chroot', async () => {
   const { run, write, env } = newMachine();
   const [zooKeeper, broker] = [`localhost:${await freePort()}`, `localhost:${await freePort()}`];
-  const edits = ['broker.id=5', `listeners=PLAINTEXT://${broker}`, 'log.dirs=logs', `zookeeper.connect=${zooKeeper}`];
+  const edits = [
+    'broker.id=5',
+    `listeners=PLAINTEXT://${broker},CONTROLLER://${zooKeeper}`,
+    `controller.quorum.bootstrap.servers=${zooKeeper}`,
+    'log.dirs=logs',
+    `zookeeper.connect=${zooKeeper}`,
+  ];
   write('server.properties', readFileSync(`${repository}/config/server.properties`, 'utf8'), ...edits);
   await run('kafka-server-start.sh -daemon server.properties');
   const codeOf = async (line: string, chroot: string) =>
