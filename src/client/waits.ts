@@ -152,7 +152,12 @@ export class Waits {
   timeout(wait: Wait, kafkaText: string, cause?: unknown): KafkaError {
     return this.ended(
       wait,
-      timeoutError(this.#client.environment.hasKafkaTexts === true ? kafkaText : wait.lastNews, cause),
+      timeoutError(
+        this.#client.environment.hasKafkaTexts === true
+          ? kafkaText
+          : (obstacleOf(this.#client, wait)?.text ?? wait.lastNews),
+        cause,
+      ),
     );
   }
 }

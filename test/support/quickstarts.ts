@@ -90,6 +90,9 @@ export async function playZooKeeperQuickstart(home: KafkaHome): Promise<void> {
   await servers[1]?.stop('SIGKILL');
   const describe = () => sh(`bin/kafka-topics.sh --describe --topic copied ${BROKER}`);
   await expect.poll(describe, { ...PATIENT, interval: 1000 }).toMatch(/Leader: 7\tReplicas: 1,7,0\tIsr: 7,0/);
+  expect(await sh('bin/kafka-topics.sh --list --zookeeper localhost:2181 2>&1')).toMatch(
+    /--bootstrap-server \w+:\d+,\w+:\d+[^,\d]/,
+  );
   const consume = `bin/kafka-console-consumer.sh ${BROKER} --topic copied --from-beginning --max-messages 1`;
   expect(await sh(`${consume} --consumer.config config/consumer.properties`)).toMatch(/^kept$/m);
 }

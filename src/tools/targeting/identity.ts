@@ -38,6 +38,13 @@ export function localPortsOf(clusterId: string, env: Env): { port: number; isRun
   return nodes.flatMap((node) => node.ports.map((port) => ({ port, isRunning: isAlive(node) })));
 }
 
+/** The addresses of a local target without those of its stopped brokers, about which a client would warn. */
+export function runningAddresses({ bootstrapServers, guard }: Target, env: Env): string {
+  const ports = localPortsOf(guard.clusterId ?? '', env).flatMap(({ port, isRunning }) => (isRunning ? port : []));
+  const running = bootstrapServers.split(',').filter((address) => ports.includes(parseHostPort(address)?.port ?? 0));
+  return running.join() || bootstrapServers;
+}
+
 /** @param allowsForeign true when a program that the registry does not know may serve the cluster */
 function strangerFinder(
   clusterId: string,

@@ -4,6 +4,7 @@ import { startBroker } from '../../../src/index.ts';
 import { clusters } from '../../broker/cluster-harness.ts';
 import { DelayingProxy } from '../../support/delaying-proxy.ts';
 import { fastForwardClock } from '../../support/fast-forward-clock.ts';
+import { IS_FULL_RUN } from '../../support/full-run.ts';
 import { ottlaWith } from '../../support/ottla.ts';
 import { until } from '../../support/wait.ts';
 import { COMMAND_LINES, prepare, withOptions } from './command-lines.ts';
@@ -52,10 +53,13 @@ test.each([1000, 6000])('every command finishes with a throttle time of %i ms', 
 
 test('a command whose time runs out names the quota', async () => {
   const { bootstrap } = await throttled(3_600_000);
-  const lines = ['groups describe billing', 'topics describe orders', 'consume orders -e', 'produce orders'];
+  const lines = ['groups describe billing', 'topics describe orders', 'consume orders -e'];
+  // A producer waits for the responses to its requests, until the broker closes the idle connection.
+  if (IS_FULL_RUN) lines.push('produce orders');
   const check = async (line: string): Promise<void> => {
     const { stderr } = await run(`${line} -X client.id=mine`, { address: bootstrap });
     expect.soft(stderr, line).toMatch(/throttles the client "mine" .* quota \(request_percentage\)/);
+    expect.soft(stderr, line).not.toContain('has not answered');
   };
   await Promise.all([...lines, 'doctor', 'kafka-consumer-groups --describe --group billing'].map(check));
 });

@@ -10,6 +10,7 @@ import { printLine } from '../../framework/render.ts';
 import { warn } from '../../framework/warnings.ts';
 import { LOCAL_BROKER } from '../../instances/local-broker.ts';
 import { settleTarget } from '../../targeting/announce.ts';
+import { runningAddresses } from '../../targeting/identity.ts';
 import { settingsOf, type Target } from '../../targeting/target.ts';
 import { mergedOptions, TargetError, type TargetOptions } from '../../targeting/words.ts';
 import { translateOptions, zooKeeperOption } from '../old-spellings/translate.ts';
@@ -176,7 +177,7 @@ export async function resolveTarget(
       return settingsOf(target, io.cwd);
     };
     if (isOurs || io.terminal.stderr) run.checkSettings = (used) => warnAboutReplaced(target, used, io);
-    return withAddress(target.bootstrapServers);
+    return withAddress(isClassic ? runningAddresses(target, io.env) : target.bootstrapServers);
   } catch (error) {
     if (!(error instanceof TextError)) throw error;
     // Each tool reports an unreadable file in its own way, and then connects to nothing.

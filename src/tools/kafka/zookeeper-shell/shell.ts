@@ -5,6 +5,7 @@ import { usageError } from '../../framework/error.ts';
 import { printLine } from '../../framework/render.ts';
 import { LOCAL_BROKER } from '../../instances/local-broker.ts';
 import { settleTarget } from '../../targeting/announce.ts';
+import { runningAddresses } from '../../targeting/identity.ts';
 import { settingsOf } from '../../targeting/target.ts';
 import { withAdmin } from '../admin/admin-session.ts';
 import { terse } from '../runner/failures.ts';
@@ -37,8 +38,10 @@ async function znodesOfCluster(connect: string, path: string, io: CommandContext
   const target = await settleTarget(question, { isAssumed, imitatesKafka: true }, io);
   const properties = settingsOf(target, io.cwd);
   const protocol = properties.get('security.protocol') ?? 'PLAINTEXT';
-  return withAdmin(io, { bootstrapServer: target.bootstrapServers, properties }, (admin) =>
-    readZnodes(admin, protocol, path),
+  return withAdmin(
+    io,
+    { bootstrapServer: profile ? runningAddresses(target, io.env) : target.bootstrapServers, properties },
+    (admin) => readZnodes(admin, protocol, path),
   );
 }
 

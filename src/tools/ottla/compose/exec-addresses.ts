@@ -23,7 +23,11 @@ export function firstBrokerIn(words: readonly string[]): string | undefined {
   const lists = words.map((word, i) =>
     ADDRESS_OPTION.test(words[i - 1] ?? '') ? word : ADDRESS_PROPERTY.exec(word)?.[0],
   );
-  return lists.find(Boolean)?.trim().split(/[,\s]/)[0];
+  // The --broker-list of kafka-reassign-partitions has ids.
+  return lists
+    .find((list) => list && !/^[\d,\s]+$/.test(list))
+    ?.trim()
+    .split(/[,\s]/)[0];
 }
 
 export function namesZooKeeper(tool: string, words: readonly string[]): boolean {

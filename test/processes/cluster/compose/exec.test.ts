@@ -22,6 +22,7 @@ const compose = (line: string, input = '') => ottla('ottla', [...PROJECT, ...lin
 beforeAll(async () => {
   const [port, registryPort] = [await freePort(), await freePort()];
   const environment = {
+    KAFKA_BROKER_ID: 1,
     KAFKA_LISTENERS: `IN://:9092,OUT://:${port}`,
     KAFKA_ADVERTISED_LISTENERS: `IN://broker:9092,OUT://localhost:${port}`,
     KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: 'IN:PLAINTEXT,OUT:PLAINTEXT',
@@ -40,6 +41,7 @@ beforeAll(async () => {
     },
   };
   mkdirSync(cwd);
+  writeFileSync(join(cwd, 'topics.json'), JSON.stringify({ version: 1, topics: [{ topic: 'first' }] }));
   writeFileSync(join(cwd, 'int.avsc'), '"int"');
   writeFileSync(join(cwd, 'stack.yaml'), JSON.stringify({ services }));
   expect(await compose('up -d')).toMatchObject({ code: 0 });
@@ -95,6 +97,10 @@ test('a piped script does not run on this machine, and the suggested command wor
 });
 
 test.each([
+  [
+    'broker kafka-reassign-partitions --zookeeper zookeeper:2181 --generate --broker-list 1 --topics-to-move-json-file topics.json',
+    'Proposed',
+  ],
   ['zookeeper zookeeper-shell localhost:2181 ls /brokers/topics', 'first'],
   [
     'broker kafka-topics --zookeeper=zookeeper:2181 --alter --topic first --config retention.ms=9000000',
