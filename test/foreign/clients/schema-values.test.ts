@@ -51,7 +51,9 @@ test.skipIf(isMissing(python, 'jq'))('ottla and the serializers agree', { timeou
   const misfits: { schema: string; value: string }[] = JSON.parse(readFileSync(misfitsFile, 'utf8'));
   expect(misfits.length).toBeGreaterThan(seeds.length);
   for (const { schema, value } of misfits) {
-    expect(() => jsonSchemaFormat.parse(schema, []).fromJson(value), `${schema} ${value}`).toThrow('is needed');
+    expect(() => jsonSchemaFormat.parse(schema, []).fromJson(value), `${schema} ${value}`).toThrow(
+      /is needed|not allowed by the schema/,
+    );
   }
 });
 

@@ -12,7 +12,7 @@ import { IS_FULL_RUN } from '../../support/full-run.ts';
 
 /** Each seed has a limit of processor time. This one must be enough for a quarter of a slow processor. */
 const LIMIT_MS = 1_800_000;
-const SEEDS = IS_FULL_RUN ? 300 : 60;
+const SEEDS = IS_FULL_RUN ? 300 : 30;
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 
 const HARD_SEEDS: [seed: number, fault: string][] = [

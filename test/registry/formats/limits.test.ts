@@ -27,7 +27,9 @@ test.each([
 ])('JSON Schema %s takes %s and refuses the other value', (text, right, wrong) => {
   const schema = jsonSchemaFormat.parse(text, []);
   expect(schema.fromJson(right).toString()).toBe(right);
-  expect(() => schema.fromJson(wrong)).toThrow('is needed');
+  expect(() => schema.fromJson(wrong)).toThrow(
+    text.includes('Properties":false') ? 'not allowed by the schema' : 'is needed',
+  );
 });
 
 test('a pattern that needs backtracking ends, and a member cannot be there twice', () => {

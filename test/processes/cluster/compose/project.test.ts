@@ -479,7 +479,10 @@ test('--zookeeper with the published port reaches the project, and fails while i
   );
   const list = () => ottla('kafka-topics', ['--zookeeper', `localhost:${published}`, '--list']);
   await output('up', '-d');
-  expect(await list()).toMatchObject({ code: 0, stderr: expect.stringContaining(`:${port} instead`) });
+  expect(await list()).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining(`--bootstrap-server localhost:${port})`),
+  });
   await output('stop');
   expect(await list()).toMatchObject({ code: 1, stderr: expect.stringContaining('has no running broker') });
 });
