@@ -1,4 +1,7 @@
-/** A call as the library, HTTP and the commands see it: its fields, its route and its code. `calls.ts` lists all of them. */
+/**
+ * The definition of a test API call, shared by the library, HTTP and the CLI: input fields, route and handler.
+ * `calls.ts` lists all calls.
+ */
 import type { JsonSchema } from '@valibot/to-json-schema';
 import * as v from 'valibot';
 import { KafkaError } from '../base/kafka-error.ts';
@@ -14,14 +17,23 @@ export interface Call<F extends Fields = Fields, Output = unknown> {
   /** One sentence for openapi.json. */
   readonly summary: string;
   readonly method: 'GET' | 'POST' | 'DELETE';
-  /** The path below `/ottla/v1`. A part such as `:topic` is a field; the other fields are in the body of a POST, else in the query. */
+  /**
+   * The path below `/ottla/v1`. A segment such as `:topic` is a field; the other fields go in the body of a POST,
+   * otherwise in the query.
+   */
   readonly path: string;
-  /** True when the call destroys data or disturbs clients. Over HTTP, a broker with kept data rejects it unless its start allowed it. */
+  /**
+   * True when the call destroys data or disrupts clients. Over HTTP, a persistent broker rejects it unless it was
+   * enabled at startup.
+   */
   readonly disturbs: boolean;
   readonly fields: F;
-  /** The schema of the result, for openapi.json. The result is an object that JSON can hold. */
+  /** The schema of the result, for openapi.json. The result is a JSON-serializable object. */
   readonly output: v.GenericSchema<unknown, Output>;
-  /** Converts the text of a body, for fields that `JSON.parse` would change. Its result replaces the parsed fields of the same names. */
+  /**
+   * Parses the fields that `JSON.parse` would alter from the raw body. The result overrides the parsed fields of the
+   * same names.
+   */
   readonly exactFields?: (body: string) => Readonly<Record<string, unknown>>;
   /** Widens the body in openapi.json by the forms that `exactFields` accepts. */
   readonly bodySchema?: (ofFields: JsonSchema) => JsonSchema;
@@ -35,13 +47,13 @@ export function defineCall<F extends Fields, Output>(call: Call<F, Output>): Cal
 }
 
 /**
- * Checks the fields that a user gave. Throws KafkaError INVALID_REQUEST with the name of the first wrong one. The message of a
- * schema continues the words "FIELD must be"; `fields.ts` has such schemas.
+ * Validates user input. Throws KafkaError INVALID_REQUEST, naming the first invalid field. A schema's message must
+ * complete "FIELD must be"; `fields.ts` has such schemas.
  */
 export function checkFields<F extends Fields>(what: string, fields: F, input: unknown, show = shown): InputOf<F> {
   const { issues, output } = v.safeParse(objectOf(fields), input);
   if (issues === undefined) return output;
-  // A misspelled field is also a missing one, and its spelling is the better hint.
+  // A misspelled field is reported as both unknown and missing; unknown gives the better hint.
   const issue: v.GenericIssue =
     issues.find(({ type, expected }) => type === 'strict_object' && expected === 'never') ?? issues[0];
   throw new KafkaError('INVALID_REQUEST', issueText(what, fields, issue, show));

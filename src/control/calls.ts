@@ -1,4 +1,4 @@
-/** All calls by their names in the library. The HTTP routes and openapi.json are made from this table. */
+/** All test API calls, by their library names. The HTTP routes and openapi.json are generated from this table. */
 
 import { type Call, invoke } from './call.ts';
 import { FAULT_CALLS } from './faults/calls.ts';

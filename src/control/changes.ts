@@ -1,4 +1,6 @@
-/** The operations as the test calls use them: a change returns when it is done and every broker knows it, and throws otherwise. */
+/**
+ * Admin operations for the test API. Each returns once the change has propagated to every broker, and throws otherwise.
+ */
 import { causesOf } from '../base/errors.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import type { KafkaClient } from '../client/index.ts';
@@ -9,7 +11,10 @@ import { topicsAt } from '../operations/facts.ts';
 import { type ChangeFailure, type Ending, reportOf, throwUnlessDone } from '../operations/outcome.ts';
 import type { Session } from './session.ts';
 
-/** Runs a call that changes one topic, and gives its error an `outcome`. An error from outside the operation comes from a check. */
+/**
+ * Runs a call that changes one topic, and adds an `outcome` to its error. An error without one was thrown by
+ * validation.
+ */
 export function withOutcome<T>(session: Session, work: (client: KafkaClient) => Promise<T>): Promise<T> {
   return session.withClient(work).catch((error: unknown) => {
     if (!(error instanceof KafkaError)) throw error;
@@ -23,17 +28,17 @@ export function withOutcome<T>(session: Session, work: (client: KafkaClient) => 
 /** The ids of topics, by name. */
 export type TopicIds = ReadonlyMap<string, string>;
 
-/** The topics among the names that exist now. The client also learns their partitions. */
+/** The ids of the named topics that exist. Also refreshes the client's metadata for them. */
 export async function topicIdsOf(client: KafkaClient, names: readonly string[]): Promise<TopicIds> {
   return new Map(Array.from(await topicsAt(client, names), ([name, { id }]) => [name, id]));
 }
 
-/** Deletes those of some topics that exist. */
+/** Ignores topics that do not exist. */
 export async function deleteEverywhere(client: KafkaClient, names: readonly string[]): Promise<void> {
   await deleteByIds(client, await topicIdsOf(client, names));
 }
 
-/** Deletes exactly these topics. Another one may take the name at any time, for example because a connected client asks for it. */
+/** Deletes by id, because a topic can be recreated under the same name at any time, for example by auto-creation. */
 export async function deleteByIds(client: KafkaClient, topics: TopicIds): Promise<void> {
   const items = Array.from(topics, ([name, id]) => ({ name, id }));
   throwUnlessDone(await planDeletionOf({ client }, items, true).apply());
@@ -50,7 +55,7 @@ function throwUnlessChanged(
   );
 }
 
-/** A topic that is gone is no error. */
+/** Ignores topics that no longer exist. */
 export async function alterEverywhere(client: KafkaClient, changes: ConfigChanges): Promise<void> {
   const isGone = ({ errorName }: ChangeFailure): boolean => errorName === 'UNKNOWN_TOPIC_OR_PARTITION';
   throwUnlessChanged(client, await setConfigs({ client }, changes), isGone);
@@ -60,7 +65,7 @@ export async function growEverywhere(client: KafkaClient, counts: PartitionCount
   throwUnlessChanged(client, await addPartitions({ client }, counts));
 }
 
-/** A group that has got members in the meantime stays. */
+/** Skips groups that have gained members in the meantime. */
 export async function deleteEmptyGroups(client: KafkaClient, ids: readonly string[]): Promise<void> {
   const items = ids.map((name) => ({ name }));
   throwUnlessDone(

@@ -20,11 +20,11 @@ const PATIENTLY = { timeoutMs: 30_000 };
 /** Options of `clear`. */
 export interface ClearOptions {
   /**
-   * True to remove the schemas of the registry, too. The next schema gets the id 1 again, so serializers that remember ids must be
-   * created again. The default is false.
+   * True to remove the Schema Registry's schemas too. Ids restart at 1, so serializers that cache ids must be
+   * recreated. The default is false.
    */
   readonly schemas?: boolean;
-  /** True to write the seeds again afterwards, and the first records of the option `topics`. The default is false. */
+  /** True to write the seeds and the initial records of the `topics` option again afterwards. The default is false. */
   readonly reseed?: boolean;
 }
 
@@ -40,8 +40,9 @@ export function checkClear(options: ClearOptions): void {
 }
 
 /**
- * Removes the faults, the records of all topics except Kafka's internal ones, and all groups without members. By default the
- * schemas stay, because serializers remember their ids. With OTTLA_USE it touches only what the run owns.
+ * Removes the faults, the records of all non-internal topics, and all empty groups. Schemas are kept by default,
+ * because serializers cache their ids. On an external cluster (OTTLA_USE) it touches only resources that this test run
+ * owns.
  */
 export async function clear(session: Session, options: ClearOptions): Promise<void> {
   session.checkOpen();
@@ -50,9 +51,9 @@ export async function clear(session: Session, options: ClearOptions): Promise<vo
   await inTurn(session, async () => {
     if (options.reseed) await (await import('./seeds/reseed.ts')).reseed(session, options);
     else await session.withClient((client) => clearWith(session, client, options));
-    // The doctor must blame no test for the records that are gone, or for the offsets of a seed.
+    // Keeps the doctor from reporting the deleted records or the seeded offsets against a test.
     if (use === undefined) await forgetEverywhere(session);
-    // No start may bring back the seeds of an earlier call now.
+    // A restart must not resume the pending seeds of an earlier call.
     dropPending(session.target);
   });
 }
@@ -62,7 +63,7 @@ async function forgetEverywhere({ target }: Session): Promise<void> {
   await Promise.allSettled(target.brokers().map(({ operations }) => operations.forget()));
 }
 
-/** The work of {@link clear} without a reseed. */
+/** {@link clear} without the reseed. */
 export async function clearWith(
   session: Session,
   client: KafkaClient,
@@ -77,9 +78,9 @@ export async function clearWith(
   const [disks] = await Promise.all([fullDisks(session), keepsFaults || forgetEverywhere(session)]);
   await makeRoom(session, disks);
   try {
-    // This asks every broker, so it also waits until the cluster has noticed a killed one.
+    // This queries every broker, so it also waits until the cluster has detected a killed one.
     await abortTransactions(client);
-    // A registry notices that its topic is a new one, and starts again without schemas.
+    // The Schema Registry detects that its topic was recreated, and resets.
     const clearSchemas = deleteEverywhere(client, schemas ? [SCHEMAS_TOPIC] : []);
     await Promise.all([removeRecords(session, client), clearGroups(client), clearSchemas]);
   } catch (error) {

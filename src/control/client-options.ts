@@ -34,7 +34,7 @@ export function clientOptionsOf(target: Target, userName?: string): ClientOption
   const own = { ...access, users: user === undefined ? [] : [user] };
   const { caFile, tls } = access;
   const ca = caFile === undefined ? undefined : readFileSync(caFile, 'utf8');
-  // A real Kafka may offer only the mechanism that its settings name.
+  // An external cluster may support only the configured mechanism.
   const given = target.use?.properties;
   const mechanism = given?.get('sasl.mechanism');
   const kafkajsMechanism = (mechanism?.toLowerCase() ?? 'scram-sha-512') as 'scram-sha-512';

@@ -8,7 +8,7 @@ import { clientProperties } from '../security/setup/client-settings.ts';
 import { remoteBroker } from './remote.ts';
 import type { Target } from './target.ts';
 
-/** A cluster as the process sees it that owns its nodes. It authenticates as the first user. */
+/** The TestCluster for the process that owns the cluster's nodes. It authenticates as the first user. */
 export function clusterTarget(cluster: Cluster, nodes: NodeControl): Target {
   const running = (): ClusterNode[] =>
     nodes.nodes.filter(({ port, state }) => port !== undefined && state === 'running');

@@ -1,8 +1,11 @@
-/** Schemas for the fields of calls. Each has its meaning for openapi.json, and messages that continue "FIELD must be". */
+/**
+ * Schemas for the input fields of calls. Each has a description for openapi.json, and messages that complete "FIELD
+ * must be".
+ */
 import * as v from 'valibot';
 import { DEFAULT_TIMEOUT_MS } from './waiting.ts';
 
-/** Kafka's protocol has no longer strings. */
+/** The maximum length of a string in the Kafka protocol. */
 const MAX_NAME_LENGTH = 32_767;
 const MAX_INT32 = 0x7fffffff;
 
@@ -38,7 +41,7 @@ export function listOf<Input, Output>(
   return v.pipe(v.array(item, 'a list'), v.description(meaning));
 }
 
-/** valibot takes a list for an object. */
+/** valibot accepts an array as an object. */
 function refusingLists<Schema extends v.GenericSchema & { readonly message: string }>(schema: Schema): Schema {
   const refusal = v.never(schema.message);
   const run: v.GenericSchema['~run'] = (dataset, config) =>
@@ -51,7 +54,7 @@ export function objectOf<F extends v.ObjectEntries>(fields: F): v.StrictObjectSc
   return refusingLists(v.strictObject(fields, `an object with the fields ${Object.keys(fields).join(', ')}`));
 }
 
-/** An object with any names. */
+/** An object with arbitrary keys. */
 export function mapOf<Value>(meaning: string, value: v.GenericSchema<Value>): v.GenericSchema<Record<string, Value>> {
   return v.pipe(refusingLists(v.record(v.string(), value, 'an object')), v.description(meaning));
 }
@@ -61,7 +64,7 @@ export const timeoutMs = v.optional(wholeNumber('The timeout of the wait.'), DEF
 /** The result of a call that only has an effect. */
 export const nothing = v.object({});
 
-/** The field of a result that is there only when the input was doubtful. */
+/** A result field that is present only when the input was ambiguous. */
 export const WARNINGS = v.optional(
   v.pipe(v.array(v.string()), v.readonly(), v.description('Warnings about ambiguous input.')),
 );

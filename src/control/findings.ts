@@ -15,7 +15,7 @@ const REFUSALS: ReadonlySet<string> = new Set<ClientProblemKind>([
   'not-allowed',
 ]);
 
-/** The note in the place of the findings of a broker that does not answer in time. */
+/** Replaces the findings of a broker that does not respond in time. */
 export const SILENT_DOCTOR: Finding = {
   rule: 'not-examined',
   severity: 'note',
@@ -25,7 +25,7 @@ export const SILENT_DOCTOR: Finding = {
   command: null,
 };
 
-/** The findings of the doctors of all running brokers, each once. */
+/** The doctor findings of all running brokers, deduplicated. */
 export async function findings(session: Session, patienceMs = PATIENCE_MS): Promise<Finding[]> {
   const { target, clock } = session;
   let giveUp = (): void => {};
@@ -36,12 +36,12 @@ export async function findings(session: Session, patienceMs = PATIENCE_MS): Prom
   const timer = clock.schedule(patienceMs, giveUp);
   const ask = () => Promise.all(doctors.map((it) => Promise.race([it.findings().catch(() => [SILENT_DOCTOR]), none])));
   const found = await session.using({ close: giveUp }, ask).finally(() => timer.cancel());
-  // All brokers judge all groups, each a moment later than the other.
+  // Every broker reports the status of every group, at slightly different times, so the messages can differ.
   const keyOf = (it: Finding): string => (isVerdict(it) ? `${it.rule} ${it.about.group}` : it.sentence);
   return [...new Map(found.flat().map((finding) => [keyOf(finding), finding])).values()];
 }
 
-/** True for a finding about records that a group never gets or has given up. A failed test may have waited for their results. */
+/** True for a finding about records that a group never received or has dropped, which may explain a failed wait. */
 export function isAboutMissedRecords({ rule }: Finding): boolean {
   return ['records-skipped', 'records-deleted-unread', 'records-dropped', 'shared-client-id'].includes(rule);
 }
@@ -54,7 +54,10 @@ export function isRefusal({ rule }: Finding): boolean {
   return REFUSALS.has(rule);
 }
 
-/** A sentence for each rejected client, the newest last. A broker has those since `clear`, a cluster those among the findings. */
+/**
+ * One message per rejected client, newest last. A single broker reports those since `clear`; for a cluster they come
+ * from the findings.
+ */
 export async function refusalsAmong({ target }: Session, found: readonly Finding[]): Promise<string[]> {
   if (target.kind === 'cluster') return found.filter(isRefusal).map(({ sentence }) => sentence);
   const problems = await Promise.all(target.brokers().map(({ operations }) => operations.clientProblems()));

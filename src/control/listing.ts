@@ -1,6 +1,6 @@
-/** The result of a call that is one list of any length: `{ NAME: [...] }`. Its items arrive in pieces, none of which is empty. */
+/** A streamed call result of the form `{ NAME: [...] }`. Its items arrive in non-empty chunks. */
 export class Listing {
-  /** The result as an object, when it has at most one piece. */
+  /** The complete result, when it has at most one chunk. */
   readonly whole: object | undefined;
   readonly #name: string;
   readonly #pieces: AsyncIterable<readonly object[]>;
@@ -11,7 +11,7 @@ export class Listing {
     this.whole = whole;
   }
 
-  /** Reads the first pieces, so that an early failure is an ordinary error. */
+  /** Reads the first chunks eagerly, so that an early failure is an ordinary error response. */
   static async open<T>(name: string, pieces: AsyncGenerator<T[], void>, toJson: (item: T) => object): Promise<Listing> {
     const first: object[][] = [];
     while (first.length < 2) {
@@ -30,7 +30,10 @@ export class Listing {
     return new Listing(name, all(), first.length < 2 ? { [name]: first[0] ?? [] } : undefined);
   }
 
-  /** Together, these are the text of `JSON.stringify` with this indentation. The list is only closed after its last item. */
+  /**
+   * Concatenated, the chunks equal the output of `JSON.stringify` with this indentation. The array is closed only after
+   * its last item.
+   */
   async *texts(indentation = ''): AsyncGenerator<string> {
     const textOf = (items: readonly object[]): string => JSON.stringify({ [this.#name]: items }, null, indentation);
     const end = indentation === '' ? ']}' : `\n${indentation}]\n}`;

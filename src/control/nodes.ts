@@ -1,4 +1,4 @@
-/** The calls for the processes of a local cluster. */
+/** The test API calls that list, stop, start and partition the nodes of a local cluster. */
 import * as v from 'valibot';
 import { KafkaError } from '../base/kafka-error.ts';
 import type { NodeControl, NodeVerb } from '../cluster/node-control.ts';
@@ -25,7 +25,7 @@ const output = v.object({
   ),
 });
 
-/** Runs a change, and returns the nodes as they are then. */
+/** Applies a change, and returns the resulting node states. */
 async function changing(
   { target }: Session,
   change: (control: NodeControl) => unknown,

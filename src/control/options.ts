@@ -1,10 +1,10 @@
-/** Texts for options and fields that a call does not have. */
+/** Error messages for unknown options and fields. */
 import { KafkaError } from '../base/kafka-error.ts';
 import { closest, sameName } from '../base/text/closest.ts';
 
 const MAX_SHOWN_LENGTH = 200;
 
-/** A value that a user gave, for a message. */
+/** Formats user input for an error message, truncated. */
 export function shown(value: unknown): string {
   const isPlain = typeof value !== 'string' && (typeof value !== 'object' || value === null);
   const text = isPlain
@@ -15,11 +15,11 @@ export function shown(value: unknown): string {
 
 /** The known name that a user probably meant. */
 export function meantName(word: string, known: readonly string[]): string | undefined {
-  // Any two short words are near each other.
+  // Any two short names are within the edit distance.
   return sameName(word, known) ?? (word.length > 2 ? closest(word.slice(0, 100), known)[0] : undefined);
 }
 
-/** A text for each name in `options` that is not in `known`. */
+/** An error message for each name in `options` that is not in `known`. */
 export function unknownOptions(what: string, options: object, known: readonly string[]): string[] {
   return Object.keys(options)
     .filter((name) => !known.includes(name))
@@ -35,7 +35,7 @@ export function unknownOption(what: string, options: object, known: readonly str
   return unknownOptions(what, options, known)[0];
 }
 
-/** Throws KafkaError INVALID_REQUEST for options of a call that it does not have. */
+/** Throws KafkaError INVALID_REQUEST for unknown options. */
 export function checkOptions(call: string, options: object, known: readonly string[]): void {
   const isObject = typeof options === 'object' && options !== null;
   const wrong = isObject

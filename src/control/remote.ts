@@ -1,4 +1,6 @@
-/** Carries operations to brokers. Those for other processes travel by HTTP; `http/routes.ts` is the other end. */
+/**
+ * Dispatches operations to brokers, over HTTP when they run in another process. `http/routes.ts` is the server side.
+ */
 
 import { messageOf } from '../base/errors.ts';
 import { parseObject } from '../base/json-object.ts';
@@ -11,17 +13,21 @@ import { hasReason } from '../network/errors.ts';
 import type { AsyncOperations, BrokerHandle } from './target.ts';
 
 export const OPERATIONS_PATH = '/_/steer/';
-/** The header with which the process that owns a cluster proves itself. */
+/** The header with which a cluster's launcher authenticates. */
 export const KEY_HEADER = 'x-ottla-key';
 /** The hidden member of the library's `Broker` that holds its {@link BrokerHandle}, for the setups of test runners. */
 export const BROKER_HANDLE = Symbol('ottla.broker-handle');
 const OPERATION_TIMEOUT_MS = 60_000;
 const DOCTOR_TIMEOUT_MS = 10_000;
-/** A verdict does without the account of a frozen broker. */
+/** Short, because a group's status can be computed without the diagnostics of a paused broker. */
 const ACCOUNT_TIMEOUT_MS = 2000;
 
-/** All operations of a broker. One that disturbs clients or shows secrets is guarded by `--allow-control`. */
+/**
+ * All broker operations, by wire name; BrokerOperations documents them. Those that disrupt clients or expose secrets
+ * need `--allow-control`.
+ */
 export const OPERATIONS: Readonly<Record<keyof BrokerOperations, 'open' | 'guarded'>> = {
+  // Broker diagnostics.
   account: 'open',
   clientProblems: 'open',
   faults: 'open',
@@ -30,6 +36,7 @@ export const OPERATIONS: Readonly<Record<keyof BrokerOperations, 'open' | 'guard
   addFault: 'guarded',
   failRequests: 'guarded',
   removeFaults: 'guarded',
+  // Clears faults, recorded requests and diagnostics.
   forget: 'guarded',
   viewState: 'guarded',
   viewTopic: 'guarded',
@@ -42,6 +49,7 @@ export const OPERATIONS: Readonly<Record<keyof BrokerOperations, 'open' | 'guard
   groupType: 'guarded',
   rebalance: 'guarded',
   expireMember: 'guarded',
+  // These three handle stale group members left by an earlier test.
   letMembersYield: 'guarded',
   doubtMembers: 'guarded',
   trustMembers: 'guarded',
@@ -50,7 +58,7 @@ export const OPERATIONS: Readonly<Record<keyof BrokerOperations, 'open' | 'guard
   expireLocks: 'guarded',
 };
 
-/** Makes the methods of a broker from a function that carries the name of an operation and its input. */
+/** Builds a proxy that passes each operation's name and input to `send`. */
 export function operationsBy(send: (name: keyof BrokerOperations, input: never) => Promise<unknown>): AsyncOperations {
   const names = Object.keys(OPERATIONS) as (keyof BrokerOperations)[];
   return Object.fromEntries(names.map((name) => [name, (input: never) => send(name, input)])) as AsyncOperations;
@@ -63,7 +71,7 @@ export function localOperations(operations: BrokerOperations): AsyncOperations {
   );
 }
 
-/** Asks brokers for their accounts. One that is down, is older, or does not let the user see them is left out. */
+/** Queries brokers for their diagnostics. Skips a broker that is down, too old, or denies access. */
 export function accountsOf(
   brokers: readonly Pick<BrokerHandle, 'operations'>[],
   onMissing: (error: unknown) => [] = () => [],
@@ -72,7 +80,7 @@ export function accountsOf(
     (await Promise.all(brokers.map(({ operations }) => operations.account(question).catch(onMissing)))).flat();
 }
 
-/** The error in an answer of `/ottla/v1` or of an operation. */
+/** Parses the error response of `/ottla/v1` or of an operation. */
 export function errorIn(body: string): KafkaError {
   const { errorName = 'UNKNOWN_SERVER_ERROR', message, error, outcome } = parseObject(body) ?? {};
   const failure = new KafkaError(String(errorName), String(message ?? error ?? body.trim()));
@@ -104,7 +112,7 @@ export async function sendOperation(receiver: Receiver, path: string, input: unk
   return parseObject(response.body)?.['output'];
 }
 
-/** @param key the key of the cluster's launcher, which may run guarded operations although the data is kept */
+/** @param key the key of the cluster's launcher, which may run guarded operations even on persistent brokers */
 export function remoteBroker(id: number, reach: () => Promise<HttpTarget>, key = ''): BrokerHandle {
   const send = async (operation: string, input: unknown): Promise<unknown> => {
     const timeoutMs = operation === 'account' ? ACCOUNT_TIMEOUT_MS : OPERATION_TIMEOUT_MS;

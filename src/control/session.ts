@@ -8,13 +8,13 @@ import { withCause } from '../inspect/cause.ts';
 import type { Target } from './target.ts';
 
 const API_TIMEOUT_MS = 10_000;
-/** A frozen broker does not answer; then another one is asked. */
+/** Short, so that a request to a paused broker soon fails over to another. */
 const REQUEST_TIMEOUT_MS = 2500;
-/** A real Kafka may be far away or busy, so it gets Kafka's usual time, or the `request.timeout.ms` of the user. */
+/** An external cluster may be remote or busy, so it gets Kafka's default, or the user's `request.timeout.ms`. */
 const REAL_KAFKA_TIMEOUT_MS = 30_000;
 
 const FAILOVER = 'Their partitions and groups move after some seconds, if a majority of the controllers runs.';
-/** The errors that name the absent nodes already. */
+/** The errors that already list the nodes that are down. */
 const explained = new WeakSet<KafkaError>();
 
 /** A client that a call uses. */
@@ -38,7 +38,9 @@ function withAbsentNodes(error: unknown, { nodes }: Target): unknown {
   return named;
 }
 
-/** Gives calls their Kafka clients, and ends them all at once: when the broker closes, or when the caller has gone. */
+/**
+ * Creates the Kafka clients of test API calls, and closes them all when the broker closes or the caller disconnects.
+ */
 export class Session {
   readonly target: Target;
   readonly clock: Clock;
@@ -81,7 +83,7 @@ export class Session {
     return withClientId(withOwnDefaults(Object.entries(timeouts), given), CONTROL_CLIENT_ID);
   }
 
-  /** Runs work that uses a client. {@link end} closes the client, and the work then fails. */
+  /** Runs an action that uses a client. {@link end} closes the client, which makes the action fail. */
   async using<T>(client: Closable, work: () => Promise<T>): Promise<T> {
     this.#clients.add(client);
     try {
@@ -95,7 +97,7 @@ export class Session {
     }
   }
 
-  /** Does the same for work that gives its result in pieces, and closes the client when the caller takes no more of them. */
+  /** Like {@link using}, for a streamed result. Closes the client when the caller stops iterating. */
   async *streaming<T>(client: Closable, pieces: AsyncIterable<T>): AsyncGenerator<T, void> {
     this.#clients.add(client);
     try {
@@ -110,7 +112,7 @@ export class Session {
     }
   }
 
-  /** Runs work with a new admin client. */
+  /** Runs an action with a new admin client. */
   async withClient<T>(
     work: (client: KafkaClient) => Promise<T>,
     settings: readonly [string, string][] = [],

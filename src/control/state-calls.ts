@@ -1,4 +1,7 @@
-/** The calls about a broker as a whole, and the wait for a group. Their code is apart, because the library runs it without schemas. */
+/**
+ * The definitions of the broker-wide calls and `waitForGroup`. The implementations are separate, because the library
+ * runs them without valibot.
+ */
 import * as v from 'valibot';
 import { packageVersion } from '../base/package-version.ts';
 import { describeCluster } from '../client/admin/cluster/cluster.ts';

@@ -1,4 +1,7 @@
-/** The broker or cluster that the calls work on. The library, the routes and the commands each make their own. This file has only types. */
+/**
+ * The broker or cluster that test API calls act on. The library, the HTTP routes and the CLI each build their own. This
+ * file has only types.
+ */
 import type { BrokerOperations } from '../broker/operations.ts';
 import type { ClientEnvironment, KafkaClient } from '../client/index.ts';
 import type { Cuts } from '../cluster/faults/cuts.ts';
@@ -14,41 +17,41 @@ export type AsyncOperations = {
   ) => Promise<Awaited<ReturnType<BrokerOperations[Name]>>>;
 };
 
-/** A broker of ottla that runs. */
+/** A running ottla broker. */
 export interface BrokerHandle {
   readonly id: number;
   readonly operations: AsyncOperations;
-  /** The findings of its doctor, who knows the clients of this broker. */
+  /** The doctor's findings on this broker, which cover its clients. */
   findings(): Promise<readonly Finding[]>;
 }
 
-/** The Kafka of OTTLA_USE, in which a run of tests is a guest. */
+/** The external cluster that OTTLA_USE names. A test run may share it with other users. */
 export interface RealKafka {
   readonly address: string;
   /** The value of the config that marks the topics of this run. */
   readonly mark: string;
-  /** A temporary directory for the run's notes. */
+  /** A temporary directory for the run's state files. */
   readonly folder: string;
-  /** The settings of its clients, with the login. */
+  /** The client properties, including credentials. */
   readonly properties: ReadonlyMap<string, string>;
-  /** Tells the user about something that the run leaves alone, because it may be somebody else's. */
+  /** Warns about a resource that the run leaves alone, because it may not own it. */
   warn(sentence: string): void;
 }
 
 export interface Target {
   readonly kind: 'broker' | 'cluster';
-  /** The address and the logins for the user's own clients. It names all brokers, also those that are down now. */
+  /** The bootstrap servers and credentials for the user's clients. Includes brokers that are down. */
   forClients(): { readonly bootstrapServers: string; readonly access: Access };
   /** The settings of the calls' Kafka clients, with `bootstrap.servers`. They are read for each call, because brokers come and go. */
   clientProperties(): Iterable<readonly [string, string]>;
   readonly clientEnvironment?: Partial<ClientEnvironment>;
-  /** The brokers that can answer now. The one that serves the call comes first. With OTTLA_USE it throws KafkaError. */
+  /** The running brokers, starting with the one that serves the call. Throws KafkaError for an external cluster. */
   brokers(): readonly BrokerHandle[];
-  /** Replaces the doctors of the {@link brokers}, for a Kafka whose brokers cannot be asked one by one. */
+  /** Replaces the findings of the {@link brokers}, for a cluster whose brokers cannot be queried individually. */
   examine?(): Promise<readonly Finding[]>;
-  /** Replaces the accounts of the {@link brokers} in the same way. */
+  /** Replaces the diagnostics of the {@link brokers} in the same way. */
   accounts?(client: KafkaClient): AccountSource;
-  /** The directory in which the broker, or the whole cluster, remembers its seeds. */
+  /** The directory in which the broker or cluster stores its seeds and snapshots. */
   readonly folder?: () => string;
   /** Undefined for brokers that ottla has started. */
   readonly use?: RealKafka | undefined;
@@ -56,6 +59,6 @@ export interface Target {
   readonly nodes?: NodeControl | undefined;
   /** The time of the last write of the {@link nodes} before their start; undefined unless all of them were stopped. */
   readonly idleSinceMs?: number | undefined;
-  /** The cuts in the network between the {@link nodes}. */
+  /** The network partitions between the {@link nodes}. */
   readonly cuts?: Pick<Cuts, 'of' | 'set'> | undefined;
 }

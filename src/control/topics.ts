@@ -19,7 +19,7 @@ import { withShortForm } from './topic-form.ts';
 import { claimTopics, createOwnTopics, deleteOwnTopics, ownTopics } from './use/ownership.ts';
 
 const MAX_REPLICAS = 0x7fff;
-/** JSON cannot hold a larger whole number exactly. */
+/** JSON cannot represent a larger integer exactly. */
 const isExact = (value: number): boolean => Math.abs(value) <= Number.MAX_SAFE_INTEGER;
 
 const configValue = v.pipe(
@@ -39,8 +39,8 @@ export const TOPIC_FIELDS = {
 type Topic = InputOf<typeof TOPIC_FIELDS> & { readonly configs: Readonly<Record<string, string>> };
 
 /**
- * Creates a topic, and waits until every broker knows it. Returns false when it exists as it is described. Throws KafkaError
- * TOPIC_ALREADY_EXISTS when it exists in another shape.
+ * Creates a topic, and waits until every broker knows it. Returns false when it already exists as described. Throws
+ * KafkaError TOPIC_ALREADY_EXISTS when it exists with other settings.
  */
 async function createTopic(client: KafkaClient, target: Target, topic: Topic): Promise<boolean> {
   const { partitions: numPartitions, replicationFactor } = topic;
@@ -51,7 +51,7 @@ async function createTopic(client: KafkaClient, target: Target, topic: Topic): P
   throwUnlessDone(reports, isExisting);
   if (reports[0]?.outcome === 'done') return true;
   await waitUntilTopicsKnown(client, [topic.name]);
-  // Somebody else may have been faster.
+  // Another client may have created it first.
   await claimTopics(client, target, [topic.name]);
   const [difference] = await differences(client, topic, configs);
   if (difference === undefined) return false;
@@ -75,7 +75,7 @@ async function differences(client: KafkaClient, topic: Topic, configs: ReadonlyM
   );
 }
 
-/** The topics that belong to the tests. In the Kafka of OTTLA_USE these are only the topics of this run. */
+/** The topics that belong to the tests. On an external cluster (OTTLA_USE), only those that this run owns. */
 async function topicsOfTests(client: KafkaClient, target: Target): Promise<string[]> {
   const own = await ownTopics(client, target);
   const names = (await listTopics(client)).map((topic) => topic.name);

@@ -1,9 +1,12 @@
 import type { Session } from './session.ts';
 
-/** The last call in the line of each broker or cluster. */
+/** The tail of the queue of each broker or cluster. */
 const lines = new Map<string, Promise<unknown>>();
 
-/** Runs the calls that empty a broker one after another. Side by side, one would remove or double the seeds of the other. */
+/**
+ * An in-process mutex for the calls that clear or seed a cluster. Concurrent ones would delete or duplicate each
+ * other's seeds.
+ */
 export function inTurn<T>({ target }: Session, work: () => Promise<T>): Promise<T> {
   const key = target.folder?.() ?? target.forClients().bootstrapServers;
   const result = (lines.get(key) ?? Promise.resolve()).then(work);

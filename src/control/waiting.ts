@@ -1,4 +1,7 @@
-/** Waits with a time limit. A wait that fails says what was missing, which clients were rejected, and what the doctor finds. */
+/**
+ * Polling waits with a timeout. The timeout error lists what was missing, the rejected clients, and the doctor's
+ * findings.
+ */
 
 import { sleep } from '../base/clock.ts';
 import { KafkaError } from '../base/kafka-error.ts';
@@ -11,16 +14,16 @@ import type { Finding } from '../doctor/types.ts';
 import { findings, isAboutMissedRecords, isRefusal, isVerdict, refusalsAmong, SILENT_DOCTOR } from './findings.ts';
 import type { Closable, Session } from './session.ts';
 
-/** The time limit of a wait. */
+/** The timeout of a wait. */
 export interface WaitOptions {
   /** The default is 4000. Test runners give a test more time, so the message can say what was missing. */
   readonly timeoutMs?: number;
 }
 
 export const DEFAULT_TIMEOUT_MS = 4000;
-/** A wait that has passed its time limit ends after this time, even when the brokers do not answer. */
+/** A wait ends this long after its timeout, even when the brokers do not respond. */
 const GRACE_MS = 250;
-/** vitest and jest end a test after 5 s. A shorter wait must have failed by then, with all that it can tell. */
+/** Vitest and Jest time out a test after 5 s. A shorter wait must have thrown its full explanation by then. */
 const TEST_LIMIT_MS = 4700;
 const MIN_DOCTOR_MS = 400;
 const MAX_DOCTOR_MS = 3000;
@@ -29,25 +32,28 @@ const OUTAGE_PAUSE_MS = 50;
 const SHOWN_REFUSALS = 10;
 const SHOWN_FINDINGS = 6;
 
-/** Throws KafkaError INVALID_REQUEST for a value that no wait would ever reach. Digits, as from a variable, count as a number. */
+/**
+ * Throws KafkaError INVALID_REQUEST for a non-numeric value. Numeric strings, as from an environment variable, are
+ * accepted.
+ */
 export function timeoutOf({ timeoutMs = DEFAULT_TIMEOUT_MS }: { readonly timeoutMs?: number | undefined }): number {
   if (!Number.isNaN(Number(timeoutMs))) return Number(timeoutMs);
   throw new KafkaError('INVALID_REQUEST', `timeoutMs must be a number of milliseconds, received ${timeoutMs}`);
 }
 
 export interface Wait<T> {
-  /** The client of the attempts. It is closed when an attempt outlasts the time limit. */
+  /** The client of the attempts. It is closed when an attempt outlasts the timeout. */
   readonly client: Closable;
   readonly timeoutMs: number;
   /** The subject of the wait. The doctor's findings about it come first. */
   readonly about: Pick<Finding['about'], 'topic' | 'group'>;
-  /** Looks once. Without a result, it pauses until another look makes sense, and returns undefined. */
+  /** Polls once. Without a result, it backs off and returns undefined. */
   attempt(leftMs: number): Promise<T | undefined>;
   /** Says what was missing at the last attempt. */
   missing(): string;
-  /** The result when the time is over, if the last attempt was good enough. */
+  /** A fallback result on timeout, if the last attempt was good enough. */
   atTheLimit?(): T | undefined;
-  /** The verdict on the group of the wait. */
+  /** Describes the status of the awaited group. */
   verdict?(): Promise<string | undefined>;
 }
 
@@ -57,7 +63,7 @@ export async function waitUntil<T>(session: Session, wait: Wait<T>): Promise<T> 
   const deadlineMs = clock.monotonicMs() + wait.timeoutMs;
   const timer = clock.schedule(wait.timeoutMs + GRACE_MS, () => wait.client.close());
   const isLate = (): boolean => clock.monotonicMs() > deadlineMs;
-  // Brokers that are down may come back within the time limit.
+  // Brokers that are down may come back before the timeout.
   const afterOutage = async (error: unknown): Promise<undefined> => {
     if (!(error instanceof KafkaError) || !OUTAGES.has(error.errorName) || session.isEnded) throw error;
     await sleep(clock, OUTAGE_PAUSE_MS);
@@ -80,7 +86,7 @@ export async function waitUntil<T>(session: Session, wait: Wait<T>): Promise<T> 
 async function explanation(session: Session, { timeoutMs, about, verdict }: Wait<unknown>): Promise<string> {
   const leftMs = timeoutMs > TEST_LIMIT_MS ? MAX_DOCTOR_MS : TEST_LIMIT_MS - timeoutMs;
   const patienceMs = Math.min(MAX_DOCTOR_MS, Math.max(MIN_DOCTOR_MS, leftMs));
-  // A real Kafka has no doctor.
+  // An external cluster has no built-in doctor.
   const hasDoctor = session.target.use === undefined;
   const [all, judged] = await Promise.all([
     hasDoctor ? findings(session, patienceMs) : [],
@@ -88,7 +94,7 @@ async function explanation(session: Session, { timeoutMs, about, verdict }: Wait
   ]);
   const own = judged === undefined ? [] : [judged];
   if (!hasDoctor) return listed('\nThe doctor finds:', own);
-  // A wait for a group has its own verdict, and those on other groups do not explain it.
+  // A wait for a group reports that group's status; those of other groups do not explain it.
   const found = all.filter((it) => judged === undefined || !isVerdict(it));
   const refusals = await refusalsAmong(session, found).catch(() => []);
   const isAbout = ({ about: { topic, group } }: Finding): boolean =>
@@ -97,7 +103,7 @@ async function explanation(session: Session, { timeoutMs, about, verdict }: Wait
     (finding) => !isAbout(finding) && (finding.severity !== 'note' || isAboutMissedRecords(finding)),
   );
   const sentencesOf = (some: readonly Finding[]): string[] => some.flatMap((it) => (isRefusal(it) ? [] : it.sentence));
-  // The notes on healthy groups that read the topic must not take the room of trouble.
+  // Findings about healthy groups go last, so that they do not crowd out problems.
   const isHarmless = (finding: Finding): boolean => isVerdict(finding) && finding.severity === 'note';
   const near = found.filter(isAbout);
   const sentences = [
@@ -118,7 +124,7 @@ async function explanation(session: Session, { timeoutMs, about, verdict }: Wait
   );
 }
 
-/** The sentences that are shown, and the number of the others. */
+/** Appends the number of omitted messages. */
 function withCount(shown: readonly string[], all: readonly string[], noun: string): readonly string[] {
   return all.length === shown.length ? shown : [...shown, `and ${counted(all.length - shown.length, noun)}`];
 }

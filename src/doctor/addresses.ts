@@ -13,7 +13,7 @@ import { withoutFailed } from './rules/index.ts';
 import type { Diagnosis, Finding } from './types.ts';
 
 export const PROBE_TIMEOUT_MS = 1000;
-/** A client that stays for this long without any work is not just starting slowly. */
+/** A client that stays connected but idle for this long is not just starting slowly. */
 const SILENCE_MS = 10_000;
 const LOOP_COUNT = 3;
 
@@ -130,8 +130,8 @@ export class AddressCheck {
   }
 
   /**
-   * True when a client that has only asked for addresses cannot reach the advertised one. A healthy admin client does the same
-   * and leaves. So asking repeatedly counts only when the address is known to be wrong.
+   * True when a client that has only bootstrapped cannot reach the advertised address. A healthy admin client also
+   * requests metadata and leaves, so repeated requests count only when the address is known to be wrong.
    * @param connections the open connections of the client
    */
   isLost({ count, subject }: ClientProblem, connections: readonly ConnectionView[]): boolean {

@@ -14,7 +14,7 @@ import { PeerError } from '../network/errors.ts';
 import type { ClusterFacts, DoctorOptions } from './facts.ts';
 import { gapIf, TIMED_OUT } from './gaps.ts';
 
-/** A broker that does not answer for this long counts as silent. Elections take less time. */
+/** A broker counts as unresponsive after this time. Elections take less. */
 const SILENCE_MS = 4000;
 const RECHECK_TIMEOUT_MS = 2000;
 /** A voter that has not caught up for this long is lagging. */
@@ -30,12 +30,12 @@ const MAX_ROUND_TRIPS = 16;
 /** A slower response is due to the broker, not to the distance. */
 const MAX_ROUND_TRIP_MS = 1000;
 
-/** The timeout of each request. A broker that does not answer must not block the diagnosis. */
+/** The timeout of each request. An unresponsive broker must not block the diagnosis. */
 export function requestOptions(client: KafkaClient): { readonly timeoutMs: number } {
   return { timeoutMs: timeLimitMs(client, 5000) };
 }
 
-/** Finds the brokers that do not even answer Metadata, and describes the log directories of the others. */
+/** Finds the brokers that do not even respond to Metadata, and describes the log directories of the others. */
 async function collectBrokers(client: KafkaClient, ids: readonly number[], mayDescribe: boolean, timeoutMs: number) {
   const silent = new Set<number>();
   let isLate = false;
@@ -63,7 +63,10 @@ async function lacksLeader(client: KafkaClient, node: number, brokerCount: numbe
   return brokerCount > 1 || !isOnlyController(new Map(described?.entries.map(({ name, value }) => [name, value])));
 }
 
-/** Asks all brokers, because some may be cut off. `heldBy` has those that did not respond in time, as when they know no leader. */
+/**
+ * Queries all brokers, because some may be partitioned. `timedOutIds` has those that did not respond in time, as when
+ * they know no leader.
+ */
 async function collectQuorum(client: KafkaClient, ids: readonly number[], timeoutMs: number) {
   const quorums: QuorumInfo[] = [];
   const heldBy: number[] = [];
@@ -104,7 +107,7 @@ async function collectMinInsync(client: KafkaClient, topics: readonly TopicFacts
   return { minInsyncReplicas, hasHiddenConfigs, isPartial };
 }
 
-/** Describes the cluster without its groups. Throws KafkaError when no broker answers. */
+/** Describes the cluster without its groups. Throws KafkaError when no broker responds. */
 export async function collectCluster(client: KafkaClient, options: DoctorOptions): Promise<ClusterFacts> {
   const { inside, knowsController } = options;
   const { clock } = client.environment;
@@ -112,7 +115,7 @@ export async function collectCluster(client: KafkaClient, options: DoctorOptions
   const { nodes, operations } = inside ? { nodes: inside.nodes() } : await readNodes(client, requestOptions(client));
   const askedMs = clock.monotonicMs();
   const topics = inside?.topics() ?? (await readAllTopics(client, requestOptions(client)));
-  // In a cluster, that time may include an attempt at a broker that does not answer.
+  // In a cluster, that time may include an attempt on an unresponsive broker.
   const slowMs = nodes.size === 1 ? Math.round(TIMEOUT_FACTOR * (clock.monotonicMs() - askedMs)) : 0;
   allowAtLeast(client, MAX_ROUND_TRIPS * Math.min(askedMs - startMs, clock.monotonicMs() - askedMs, MAX_ROUND_TRIP_MS));
   const timeoutMs = timeLimitMs(client, Math.max(SILENCE_MS, slowMs));
@@ -126,7 +129,7 @@ export async function collectCluster(client: KafkaClient, options: DoctorOptions
     collectMinInsync(client, [...topics.values()], allowed),
     askFenced(client, nodes, !isHidden),
   ]);
-  // A doctor inside a broker proves by its own work that this broker runs.
+  // The broker in which the doctor runs is evidently alive.
   const silent = new Set([...brokers.silent].filter((id) => id !== inside?.nodeId));
   // After an election, or a pause of the leader, running voters seem to lag until their next fetch.
   if (first.quorum?.lagging.length) await client.sleep(VOTER_FETCH_MS);
@@ -135,7 +138,7 @@ export async function collectCluster(client: KafkaClient, options: DoctorOptions
   const answering = alive.filter((id) => !silent.has(id));
   const recheckMs = silent.size > 0 ? timeLimitMs(client, RECHECK_TIMEOUT_MS) : timeoutMs;
   const { quorum, heldBy } = isUncertain ? await collectQuorum(client, answering, recheckMs) : first;
-  // A frozen broker holds every request, so it says nothing about the controllers.
+  // A hung broker times out every request, which says nothing about the controllers.
   const holder = quorum === undefined ? heldBy.find((id) => !brokers.silent.has(id)) : undefined;
   const hasNoController =
     holder !== undefined &&

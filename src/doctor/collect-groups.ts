@@ -12,7 +12,7 @@ import { isUnauthorized } from './unauthorized.ts';
 /** The number of groups or partitions in one request of a doctor that runs repeatedly, so that no request keeps a broker busy. */
 const GROUPS_AT_ONCE = 10;
 const PARTITIONS_AT_ONCE = 100;
-/** After this many requests without any answer, the other groups are not asked for. */
+/** After this many batches without any response, the remaining groups are skipped. */
 const MAX_LATE_PARTS = 2;
 
 type Topics = ReadonlyMap<string, TopicFacts>;
@@ -20,9 +20,9 @@ type Topics = ReadonlyMap<string, TopicFacts>;
 export interface Limits {
   /** The timeout of each request. */
   readonly timeoutMs: number;
-  /** The monotonic time after which no more groups are asked for. */
+  /** The monotonic deadline after which no more groups are queried. */
   readonly endMs: number;
-  /** The brokers that are not asked for offsets, because they do not answer. */
+  /** The unresponsive brokers, which are not queried for offsets. */
   readonly silent: ReadonlySet<number>;
 }
 
@@ -30,15 +30,15 @@ function defaultLimits(client: KafkaClient): Limits {
   return { ...requestOptions(client), endMs: Number.POSITIVE_INFINITY, silent: new Set() };
 }
 
-/** A command asks for all items at once, because each part would cost it round trips. */
+/** A one-shot command requests all items at once, because each batch would cost round trips. */
 function* inParts<T>(client: KafkaClient, items: readonly T[], usualSize: number): Generator<T[]> {
   const size = isSnapshot(client) ? items.length : usualSize;
   for (let at = 0; at < items.length; at += size) yield items.slice(at, at + size);
 }
 
 /**
- * The groups with their members and offsets, and the ids of those without an answer. Groups that do not exist, hidden ones, and those of
- * other protocols such as Connect are in neither list.
+ * The groups with their members and offsets, and the ids of those whose requests failed. Missing or unauthorized
+ * groups, and those of other protocols such as Connect, are in neither list.
  */
 export async function collectGroups(
   client: KafkaClient,
@@ -121,7 +121,7 @@ export async function collectLogs(
   { timeoutMs, silent } = defaultLimits(client),
 ) {
   const unique = new Map(partitions.map((entry) => [partitionName(entry.topic, entry.partition), entry]));
-  // A partition without a leader would not answer.
+  // Skip partitions without a responsive leader.
   const askable = [...unique.values()].filter(({ topic, partition }) => {
     const leader = topics.get(topic)?.partitions[partition]?.leader ?? -1;
     return leader >= 0 && !silent.has(leader);

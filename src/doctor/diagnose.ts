@@ -21,13 +21,13 @@ import { abandonedTopics } from './rules/records.ts';
 import type { Finding } from './types.ts';
 import { findHidden, withoutHiddenTopics } from './unauthorized.ts';
 
-/** The number of groups in one examination. */
+/** The maximum number of groups per run. */
 const MAX_GROUPS = 500;
 /** Looking for similar names takes time with thousands of topics. */
 const MAX_SIMILAR_TOPICS = 50;
-/** Other work runs after this time. */
+/** The rules yield to the event loop after this time. */
 const SLICE_MS = 4;
-/** While a broker is silent, the timeout of each request about groups, and of all of them together. */
+/** While a broker is unresponsive: the timeout of each group request, and of all of them together. */
 const SHORT_REQUEST_MS = 1000;
 const SHORT_TOTAL_MS = 2000;
 
@@ -52,7 +52,7 @@ export class Doctor {
     this.#observer = options.observer ?? new GroupObserver(NO_ACCOUNTS, options.prefix);
   }
 
-  /** Examines the cluster and its groups. Throws KafkaError when no broker answers. */
+  /** Examines the cluster and its groups. Throws KafkaError when no broker responds. */
   async examine(groupId?: string): Promise<Examination> {
     const client = this.#client;
     const [cluster, rejections, unwritten] = await Promise.all([
@@ -76,7 +76,7 @@ export class Doctor {
       await client.sleep(0);
       sliceEndMs = this.#nowMs() + SLICE_MS;
     }
-    // Requests about groups would wait for the silent brokers.
+    // Group requests would wait for the unresponsive brokers.
     const missing = silent.size > 0 ? [] : groupIds.filter((id) => !facts.statuses.has(id));
     const hidden = facts.inside === undefined ? await findHidden(client, facts, missing) : undefined;
     const findings = hidden === undefined ? all : [...(await withoutHiddenTopics(client, all, facts)), hidden.warning];

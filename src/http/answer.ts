@@ -9,15 +9,15 @@ export interface RequestHead {
   readonly headers: IncomingHttpHeaders;
 }
 
-/** True for the paths below `/_/`. They are not promised to programs, and other websites may not even ask for them. */
+/** True for paths below `/_/`. They are not a stable API, and even cross-site GET requests are rejected. */
 export function isPrivatePath(path: string): boolean {
   return path.startsWith('/_/');
 }
 
-/** The calls for tests are below this path. */
+/** The base path of the test API. */
 export const CONTROL_PATH = '/ottla/v1';
 
-/** True for the calls for tests. Other websites may not even ask for them. */
+/** True for test API paths. Even cross-site GET requests are rejected. */
 export function isControlPath(path: string): boolean {
   return path === CONTROL_PATH || path.startsWith(`${CONTROL_PATH}/`);
 }
@@ -27,7 +27,7 @@ export type CheckedRequest = Omit<RouteRequest, 'params'>;
 
 /** A request to a route. */
 export interface RouteRequest extends RequestHead {
-  /** The parts of the path that the route names, decoded. */
+  /** The path parameters, decoded. */
   readonly params: Readonly<Record<string, string>>;
   readonly query: URLSearchParams;
   /** The permissions of the user; undefined for one who may do everything. */
@@ -42,10 +42,7 @@ export interface RouteRequest extends RequestHead {
 
 /** Sends server-sent events to one browser tab. */
 export interface EventStream {
-  /**
-   * Sends an event, unless the browser has not read the earlier ones: then it is dropped, and false is returned. A stream
-   * so never holds much memory.
-   */
+  /** Sends an event. Drops it and returns false when the browser is too far behind, which bounds memory. */
   send(event: string, data: unknown): boolean;
   readonly isClosed: boolean;
   onClose(run: () => void): void;
@@ -53,13 +50,13 @@ export interface EventStream {
   end(): void;
 }
 
-/** Writes a file for the user piece by piece. */
+/** A streamed file download. */
 export interface Download {
   /** Resolves when the browser has read enough to go on; false when it is gone. */
   write(text: string): Promise<boolean>;
 }
 
-/** When `jsonPieces` fails, the client gets `lastWords`, and then its connection ends before the answer does. */
+/** A handler's result. When `jsonChunks` fails, `errorTrailer` is sent and the connection is closed mid-response. */
 export type Answer =
   | { readonly json: unknown; readonly status?: number }
   | {
@@ -74,7 +71,7 @@ export type Answer =
 
 export interface Route {
   readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';
-  /** The path; a part that begins with a colon matches any text: `/_/topics/:topic`. */
+  /** The path; a segment that begins with a colon is a parameter: `/_/topics/:topic`. */
   readonly path: string;
   readonly handle: (request: RouteRequest) => Answer | Promise<Answer>;
 }
@@ -83,7 +80,7 @@ export interface Route {
 export const REFUSAL_HEADER = 'x-ottla-refusal';
 export type RefusalKind = 'restricted' | 'not-super-user' | 'missing-permission';
 
-/** An error that becomes the answer to a request: a status and a text that says what was wrong. */
+/** An error that is sent as the response, with its status and message. */
 export class HttpError extends Error {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;

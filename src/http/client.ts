@@ -23,7 +23,7 @@ interface HttpRoute extends NodeRoute {
   readonly checkOwner?: (address: NodeAddress) => void;
 }
 
-/** The HTTP side of a broker, with the TLS and the login that its listener requires. */
+/** A broker's HTTP endpoint, with the TLS settings and credentials that its listener requires. */
 export interface HttpTarget {
   readonly address: NodeAddress;
   readonly route: HttpRoute;
@@ -50,10 +50,10 @@ export interface HttpResponse {
   readonly refusal: RefusalKind | undefined;
 }
 
-/** The error when a request gets no complete answer in time. */
+/** No complete response arrived in time. */
 export class HttpTimeout extends Error {}
 
-/** The TLS, the login and the read-only profile of a client. */
+/** The TLS settings, credentials and read-only profile of a client. */
 export async function routeOf({
   config,
   environment,
@@ -82,9 +82,9 @@ export async function routeOf({
 }
 
 /**
- * Sends a request to a broker's HTTP side. Rejects when no complete answer arrives in time. It writes to the socket itself, because
- * many tests replace node:http with a mock that refuses all requests (nock, msw). An answer to HTTP/1.0 has no chunks, and ends
- * with its connection.
+ * Sends an HTTP request to a broker. Rejects when no complete response arrives in time. It writes to the socket
+ * directly, because many tests mock node:http to reject all requests (nock, msw). An HTTP/1.0 response is not chunked,
+ * and ends with its connection.
  */
 export async function sendRequest(target: HttpTarget, call: HttpCall): Promise<HttpResponse> {
   const { address, route, clock } = target;
@@ -159,7 +159,7 @@ async function authorizationOf(
   return `Basic ${Buffer.from(pair).toString('base64')}`;
 }
 
-/** Asks a broker for JSON. `json` is undefined unless the status is 200; the status is 0 when it does not answer. */
+/** Gets JSON from a broker. `json` is undefined unless the status is 200; the status is 0 when there is no response. */
 export async function getJson(
   target: HttpTarget,
   path: string,

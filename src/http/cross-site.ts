@@ -1,6 +1,6 @@
 /**
- * Rejects the requests of other websites. The dangerous client of a local server is the user's own browser, which sends
- * requests for every website that is open. Requests of programs pass here; logins and permissions are in `guard.ts`.
+ * Rejects cross-site requests. The main threat to a local server is the user's own browser, which sends requests for
+ * any open website. Non-browser clients pass; authentication and authorization are in `guard.ts`.
  */
 
 import type { OutgoingHttpHeaders } from 'node:http';
@@ -18,13 +18,12 @@ function hostName(header: string | undefined): string | undefined {
 }
 
 /**
- * Returns the reason why a request is rejected; undefined when it is allowed.
+ * Returns why a request is rejected; undefined when it is allowed.
  *
- * The Host header must name this machine. A website whose name was changed to point to 127.0.0.1 (DNS rebinding) fails here,
- * because its name is in the header.
+ * The Host header must name this machine, which defeats DNS rebinding.
  *
- * Requests that change something, all private paths and the calls for tests must come from the server's own origin. `Sec-Fetch-Site` tells this, or
- * else `Origin`; a program sends neither.
+ * Mutating requests, private paths and the test API must be same-origin, according to `Sec-Fetch-Site` or else
+ * `Origin`. Non-browser clients send neither.
  */
 export function refusalOf(
   { method, path, headers }: RequestHead,
@@ -48,8 +47,8 @@ export function refusalOf(
 }
 
 /**
- * Headers of every answer. There is no CORS header: other websites must not read anything. An HTML file needs a policy of its
- * own that lets it run.
+ * Set on every response. There is no CORS header: other websites must not read anything. An HTML file needs its own
+ * policy to run.
  */
 export const SECURITY_HEADERS: OutgoingHttpHeaders = {
   'Content-Security-Policy': "default-src 'none'; frame-ancestors 'none'; base-uri 'none'; form-action 'none'",

@@ -16,10 +16,11 @@ export interface GuardedBroker {
 }
 
 /**
- * Checks every request that a broker answers by HTTP, because the mounts work with the rights of the broker itself. It finds the
- * user as the listener does for Kafka's clients, and then applies the access rule of the mount.
+ * Authenticates and authorizes every HTTP request to a broker, because the mounts run with the broker's own
+ * permissions. It authenticates as the listener does for Kafka clients, and then applies the mount's access rule.
  *
- * While password guesses are throttled, a cached correct password also gets 429. Otherwise an attacker could guess at any speed.
+ * While password guesses are throttled, a cached correct password also gets 429. Otherwise an attacker could guess at
+ * any speed.
  */
 export class Guard {
   readonly #broker: GuardedBroker;
@@ -27,7 +28,7 @@ export class Guard {
   readonly #logins: Logins;
   readonly #commandLine: (...words: string[]) => string;
 
-  /** @param commandLine makes the line that runs a tool of ottla against this broker */
+  /** @param commandLine formats an ottla command that targets this broker */
   constructor(
     broker: GuardedBroker,
     { clock, random, logger }: Omit<LoginsOptions, 'check'> & { readonly logger: Logger },
@@ -39,7 +40,7 @@ export class Guard {
     this.#commandLine = commandLine;
   }
 
-  /** Resolves when a request may be answered, with the permissions of a limited user. Throws HttpError 401, 403 or 429. */
+  /** Resolves when a request is allowed, with the permissions of a non-super user. Throws HttpError 401, 403 or 429. */
   async admit(request: RequestHead, { access }: Mount, peer: Peer | undefined): Promise<Permissions | undefined> {
     if (access === 'everybody') return undefined;
     if (peer === undefined) throw refusal('restricted', 'The connection belongs to no listener.');

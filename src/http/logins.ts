@@ -5,11 +5,11 @@ import type { KafkaPrincipal } from '../security/principal.ts';
 import type { Credentials } from '../security/sasl/mechanism.ts';
 import { HttpError } from './answer.ts';
 
-/** Good credentials are checked again after this time, so that a removed user or a changed password takes effect. */
+/** Valid credentials are checked again after this time, so that a removed user or a changed password takes effect. */
 export const RECHECK_MS = 5000;
-/** An address that sent wrong credentials gets its answer, and its next attempt, after this time. */
+/** After wrong credentials, the response and the address's next attempt are delayed by this time. */
 export const FAILURE_DELAY_MS = 250;
-/** The attempts of one address, and of all addresses, that may wait for their check. */
+/** The limits on queued attempts, per address and in total. */
 const MAX_WAITING_OF_ADDRESS = 16;
 const MAX_WAITING = 256;
 const MAX_REMEMBERED = 1000;
@@ -43,14 +43,14 @@ interface Line {
 }
 
 /**
- * Checks the credentials of HTTP requests. HTTP sends them with every request, and the hash of a SCRAM password is slow on purpose.
- * So good credentials are remembered, and each address gets one check of new ones at a time.
+ * Checks the credentials of HTTP requests. HTTP sends them with every request, and SCRAM hashing is slow by design, so
+ * valid credentials are cached, and each address gets one check of new ones at a time.
  */
 export class Logins {
   readonly #options: LoginsOptions;
-  /** Credentials are remembered by a hash with this key, never as they are. */
+  /** Credentials are cached by an HMAC with this key, never in plain text. */
   readonly #hashKey: Buffer;
-  /** The credentials that were good at their last check; the oldest check comes first. */
+  /** The credentials that were valid at their last check, oldest check first. */
   readonly #good = new Map<string, { readonly principal: KafkaPrincipal; readonly checkedMs: number }>();
   readonly #running = new Map<string, Promise<KafkaPrincipal | undefined>>();
   readonly #lines = new Map<string, Line>();
@@ -66,7 +66,7 @@ export class Logins {
   async userOf(peer: LoginPeer, credentials: Credentials): Promise<KafkaPrincipal | undefined> {
     const text = JSON.stringify([peer.listener.name, credentials]);
     const key = createHmac('sha256', this.#hashKey).update(text).digest('base64');
-    // Remembered credentials are rejected, too. Otherwise their quick answer would let somebody guess them at any speed.
+    // Cached credentials are rejected too. Otherwise their fast response would allow unthrottled guessing.
     const isCrowded =
       (this.#lines.get(peer.remoteAddress)?.count ?? 0) >= MAX_WAITING_OF_ADDRESS || this.#running.size >= MAX_WAITING;
     if (isCrowded && this.#keyOfConnection.get(peer) !== key) {
@@ -84,7 +84,7 @@ export class Logins {
     const running = this.#running.get(key);
     if (running !== undefined) return running;
     const checkNow = () => check(peer, credentials);
-    // A user who has authenticated before does not wait behind people who guess.
+    // A user who has authenticated before skips the queue.
     const result = good === undefined ? this.#inLine(peer.remoteAddress, checkNow) : checkNow();
     this.#running.set(key, result);
     try {

@@ -1,4 +1,4 @@
-/** Answers that are written piece by piece, no faster than the client reads them. */
+/** Streamed responses, with backpressure. */
 import type { ServerResponse } from 'node:http';
 import type { Answer } from './answer.ts';
 
@@ -30,7 +30,7 @@ export async function sendFile(file: Extract<Answer, { fileName: string }>, resp
   response.end();
 }
 
-/** Rejects with the error of the pieces, after the last words have left. The caller then destroys the response. */
+/** When the chunks fail, flushes the error trailer and rethrows. The caller then destroys the response. */
 export async function sendPieces(
   { jsonPieces, lastWords }: Extract<Answer, { jsonPieces: unknown }>,
   response: ServerResponse,

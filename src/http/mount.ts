@@ -2,19 +2,22 @@ import type { ConnectionView, Denied } from '../broker/broker-view.ts';
 import type { Operation, ResourceType } from '../protocol/acls.ts';
 import type { Answer, CheckedRequest, RequestHead } from './answer.ts';
 
-/** A set of addresses with its access rule and its answers. `node/http/mounts.ts` lists those of a broker. */
+/** A set of URL paths with an access rule and a handler. `MOUNTS` lists those of a broker. */
 export interface Mount {
   owns(request: RequestHead): boolean;
   readonly access: AccessRule | 'everybody';
-  /** A `Router`, or anything else that answers; undefined = there is nothing at this path. */
+  /** A `Router` or any other handler. It returns undefined for 404. */
   readonly handler: { answer(request: CheckedRequest): Answer | undefined | Promise<Answer | undefined> };
 }
 
 /** The rule for users of a mount. Clients authenticate as on their listener; super users need no further permission. */
 export interface AccessRule {
-  /** The name in the report of a missing login. A mount for browsers has none, because they try without authentication first. */
+  /**
+   * The name used when reporting missing credentials. A mount for browsers has none, because they try without
+   * authentication first.
+   */
   readonly name?: string;
-  /** True when a peer with a {@link Peer.restriction} does not get this request. */
+  /** True when this request is denied to a peer with a {@link Peer.restriction}. */
   isRestricted?(request: RequestHead, peer: Peer): boolean;
   /** Returns undefined when the user may send the request. */
   denialOf(request: RequestHead, user: LimitedUser): Denial | undefined;
@@ -32,12 +35,12 @@ interface LimitedUser {
   readonly name: string;
   /** The operations on a resource that the user may not do. */
   lacks(resourceType: ResourceType, name: string, ...operations: Operation[]): Denied[];
-  /** A sentence with the command that adds an ACL with these options for the user. */
+  /** A hint with the command that adds an ACL with these options for the user. */
   remedy(...aclOptions: string[]): string;
 }
 
 interface Denial {
-  /** The reason with its remedy, for the client. */
+  /** The reason and a hint, for the client. */
   readonly text: string;
   /** The name of the request, for the log. */
   readonly request: string;
@@ -45,7 +48,7 @@ interface Denial {
   readonly missing: readonly Denied[];
 }
 
-/** True for a program that asks for JSON. It tells the two meanings of `/` apart: a browser asks for HTML. */
+/** True when the client accepts JSON. At `/` this distinguishes Schema Registry clients from browsers. */
 export function asksForJson({ headers }: RequestHead): boolean {
   return /schemaregistry|^application\/json/.test(headers.accept ?? '');
 }

@@ -5,7 +5,7 @@ interface CompiledRoute {
   readonly parts: readonly string[];
 }
 
-/** Finds routes by method and path. A route with fixed words goes before one with named parts. */
+/** Finds routes by method and path. Routes with fewer parameters take precedence. */
 export class Router {
   readonly routes: readonly Route[];
   readonly #compiled: readonly CompiledRoute[];

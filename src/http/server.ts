@@ -19,7 +19,7 @@ const TOO_LONG_TEXT = `the URL and the headers of a request are limited to ${MAX
 const TOO_LONG = `HTTP/1.1 431 Request Header Fields Too Large\r\nContent-Type: text/plain\r\nContent-Length: ${TOO_LONG_TEXT.length}\r\nConnection: close\r\n\r\n${TOO_LONG_TEXT}`;
 const MAX_CONNECTIONS = 256;
 const MAX_EVENT_STREAMS = 64;
-/** Node.js starts all requests that a connection sends ahead, and each of them takes kilobytes. */
+/** Node.js starts all pipelined requests at once, and each takes kilobytes. */
 const MAX_OPEN_REQUESTS = 16;
 
 export interface HttpServerOptions {
@@ -33,13 +33,13 @@ export interface HttpServerOptions {
   readonly mountOf: (request: RequestHead) => Promise<Mount>;
 }
 
-/** An HTTP server for connections that others accept. An error in a request never leaves it. */
+/** An HTTP server for connections accepted elsewhere. Request errors never propagate out of it. */
 export class HttpServer {
   readonly #options: HttpServerOptions;
   readonly #server: Server;
   readonly #connections = new Set<Duplex>();
   readonly #peers = new WeakMap<Duplex, Peer>();
-  /** The connections that have not been let in yet, the oldest first. They give way when there are too many. */
+  /** The connections that are not authorized yet, oldest first. They are evicted at the connection limit. */
   readonly #unadmitted = new Set<Duplex>();
   /** The timers of the connections that have not sent a request yet. */
   readonly #silent = new WeakMap<Duplex, Timer>();
@@ -98,8 +98,8 @@ export class HttpServer {
     for (const connection of this.#connections) connection.destroy();
   }
 
-  // Node's own time limits need a server that listens. This one covers the first request; later ones have the idle time of
-  // Kafka's connections.
+  // Node's own timeouts need a listening server. This one covers the first request; after that, the idle timeout of
+  // Kafka connections applies.
   #limitTime(connection: Duplex): void {
     const timer = this.#options.clock.schedule(REQUEST_TIMEOUT_MS, () => connection.destroy(), true);
     this.#silent.set(connection, timer);
@@ -120,10 +120,10 @@ export class HttpServer {
     const mount = await this.#options.mountOf(head);
     const admit = async () => this.#options.guard?.admit(head, mount, peer);
     const permissions = await admit();
-    // The client may have gone during its login. Then no event would end its work.
+    // The client may have disconnected during authentication, and then no close event would cancel the handler.
     if (request.socket.destroyed) return;
     if (mount.access !== 'everybody') this.#unadmitted.delete(request.socket);
-    // The answer to a wait may take longer than the listener allows for authentication.
+    // A long poll may outlast the listener's authentication timeout.
     request.socket.emit('admitted');
     this.#admitAgain(admit, response);
     const answer = await mount.handler.answer({
@@ -138,7 +138,7 @@ export class HttpServer {
     await this.#send(answer, response, method === 'HEAD');
   }
 
-  /** Ends a long response, such as an event stream, when its user is no longer let in. */
+  /** Ends a long response, such as an event stream, when its user is no longer authorized. */
   #admitAgain(admit: () => Promise<unknown>, response: ServerResponse): void {
     const { clock } = this.#options;
     let timer: Timer | undefined;

@@ -1,17 +1,20 @@
-/** The accounts that ottla's brokers keep of groups, and the positions that a wait takes from them. */
+/**
+ * Reads the diagnostics that ottla brokers keep (member sessions, commits, fetches), and derives from them which
+ * consumers have a position.
+ */
 import type { AccountQuestion, BrokerAccount } from '../broker/operations.ts';
 import type { GroupFacts, GroupPartitionFacts } from './groups.ts';
 import { isSameClient, livesById, readingsOf } from './status/consumers.ts';
 
-/** Asks all brokers of ottla that can be reached, and leaves out those that do not answer. Another Kafka has none. */
+/** Queries all reachable ottla brokers, skipping those that do not respond. Other Kafka brokers have no diagnostics. */
 export type AccountSource = (question: AccountQuestion) => Promise<readonly BrokerAccount[]>;
 
 export const NO_ACCOUNTS: AccountSource = async () => [];
 
-/** Members with one client id that get a partition within this time may take each other's fetch for their own. */
+/** Fetches of members that share a client id and are assigned a partition within this time cannot be told apart. */
 const RIVALS_MS = 3000;
 
-/** Joins the accounts of all brokers. */
+/** Merges the diagnostics of all brokers. The field names are a wire format; BrokerDiagnostics documents them. */
 export async function readAccounts(source: AccountSource, question: Partial<AccountQuestion>): Promise<BrokerAccount> {
   const all = await source({ groupIds: [], topics: [], growingTopics: [], ...question });
   return {
@@ -32,9 +35,9 @@ export async function readAccounts(source: AccountSource, question: Partial<Acco
 
 /** An assigned partition in which the next record may still be skipped. */
 export interface MissingPosition extends GroupPartitionFacts {
-  /** The time at which its member got it; undefined when no account reports. */
+  /** When it was assigned to its member; undefined when no broker reports that. */
   readonly assignedMs: number | undefined;
-  /** The time until which a fault keeps the member from its position; 0 = none. */
+  /** Until when an injected fault keeps the member from resolving its position; 0 for none. */
   readonly hinderedMs: number;
 }
 

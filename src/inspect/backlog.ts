@@ -1,7 +1,6 @@
 /**
- * Finds the offsets of a log that have no record. The marker of a transaction takes an offset, and aborted
- * records keep theirs. An application never gets these, so many clients never commit past them, and a difference of offsets would
- * call a group behind that has read everything.
+ * Finds the offsets of a log that hold no consumable record: transaction markers and aborted records. Many clients
+ * never commit past these, so a plain offset difference would show lag for a group that has consumed everything.
  */
 
 import { getOrInsert } from '../base/get-or-insert.ts';
@@ -22,7 +21,7 @@ export interface Backlog extends TopicPartition {
 
 export interface RecordCount {
   readonly count: number;
-  /** False when a limit or an error ended the reading. The offsets that were not read then count as records. */
+  /** False when a limit or an error ended the scan. Unscanned offsets then count as records. */
   readonly isExact: boolean;
 }
 
@@ -43,7 +42,7 @@ export function endsWithMarker(producers: readonly ProducerState[]): boolean {
   );
 }
 
-/** Fetches once from each leader. The answers are by `topic-partition`; a partition with an error is left out. */
+/** Fetches once from each leader. Results are keyed by `topic-partition`; a partition with an error is left out. */
 export async function fetchCommitted(
   client: KafkaClient,
   backlogs: readonly Omit<Backlog, 'endOffset'>[],
@@ -82,8 +81,8 @@ export async function fetchCommitted(
 }
 
 /**
- * Reports the ranges of offsets without records, from `offset` on, and returns the offset after the last batch. It goes by the
- * headers of the batches and opens no record, so the records that compaction has left in a batch count as its last ones.
+ * Reports the offset ranges without records, from `offset` on, and returns the offset after the last batch. It reads
+ * only batch headers, so the records that survive compaction in a batch count as its last offsets.
  */
 export function findGaps(
   { records, abortedTransactions }: Fetched,

@@ -1,4 +1,4 @@
-/** The one answer to "why has this failed?" and "why does this wait?". It works with any Kafka. */
+/** Diagnoses why a request failed or is blocked, by probing the cluster. Works with any Kafka. */
 import { KafkaError } from '../base/kafka-error.ts';
 import type { KafkaClient } from '../client/client.ts';
 import { obstacleOf } from '../client/connections/obstacles.ts';
@@ -6,7 +6,7 @@ import { endedWaitOf, Wait } from '../client/waits.ts';
 import { hasReason, isRetriable, PeerError } from '../network/errors.ts';
 import type { Reason } from './problems/reasons.ts';
 
-/** The errors whose message is a cause already. */
+/** The errors whose message already names the cause. */
 const explained = new WeakSet<Error>();
 
 function isExplained(error: unknown): boolean {
@@ -14,8 +14,8 @@ function isExplained(error: unknown): boolean {
 }
 
 /**
- * Finds the state of the cluster that explains a wait; undefined when there is none. It never rejects, and is limited by the survey's timeout.
- * The client may be closed.
+ * Finds the cluster problem that explains a blocked request; undefined when there is none. Never rejects, and is
+ * bounded by the probe's timeout. The client may be closed.
  */
 export async function problemOf(client: KafkaClient, wait: Wait): Promise<Reason | undefined> {
   const obstacle = obstacleOf(client, wait);
@@ -30,7 +30,7 @@ export async function problemOf(client: KafkaClient, wait: Wait): Promise<Reason
   return reasonFor(wait, survey, await client.environment.localControllers?.(clusterId));
 }
 
-/** Says why these brokers take no part, and whether the controllers have lost their majority. It never rejects. */
+/** Explains why these brokers are unavailable, and whether the controller quorum is lost. Never rejects. */
 export async function absenceOf(client: KafkaClient, brokers: readonly number[]): Promise<string | undefined> {
   return (await problemOf(client, new Wait({ brokers }, 0)))?.text;
 }
@@ -42,11 +42,12 @@ function isVague(error: KafkaError): boolean {
 }
 
 /**
- * Says why a call of this client has failed, as a clause without a full stop. It never rejects, and is limited by the survey's timeout.
+ * Explains why a call of this client failed, as a clause without a full stop. Never rejects, and is bounded by the
+ * probe's timeout.
  */
 export async function causeOf(client: KafkaClient, error: Error): Promise<string> {
   const { message } = await withCause(error);
-  // An error in the result of one item has ended no wait of the client.
+  // A per-item error in a response has no retry state attached.
   const isOfItem =
     error instanceof KafkaError && endedWaitOf(error) === undefined && isRetriable(error) && isVague(error);
   if (!isOfItem || error.errorName === 'UNKNOWN_TOPIC_OR_PARTITION') return message.replace(/\.$/, '');

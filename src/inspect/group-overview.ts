@@ -34,7 +34,7 @@ export interface GroupOverview extends Totals {
   readonly type: string;
   readonly state: string;
   readonly topics: readonly string[];
-  /** Null for a group that reads no topics, such as the workers of Kafka Connect. */
+  /** The group's status. Null for a group that consumes no topics, such as Kafka Connect workers. */
   readonly verdict: Status | null;
   /** Null when the coordinator has not reported them. */
   readonly members: readonly MemberOverview[] | null;
@@ -46,11 +46,11 @@ export interface GroupOverview extends Totals {
 export interface VisibleGroups {
   /** Sorted by name. */
   readonly listings: readonly GroupListing[];
-  /** The reason why there may be more groups, as the start of a sentence. */
+  /** Why the list may be incomplete, as the start of a message. */
   readonly gap: string | undefined;
 }
 
-/** Lists the groups of the brokers that answer. */
+/** Lists the groups of the brokers that respond. */
 export async function visibleGroups(admin: KafkaClient, look: FirstLook): Promise<VisibleGroups> {
   const [{ groups, errors }, silent] = await Promise.all([
     listGroups(admin, { timeoutMs: look.timeoutMs }),
@@ -64,7 +64,7 @@ export async function visibleGroups(admin: KafkaClient, look: FirstLook): Promis
   return { listings: groups.toSorted((a, b) => (a.groupId < b.groupId ? -1 : 1)), gap };
 }
 
-/** Reads listed groups. The offsets of a share group come from several brokers, of which one may be silent. */
+/** Reads listed groups. A share group's offsets come from several brokers, one of which may be unresponsive. */
 export async function readVisibleGroups(
   admin: KafkaClient,
   listings: readonly GroupListing[],

@@ -1,4 +1,7 @@
-/** Reads groups of all types in one form: their members, and their position in each partition. `account/` adds the lag. */
+/**
+ * Reads groups of all types in one form: their members, and their offset in each partition. `computeConsumption` adds
+ * the lag.
+ */
 import { KafkaError } from '../base/kafka-error.ts';
 import {
   type DescribeGroupsOptions,
@@ -45,14 +48,15 @@ export interface GroupPartitionFacts extends TopicPartition {
   /** The committed offset, or the start offset of a share group; null when there is none. */
   readonly committed: number | null;
   readonly member?: GroupMember;
-  /** The broker's count of the records that a share group has not finished (KIP-1226). It finishes them in any order. */
+  /** The share partition lag that the broker reports (KIP-1226). Records are acknowledged in any order. */
   readonly unfinishedCount?: number | undefined;
   /** `accountFor` sets this field and the next ones. They are undefined when the partition does not exist or has no leader. */
   readonly log?: LogOffsets | undefined;
+  /** The group's consumption of the partition. */
   readonly account?: PartitionAccount | undefined;
-  /** The waiting records; undefined when it is not known where the group goes on. */
+  /** In records; undefined when the group's position is unknown. */
   readonly lag?: number | undefined;
-  /** True when the lag includes offsets that were not read. */
+  /** True when the lag includes unscanned offsets, which may hold no record. */
   readonly isLagEstimate?: true;
 }
 

@@ -1,4 +1,4 @@
-/** Reads all that a view needs to know about logs in one round trip: their offsets, producers and topic configs. */
+/** Reads the offsets, producers and topic configs of partitions in one round trip. */
 import { ConfigResourceType, type DescribedConfigs, describeConfigs } from '../client/admin/configs.ts';
 import { describeProducers, type ProducerState } from '../client/admin/producers.ts';
 import { type KafkaClient, partitionName, type Results, type TopicPartition } from '../client/index.ts';
@@ -25,7 +25,7 @@ export interface LogSurvey {
 }
 
 /**
- * @param partitions those of `topics` whose leaders answer
+ * @param partitions those of `topics` whose leaders respond
  * @param all the topics of the cluster
  * @param configNames must include `cleanup.policy`; `all` reads every config
  */
@@ -42,7 +42,7 @@ export async function surveyLogs(
   const allowed = await allowedTo(client);
   const readable = partitions.filter(({ topic }) => allowed.onTopic('READ', topic));
   const describable = resources.filter(({ name }) => allowed.onTopic('DESCRIBE_CONFIGS', name));
-  // A broker answers in order, so the producers cover every offset that it has returned before.
+  // A broker responds in order, so the producer states cover every offset that it returned before.
   const [offsets, producers, described, recent] = await Promise.all([
     readLogOffsets(client, partitions),
     describeProducers(client, readable, quickly(client)),

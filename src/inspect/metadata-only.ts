@@ -13,7 +13,7 @@ const PRODUCER_EXPIRATION_MS = 86_400_000;
 
 const clients = new WeakSet<KafkaClient>();
 
-/** From now on, the views of this directory download no records with the client. */
+/** From now on, topic and group inspection fetches no records with this client. */
 export function setMetadataOnly(client: KafkaClient): KafkaClient {
   clients.add(client);
   return client;
@@ -27,7 +27,7 @@ export function isMetadataOnly(client: KafkaClient): boolean {
 export type RecentOffsets = ReadonlyMap<string, { readonly offset: number }> | 'no transactions';
 
 /**
- * Finds out which logs cannot hold the markers of a producer that the broker has forgotten: those that begin with a recent record.
+ * Finds the logs that cannot hold markers of an expired producer id: those that begin with a recent record.
  * @param topics all topics, if the caller has just read them
  */
 export async function firstRecentOffsets(

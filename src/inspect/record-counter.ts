@@ -1,7 +1,7 @@
 /**
- * Counts the records between offsets, for all of ottla's own views and waits. It reads each batch once, and remembers the offsets that
- * have no record: markers, aborted records, and those that compaction has removed. Other logs are not read at all.
- * A metadata-only client reads none, and only finds out which counts are estimates.
+ * Counts the records between offsets. It scans each batch of a transactional or compacted log once, and caches the
+ * offsets without a record: markers, aborted records and compaction gaps. Other logs are dense and need no scan. A
+ * metadata-only client scans nothing, and only determines which counts are estimates.
  */
 
 import { KafkaError } from '../base/kafka-error.ts';
@@ -25,9 +25,11 @@ export interface CountedLog extends TopicPartition, LogOffsets {
   readonly fromOffset?: number;
 }
 
-/** A log with more unread bytes or offsets is huge. Only its end is read, for rates and short lags. */
+/**
+ * For a log with more unscanned bytes or offsets, only the tail is scanned, which suffices for rates and small lags.
+ */
 export interface CountLimits {
-  /** A counter also reads this much at once, and after that only at a fixed speed. */
+  /** Also the burst size of the scan's rate limit. */
   readonly maxBytes: number;
   readonly maxOffsets: number;
 }
@@ -36,29 +38,29 @@ const VIEW_LIMITS: CountLimits = { maxBytes: 64_000_000, maxOffsets: 2_000_000 }
 const BYTES_PER_MS = 2000;
 const READING_MS = 3000;
 const MAX_GAPS = 1_000_000;
-/** The end of a huge log. */
+/** The size of that tail. */
 const END_OFFSETS = 10_000;
 const END_BYTES = 4_000_000;
 const FETCH_BYTES = { maxBytes: 4_000_000, partitionMaxBytes: 1_000_000 };
-/** These limits let little else than a marker through. */
+/** Just enough to fetch a transaction marker. */
 const MARKER_BYTES = { maxBytes: 1_000_000, partitionMaxBytes: 100 };
 /** No API reports that a log was compacted. So one that has changed is counted again after this time, or when it has shrunk. */
 const RECOUNT_MS = 60_000;
 const FORGOTTEN_MS = 20 * 60_000;
 
-/** The knowledge about one log. The times are monotonic. */
+/** The scan state of one log. Times are monotonic. */
 class Tally {
   log: CountedLog;
   seenMs = 0;
-  /** True when every offset is a record; undefined until the leader was asked. */
+  /** True when every offset is a record; undefined until the leader was queried. */
   isPlain: boolean | undefined;
   read = new OffsetSet();
   gaps = new OffsetSet();
   /** The start of an open transaction, if no other producer can have written markers after it. */
   openOffset = Number.POSITIVE_INFINITY;
-  /** The offset that a metadata-only client takes for the last marker. Without this guess, many a group that has read everything would be behind. */
+  /** Where a metadata-only client assumes the last marker. Without this guess, many caught-up groups would show lag. */
   markerOffset = -1;
-  /** The last look at the cleanup policy, and the log at that time. */
+  /** When the cleanup policy was last checked, and the log at that time. */
   checked: { readonly atMs: number; readonly log: CountedLog } | undefined;
   work: Promise<void> | undefined;
 
@@ -122,8 +124,8 @@ export class RecordCounter {
   }
 
   /**
-   * Reads what is new in the logs, as far as the limits allow. A broker that does not answer leaves estimates.
-   * @param survey the survey from which the logs come; its answers are not asked for again
+   * Scans what is new in the logs, within the limits. Counts on an unresponsive broker remain estimates.
+   * @param metadata metadata already read for these logs, which is not requested again
    */
   async follow(client: KafkaClient, logs: readonly CountedLog[], survey?: LogSurvey): Promise<void> {
     const nowMs = client.environment.clock.monotonicMs();
@@ -183,7 +185,7 @@ export class RecordCounter {
     const startMs = clock.monotonicMs();
     const bytes = Math.min(this.#limits.maxBytes, this.#budget.bytes + (startMs - this.#budget.atMs) * BYTES_PER_MS);
     this.#budget = { bytes, atMs: startMs };
-    // The news of small logs must not wait behind a long one.
+    // Shortest first, so that small logs do not wait behind a long one.
     let reading = tallies
       .filter((tally) => tally.isPlain === false && hasUnread(tally))
       .sort((a, b) => offsetCount(a.unread()) - offsetCount(b.unread()));
@@ -208,7 +210,7 @@ export class RecordCounter {
   }
 }
 
-/** Finds the compacted logs among those that need a check, and forgets their counts. */
+/** Finds the compacted logs among those that need a check, and invalidates their counts. */
 async function findCompacted(
   client: KafkaClient,
   tallies: readonly Tally[],
@@ -236,7 +238,7 @@ async function findCompacted(
   }
 }
 
-/** Finds the logs with transactions, and notes the others as read. Returns those with one transactional producer. */
+/** Finds the logs with transactions, and marks the others as scanned. Returns those with one transactional producer. */
 async function findTransactions(
   client: KafkaClient,
   tallies: readonly Tally[],
@@ -261,7 +263,7 @@ async function findTransactions(
       tally.isPlain = false;
     if (!isKnown || tally.isPlain === false) asked.delete(tally);
   }
-  // Brokers forget a producer after a day, and its last marker stays.
+  // Producer ids expire after a day, but their last marker stays.
   const unknown = [...asked].flatMap(([{ isPlain }, log]) => (isPlain ? [] : log));
   const findings = await (isMetadataOnly(client)
     ? plainByOffsets(client, unknown, allowed, survey)
@@ -273,7 +275,7 @@ async function findTransactions(
   return alone;
 }
 
-/** Tells for each log that answers whether it ends with a record. */
+/** For each log whose fetch succeeds, whether it ends with a record. */
 async function plainByLastBatch(client: KafkaClient, logs: readonly CountedLog[]): Promise<Map<string, boolean>> {
   const lastOffsets = logs.map((log) => ({ ...log, offset: log.endOffset - 1 }));
   const lastBatches = await fetchCommitted(client, lastOffsets, { ...MARKER_BYTES, ...quickly(client) });
@@ -287,7 +289,7 @@ async function plainByLastBatch(client: KafkaClient, logs: readonly CountedLog[]
   return findings;
 }
 
-/** Names only the logs that are known to be plain. A topic whose configs are hidden may be compacted. */
+/** Returns only the logs that are known to be dense. A topic whose configs are hidden may be compacted. */
 async function plainByOffsets(
   client: KafkaClient,
   logs: readonly CountedLog[],

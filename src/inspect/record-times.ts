@@ -1,6 +1,6 @@
 /**
- * Finds the times of records without downloading them. ListOffsets names the first record from a time on, so each answer narrows the
- * span in which a record lies. Each round sends many such requests at once.
+ * Finds the timestamps of records without fetching them. ListOffsets returns the first record at or after a timestamp,
+ * so each response narrows a record's time range. Each round sends many such requests concurrently.
  */
 import { groupBy } from '../client/admin/by-topic.ts';
 import { listOffsets, type OffsetAndTimestamp, OffsetSpec } from '../client/admin/topics/offsets.ts';
@@ -10,7 +10,7 @@ import { succeeded } from '../client/results.ts';
 const MAX_ROUNDS = 4;
 /** The first round asks for the oldest record, the newest one, and for ages from a second to four months. */
 const FIRST_AGES_MS = Array.from({ length: 15 }, (_, step) => 1000 * 3.2 ** step);
-/** A later round splits the span of a search into this many parts. */
+/** A later round splits a search's time range into this many parts. */
 const PARTS = 13;
 /** The distances from the time at which steady traffic would have written the record, in units of the tolerance. */
 const NEAR_STEPS = [-1.35, -0.45, 0.45, 1.35];
@@ -22,11 +22,11 @@ const TOLERANCE_MS = 1000;
 
 interface Search extends TopicPartition {
   readonly offset: number;
-  /** The time of this record or of one before it; -1 before the first answer. */
+  /** The timestamp of this record or an earlier one; -1 before the first response. */
   fromMs: number;
   /** The record is not newer than this. */
   toMs: number;
-  /** The offsets that the broker has named for the two times; -1 when it has named none. */
+  /** The offsets that the broker returned for the two timestamps; -1 for none. */
   fromOffset: number;
   toOffset: number;
 }
@@ -83,13 +83,13 @@ export async function recordTimes(
     (toMs - fromMs - TOLERANCE_MS) / (nowMs - toMs + TOLERANCE_MS);
   const isOpen = (search: Search): boolean => vagueness(search) > TOLERANCE;
   const ageTimes = FIRST_AGES_MS.map((ageMs) => nowMs - ageMs).filter((timeMs) => timeMs > 0);
-  // Brokers before 3.0 do not name the newest record, and their searches may take another round.
+  // Brokers before 3.0 do not support MAX_TIMESTAMP, so their searches may take another round.
   const firstTimes = [0, ...ageTimes, OffsetSpec.MAX_TIMESTAMP];
   let open = searches;
-  // Under a quota, each of the many requests would earn another pause.
+  // Under a quota, each of the many requests would be throttled.
   const hasTime = (): boolean => clock.monotonicMs() < endMs && !client.network.throttle.isActive;
   for (let round = 0; round < MAX_ROUNDS && open.length > 0 && hasTime(); round++) {
-    // A request may name a partition only once, but its answer serves all searches there.
+    // A request may name a partition only once, but its response serves all searches there.
     const byPartition = groupBy(open, nameOfPartition);
     const requests: (TopicPartition & { readonly timestamp: number })[][] = [];
     for (const all of byPartition.values()) {

@@ -1,4 +1,4 @@
-/** Finds the brokers that are still in the metadata, but have just died or are frozen. A view then asks only the others. */
+/** Finds brokers that are still in the metadata but have just died or hang, so that callers query only the others. */
 
 import { plural } from '../base/text/counts.ts';
 import { allowAtLeast, timeLimitMs } from '../client/admin/snapshot.ts';
@@ -9,15 +9,15 @@ import { type PartitionFacts, readAllTopics, type TopicFacts } from './topics.ts
 import { listed } from './words.ts';
 
 const MIN_TIMEOUT_MS = 2000;
-/** A distant cluster gets this many times as long as its first answer took. */
+/** For a distant cluster, the timeout is this multiple of its first response time. */
 const TIMEOUT_FACTOR = 3;
 
-/** The topics of a cluster, and what is needed to ask its brokers without waiting for a dead one. */
+/** The topics of a cluster, and what is needed to query its brokers without waiting for a dead one. */
 export interface FirstLook {
   readonly topics: ReadonlyMap<string, TopicFacts>;
-  /** The time limit for a request to every broker. */
+  /** The timeout for a request that goes to every broker. */
   readonly timeoutMs: number;
-  /** The ids of the brokers that have not answered in that time. */
+  /** The ids of the brokers that did not respond in that time. */
   readonly silent: Promise<ReadonlySet<number>>;
 }
 
@@ -29,11 +29,10 @@ export async function firstLook(client: KafkaClient): Promise<FirstLook> {
   const timeoutMs = Math.min(timeLimitMs(client, wantedMs), client.config.defaultApiTimeoutMs);
   allowAtLeast(client, timeoutMs);
   const ids = [...client.metadata.brokers.keys()];
-  // A single broker has just answered.
+  // A single broker has just responded.
   return { topics, timeoutMs, silent: silentAmong(client, ids.length === 1 ? [] : ids, timeoutMs) };
 }
 
-/** The brokers among some that do not answer in time. */
 export async function silentAmong(client: KafkaClient, ids: readonly number[], timeoutMs: number) {
   const request = { name: 'listNodes', timeoutMs, request: metadataRequest, response: metadataResponse };
   const answers = ids.map(async (node) =>
@@ -44,21 +43,21 @@ export async function silentAmong(client: KafkaClient, ids: readonly number[], t
 
 const isLed = (leader: number, silent: ReadonlySet<number>): boolean => leader >= 0 && !silent.has(leader);
 
-/** The partitions of topics whose leaders answer. */
+/** The partitions whose leaders respond. */
 export function ledPartitions(topics: readonly TopicFacts[], silent: ReadonlySet<number>) {
   return topics.flatMap(({ name: topic, id: topicId, partitions }) =>
     partitions.flatMap(({ leader }, partition) => (isLed(leader, silent) ? { topic, topicId, partition } : [])),
   );
 }
 
-/** The names of the partitions that have no leader, or a silent one. */
+/** The names of the partitions that have no leader, or an unresponsive one. */
 export function unledPartitions(topics: readonly TopicFacts[], silent: ReadonlySet<number>): string[] {
   return topics.flatMap(({ name, partitions }) =>
     partitions.flatMap(({ leader }, partition) => (isLed(leader, silent) ? [] : partitionName(name, partition))),
   );
 }
 
-/** The brokers that these partitions wait for: a silent leader, or all replicas when none leads. */
+/** The brokers that these partitions wait for: an unresponsive leader, or all replicas when there is no leader. */
 export function awaitedBrokers(partitions: readonly PartitionFacts[], silent: ReadonlySet<number>): number[] {
   return partitions.flatMap(({ leader, replicas }) => (leader < 0 ? replicas : silent.has(leader) ? leader : []));
 }

@@ -11,7 +11,10 @@ const WORDS: Readonly<Record<string, string>> = {
   Reconciling: 'rebalancing',
 };
 
-/** The word for Kafka's state of a group that has no status. A state that a status also has gets the status's word. */
+/**
+ * The label for a Kafka group state, for groups without a computed status. It matches the status labels where they
+ * overlap.
+ */
 export function stateWord(state: string): string {
   return WORDS[state] ?? 'unknown';
 }

@@ -56,6 +56,7 @@ export interface TopicOverview {
   /** -1 means no limit. */
   readonly retentionMs: number;
   readonly retentionBytes: number;
+  /** The groups that consume the topic. */
   readonly readBy: readonly TopicGroup[];
   /** Set when something could not be read. With `configs`, the cleanup policy is empty; with `groups`, `readBy` may lack groups. */
   readonly unavailable?: Unavailable<'records' | 'size' | 'configs' | 'groups'>;
@@ -100,7 +101,7 @@ function groupsByTopic({ groups, statuses }: Observation<GroupFacts>): Map<strin
   return topicGroups;
 }
 
-/** The error for topics that do not exist, with similar names or else with `advice`. */
+/** The error for topics that do not exist, with similar names or else `fallbackHint`. */
 export function missingTopics(missing: readonly string[], existing: readonly string[], advice = ''): KafkaError {
   const similar = [...new Set(missing.flatMap((name) => similarName(name, existing) ?? []))];
   const hint = similar.length === 0 ? advice && `.${advice}` : `; did you mean ${similar.join(', ')}?`;
@@ -157,7 +158,10 @@ async function readGroupsOf(admin: KafkaClient, shown: ReadonlySet<string>, look
   return { groups: found.filter((group) => mayRead(topicsOfGroup(group))), groupGap: gap ?? failure ?? hidden };
 }
 
-/** The logs of the other topics of the groups. A metadata-only client reads them at once; else the account reads only the offsets that it needs. */
+/**
+ * The log offsets of the groups' other topics. A metadata-only client reads them up front; otherwise they are read on
+ * demand.
+ */
 async function furtherLogs(
   admin: KafkaClient,
   names: readonly string[],
@@ -174,7 +178,7 @@ async function furtherLogs(
   return succeeded(survey.offsets);
 }
 
-/** Describes topics. The survey has their offsets and configs. */
+/** Describes topics. `logMetadata` has their offsets and configs. */
 export async function inspectTopics(
   admin: KafkaClient,
   topics: readonly TopicFacts[],

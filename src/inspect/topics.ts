@@ -75,7 +75,10 @@ export function topicFactsOf(response: Decoded<typeof metadataResponse>): Map<st
   return topics;
 }
 
-/** Those of some topics that exist. Not with Metadata: ottla's brokers report clients that ask it for missing topics. */
+/**
+ * The named topics that exist. Avoids Metadata, because ottla brokers report clients that request missing topics with
+ * it.
+ */
 export async function readTopics(
   client: KafkaClient,
   names: readonly string[],
@@ -91,7 +94,9 @@ export async function readTopics(
   return topics;
 }
 
-/** The start and the end of partitions, by `topic-partition`. A partition without a leader takes the whole time limit. */
+/**
+ * The start and end offsets of partitions, by `topic-partition`. A partition without a leader takes the whole timeout.
+ */
 export async function readLogOffsets(
   client: KafkaClient,
   partitions: readonly TopicPartition[],
@@ -110,7 +115,9 @@ export async function readLogOffsets(
   return logs;
 }
 
-/** The bytes of the replicas on these brokers, by `topic-partition` and broker id. A broker that does not answer is left out. */
+/**
+ * The sizes of the replicas on these brokers, by `topic-partition` and broker id. Unresponsive brokers are left out.
+ */
 export async function readReplicaSizes(
   client: KafkaClient,
   brokerIds: readonly number[],

@@ -1,4 +1,4 @@
-/** Reads the producers that use transactions, and their open transactions. Brokers that give no answer are left out. */
+/** Reads transactional producers and their open transactions. Unresponsive brokers are left out. */
 
 import type { ExactInt64 } from '../base/java/exact-int64.ts';
 import { describeProducers, type ProducerState } from '../client/admin/producers.ts';
@@ -13,7 +13,7 @@ import {
 } from '../client/index.ts';
 import { ifAnswered, succeeded } from '../client/results.ts';
 
-/** The answers only refine a view, so they are not worth a longer wait. */
+/** For best-effort requests that only refine a result. */
 export function quickly(client: KafkaClient): { readonly timeoutMs: number } {
   return { timeoutMs: timeLimitMs(client, 2000) };
 }

@@ -7,7 +7,7 @@ const PLAIN_NAME = /^[\w.:/-]+$/;
 const MAX_NAME_LENGTH = 120;
 const MAX_LISTED = 5;
 
-/** A name for a sentence: quoted when it has unusual characters, and not too long. */
+/** A name for a message: truncated, and quoted when it has unusual characters. */
 export function nameText(name: string): string {
   const short = name.length > MAX_NAME_LENGTH ? `${name.slice(0, MAX_NAME_LENGTH)}…` : name;
   return PLAIN_NAME.test(short) ? short : safeLine(JSON.stringify(short));
@@ -47,7 +47,10 @@ export function commandLine(prefix: CommandPrefix, ...[tool = '', ...args]: read
   return offeredCommand(command, [...tool.split(' '), ...target, ...args]);
 }
 
-/** A line with a subcommand of `ottla topics` or `ottla groups`. An unusual name follows an option, so that it is taken for nothing else. */
+/**
+ * A command line for a subcommand of `ottla topics` or `ottla groups`. An unusual name is passed as an option, so that
+ * it cannot be misparsed.
+ */
 export function subcommandLine(
   { command, bootstrapServers, options = [], shortOptions }: CommandPrefix,
   noun: 'topic' | 'group',

@@ -20,7 +20,7 @@ import {
 } from '../configs/container-listener.ts';
 import type { StartedNode } from './start-node.ts';
 
-/** An engine may start after the broker, and Podman makes its bridge with the first container. */
+/** The container engine may start after the broker, and Podman creates its bridge with the first container. */
 const BRIDGE_POLL_MS = 1000;
 const MAX_REPORTED_PEERS = 20;
 const OTHER_PORT = '--containers-port chooses another one';
@@ -36,7 +36,7 @@ export function containerAddressesOfNode({ broker, http }: StartedNode): Contain
   return containerAddresses([broker.port(CONTAINER_LISTENER)], securityProtocol.endsWith('SSL'), http !== undefined);
 }
 
-/** Lets containers into one node. */
+/** Makes one node reachable from containers. */
 export class ContainerAccess {
   readonly #port: number | undefined;
   readonly #listen: ListenFunction;
@@ -59,7 +59,7 @@ export class ContainerAccess {
     const listeners = brokerListenersOf(properties);
     const [first] = listeners;
     if (first === undefined) throw new KafkaError('INVALID_CONFIG', '--containers needs a node that is a broker');
-    // The broker names the mistake in a listener without a port.
+    // The broker itself reports a listener without a port.
     if (Number.isNaN(first.port) || listeners.some(({ name }) => name === CONTAINER_LISTENER))
       return new Map(properties);
     const chosen = this.#port ?? usualContainerPort(first.port);
@@ -93,7 +93,10 @@ export class ContainerAccess {
     }
   };
 
-  /** Listens on every bridge, also on later ones. Rejects with a readable message when the port of a present bridge is in use. */
+  /**
+   * Listens on every bridge, including later ones. Rejects with a readable message when the port is in use on an
+   * existing bridge.
+   */
   async listenOnBridges(options: Omit<ListenOptions, 'host'>): Promise<Pick<ListeningServer, 'close'>> {
     const servers = new Map<string, ListeningServer>();
     const warnings = new Set<string>();

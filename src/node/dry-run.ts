@@ -3,8 +3,8 @@ import { nodeFileSystem } from '../base/system/files/file-system.ts';
 import type { NodeOptions } from './start-node.ts';
 import { startNode } from './start-node.ts';
 /**
- * Runs a start up to its first write or lock. By then it has checked its configs, key stores, ports and data directories, so it
- * throws what the real start would throw for them.
+ * Runs startup up to its first write or lock. By then configs, key stores, ports and data directories are validated, so
+ * it throws the same errors as a real startup.
  * @param ownPorts the ports of the process that the node will replace
  */
 export async function dryRunNode(options: NodeOptions, ownPorts: readonly number[] | 'all'): Promise<void> {

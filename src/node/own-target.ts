@@ -7,7 +7,10 @@ import type { GuardedBroker } from '../http/guard.ts';
 import { OPEN_ACCESS } from '../security/setup/client-settings.ts';
 import { innerEnvironment, innerProperties } from './http/client-settings.ts';
 
-/** A broker as its own process sees it. The clients have the broker's rights, so they need no authentication. */
+/**
+ * The TestCluster for a broker's own process. Its clients have the broker's permissions, so they need no
+ * authentication.
+ */
 export function ownTarget(
   broker: GuardedBroker & Pick<BrokerHandle, 'findings'> & { readonly operations: BrokerOperations },
   clock: Clock,

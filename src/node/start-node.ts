@@ -1,4 +1,4 @@
-/** The one place that assembles a node: its directory, its protection, the broker and its HTTP side. */
+/** Assembles a node: its data directory, security, broker and HTTP server. */
 import { type Clock, systemClock } from '../base/clock.ts';
 import { settingsIn, withOrigins } from '../base/setting-origins.ts';
 import { ephemeralFileSystem, nodeFileSystem } from '../base/system/files/file-system.ts';
@@ -29,11 +29,11 @@ export interface NodeOptions extends Omit<BrokerServerOptions, 'beforeOpening' |
   /** The data directory, unless the properties have `log.dirs`. Without a `path` it is a new temporary directory. */
   readonly folder?: { readonly path?: string | undefined; readonly isEphemeral: boolean } | undefined;
   readonly security: SecurityRequest;
-  /** Undefined for a node without a page, a schema registry and metrics. */
+  /** Undefined for a node without web UI, schema registry and metrics. */
   readonly http: HttpOptions | undefined;
   /** True to serve calls by HTTP that destroy data or disturb clients, although the directory is not ephemeral. */
   readonly allowsControl?: boolean;
-  /** Set to let clients in containers in. */
+  /** Set to accept clients in containers. */
   readonly containers?: ContainerOptions | undefined;
   /** Set when the start will end before it locks its directory. It opens free ports instead of `ownPorts`. */
   readonly dryRun?: { readonly ownPorts: readonly number[] | 'all' };
@@ -47,7 +47,7 @@ export interface NodeOptions extends Omit<BrokerServerOptions, 'beforeOpening' |
   readonly onOpened?: (node: Pick<BrokerServer, 'close' | 'cutOffFrom' | 'clusterId' | 'view' | 'config'>) => void;
   /** Called for each accepted connection, before its first request. */
   readonly onConnection?: () => void;
-  /** Writes the first data, when the node serves clients and before it is announced. A failure ends the start. */
+  /** Writes the initial data, after the node serves clients and before it is announced. A failure aborts startup. */
   readonly prepare?: ((view: BrokerView, target: () => Promise<Target>) => Promise<void>) | undefined;
   /** Tells the user that the node is ready. A failure ends the start. */
   readonly announce?: (node: StartedNode) => Promise<void>;
@@ -56,7 +56,7 @@ export interface NodeOptions extends Omit<BrokerServerOptions, 'beforeOpening' |
 export interface StartedNode {
   readonly broker: BrokerView;
   readonly operations: BrokerOperations;
-  /** Lets the broker's doctor examine it. */
+  /** Runs the doctor on this broker. */
   findings(): Promise<readonly Finding[]>;
   readonly http: Pick<HttpEntry, 'url' | 'localUrl' | 'registryUrls'> | undefined;
   /** The settings for clients; undefined unless ottla's own options protect the node. */
@@ -65,7 +65,7 @@ export interface StartedNode {
   close(): Promise<void>;
 }
 
-/** The doctor is a part of the HTTP side, and also examines a broker that serves no HTTP. */
+/** The doctor is part of the HTTP service, but also runs for a broker that serves no HTTP. */
 const WITHOUT_HTTP: HttpOptions = { isForEverybody: false, allowedHosts: [], command: () => 'ottla' };
 
 const backgroundClock: Clock = {
@@ -87,7 +87,7 @@ function withListenOptions(environment: BrokerEnvironment, { onConnection, dryRu
   return { ...environment, listen };
 }
 
-/** The nodes of a local cluster share their rules, and its permission holds for all of them. */
+/** The nodes of a local cluster share their fault rules, and its `--allow-control` applies to all of them. */
 function faultsOptions(
   { clusterDirectory, faults }: NodeOptions,
   allowsControl: boolean,

@@ -1,4 +1,4 @@
-/** The library's methods for the calls in `src/control/faults`. */
+/** The library's methods for fault injection and recorded requests. */
 import type { KafkaError } from '../base/kafka-error.ts';
 import type { CallName, ResultOf } from '../control/calls.ts';
 import type { FaultState, GivenRule, RecordedRequest, RequestFilter } from '../control/faults/types.ts';

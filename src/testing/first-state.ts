@@ -1,4 +1,7 @@
-/** The state with which a broker or cluster of the library begins: the first records of its topics, and its seed. */
+/**
+ * Writes the initial data of a broker or cluster that the library starts: the records of the `topics` option, and the
+ * seed.
+ */
 import { hasPending } from '../control/seeds/keeping/pending.ts';
 import type { SeedSource } from '../control/seeds/source.ts';
 import type { Seed } from '../control/seeds/types.ts';
@@ -7,7 +10,7 @@ import { asWrongOption, warnProcess } from './options.ts';
 import { suiteHelpers } from './suite-helpers.ts';
 import { definitionOf, type TopicDefinition, writeFirstRecords } from './topics.ts';
 
-/** The option of a start that gives it a seed. */
+/** The startup seed option. */
 export interface SeedOptions {
   /**
    * Topics, schemas, records and group offsets to write before the start resolves: the path of a YAML or JSON file, or the same
@@ -17,8 +20,8 @@ export interface SeedOptions {
 }
 
 /**
- * The topics exist already. They count as a seed when one of them has records, or when there is a seed.
- * @param startedMs the time at which the start began
+ * The topics exist already. They are stored as a seed when one of them has records, or when there is a seed.
+ * @param startedMs when startup began
  */
 export async function writeFirstState(
   session: Session,

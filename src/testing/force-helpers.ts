@@ -1,4 +1,4 @@
-/** The library's methods for the calls in `src/control/force`. */
+/** The library's methods that force a broker event, such as a rebalance or a compaction. */
 import type { CallName, ResultOf } from '../control/calls.ts';
 import type { ForceCalls } from '../control/force/types.ts';
 import { checkOptions } from '../control/options.ts';

@@ -45,7 +45,7 @@ function usersOf(passwords: object): User[] {
   );
 }
 
-/** A list of rules turns the checks on. The rules are read now, so that a wrong one starts nothing. */
+/** A list of rules enables ACLs. They are validated now, so that nothing starts when one is invalid. */
 function checksAcls(acls: boolean | unknown[]): boolean {
   if (Array.isArray(acls)) for (const rule of acls) aclsOfRule(rule as AclRule);
   return acls !== false;
@@ -91,7 +91,7 @@ const SCHEMAS: Partial<Record<ValueType, v.GenericSchema>> = {
   callback: v.function('a function'),
 };
 
-/** An unknown option or property is no mistake: it gets a warning and is ignored, as in Kafka. */
+/** An unknown option or property is ignored with a warning, as in Kafka. */
 function warnOfUnknownNames(starter: StartFunction, given: Readonly<Record<string, unknown>>): void {
   const { config, topics } = given;
   const properties = Object.keys(config ?? {}).filter((name) => !isBrokerProperty(name));
@@ -115,13 +115,13 @@ function refuse(problem: string): never {
   throw new KafkaError('INVALID_CONFIG', problem);
 }
 
-/** A mistake in the seed is one in the options. */
+/** Rethrows a seed validation error as INVALID_CONFIG. */
 export function asWrongOption(error: unknown): never {
   if (error instanceof KafkaError && error.errorName === 'INVALID_REQUEST') refuse(error.message);
   throw error;
 }
 
-/** Programs in JavaScript write `null`, `onFatal: isDebug && callback` and `ephemeral: process.env.CI`. */
+/** Tolerates JavaScript idioms: `null`, `onFatal: isDebug && callback` and `ephemeral: process.env.CI`. */
 function forgiven(starter: StartFunction, name: OptionName, value: unknown): unknown {
   if (value === undefined || value === null || (name === 'onFatal' && !value)) return undefined;
   return name === 'ephemeral' && starter === 'startCluster' ? Boolean(value) : value;

@@ -1,4 +1,7 @@
-/** The library with OTTLA_USE: `startBroker` and `startCluster` start nothing, and their calls go to a real Kafka. */
+/**
+ * The library with OTTLA_USE: `startBroker` and `startCluster` start nothing, and their calls go to an external
+ * cluster.
+ */
 import { KafkaError } from '../base/kafka-error.ts';
 import { workingDirectory } from '../base/system/processes/working-directory.ts';
 import { parseHostPort } from '../client/connections/bootstrap.ts';

@@ -1,4 +1,4 @@
-/** The public types of the options that protect a start. */
+/** The public types of the security options. */
 
 /** ACLs in the terms of `kafka-acls --add`: a principal, operations, and one or more resources. The name `*` means all. */
 export interface AclRule {

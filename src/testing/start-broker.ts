@@ -179,7 +179,7 @@ function isInTestRunner(): boolean {
   return ['describe', 'it'].every((name) => typeof Reflect.get(globalThis, name) === 'function');
 }
 
-/** Keeps the process alive during `work`. The timers and sockets of a background broker do not keep it alive. */
+/** Keeps the process alive until the promise settles. The timers and sockets of a background broker do not. */
 async function keepingProcess<T>(work: Promise<T>): Promise<T> {
   const timer = systemClock.schedule(VERY_LONG_MS, () => {});
   try {
@@ -216,7 +216,7 @@ function embeddedBroker(
     kind: 'broker',
     forClients: () => ({ bootstrapServers, access }),
     folder: () => node.logDirs[0] ?? '',
-    // A test must end without closing its broker.
+    // Using the test API releases the process: a test run must exit even if it never closes its broker.
     clientProperties() {
       hold.end();
       return properties;

@@ -1,4 +1,4 @@
-/** The library's methods for the calls in `src/control`. */
+/** The library's methods for the test API. */
 
 import { KafkaError } from '../base/kafka-error.ts';
 import { workingDirectory } from '../base/system/processes/working-directory.ts';
@@ -28,7 +28,9 @@ import { forceHelpers } from './force-helpers.ts';
 import { warnProcess } from './options.ts';
 import { definitionOf, type TopicDefinition } from './topics.ts';
 
-/** A result that a function with the type `Promise<void>` may return too. Programs for release 0.4.0 do that with a wait. */
+/**
+ * A result that a function typed `Promise<void>` may also return. Code written for release 0.4.0 does that with a wait.
+ */
 type Discardable<T> = T & ReturnType<() => void>;
 
 /** Methods that a test uses to write and check records. */
@@ -121,7 +123,7 @@ function limitOf(call: string, options: ReadOptions, others: readonly string[] =
   throw new KafkaError('INVALID_REQUEST', `limit must be a whole number, 0 or more, received ${shown(limit)}`);
 }
 
-/** The functions work without their object. */
+/** The methods do not use `this`, so they can be destructured. */
 export function suiteHelpers(session: Session): SuiteHelpers {
   return {
     ...forceHelpers((name, input) => call(session, name, input)),

@@ -29,7 +29,6 @@ export function topicSpecOf(topic: TopicDefinition | string, warn: (warning: str
   return { ...definition, configs: plainConfigs(configs, warn) };
 }
 
-/** Writes the first records of the topics. */
 export async function writeFirstRecords(helpers: SuiteHelpers, topics: Topics = []): Promise<void> {
   for (const topic of topics.map(definitionOf)) {
     if (topic.records === undefined) continue;

@@ -1,4 +1,4 @@
-/** Adds, lists and removes the rules of a broker or a cluster. Any broker of a local cluster knows them all. */
+/** Adds, lists and removes fault rules. Every broker of a local cluster has all rules. */
 
 import { KafkaError } from '../../base/kafka-error.ts';
 import { counted } from '../../base/text/counts.ts';
@@ -9,9 +9,9 @@ import type { Session } from '../session.ts';
 import type { AsyncOperations, BrokerHandle } from '../target.ts';
 import { waitUntil, withSimilarTopic } from '../waiting.ts';
 
-/** A broker answers a wait after this time at the latest, so that another one takes over soon when it dies. */
+/** The longest single long poll, so that the wait soon fails over to another broker when one dies. */
 const MAX_WAIT_MS = 250;
-/** A broker that does not confirm a change in this time is frozen. It finds the change by itself when it goes on. */
+/** A broker that does not confirm a change in this time is assumed paused. It picks up the change when it resumes. */
 const CONFIRM_MS = 2000;
 
 /** Throws KafkaError when no broker of ottla runs. */
@@ -23,7 +23,7 @@ export function runningBrokers(session: Session): readonly [BrokerHandle, ...Bro
   throw new KafkaError('INVALID_REQUEST', 'faults and recorded requests need an ottla broker, not another Kafka');
 }
 
-/** Asks the first broker that answers. */
+/** Sends the query to the first available broker. */
 async function askAny<T>(session: Session, ask: (operations: AsyncOperations) => Promise<T>): Promise<T> {
   const [first, ...others] = runningBrokers(session);
   let answer = ask(first.operations);
@@ -35,7 +35,7 @@ async function askAny<T>(session: Session, ask: (operations: AsyncOperations) =>
   return answer;
 }
 
-/** Lets one broker make a change, and the others read it. */
+/** Applies a change on one broker, and makes the others reload the rules. */
 async function change<T>(session: Session, operation: (operations: AsyncOperations) => Promise<T>): Promise<T> {
   const [first, ...others] = runningBrokers(session);
   const result = await operation(first.operations);

@@ -14,7 +14,7 @@ export async function recordedRequests(session: Session, filter: RequestFilter):
   return requests.slice(-(filter.last ?? requests.length));
 }
 
-/** Says which requests that may fit the filter are missing; undefined when none are. */
+/** Describes which requests that may match the filter are missing; undefined when none are. */
 function gapIn(all: readonly RequestReport[], filter: RequestFilter): string | undefined {
   const isAsked = (node: number): boolean => node === (filter.node ?? node);
   for (const { node, cutApis, wasRestarted, receivers } of all) {

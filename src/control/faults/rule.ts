@@ -1,4 +1,4 @@
-/** The fields of rules and filters, and the combinations that make no sense. */
+/** The input fields of fault rules and request filters, and validation of their combinations. */
 import * as v from 'valibot';
 import { messageOf } from '../../base/errors.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
@@ -15,7 +15,7 @@ import { shown } from '../options.ts';
 
 const MAX_SEED = 0xffffffff;
 const CHANCE = 'a number above 0 and at most 1';
-/** Clients send these before they have a user. */
+/** Clients send these before they are authenticated. */
 const BEFORE_LOGIN: readonly string[] = ['ApiVersions', 'SaslHandshake', 'SaslAuthenticate'];
 
 export const CHOICE_FIELDS = {
@@ -55,7 +55,7 @@ function refuse(problem: string): never {
   throw new KafkaError('INVALID_REQUEST', problem);
 }
 
-/** Throws KafkaError INVALID_REQUEST for a choice that no request of a client can fit. */
+/** Throws KafkaError INVALID_REQUEST for a matcher that no client request can match. */
 export function checkChoice({ api, topic, partition, group, transactionalId, clientId, user }: RequestChoice): void {
   if (partition !== undefined && topic === undefined) refuse('partition needs a topic');
   if (clientId !== undefined && classifyClient(clientId) === 'internal')
@@ -74,7 +74,7 @@ export function checkChoice({ api, topic, partition, group, transactionalId, cli
     refuse(`a client sends ${api} before it is authenticated; match it by clientId instead`);
 }
 
-/** The rule as brokers keep it. Throws KafkaError INVALID_REQUEST for fields that do not go together. */
+/** Converts a rule to the form that brokers store. Throws KafkaError INVALID_REQUEST for incompatible fields. */
 export function completeRule(rule: GivenRule): FaultRule {
   checkChoice(rule);
   const { chance, seed, when } = rule;

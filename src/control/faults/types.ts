@@ -1,4 +1,6 @@
-/** The types of faults and recorded requests, for the library and the tools. They see no file of the broker. */
+/**
+ * Re-exports the types of faults and recorded requests, so that the library and the CLI need no import from the broker.
+ */
 import type {
   FaultRule,
   FaultState,

@@ -1,4 +1,4 @@
-/** Finds the brokers that an action needs, and repeats an attempt while leaders and coordinators are on their way. */
+/** Finds the brokers that an action needs, and retries while leaders and coordinators are moving. */
 
 import { coordinatorPartition } from '../../base/java/hash.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
@@ -12,9 +12,8 @@ const POLL_MS = 10;
 /** Longer than the 9 s after which Kafka's defaults replace a dead leader. */
 const TIMEOUT_MS = 30_000;
 const OPERATION_TIMEOUT_MS = 60_000;
-/** A frozen broker does not answer; the cluster soon goes on without it. */
+/** A paused broker does not respond; the cluster soon fences it. */
 const VIEW_TIMEOUT_MS = 2500;
-/** The errors of a cluster that is changing. */
 const PASSING: ReadonlySet<string> = new Set([
   'BROKER_NOT_AVAILABLE',
   'COORDINATOR_LOAD_IN_PROGRESS',
@@ -23,7 +22,7 @@ const PASSING: ReadonlySet<string> = new Set([
   'OFFSET_NOT_AVAILABLE',
 ]);
 
-/** A topic, and the brokers that agree about it. */
+/** A topic's partitions, and the active brokers, all with up-to-date metadata. */
 export interface Survey {
   readonly topic: string;
   /** The active brokers by node id. */
@@ -35,8 +34,8 @@ export interface Survey {
 }
 
 /**
- * Waits for the answer of a broker, but not beyond the time limit or the end of the session. The timer also keeps the process
- * running, which the timers of a library's broker do not.
+ * Awaits a broker operation until the timeout or the end of the session. The timer also keeps the process alive, which
+ * the timers of an in-process broker do not.
  */
 export function answerOf<T>(
   session: Session,
@@ -51,7 +50,7 @@ export function answerOf<T>(
   return session.using({ close: giveUp }, () => Promise.race([operation(), silence])).finally(() => timer.cancel());
 }
 
-/** Repeats an attempt that fails for a passing cause. Throws the last error when the time is over. */
+/** Retries on retriable errors. Throws the last error on timeout. */
 export async function patiently<T>(session: Session, attempt: () => Promise<T>, timeoutMs = TIMEOUT_MS): Promise<T> {
   const { clock, target } = session;
   let lastError: unknown;
@@ -71,8 +70,8 @@ export async function patiently<T>(session: Session, attempt: () => Promise<T>, 
 type AnyView = Pick<TopicView, 'nodeId' | 'metadataOffset' | 'activeIds'>;
 
 /**
- * Asks all brokers for a view. Throws a passing error unless every active one has all changes of the metadata that any had at the
- * start, such as a new topic or a new config.
+ * Queries all brokers for their metadata view. Throws a retriable error unless every active broker has caught up with
+ * the highest metadata offset in the first responses.
  */
 export async function askActiveBrokers<View extends AnyView>(
   session: Session,
@@ -115,14 +114,17 @@ async function survey(session: Session, topic: string): Promise<Survey> {
   return { topic, partitions, brokers: byId, usedPartitionCount: newest.usedPartitionCount ?? partitions.length };
 }
 
-/** Does the same as {@link survey}, but throws UNKNOWN_TOPIC_OR_PARTITION for a topic that does not exist. */
+/** Like {@link readTopology}, but throws UNKNOWN_TOPIC_OR_PARTITION for a topic that does not exist. */
 export async function surveyExisting(session: Session, topic: string): Promise<Survey> {
   const found = await survey(session, topic);
   if (found.partitions.length > 0) return found;
   throw new KafkaError('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${safeLine(topic)}`);
 }
 
-/** The leader of a partition. Throws LEADER_NOT_AVAILABLE when there is none, and a passing error while it starts. */
+/**
+ * The leader of a partition. Throws LEADER_NOT_AVAILABLE when there is none, and a retriable error while it is not
+ * serving yet.
+ */
 export function leaderOf(
   { topic, brokers, partitions }: Survey,
   index: number,

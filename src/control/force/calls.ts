@@ -1,4 +1,6 @@
-/** The calls that make something happen now. */
+/**
+ * The test API calls that force a broker event: a rebalance, an expiry, log cleanup, or a leader or coordinator move.
+ */
 
 import * as v from 'valibot';
 import { KafkaError } from '../../base/kafka-error.ts';

@@ -1,4 +1,4 @@
-/** Moves a coordinator. It is the leader of the partition of an internal topic that the hash of its key chooses. */
+/** Moves a coordinator by moving the leader of the internal topic partition that its key hashes to. */
 import { coordinatorPartition } from '../../base/java/hash.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { safeLine } from '../../base/text/escape.ts';

@@ -1,4 +1,4 @@
-/** The actions on groups and transactions. */
+/** Runs operations on group and transaction coordinators, and forces transaction and record lock timeouts. */
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../base/internal-topics.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { safeLine } from '../../base/text/escape.ts';
@@ -35,7 +35,7 @@ export async function expireTransaction(session: Session, transactionalId: strin
   return { partitions: sorted(partitions) };
 }
 
-/** The locks are with the leaders of the partitions, so every broker gets the operation. */
+/** Partition leaders hold the locks, so the operation goes to every broker. */
 export async function expireLocks(session: Session, groupId: string): Promise<ExpiredLocks> {
   const { brokers } = await atGroupCoordinator(session, groupId, async (coordinator, found) => {
     const type = await coordinator.groupType(groupId);

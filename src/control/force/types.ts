@@ -1,4 +1,4 @@
-/** The arguments and results of the calls that make something happen now. This file has only types. */
+/** The arguments and results of the calls that force a broker event. This file has only types. */
 
 /** A member of a group of any type. */
 export interface GroupMember {
@@ -63,7 +63,10 @@ export interface CoordinatorMove {
   readonly previousCoordinator: number;
 }
 
-/** Calls that make a broker do now what it would do later, or for another cause. Each resolves when every broker shows the effect. */
+/**
+ * Calls that force an event that a timer or a failure normally triggers. Each resolves when the effect is visible on
+ * every broker.
+ */
 export interface ForceCalls {
   /**
    * Starts a rebalance. The members learn of it with their next heartbeat; `waitForGroup` waits for its end. Members of the new

@@ -1,4 +1,4 @@
-/** Reads the state of a group as the waits see it. */
+/** Reads a group's state and lag for `waitForGroup`. */
 import { KafkaError } from '../../base/kafka-error.ts';
 import { CONTROL_CLIENT_ID } from '../../base/own-clients.ts';
 import type { BrokerAccount } from '../../broker/operations.ts';
@@ -35,11 +35,10 @@ export interface GroupWaitResult {
   /** The state by Kafka's name, e.g. `Stable`. */
   readonly state: string;
   readonly members: number;
-  /** The records that the group skipped without consuming them. A wait for a lag looks for them. */
+  /** The records that the group skipped without consuming them. Detected only when waiting for a lag. */
   readonly skipped: SkippedRecords[];
 }
 
-/** The present state of a group. */
 export interface GroupStatus {
   /** The state by Kafka's name, e.g. `Stable`. */
   readonly state: string;
@@ -48,14 +47,14 @@ export interface GroupStatus {
   readonly lag: number | undefined;
 }
 
-/** One look at a group. `group` has its account when the lag was requested. */
+/** The result of one poll of a group. `group` includes consumption details when the lag was requested. */
 export interface GroupLook {
   readonly status: GroupStatus;
   readonly group: GroupFacts | undefined;
   readonly seen?: BrokerAccount;
 }
 
-/** A test waits for an exact number, so more is read than for a view. */
+/** Higher than the limits for display, because a test waits for an exact count. */
 const COUNT_LIMITS = { maxOffsets: 10_000_000, maxBytes: 256_000_000 };
 
 /** Undefined when there is no such group. */
@@ -68,14 +67,20 @@ export async function readGroup(client: KafkaClient, groupId: string): Promise<G
   return (await withOffsets(client, [described]))[0];
 }
 
-/** A test must not go on while records may wait: where the group's place is not known, or where no leader has told the end. */
+/**
+ * Errs on the high side, so that a test does not continue early: counts possibly unconsumed records, and is undefined
+ * when an end offset is unknown.
+ */
 function lagOf(partitions: readonly GroupPartitionFacts[]): number | undefined {
   const accounts = partitions.flatMap(({ account }) => account ?? []);
   if (accounts.length === 0 || accounts.length < partitions.length) return undefined;
   return accounts.reduce((sum, { counts, mayWait }) => sum + counts.waiting + mayWait, 0);
 }
 
-/** Gives the function that looks at a group. Its later looks read only the records that are new. A missing group has no members. */
+/**
+ * Returns a function that polls a group. Later polls read only new records. A missing group is reported as Dead with no
+ * members.
+ */
 export function groupWatch(
   client: KafkaClient,
   groupId: string,
@@ -116,13 +121,16 @@ export function resultOf({ status: { state, members }, group }: GroupLook): Grou
   return { state, members, skipped };
 }
 
-/** The result as HTTP and the command line give it. */
+/** The result in the form that HTTP and the CLI return. */
 export function answerOf(look: GroupLook): Omit<GroupWaitResult, 'skipped'> & Partial<GroupWaitResult> {
   const { skipped, ...status } = resultOf(look);
   return { ...status, ...(skipped.length > 0 && { skipped }) };
 }
 
-/** True when only a seed has made the group, and another topic has records. Its application may join yet, and subscribe to that topic. */
+/**
+ * True when the group has only seeded offsets and another topic has records. Its application may still join and
+ * subscribe to that topic.
+ */
 export async function awaitsApplication(client: KafkaClient, { group, seen }: GroupLook): Promise<boolean> {
   const history = seen?.groups[0];
   if (group === undefined || history === undefined || group.members.length + history.lives.length > 0) return false;

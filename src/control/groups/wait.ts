@@ -21,9 +21,11 @@ import {
 const POLL_MS = 10;
 /** A member that has not fetched this long after it got a partition is paused, or nobody polls it. */
 const ASKING_MS = 2500;
-/** Another Kafka does not tell who fetches. Clients find their position within this time. */
+/**
+ * An external cluster does not expose who is fetching. Clients are assumed to resolve their position within this time.
+ */
 const SETTLING_MS = 1000;
-/** The application of a group that only a seed has made gets this long to join. */
+/** How long to wait for an application to join a group that has only seeded offsets. */
 const JOINING_MS = 5000;
 const LAST_LOOK_MS = 200;
 
@@ -38,7 +40,7 @@ export function waitForGroup(
   const startMs = clock.nowMs();
   let found: string | undefined;
   let lastLag = 0;
-  /** The expected state, while only members that have not asked for their position are missing. */
+  /** Set once the group is in the expected state, while some members have yet to resolve their position. */
   let reached: { readonly result: GroupLook; readonly sinceMs: number } | undefined;
   return session.withClient((client) => {
     const source = accountSource(session, client, clock.monotonicMs() + timeoutMs);
@@ -51,7 +53,7 @@ export function waitForGroup(
       if (!isExpected(status, expected)) {
         reached = undefined;
         const isUnread = expected.lag !== undefined && group?.partitions.some(({ log }) => log === undefined);
-        // The wait closes its client when the time is over, and an earlier look then knows more.
+        // On timeout the client is closed mid-poll, so keep the more informative message of an earlier poll.
         if (isUnread)
           found ??= `the lag of the group ${groupId} is unknown, because not every leader has returned its end offset,`;
         else
@@ -104,7 +106,7 @@ export function waitForGroup(
   });
 }
 
-/** The accounts of the target's brokers. A broker that does not answer must not use up the time of a wait. */
+/** Fetches broker diagnostics with a timeout, so that an unresponsive broker does not use up the whole wait. */
 function accountSource(session: Session, client: KafkaClient, deadlineMs = Number.POSITIVE_INFINITY): AccountSource {
   const { target, clock } = session;
   const source = target.accounts?.(client) ?? ((question) => accountsOf(target.use ? [] : target.brokers())(question));
@@ -134,7 +136,6 @@ async function verdictSentence(
   return [verdict.sentence + remark, ...suggestionLines(verdict)].join('\n  ');
 }
 
-/** True when a group is in the expected state. */
 function isExpected({ state, members, lag }: GroupStatus, expected: GroupExpectation): boolean {
   const hasMembers =
     expected.members === undefined ? members > 0 || expected.lag !== undefined : members === expected.members;

@@ -21,11 +21,11 @@ export interface ControlContext {
   /** The settings of this server's Kafka clients, with `bootstrap.servers` and `client.id`. */
   readonly clientProperties: ReadonlyMap<string, string>;
   readonly clientEnvironment: ClientEnvironment;
-  /** The broker in this process; undefined when the server shows another Kafka (`ottla ui`). */
+  /** The broker in this process; undefined when the server is attached to an external cluster (`ottla ui`). */
   readonly broker: BrokerView | undefined;
-  /** The means to act on that broker. */
+  /** The operations on that broker. */
   readonly own: OwnBroker | undefined;
-  /** The HTTP side of another broker of the cluster, reached with the login of this one; undefined when it is gone. */
+  /** The HTTP endpoint of another broker of the cluster, with this broker's credentials; undefined when it is gone. */
   httpOf(nodeId: number): HttpTarget | undefined;
   /** The directory of the cluster that this node belongs to, when `ottla cluster` started it. */
   readonly clusterDirectory: string | undefined;
@@ -33,13 +33,13 @@ export interface ControlContext {
 
 export interface OwnBroker {
   readonly operations: BrokerOperations;
-  /** True when the broker is ephemeral, or its start has allowed calls that destroy data or disturb clients. */
+  /** True when the broker is ephemeral, or calls that destroy data or disrupt clients were enabled at startup. */
   readonly allowsControl: boolean;
-  /** Lets the broker's doctor examine it. */
+  /** Runs the doctor on this broker. */
   findings(): Promise<readonly Finding[]>;
 }
 
-/** The subcommands after which a node cannot answer. */
+/** The subcommands after which a node cannot respond. */
 const ENDS_ANSWERS = ['kill', 'stop', 'restart', 'pause'] as const;
 
 /** The cluster whose launcher has started this node; undefined when there is none. */
@@ -49,8 +49,9 @@ export function findCluster({ clusterDirectory, clock, random }: ControlContext)
 }
 
 /**
- * The nodes of the cluster, for a request to one of them; undefined when no launcher has started this node. A subcommand that ends or
- * freezes this node itself is left to another process, after the answer: a process cannot note that it was frozen or killed.
+ * Node control for a request that one of the nodes serves; undefined when no launcher started this node. Stopping or
+ * pausing this node itself is delegated to a detached process after the response, because a process cannot record that
+ * it was paused or killed.
  */
 export function nodesFromInside(context: ControlContext, request: RouteRequest): NodeControl | undefined {
   const cluster = findCluster(context);
@@ -69,7 +70,7 @@ export function nodesFromInside(context: ControlContext, request: RouteRequest):
   return nodes;
 }
 
-/** The permission for calls that disturb: that of the broker's own start, or that of its cluster. */
+/** The permission for disruptive calls, from the broker's startup options or from its cluster. */
 export function permissionOf(context: ControlContext): ControlPermission {
   const cluster = findCluster(context);
   const { isForAll = false, key = '' } = (cluster && readPermission(cluster.layout)) ?? {};

@@ -27,7 +27,7 @@ const UNEXPECTED = {
   message: 'unexpected error; see the broker log',
 };
 
-/** The answer for an error; undefined for an unexpected one. */
+/** The HTTP response for an error; undefined for an unexpected one. */
 function failureOf(error: unknown): { status: number; json: object } | undefined {
   if (!(error instanceof Error)) return undefined;
   const known = error instanceof ClusterError ? 422 : statusOf(error);
@@ -45,12 +45,15 @@ function failureOf(error: unknown): { status: number; json: object } | undefined
   };
 }
 
-/** The list before this line stays open, so no parser takes the answer for a whole one. */
+/**
+ * Ends a streamed response that failed. The JSON array before it stays unclosed, so no parser accepts the response as
+ * complete.
+ */
 function lastWords(error: unknown): string {
   return `\n${JSON.stringify(failureOf(error)?.json ?? UNEXPECTED)}\n`;
 }
 
-/** Answers with the JSON of a result, or with the error that the work throws. */
+/** Responds with the handler's result as JSON, or with the error that it throws. */
 export async function answerOf(work: () => Promise<unknown>): Promise<Answer> {
   try {
     const result = await work();

@@ -12,7 +12,7 @@ function typeOf(schema: { readonly type: string; readonly wrapped?: unknown } | 
   return schema?.wrapped === undefined ? schema?.type : typeOf(schema.wrapped as typeof schema);
 }
 
-/** An address has only texts. One that does not fit the type of its field stays a text, and is rejected as such. */
+/** Coerces a URL parameter to its field's type. A value that does not parse stays a string, and fails validation. */
 function typed(call: Call, name: string, text: string): unknown {
   const type = Object.hasOwn(call.fields, name) ? typeOf(call.fields[name]) : undefined;
   if (type === 'number' && /^-?\d+(?:\.\d+)?$/.test(text)) return Number(text);

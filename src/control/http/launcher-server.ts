@@ -1,4 +1,7 @@
-/** The calls by HTTP, served by the process that owns a cluster. This address stays when a test kills or freezes any node. */
+/**
+ * The HTTP test API, served by the process that owns a cluster, so that it stays reachable when a test kills or pauses
+ * any node.
+ */
 import type { Socket } from 'node:net';
 import { createSecureContext, TLSSocket } from 'node:tls';
 import { type Clock, sleep } from '../../base/clock.ts';
@@ -22,7 +25,7 @@ export interface LauncherServerOptions {
   readonly security: SecurityChoice;
   /** The key and the certificates of the brokers in PEM; undefined without TLS. */
   readonly keyStore: Buffer | undefined;
-  /** The address of a broker that runs. It gets all other requests, such as those for the web UI. */
+  /** The URL of a running broker. All other requests, such as those for the web UI, are redirected to it. */
   brokerUrl(): string;
 }
 
@@ -65,7 +68,9 @@ export class LauncherServer {
     this.#server.close();
   }
 
-  /** The rules of the web UI: a user of the cluster, and with ACLs only the first one, who is the super user. */
+  /**
+   * The same rules as for the web UI: any user of the cluster, or with ACLs only the first one, who is the super user.
+   */
   async #admit({ headers }: RequestHead): Promise<undefined> {
     const { security, clock } = this.#options;
     if (security.users.length === 0) return undefined;

@@ -1,4 +1,7 @@
-/** The test calls at a broker's port, and the operations that other processes run on this broker. */
+/**
+ * Mounts the HTTP test API on a broker's port, and the route through which other processes run operations on this
+ * broker.
+ */
 
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -16,7 +19,7 @@ import { brokerOperationRoute, controlRoutes } from './routes.ts';
 
 const ACCESS: AccessRule = {
   name: 'test calls',
-  // A test on this machine controls a broker that listens on all addresses, too.
+  // Loopback callers are allowed even when the broker listens on all addresses.
   isRestricted: (_, { remoteAddress }) => !isLoopback(remoteAddress),
   denialOf: (_, user) => ({
     text: `${user.name} may not use the test calls. They run with the permissions of the broker itself, so only the users in super.users may use them.`,
@@ -25,7 +28,7 @@ const ACCESS: AccessRule = {
   }),
 };
 
-/** `ottla ui` has none of these routes: it must not lend its login to calls that empty another Kafka. */
+/** `ottla ui` has none of these routes: its credentials must not be usable for calls that wipe an external cluster. */
 export function control(context: ControlContext): Mount {
   const { broker, own } = context;
   const routesOf = (view: BrokerView, { operations }: OwnBroker) => {
@@ -40,7 +43,7 @@ export function control(context: ControlContext): Mount {
   };
 }
 
-/** The addresses for a caller who has come to the port for containers; undefined for all others. */
+/** The bootstrap servers for a request that arrived on the container listener; undefined otherwise. */
 function serversForContainers({ metadata, port }: BrokerView, { headers }: RouteRequest): string | undefined {
   if (!headers.host?.endsWith(`:${port(CONTAINER_LISTENER)}`)) return undefined;
   return [...metadata.brokers.values()]
@@ -50,7 +53,10 @@ function serversForContainers({ metadata, port }: BrokerView, { headers }: Route
     .join(',');
 }
 
-/** The first listener of all brokers. The route puts the caller's own login in place of the empty one. */
+/**
+ * Connection settings for the brokers' first listener. The route replaces the placeholder user with the caller's
+ * credentials.
+ */
 function forClients(
   context: ControlContext,
   broker: BrokerView,
@@ -89,7 +95,7 @@ function targetFromInside(context: ControlContext, broker: BrokerView, request: 
     clientEnvironment: context.clientEnvironment,
     folder: () => context.clusterDirectory ?? node.logDirs[0] ?? '',
     brokers() {
-      // The metadata learn later that a node has stopped.
+      // The metadata lags behind when a node stops, so prefer the launcher's state.
       const states = new Map(nodes?.nodes.map(({ id, state }) => [id, state]));
       const runs = (id: number, isFenced: boolean): boolean =>
         states.has(id) ? states.get(id) === 'running' : !isFenced;

@@ -1,4 +1,4 @@
-/** The routes: one for each call, and one for the operations of other processes. */
+/** The HTTP routes of the test API: one per call, and one for inter-process broker operations. */
 
 import { isSecretProperty } from '../../base/text/secret-names.ts';
 import type { BrokerOperations } from '../../broker/operations.ts';
@@ -21,7 +21,7 @@ export interface ControlRoutesOptions {
   permission(): ControlPermission;
 }
 
-/** A caller learns no password but the one that it has sent. */
+/** Hides every password except the one that the caller sent. */
 function withOwnLogin(target: Target, { headers }: RouteRequest): Target {
   const given = credentialsOf(headers.authorization ?? '');
   const users = given !== undefined && 'user' in given ? [{ name: given.user, password: given.password }] : [];
@@ -43,7 +43,7 @@ export function controlRoutes({ targetOf, permission }: ControlRoutesOptions): R
   const run = async (name: string, call: Call, request: RouteRequest): Promise<unknown> => {
     if (call.disturbs) checkPermission(permission(), request, name);
     const session = new Session(withOwnLogin(targetOf(request), request));
-    // A wait ends with its client.
+    // Cancel any wait when the HTTP client disconnects.
     request.onClose(session.end);
     return invoke(name, call, session, await inputOf(call, request));
   };

@@ -9,32 +9,32 @@ import { FETCH_BYTES, FETCH_PARTITIONS, type Fetched, type Position, type TopicR
 export const LAST_RECORDS = 5;
 /** A fetch cannot wait for a topic that does not exist. */
 const TOPIC_POLL_MS = 2;
-/** A fetch that waits at one leader delays the news of the others. */
+/** Kept short, because a long poll on one leader delays the records from the others. */
 const FETCH_WAIT_MS = 5;
 
 interface CountedPartition extends Position {
   fetchOffset: number;
-  /** The latest time of its records so far. */
+  /** The highest record timestamp so far. */
   latestMs: number;
 }
 
-/** A batch, with the time at which its last record stands in the order of the topic. */
+/** A batch, with the timestamp by which its last record sorts in the merged topic. */
 export interface CountedBatch extends Range {
   readonly count: number;
   readonly atMs: number;
 }
 
 /**
- * Counts the committed records of a topic by the headers of their batches, and continues with new ones. After any other change of
- * the topic, it starts again.
+ * Counts the committed records of a topic incrementally, from batch headers. It restarts after any change other than an
+ * append.
  */
 export class RecordCounter {
-  /** It includes records that compaction has removed since they were counted, until {@link forget}. */
+  /** Includes records that compaction has removed since they were counted, until {@link reset}. */
   count = 0;
-  /** The batches with the last records in the order of the topic, the last one first. */
+  /** The batches with the topic's newest records, newest first. */
   lastBatches: CountedBatch[] = [];
   readonly #reader: TopicReader;
-  /** The outline to which the count belongs. */
+  /** The topic offsets that the count is based on. */
   #outline: Outline | undefined;
   #partitions: CountedPartition[] = [];
 
@@ -50,7 +50,7 @@ export class RecordCounter {
     this.#partitions = [];
   }
 
-  /** Counts the present records, or stops at `enough` of them. Throws KafkaError UNKNOWN_TOPIC_OR_PARTITION. */
+  /** Counts up to the end offsets, or until `targetCount` is reached. Throws KafkaError UNKNOWN_TOPIC_OR_PARTITION. */
   async catchUp(enough: number): Promise<Outline> {
     for (;;) {
       try {
@@ -121,7 +121,7 @@ export class RecordCounter {
   }
 }
 
-/** A batch is only opened when the log starts within it. */
+/** A batch is decoded only when the log start offset falls inside it. */
 function countFrom(offset: number, bytes: Buffer, at: number): number {
   if (batch.baseOffset(bytes, at) >= offset) return batch.recordCount(bytes, at);
   const cursor = new RecordCursor();

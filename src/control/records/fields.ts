@@ -1,4 +1,4 @@
-/** The check of a record to write. The library, the HTTP calls and the seeds bring their input into this form. */
+/** Validation of a record to produce. The library, the HTTP API and seeds convert their input to this form. */
 import * as v from 'valibot';
 import { flag, listOf, objectOf, wholeNumber } from '../fields.ts';
 import type { RecordToProduce } from './records.ts';
@@ -14,7 +14,7 @@ export function bytes(meaning: string): v.GenericSchema<string | null> {
 const isWhole = (text: unknown): boolean => typeof text !== 'string' || text.isWellFormed();
 const WHOLE = 'a string without an unpaired surrogate, which UTF-8 cannot encode';
 
-/** Any JSON. It has become a text, bytes or null before the check. */
+/** Any JSON value. It is converted to a string, bytes or null before validation. */
 function content(meaning: string): v.GenericSchema<unknown> {
   return v.pipe(
     v.unknown(),

@@ -1,4 +1,7 @@
-/** A full disk can keep a broker from serving, and then no leader tells which records there are to remove. */
+/**
+ * Frees space on brokers with a full disk. Such a broker may stop serving, so its records cannot be deleted through the
+ * protocol.
+ */
 import { KafkaError } from '../../base/kafka-error.ts';
 import { safeLine } from '../../base/text/escape.ts';
 import { pollUntil } from '../../base/waiting/deadline.ts';
@@ -6,9 +9,9 @@ import { answerOf } from '../force/brokers.ts';
 import type { Session } from '../session.ts';
 import type { BrokerHandle } from '../target.ts';
 
-/** A frozen broker does not answer. */
+/** A paused broker does not respond. */
 const ANSWER_MS = 2500;
-/** A broker notices within this time that its disk has room again. */
+/** A broker detects freed disk space within this time. */
 export const NOTICE_ROOM_MS = 5000;
 const RETURN_MS = 30_000;
 const POLL_MS = 50;
@@ -17,7 +20,7 @@ export interface FullDisk extends BrokerHandle {
   readonly folder: string;
 }
 
-/** Also finds the disks of fenced brokers, which no client can ask. */
+/** Includes fenced brokers, which clients cannot query. */
 export async function fullDisks(session: Session, brokers = session.target.brokers()): Promise<FullDisk[]> {
   const found = brokers.map(async (broker) => {
     const condition = await answerOf(session, () => broker.operations.condition(), ANSWER_MS).catch(() => undefined);
@@ -49,6 +52,6 @@ export async function makeRoom(session: Session, disks: readonly FullDisk[]): Pr
       return clock.monotonicMs() > noticedMs && (await fullDisks(session, [disk])).length > 0;
     });
   };
-  // The steps of the caller report a broker that does not work.
+  // The caller's next steps report a broker that is still failing.
   await Promise.allSettled(disks.map(free));
 }

@@ -8,7 +8,7 @@ import { Listing } from '../listing.ts';
 import { bytes, headerBytes } from './fields.ts';
 import type { ReadRecord } from './records.ts';
 
-/** Parses one record of valid JSON. Keys, values and headers that are no texts become their text as it was written. */
+/** Parses one record from valid JSON. Non-string keys, values and headers keep their source text. */
 function exactRecord(json: string): unknown {
   if (json.startsWith('"')) return { value: JSON.parse(json) };
   if (!json.startsWith('{')) return JSON.parse(json);
@@ -20,12 +20,12 @@ function exactRecord(json: string): unknown {
   return Object.fromEntries(fields);
 }
 
-/** Parses the valid JSON of a list of records for their check. */
+/** Parses a valid JSON array of records into the form that validation expects. */
 export function exactRecords(json: string): unknown {
   return json.startsWith('[') ? Array.from(jsonMembers(json), ({ text }) => exactRecord(text)) : JSON.parse(json);
 }
 
-/** Adds to the schema of a body that {@link exactRecords} takes a text for a record. */
+/** Extends a body schema to allow a string as a record, as {@link exactRecords} does. */
 export function withTextsAsRecords(body: JsonSchema): JsonSchema {
   const list = body.properties?.['records'];
   if (typeof list !== 'object' || list.items === undefined) return body;
@@ -65,7 +65,7 @@ function storedRecordJson(record: ReadRecord): StoredRecordJson {
   };
 }
 
-/** The result `{ records }`. Rejects when the first piece fails. */
+/** The streamed result `{ records }`. Rejects when the first chunk fails. */
 export function recordListing(pieces: AsyncGenerator<ReadRecord[], void>): Promise<Listing> {
   return Listing.open('records', pieces, storedRecordJson);
 }

@@ -4,28 +4,31 @@ import * as batch from '../../records/record-batch.ts';
 import { RecordCursor } from '../../records/record-cursor.ts';
 import type { Fetched, Position } from './topic-reader.ts';
 
-/** A part of a partition, from an offset to the one before `endOffset`. */
+/** An offset range of a partition; `endOffset` is exclusive. */
 export interface Range {
   readonly partition: number;
   readonly startOffset: number;
   readonly endOffset: number;
-  /** The latest time of the records before it, when it does not start with the partition. */
+  /** The highest timestamp of the preceding records, when the range does not begin at the log start offset. */
   readonly latestMs?: number;
 }
 
-/** The unread records of one partition in a merge. It holds some of them, and can give them up to fetch them again later. */
+/**
+ * Buffers the unread records of one partition in a merge. Under memory pressure it drops records, which are fetched
+ * again later.
+ */
 export class Lane implements Position {
   readonly partition: number;
-  /** Stands on the next record while {@link hasRecord}. */
+  /** Positioned on the next record while {@link hasRecord}. */
   readonly cursor = new RecordCursor();
   hasRecord = false;
   /** The offset after the records that it holds. */
   fetchOffset: number;
-  /** The latest time of its records so far, with the next one if that is known. No later record comes before this time. */
+  /** The merge key: the highest timestamp so far, including the next record's if known. It never decreases. */
   atMs: number;
   readonly #endOffset: number;
   readonly #shareBytes: number;
-  /** Its share lives so long that new memory for each fetch would wait for a full collection. */
+  /** The buffer is long-lived, so a new allocation per fetch would be freed only by a major GC. */
   readonly #ownMemory = reusingAllocator();
   readonly #onBatch: (lane: Lane) => void;
   /** A fetched batch may begin with earlier records. */
@@ -35,7 +38,7 @@ export class Lane implements Position {
   #starts: number[] = [];
   #batchAt = 0;
 
-  /** @param onBatch is called when the lane stands in a new batch, and so may hold more than its share */
+  /** @param onBatch called after opening a batch, when the buffer may exceed its memory budget */
   constructor(
     { partition, startOffset, endOffset, latestMs }: Range,
     shareBytes: number,
@@ -53,7 +56,7 @@ export class Lane implements Position {
     return !this.hasRecord && this.fetchOffset >= this.#endOffset;
   }
 
-  /** The fetched bytes, and the decompressed ones of the present batch. */
+  /** The fetched bytes plus the decompressed bytes of the current batch. */
   get heldBytes(): number {
     return this.#bytes.length + (this.cursor.buffer === this.#bytes ? 0 : this.cursor.buffer.length);
   }
@@ -98,7 +101,7 @@ export class Lane implements Position {
     if (isNewBatch) this.#onBatch(this);
   }
 
-  /** Keeps only the next records of the present batch that fit into its share, which may be none. */
+  /** Keeps only the next records of the current batch that fit the memory budget, possibly none. */
   shrink(): void {
     const maxBytes = this.#shareBytes;
     if (this.heldBytes <= maxBytes) return;

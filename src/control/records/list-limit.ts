@@ -3,19 +3,19 @@ import { isAscii } from 'node:buffer';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { RecordCursor } from '../../records/record-cursor.ts';
 
-/** A record counts with this size beside its bytes. */
+/** The overhead counted per record, on top of its bytes. */
 export const RECORD_BYTES = 100;
-/** The size of the objects of one record in V8's heap, without its texts. */
+/** The V8 heap size of one record's objects, excluding its strings. */
 const RECORD_HEAP_BYTES = 330;
 const MIB = 1024 * 1024;
-/** The part of the heap that the program itself needs. */
+/** The heap reserved for the rest of the process. */
 const PROGRAM_BYTES = 8 * MIB;
 
-/** The room that a caller has for a list. */
+/** The memory limit for a list of records. */
 export interface Room {
   readonly maxBytes: number;
   bytesOf(record: RecordCursor): number;
-  /** The room in words, and the ways to do without it. */
+  /** For the error message: a description of the limit, and how to avoid it. */
   readonly name: string;
   readonly advice: string;
 }
@@ -24,7 +24,7 @@ export function sizeOf({ start, end }: RecordCursor): number {
   return RECORD_BYTES + end - start;
 }
 
-/** The limit that a caller by HTTP has named. */
+/** A limit set by an HTTP caller. */
 export function sizeLimit(maxBytes: number): Room {
   return {
     maxBytes,
@@ -34,7 +34,7 @@ export function sizeLimit(maxBytes: number): Room {
   };
 }
 
-/** V8 stores a text with one byte for each character if it can, else with two. */
+/** V8 stores a string with one byte per character if it can, otherwise with two. */
 function textBytes(bytes: Buffer | null): number {
   if (bytes === null || isAscii(bytes)) return bytes?.length ?? 0;
   const text = bytes.toString();
@@ -48,8 +48,8 @@ function heapBytesOf(record: RecordCursor): number {
 }
 
 /**
- * The part of the heap's limit that is for old objects. V8 tells only the sum with the part for young objects. That part has 48 MiB or
- * more, by the version of Node, but less than a tenth of a limit that V8 has chosen.
+ * The old generation's share of the heap limit. V8 reports only the total with the young generation, which is at least
+ * 48 MiB, depending on the Node version, but less than a tenth of a default limit.
  */
 function oldSpaceBytes(limitBytes: number): number {
   const options = [process.env['NODE_OPTIONS'], ...process.execArgv].join(' ');
@@ -57,7 +57,7 @@ function oldSpaceBytes(limitBytes: number): number {
   return given > 0 && given < limitBytes ? given : limitBytes - Math.max(48 * MIB, limitBytes / 10);
 }
 
-/** The heap of this process. A list that is larger would end the process. */
+/** The limit set by this process's heap. A larger list would crash the process. */
 export async function heapLimit(): Promise<Room> {
   const { getHeapStatistics } = await import('node:v8');
   const limitBytes = getHeapStatistics().heap_size_limit;
@@ -70,7 +70,7 @@ export async function heapLimit(): Promise<Room> {
   };
 }
 
-/** @param count the number of the record that is the first one too many */
+/** @param count the number of records at which the limit was exceeded */
 export function tooLarge(topic: string, count: number, { name, advice }: Room): KafkaError {
   const text = `${topic} is too large for one list: its first ${count} records need more than ${name}`;
   return new KafkaError('MESSAGE_TOO_LARGE', `${text}; give a limit, or ${advice}`);

@@ -3,11 +3,11 @@ import { Lane, type Range } from './lane.ts';
 import { sizeOf } from './list-limit.ts';
 import { FETCH_BYTES, FETCH_PARTITIONS, type TopicReader } from './topic-reader.ts';
 
-/** All lanes share this memory in equal parts. */
+/** The memory budget, split equally among the partition buffers. */
 const SHARED_BYTES = 6 * 1024 * 1024;
-/** Beside that, the lanes that have got a large batch last may keep it: their records often follow each other. */
+/** Extra memory for the most recent oversized batches, whose records are often consecutive in the merge. */
 const SPARE_BYTES = 2 * 1024 * 1024;
-/** The size of the records of one step. With more, their JSON is a large object for V8, and its memory is freed later. */
+/** The record bytes per step. Beyond this, their JSON goes to V8's large object space, which is freed later. */
 const STEP_BYTES = 16 * 1024;
 
 /** Gets a record, which is only valid during the call. */
@@ -16,18 +16,18 @@ export type Visitor = (cursor: RecordCursor, partition: number) => void;
 const order = (a: Lane, b: Lane): number => (a.atMs === b.atMs ? a.partition - b.partition : a.atMs - b.atMs);
 
 /**
- * Goes through the records of several partitions by time; those of one partition stay in the order of their offsets. Its memory
- * does not grow with the topic: a batch that does not fit is fetched again for its later records.
+ * A k-way merge of partitions by timestamp that keeps offset order within each partition. Memory is bounded: a batch
+ * that does not fit is fetched again for its later records.
  */
 export class Merge {
   /** The number of records so far. */
   count = 0;
   readonly #reader: TopicReader;
   readonly #limit: number;
-  /** A heap: each lane comes before the two at twice its index + 1 and + 2. */
+  /** A binary min-heap. */
   readonly #lanes: Lane[];
   readonly #shareBytes: number;
-  /** The lanes that have got more than their share, with the size of that, the oldest first. */
+  /** The buffers that exceed their budget, with their sizes, oldest first. */
   readonly #large = new Map<Lane, number>();
   #largeBytes = 0;
   #hasBegun = false;
@@ -44,7 +44,7 @@ export class Merge {
     return this.#lanes.length === 0 || this.count >= this.#limit;
   }
 
-  /** Visits the next records, in a turn of their own. It finds none only at the end. Throws TopicChanged. */
+  /** Yields to the event loop, then visits the next records. Visits none only at the end. Throws TopicChangedError. */
   async step(visit: Visitor): Promise<void> {
     const lanes = this.#lanes;
     if (this.#hasBegun) await this.#reader.client.sleep(0);
@@ -72,7 +72,7 @@ export class Merge {
     this.#lanes.sort(order);
   }
 
-  /** Half of a share is left for decompressed records. */
+  /** Half of the budget is left for decompressed records. */
   #fetch(lanes: readonly Lane[]): Promise<void> {
     return this.#reader.fetch(lanes, Math.ceil(this.#shareBytes / 2));
   }
@@ -95,7 +95,6 @@ export class Merge {
     this.#large.delete(lane);
   }
 
-  /** Moves the first lane down to its place in the heap. */
   #sinkFirst(): void {
     const lanes = this.#lanes;
     const [lane] = lanes;

@@ -1,4 +1,4 @@
-/** The outline of a topic: its id, and the leader and the offsets of each partition. */
+/** Reads a topic's id, and the leader and the start and end offsets of each partition. */
 
 import { KafkaError } from '../../base/kafka-error.ts';
 import { plural } from '../../base/text/counts.ts';
@@ -15,7 +15,7 @@ export const POLL_MS = 50;
 
 export interface Outline {
   readonly topicId: Uuid;
-  /** By their numbers. */
+  /** Indexed by partition. */
   readonly partitions: readonly OutlinedPartition[];
 }
 
@@ -30,14 +30,14 @@ interface OutlinedPartition {
   readonly leaderEpoch: number;
 }
 
-/** Records that an outline has shown are gone. A read that has not given away any record can start again. */
+/** Records were removed after the offsets were listed. A read that has not yielded any record yet can restart. */
 export class TopicChanged extends KafkaError {
   constructor(topic: string) {
     super('OFFSET_OUT_OF_RANGE', `records of ${topic} were removed while it was read; read it again`);
   }
 }
 
-/** True when the topic has only got new records. Compaction leaves no trace in an outline. */
+/** True when the only changes are appends. Compaction is not visible in the offsets. */
 export function hasOnlyGrown(before: Outline | undefined, after: Outline): boolean {
   if (before?.topicId !== after.topicId || before.partitions.length !== after.partitions.length) return false;
   return before.partitions.every(({ startOffset, leaderEpoch }, i) => {
@@ -60,7 +60,7 @@ function leaderlessText(topic: string, { partitions }: TopicDescription): string
 
 /**
  * Throws KafkaError UNKNOWN_TOPIC_OR_PARTITION when there is no such topic.
- * @param onHindrance is told why the offsets cannot be asked for, or undefined
+ * @param onLeaderless receives a message that names the leaderless partitions, or undefined when there are none
  */
 export async function outlineOf(
   client: KafkaClient,
@@ -77,7 +77,7 @@ export async function outlineOf(
   const offsetsAt = async (timestamp: number) =>
     allSucceeded(await listOffsetsAt(client, named, timestamp, { readCommitted: true }));
   const asked = Promise.all([offsetsAt(OffsetSpec.EARLIEST), offsetsAt(OffsetSpec.LATEST)]);
-  // The client asks for the offsets of a deleted topic until its time is over.
+  // For a deleted topic the client would retry ListOffsets until its timeout.
   while ((await within(client.environment.clock, POLL_MS, asked)) === undefined)
     if ((await look()).topicId !== topicId) return outlineOf(client, topic, onHindrance);
   const [starts, ends] = await asked;

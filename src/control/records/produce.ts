@@ -15,7 +15,7 @@ const MAX_REQUEST_BYTES = 100 * 1024 * 1024;
 /** Kafka's default. */
 const BATCH_BYTES = 16_384;
 
-/** The timestamp of the last record that got one here, by the address of its brokers. */
+/** The last timestamp assigned here, by bootstrap servers. */
 const lastTimestamps = new Map<string, number>();
 
 /** Gives each record without a timestamp a different one, which shows the order of records from different partitions. */
@@ -29,7 +29,9 @@ function withTimestamps({ target, clock }: Session, records: readonly RecordToPr
   return timed;
 }
 
-/** In a cluster a write may be repeated after its time limit. But only a controller gives out producer ids. */
+/**
+ * In a cluster a produce request may be retried after a timeout. But allocating producer ids needs a controller quorum.
+ */
 function needsIdempotence({ kind, nodes }: Target): boolean {
   if (nodes === undefined) return kind !== 'broker';
   const { all, present } = countControllers(nodes.nodes);
@@ -71,7 +73,7 @@ interface ProducerUse {
   onBatch(result: BatchResult): void;
 }
 
-/** Runs work with a new producer for some topics. */
+/** Runs an action with a new producer for the given topics. */
 export async function withProducer(
   session: Session,
   { topics, maxBatchBytes = BATCH_BYTES, triesOnce = false, onBatch }: ProducerUse,
@@ -83,7 +85,7 @@ export async function withProducer(
     'max.block.ms': target.use === undefined ? String(DEFAULT_TIMEOUT_MS) : timeoutMs,
     'delivery.timeout.ms': timeoutMs,
   };
-  // A call returns the offsets of its records at once, whatever the user's own producers do.
+  // Overrides the user's producer configs, so that a call returns its offsets without delay.
   const settings = new Map([
     ...clientProperties,
     ['acks', 'all'],
@@ -95,7 +97,7 @@ export async function withProducer(
   ]);
   for (const name of ['transactional.id', 'retries']) settings.delete(name);
   const properties = withOwnDefaults(Object.entries(timeouts), settings);
-  // A single broker has no other one to turn to, and a second attempt would write the records twice.
+  // A single broker has no failover, and a retry would duplicate the records.
   if (target.kind === 'broker') properties.set('request.timeout.ms', properties.get('delivery.timeout.ms') ?? '');
   if (triesOnce) properties.set('retries', '0');
   const topicIds = target.use && (await session.withClient((client) => checkOwnTopics(client, target, topics)));

@@ -1,4 +1,4 @@
-/** The calls that read the committed records of a topic. Only {@link listRecords} holds more than a piece of them. */
+/** Reads the committed records of a topic. Only {@link listRecords} holds more than a chunk in memory. */
 import type { Session } from '../session.ts';
 import { DEFAULT_TIMEOUT_MS } from '../waiting.ts';
 import { RecordCounter } from './counter.ts';
@@ -9,7 +9,7 @@ import { ReadRecord } from './records.ts';
 import { TopicReader } from './topic-reader.ts';
 import { type RecordWait, waitForCount } from './wait.ts';
 
-/** So much is read before the first record is given away. So a small topic is read again when it changes meanwhile. */
+/** Buffered before the first record is yielded, so that the read of a small topic can restart if the topic changes. */
 const FIRST_BYTES = 512 * 1024;
 
 export interface Reading {
@@ -17,13 +17,13 @@ export interface Reading {
   /** The number of records to wait for. The topic may then be created later. */
   readonly count?: number | undefined;
   readonly timeoutMs?: number;
-  /** Only so many records are read, the first ones. */
+  /** Reads only the first this many records. */
   readonly limit?: number | undefined;
-  /** The records are measured before the first one is given away, and rejected when they do not fit. */
+  /** When set, the total size is checked against it before the first record is yielded. */
   readonly room?: Room | undefined;
 }
 
-/** The records by time, in pieces that are not empty. It reads only as far as its caller does. Throws KafkaError. */
+/** Lazily yields the records in timestamp order, in non-empty chunks. Throws KafkaError. */
 export async function* recordPieces(session: Session, reading: Reading): AsyncGenerator<ReadRecord[], void> {
   const reader = await TopicReader.open(session, reading.topic);
   yield* session.streaming(reader, piecesOf(session, reader, reading));
@@ -46,8 +46,8 @@ async function* piecesOf(session: Session, reader: TopicReader, reading: Reading
 }
 
 /**
- * Throws {@link TopicChanged}.
- * @param read gets the size of the records so far
+ * Throws {@link TopicChangedError}.
+ * @param progress updated with the bytes read so far
  */
 async function* readOnce(
   session: Session,
@@ -74,7 +74,7 @@ async function* readOnce(
   if (merge.count < Math.min(count ?? 0, limit)) throw new TopicChanged(reader.topic);
 }
 
-/** Keeps no record, and stops at the first one too many. */
+/** Measures the records without retaining them, and throws as soon as the limit is exceeded. */
 async function checkRoom(topic: string, merge: Merge, room: Room): Promise<void> {
   let sizeBytes = 0;
   while (!merge.isFinished) {
@@ -129,14 +129,14 @@ export function hasRecords(session: Session, topic: string): Promise<boolean> {
   });
 }
 
-/** Waits for at least `count` records, and returns the number of all. The time limit does not cover counting the others. */
+/** Waits for at least `count` records, and returns the total. The timeout does not cover counting the rest. */
 export function waitAndCount(session: Session, topic: string, wait: RecordWait): Promise<number> {
   return withReader(session, topic, async (reader) => {
     const counter = new RecordCounter(reader);
     await waitForCount(session, reader, wait, counter);
     const { count } = counter;
     await counter.catchUp(Number.POSITIVE_INFINITY).catch(noneWithoutTopic);
-    // Records that went after the wait do not undo it.
+    // Records deleted after the wait do not lower the result.
     return Math.max(count, counter.count);
   });
 }

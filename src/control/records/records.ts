@@ -59,7 +59,7 @@ export interface ReadOptions {
   readonly limit?: number;
 }
 
-/** A program gives bytes as they are, so it has no fields for base64. */
+/** Library callers pass raw bytes, so the base64 fields are left out. */
 const { keyBytes: _key, valueBytes: _value, headerBytes: _headers, ...LIBRARY_FIELDS } = recordFields.entries;
 
 function refuseBigInt(_name: string, value: unknown): unknown {
@@ -139,7 +139,7 @@ export class ReadRecord implements StoredRecord {
     return mayHaveSchema({ key: this.#keyBytes, value: this.#valueBytes, headers: this.#headers });
   }
 
-  /** Replaces the texts of a key and value that were written with a schema by their content. */
+  /** Decodes a schema-encoded key and value in place. */
   async decode(topic: string, decoder: TopicDecoder): Promise<void> {
     const key = await decoder.decode(topic, 'key', this.#keyBytes, this.#headers);
     const value = await decoder.decode(topic, 'value', this.#valueBytes, this.#headers);
@@ -156,7 +156,7 @@ function textOf(json: string): string {
   return typeof content === 'string' ? content : json;
 }
 
-/** The buffer of a cursor is used again. */
+/** The cursor's buffer is reused. */
 function copyOf(bytes: Buffer | null): Buffer | null {
   return bytes && Buffer.from(bytes);
 }

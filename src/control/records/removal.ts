@@ -26,15 +26,18 @@ import { ownTopics } from '../use/ownership.ts';
 const POLICY = 'cleanup.policy';
 const POLL_MS = 2;
 const RETRY_MS = 20;
-/** A follower that has stopped without a word leaves the ISR within this time. */
+/** A crashed follower leaves the ISR within this time. */
 const CATCH_UP_MS = 30_000;
-/** A frozen broker does not answer, and follows its leaders when it runs again. */
+/** A paused broker does not respond, and catches up with its leaders when it resumes. */
 const OPERATION_TIMEOUT_MS = 2500;
 
-/** A partition with records, and the offset after them. */
+/** A non-empty partition with its end offset. */
 type Filled = TopicPartition & LogStart;
 
-/** Moves the starts of logs on all brokers of ottla, so that it lasts through a kill. Returns the ids of the brokers that have obeyed. */
+/**
+ * Advances log start offsets on all ottla brokers, so that the change survives a kill. Returns the ids of the brokers
+ * that applied it.
+ */
 export async function startLogsAt(session: Session, starts: readonly LogStart[]): Promise<Set<number>> {
   const { clock, target } = session;
   const obeyed = new Set<number>();
@@ -61,7 +64,8 @@ async function findFilled(client: KafkaClient, topics: TopicIds): Promise<Filled
   const partitions = [...topics].flatMap(([topic, topicId]) =>
     (client.metadata.topics.get(topic)?.partitions ?? []).map((_, partition) => ({ topic, topicId, partition })),
   );
-  // A new leader's high watermark lags at first, and records above it would stay. It names no end until it has caught up.
+  // A new leader's high watermark lags at first, and records above it would survive. ListOffsets returns no end offset
+  // until it has caught up.
   const at = (time: number) => listOffsetsAt(client, partitions, time);
   const [starts, ends] = await Promise.all([at(OffsetSpec.EARLIEST), at(OffsetSpec.LATEST)]);
   return partitions.flatMap((found) => {
@@ -71,7 +75,7 @@ async function findFilled(client: KafkaClient, topics: TopicIds): Promise<Filled
   });
 }
 
-/** Empties the topics of the run in the Kafka of OTTLA_USE, or those among some names. */
+/** Empties the topics that this test run owns in the external cluster (OTTLA_USE), optionally only the named ones. */
 export function removeOwnRecords(session: Session, names?: readonly string[]): Promise<void> {
   return removeByProtocol(session, async (client) => {
     const own = [...((await ownTopics(client, session.target)) ?? [])];
@@ -85,7 +89,7 @@ export async function removeRecords(session: Session, client: KafkaClient): Prom
   const filled = await findFilled(client, topics);
   if (filled.length === 0) return;
   const obeyed = await startLogsAt(session, filled);
-  // The other leaders are brokers of Apache Kafka, or run no operations.
+  // The remaining leaders are Apache Kafka brokers, or do not accept ottla's operations.
   const rest = filled.filter(({ topic, partition }) => !obeyed.has(client.metadata.leader(topic, partition)?.id ?? -1));
   const names = rest.map(({ topic }) => topic);
   if (rest.length > 0) await removeByProtocol(session, (single) => topicIdsOf(single, names));
@@ -94,8 +98,8 @@ export async function removeRecords(session: Session, client: KafkaClient): Prom
 type TopicsOf = (client: KafkaClient) => Promise<TopicIds>;
 
 /**
- * DeleteRecords and the changes of configs know a topic only by its name. So the id is checked right before each request, and no
- * request is repeated without a new check.
+ * DeleteRecords and config changes identify a topic only by name, so the topic id is checked right before each request
+ * and each retry.
  */
 function removeByProtocol(session: Session, topicsOf: TopicsOf): Promise<void> {
   const isPassing = (error: unknown): boolean =>
@@ -106,7 +110,7 @@ function removeByProtocol(session: Session, topicsOf: TopicsOf): Promise<void> {
   );
 }
 
-/** Repeats work after errors that may pass, until the client's time is over. */
+/** Retries on retriable errors until `default.api.timeout.ms`. */
 async function retried(
   client: KafkaClient,
   work: () => Promise<void>,
@@ -136,7 +140,7 @@ async function tryRemoval(client: KafkaClient, topicsOf: TopicsOf): Promise<void
     const present = filled.length === 0 ? undefined : await topicsOf(client);
     filled = filled.filter(({ topic, topicId }) => present?.get(topic) === topicId);
   };
-  /** Keeps the partitions that have rejected because they are compacted. */
+  /** Leaves in `nonEmpty` the partitions whose deletion was rejected because they are compacted. */
   const remove = async (): Promise<KafkaError | undefined> => {
     await check();
     const logs = filled.map((found) => ({ ...found, endOffset: found.offset }));
@@ -157,7 +161,7 @@ async function tryRemoval(client: KafkaClient, topicsOf: TopicsOf): Promise<void
   const ops = [{ name: POLICY, op: AlterConfigOpType.SET, value: 'compact,delete' }];
   try {
     await alterEverywhere(client, new Map(Array.from(changed.keys(), (topic) => [topic, ops])));
-    // A broker tells a new config a moment before its logs have it.
+    // A broker reports a new config shortly before its logs apply it.
     let refusal: KafkaError | undefined;
     const polling = {
       clock: client.environment.clock,
@@ -174,7 +178,10 @@ async function tryRemoval(client: KafkaClient, topicsOf: TopicsOf): Promise<void
   }
 }
 
-/** The changes that bring back the present policies. A policy with `delete` is left out: another call has added it, and takes it back. */
+/**
+ * The operations that restore the current policies. A policy with `delete` is skipped: a concurrent call added it, and
+ * will revert it.
+ */
 async function policiesOf(client: KafkaClient, topics: readonly string[]): Promise<Map<string, AlterConfigOp>> {
   const resources = topics.map((name) => ({ type: ConfigResourceType.TOPIC, name }));
   const policies = new Map<string, AlterConfigOp>();
@@ -188,7 +195,7 @@ async function policiesOf(client: KafkaClient, topics: readonly string[]): Promi
   return policies;
 }
 
-/** This must not be given up at the first failure, because the next attempt would take the changed policy for the topic's own. */
+/** Retries, because otherwise the next attempt would take the temporary policy for the original one. */
 async function restorePolicies(
   client: KafkaClient,
   topicsOf: TopicsOf,

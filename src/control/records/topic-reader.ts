@@ -23,7 +23,7 @@ export const FETCH_PARTITIONS = 100;
 /** The leader of a new topic may not serve it yet. */
 const RETRY_MS = 5;
 const MAX_RETRY_MS = 100;
-/** After this time, another look shows whether the partition has a new leader. */
+/** After this time the metadata is refreshed, in case the partition has a new leader. */
 const CONNECT_MS = 500;
 const LAST_VERSION_WITH_NAMES = 12;
 const READ_COMMITTED = 1;
@@ -32,31 +32,31 @@ type PartitionData = FetchResponse['responses'][number]['partitions'][number];
 
 /** The committed batches that a fetch has found in one partition. */
 export interface Fetched {
-  /** The next response uses this memory again. */
+  /** Reused by the next response. */
   readonly bytes: Buffer;
   /** The positions of the batches in `bytes`. The first one may begin before the offset that was asked for. */
   readonly starts: readonly number[];
   readonly nextOffset: number;
 }
 
-/** A place in a partition from which batches are wanted. */
+/** A fetch position in a partition. */
 export interface Position {
   readonly partition: number;
   readonly fetchOffset: number;
-  /** Gets the batches, and moves `fetchOffset` behind them. */
+  /** Receives the batches, and advances `fetchOffset` past them. */
   take(fetched: Fetched): void;
 }
 
-/** Fetches the committed batches of one topic, only when it is asked to. It keeps none of them. */
+/** Fetches the committed batches of one topic on demand, without buffering. */
 export class TopicReader {
   readonly topic: string;
   readonly client: KafkaClient;
-  /** The partitions whose last answer has shown records that an open transaction holds back. */
+  /** The partitions whose last stable offset was below the high watermark in the last response. */
   readonly heldBack = new Set<number>();
-  /** Says which partitions had no leader at the last look. */
+  /** Names the partitions that had no leader at the last refresh. */
   hindrance: string | undefined;
   readonly #session: Session;
-  /** The outline of the last look. */
+  /** The result of the last refresh. */
   #outline: Outline = { topicId: ZERO_UUID, partitions: [] };
   #decoder: Promise<TopicDecoder> | undefined;
 
@@ -97,11 +97,14 @@ export class TopicReader {
     return present;
   }
 
-  /** Fetches until the first position has got batches. The others are asked for once, and may get none. Throws {@link TopicChanged}. */
+  /**
+   * Fetches until the first position has received batches. The others are requested once, and may get none. Throws
+   * {@link TopicChangedError}.
+   */
   async fetch([first, ...others]: readonly Position[], partitionMaxBytes: number): Promise<void> {
     if (first === undefined) return;
     const { partition, fetchOffset } = first;
-    // Its offset does not show this, because a position may give up its batches at once.
+    // `fetchOffset` does not show this, because the receiver may drop its batches at once.
     let isServed = false;
     const take = (fetched: Fetched): void => {
       isServed = true;
@@ -125,7 +128,9 @@ export class TopicReader {
       throw new TopicChanged(this.topic);
   }
 
-  /** Asks each leader once. Returns a failure that may pass, and throws any other one when all leaders have answered. */
+  /**
+   * Sends one fetch to each leader. Returns a retriable error, and throws any other once all leaders have responded.
+   */
   async tryFetch(positions: readonly Position[], partitionMaxBytes: number, maxWaitMs: number): Promise<unknown> {
     const byLeader = new Map<number, Position[]>();
     for (const position of positions)
@@ -180,7 +185,7 @@ export class TopicReader {
     const { partition, fetchOffset } = position;
     if (data.lastStableOffset >= 0 && data.highWatermark > data.lastStableOffset) this.heldBack.add(partition);
     else this.heldBack.delete(partition);
-    // A broker may send the start of a batch for which the response has no room.
+    // A response may end with a partial batch.
     if (data.records === null || !hasWholeBatch(data.records)) return;
     const name = partitionName(this.topic, partition);
     const whole = wholeBatches({ name, fetchOffset }, data.records, true);
@@ -196,7 +201,7 @@ export class TopicReader {
     if (nextOffset > fetchOffset) position.take({ bytes, starts, nextOffset });
   }
 
-  /** Replaces the texts of those records that were written with a schema. */
+  /** Decodes schema-encoded records in place. */
   async decode(records: readonly ReadRecord[]): Promise<void> {
     for (const record of records) {
       if (!record.mayHaveSchema) continue;
@@ -211,7 +216,7 @@ function hasWholeBatch(records: Buffer): boolean {
   return records.length >= batch.LOG_OVERHEAD && batch.batchSizeBytes(records, 0) <= records.length;
 }
 
-/** Kafka's protocol calls a damaged batch retriable, but a reader would get the same bytes again. */
+/** Kafka marks CORRUPT_MESSAGE as retriable, but a retry would fetch the same bytes. */
 function mayPass(error: unknown): boolean {
   return isRetriable(error) && !(error instanceof KafkaError && error.errorName === 'CORRUPT_MESSAGE');
 }

@@ -1,4 +1,4 @@
-/** The wait for a number of records. It only counts them. */
+/** Waits until a topic has a given number of records, counting them without decoding. */
 
 import { counted, plural } from '../../base/text/counts.ts';
 import { waitText } from '../../base/text/durations.ts';

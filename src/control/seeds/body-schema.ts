@@ -1,4 +1,4 @@
-/** Describes a seed in JSON as its reader takes it, which is more than the types of its fields say. */
+/** The JSON Schema of a seed, widened to all forms that the seed parser accepts. */
 import type { JsonSchema } from '@valibot/to-json-schema';
 
 type Part = JsonSchema | boolean;
@@ -33,7 +33,7 @@ function lenientObject(schema: JsonSchema): JsonSchema {
   };
 }
 
-/** The reader goes by the spelling of a scalar, with or without quotes. */
+/** The parser goes by a scalar's text, quoted or not. */
 function lenientSchema(schema: JsonSchema): JsonSchema {
   const { type, items, anyOf } = schema;
   if (anyOf !== undefined) return { ...schema, anyOf: anyOf.map(lenient) };

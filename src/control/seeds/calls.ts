@@ -39,7 +39,7 @@ export const SEED_CALLS = {
       warnings: WARNINGS,
     }),
     bodySchema: seedBodySchema,
-    // The reader of seeds checks the body as text, as it does a file.
+    // The seed parser validates the raw body, as it does a file.
     exactFields(body) {
       const names = Array.from(jsonMembers(body), (member) => member.name);
       if (names.length === 1 && names[0] === 'source') return {};

@@ -21,14 +21,17 @@ async function digestOfRecords(topic: ParsedTopic): Promise<string> {
   return hash.digest('hex');
 }
 
-/** The path of a copy follows from its content, so a file with the same path is not read. Other files may still have the same records. */
+/**
+ * Stored copies are content-addressed, so files with the same path need not be read. Different files may still have the
+ * same records.
+ */
 async function hasSameRecords(old: ParsedTopic, present: ParsedTopic): Promise<boolean> {
   const [one, other] = [old, present].map(({ file }) => JSON.stringify([file?.content, file?.needsSchema]));
   const digestOf = (topic: ParsedTopic) => digestOfRecords(one === other ? { ...topic, file: undefined } : topic);
   return (await digestOf(old).catch(() => '')) === (await digestOf(present));
 }
 
-/** The names of the topics and groups that both seeds have, with other content. */
+/** The topics and groups that are in both seeds but differ. */
 export async function changedParts(before: ParsedSeed, after: ParsedSeed): Promise<SeedParts> {
   const oldTopics = new Map(before.topics.map((topic) => [topic.name, topic]));
   const oldGroups = new Map(before.groups.map((group) => [group.id, group]));

@@ -1,4 +1,4 @@
-/** The fields of a seed. They describe it in openapi.json, and tell the reader the known names. */
+/** The fields of a seed, for openapi.json and as the parser's list of known names. */
 import * as v from 'valibot';
 import { flag, listOf, mapOf, name, objectOf, oneOf, wholeNumber } from '../fields.ts';
 import { recordFields } from '../records/fields.ts';

@@ -1,4 +1,4 @@
-/** Finishes a seed, a reseed or a restore that a kill or a failure has broken off. */
+/** At startup, resumes a seed, reseed or restore that a kill or a failure interrupted. */
 import { messageOf } from '../../base/errors.ts';
 import { INTERNAL_TOPICS } from '../../base/internal-topics.ts';
 import { identifyProcess } from '../../base/system/processes/process-identity.ts';
@@ -16,11 +16,11 @@ import { noteFailure, noteOutlived, type Pending, readPending, unfinishedText, t
 import { reseed } from './reseed.ts';
 import { finishSeeds } from './writing/remembered.ts';
 
-/** The work of another process has ended when it gives no sign of life for this long. */
+/** Another process's operation counts as abandoned after this long without a heartbeat. */
 const SILENCE_MS = 3000;
 const MAX_WAIT_MS = 600_000;
 
-/** The note of work that nobody does any more. Another node of the cluster may still be at it. */
+/** Waits until no other node is running the pending operation, and returns its marker if it is still there. */
 async function abandoned({ target, clock }: Session): Promise<Pending | undefined> {
   await pollUntil({ clock, timeoutMs: MAX_WAIT_MS, pauseMs: 50 }, () => {
     const { pid = process.pid, untilMs = 0 } = readPending(target) ?? {};
@@ -30,22 +30,25 @@ async function abandoned({ target, clock }: Session): Promise<Pending | undefine
 }
 
 /**
- * A reseed or a restore removes whatever it finds. So it is repeated only when it is certain that nothing came after the break.
- * Returns the doubt about that; undefined when there is none.
+ * A reseed or restore deletes existing data, so it is resumed only when nothing can have changed since the
+ * interruption. Returns why resuming is unsafe; undefined when it is safe.
  */
 async function doubtOf(session: Session, { left, untilMs }: Pending): Promise<string | undefined> {
   const { kind, nodes, idleSinceMs = Infinity, brokers } = session.target;
   const doubt = `the ${kind} has run on since, and later changes would be lost`;
   if (nodes !== undefined) return left === undefined && idleSinceMs <= untilMs ? undefined : doubt;
   if (!(await brokers()[0]?.operations.condition())?.isAlone) return 'other brokers may have run on since';
-  // The work runs in the process of a single broker, so both have ended together.
+  // With a single broker the operation runs in the broker's process, so both ended together.
   if (left === undefined) return undefined;
   if (left === null) return doubt;
   const [only] = (await Visit.during(session, (visit) => visit.look())).brokers;
   return only !== undefined && contentOf(only.view) === left ? undefined : doubt;
 }
 
-/** Names a topic that has got records between two times. A seed would count them as its own, and other work would remove them. */
+/**
+ * Finds a topic with records between two timestamps. A seed would count them as its own, and a reseed or restore would
+ * delete them.
+ */
 function topicWrittenBetween(session: Session, work: Work, fromMs: number, toMs: number): Promise<string | undefined> {
   const seeded = readMemory(session.target).seeds.flatMap(({ unfinished }) => unfinished?.topics ?? []);
   return session.withClient(async (client) => {
@@ -62,8 +65,8 @@ function topicWrittenBetween(session: Session, work: Work, fromMs: number, toMs:
 }
 
 /**
- * Returns the sentences for the user, also about a failure. Throws only when the session has ended.
- * @param startedMs the time at which the start began. Records from then on count as written during the work.
+ * Returns messages for the user, including failures. Throws only when the session has ended.
+ * @param startedMs when startup began. Later records count as written during the operation.
  */
 export function finishAtStart(session: Session, startedMs: number): Promise<string[]> {
   return inTurn(session, async () => {
@@ -86,7 +89,7 @@ export function finishAtStart(session: Session, startedMs: number): Promise<stri
       session.checkOpen();
       return [unfinishedText(pending, messageOf(error))];
     } finally {
-      // A note that is still there must not look like that of a kill to the next start.
+      // The next startup must not take a remaining marker for one left by a kill.
       if (isHarmless) await noteFailure(session.target);
       else if (pending.left === undefined && !session.isEnded) noteOutlived(session.target, null);
     }

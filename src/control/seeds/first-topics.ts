@@ -1,4 +1,4 @@
-/** Remembers the library's option `topics` as the first seed. */
+/** Stores the library's `topics` option as the first seed. */
 import { type RecordToWrite, recordToProduce } from '../records/records.ts';
 import type { Target } from '../target.ts';
 import { type RememberedSeed, readMemory, writeMemory } from './keeping/memory.ts';
@@ -32,6 +32,6 @@ export function rememberTopics(target: Target, definitions: readonly FirstTopic[
   const first: RememberedSeed = { origin: 'topics', source: { text: JSON.stringify({ topics }) } };
   const { seeds, shapes } = readMemory(target);
   const others = seeds.filter(({ origin }) => origin !== 'topics');
-  // Each start gives the option again, so alone it needs no sync.
+  // The option is passed again on every start, so it needs no fsync unless there are other seeds.
   writeMemory(target, { seeds: [first, ...others], shapes }, others.length > 0);
 }

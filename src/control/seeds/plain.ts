@@ -1,4 +1,4 @@
-/** Turns a seed that a program gives into one that JSON holds exactly. Mistakes in its shape stay, for the reader to name. */
+/** Serializes a seed object to JSON without loss. Structural errors are left for the parser to report. */
 import { isObject } from '../../base/json-object.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 

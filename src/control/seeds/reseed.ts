@@ -27,7 +27,10 @@ async function defaultPartitions(client: KafkaClient): Promise<number> {
   return Number(described?.entries[0]?.value ?? 1);
 }
 
-/** A topic gets the shape that it had after its seeding. Without one, as for the option `topics`, its definitions count. */
+/**
+ * The spec that each topic had after seeding. Without a stored one, as for the `topics` option, it is derived from the
+ * definitions.
+ */
 async function shapesOf(
   client: KafkaClient,
   topics: readonly ParsedTopic[],
@@ -50,7 +53,7 @@ async function shapesOf(
   return [...shapes.values()];
 }
 
-/** Runs a check of one seed. Its error says which seed is meant, and how to get rid of it. */
+/** Validates one seed, adding to any error which seed failed and how to remove it. */
 async function ofSeed<T>(session: Session, { seeds }: SeedMemory, index: number, check: () => Promise<T>): Promise<T> {
   try {
     return await check();
@@ -71,7 +74,7 @@ interface Rehearsal {
   readonly counts: readonly Counts[];
 }
 
-/** Checks all seeds against the broker as it will be after the clearing. It changes nothing. */
+/** Validates all seeds against the broker as it will be after the clear. Changes nothing. */
 async function rehearse(
   session: Session,
   client: KafkaClient,
@@ -145,7 +148,7 @@ function withOutcome(session: Session, outcome: string, remedy = ''): (error: un
   };
 }
 
-/** Clears, and writes all remembered seeds again in their order. Throws KafkaError before it clears when it cannot. */
+/** Clears, and rewrites all stored seeds in order. If validation fails, throws KafkaError before clearing. */
 export async function reseed(session: Session, options: ClearOptions, { keepsFaults = false } = {}): Promise<void> {
   const { target } = session;
   const memory = readMemory(target);
@@ -169,7 +172,7 @@ export async function reseed(session: Session, options: ClearOptions, { keepsFau
           .then((plan) => carryOut(session, client, plan))
           .catch(failed(`the records are cleared, but only ${i} of ${seeds.length} seeds are written`));
       }
-      // A seed that was unfinished is whole now.
+      // Any unfinished seed is now complete.
       for (const seed of memory.seeds)
         if (seed.unfinished) changeMemory(target, { like: seed, by: withWritten(seed, seed.unfinished) });
     });

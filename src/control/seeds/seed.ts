@@ -1,4 +1,4 @@
-/** Writes a seed, and remembers it: once for a call, and once in the life of a directory for a start. */
+/** Writes and stores a seed: on each `seed` call, or at startup once per data directory. */
 
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { KafkaClient } from '../../client/index.ts';
@@ -20,12 +20,12 @@ import { findTopics } from './writing/topics.ts';
 
 const MAX_NAMES_SHOWN = 5;
 
-/** An earlier version only serves for comparisons. One that cannot be read any more must not stop its fixed successor. */
+/** An earlier version is needed only for comparison, so an unreadable one must not block its replacement. */
 function openEarlier(target: Target, { source }: RememberedSeed): Promise<ParsedSeed | undefined> {
   return openSeed(target, source).catch(() => undefined);
 }
 
-/** Throws KafkaError when a changed seed would put its records behind those of its earlier version. */
+/** Throws KafkaError when a changed seed would append to the records of its earlier version. */
 async function checkReplaceable(client: KafkaClient, before: ParsedSeed | undefined, after: ParsedSeed): Promise<void> {
   const changed = before === undefined ? [] : (await changedParts(before, after)).topics;
   const topics = after.topics.filter(
@@ -43,7 +43,9 @@ async function checkReplaceable(client: KafkaClient, before: ParsedSeed | undefi
   }
 }
 
-/** Seeds take turns with each other and with the calls that empty a broker, so each knows which changes are its own. */
+/**
+ * Seeds are serialized with each other and with the calls that clear a broker, so each knows which changes are its own.
+ */
 function withSeed<T>(
   session: Session,
   source: SeedSource,
@@ -59,7 +61,7 @@ function withSeed<T>(
   );
 }
 
-/** A seed that comes again, changed or not, writes no records to a topic that has some. Throws KafkaError. */
+/** A repeated seed, changed or not, writes no records to a non-empty topic. Throws KafkaError. */
 export function seed(session: Session, given: SeedSource): Promise<SeedResult> {
   const { target } = session;
   return withSeed(session, given, async (client, source) => {
@@ -73,7 +75,7 @@ export function seed(session: Session, given: SeedSource): Promise<SeedResult> {
     const plan = await planSeed(session, client, parsed, options);
     const pending = readPending(target);
     const doubt = pending === undefined || pending.work?.kind === 'seed' ? undefined : unfinishedText(pending);
-    // The records that a topic has may be half of this seed.
+    // The existing records may be a partial write of this seed.
     if (doubt !== undefined && plan.progress.filled?.length) throw new KafkaError('INVALID_REQUEST', doubt);
     const records = await writeRemembered(session, client, entry, plan);
     const isMended = pending?.work?.kind === 'reseed' && readMemory(target).seeds.length === 1;
@@ -90,7 +92,10 @@ export function seed(session: Session, given: SeedSource): Promise<SeedResult> {
   });
 }
 
-/** Returns warnings, also when the seed has changed in parts that an earlier start has written. Throws KafkaError. */
+/**
+ * Returns warnings, including one when topics or groups that an earlier startup wrote have changed in the seed. Throws
+ * KafkaError.
+ */
 export function seedAtStart(session: Session, given: SeedSource): Promise<readonly string[]> {
   const { target } = session;
   return withSeed(session, given, async (client, source) => {

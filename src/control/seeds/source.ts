@@ -1,7 +1,7 @@
-/** The forms in which a seed is handed around before it is parsed. */
+/** The representations of a seed before parsing. */
 import { createHash } from 'node:crypto';
 
-/** A seed with all that it needs. */
+/** A seed's text with the files that it references. */
 export interface SeedSource {
   /** The seed in YAML or JSON. */
   readonly text: string;
@@ -11,7 +11,7 @@ export interface SeedSource {
   readonly path?: string | undefined;
   /** The texts of the files that the seed names, by these names. */
   readonly files?: Readonly<Record<string, string>> | undefined;
-  /** The files of records that are read from the disk, by their names in the seed. No caller by HTTP can set these paths. */
+  /** The records files on disk, by their names in the seed. HTTP callers cannot set these paths. */
   readonly recordFiles?: Readonly<Record<string, DiskFile>> | undefined;
 }
 
@@ -21,7 +21,7 @@ export interface DiskFile {
   readonly isUpload?: boolean;
 }
 
-/** A seed whose content is in the directory of the broker. */
+/** A seed whose content was copied to the broker's data directory. */
 export interface KeptSource extends Pick<SeedSource, 'name' | 'path'> {
   readonly digest: string;
   /** The digests of its files of records, by their names in the seed. */
@@ -37,7 +37,7 @@ export function contentDigest({ text, files = {} }: SeedSource, copies: KeptSour
   return hash.digest('hex');
 }
 
-/** Remembered seeds with the same digest have the same content. */
+/** The cached content digest of a seed. */
 export function digestOf(source: SeedSource | KeptSource): string {
   if ('digest' in source) return source.digest;
   const digest = digests.get(source) ?? contentDigest(source);

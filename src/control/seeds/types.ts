@@ -32,7 +32,7 @@ export interface SeedRecord {
   readonly key?: Content | number | boolean;
   readonly value?: Content | number | boolean;
   readonly headers?: Readonly<Record<string, Content | number | boolean>>;
-  /** By default the key decides. Records without a key take the partitions in turn. */
+  /** By default the key decides. Records without a key are assigned round-robin. */
   readonly partition?: number;
   /** Milliseconds since the Unix epoch, a date, or a time that counts from the seeding, such as `-2h` or `8d ago`. */
   readonly timestamp?: number | string | Date;
@@ -54,7 +54,7 @@ export interface SeedSchema {
   readonly compatibility?: string;
 }
 
-/** A number counts the seed's records in a partition that a group has read. */
+/** A number is relative: how many of the seed's records in a partition the group has consumed. */
 type SeedOffset = number | 'earliest' | 'latest';
 
 /** A consumer group with committed offsets. */
@@ -64,7 +64,7 @@ export interface SeedGroup {
   readonly offsets: Readonly<Record<string, SeedOffset | Readonly<Record<number, SeedOffset>>>>;
 }
 
-/** The numbers of the parts that a seed has. `records` counts only those that were written. */
+/** The counts of a seed's resources. `records` counts only those that were written. */
 export interface SeedResult {
   readonly topics: number;
   readonly schemas: number;

@@ -1,4 +1,4 @@
-/** The route for the pieces of a file of records. It is no call, because its body is not JSON. */
+/** The route for uploading a records file in chunks. It is not in the table of calls, because its body is not JSON. */
 import { CONTROL_PATH, type Route, type RouteRequest } from '../../http/answer.ts';
 import { answerOf } from '../http/errors.ts';
 import { Session } from '../session.ts';

@@ -9,7 +9,7 @@ export const RETURN_CALLS = {
     summary: 'Takes a snapshot of the topics, configs, ACLs, quotas, users, groups, subjects, seeds, faults and nodes.',
     method: 'POST',
     path: '/states',
-    // The brokers tell their secrets only to a caller who may change them.
+    // Guarded, because a snapshot reads the brokers' credentials.
     disturbs: true,
     fields: {
       base: v.optional(

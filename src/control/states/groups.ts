@@ -1,4 +1,4 @@
-/** Returns the groups without members to a state: which ones exist, and their offsets. */
+/** Restores empty groups from a snapshot: which ones exist, and their offsets. */
 
 import { INTERNAL_TOPICS, OFFSETS_TOPIC } from '../../base/internal-topics.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
@@ -23,7 +23,7 @@ export async function offsetsOf(visit: Visit, { groupId, type, offsets }: GroupV
   );
 }
 
-/** Gives the log of a partition; undefined when it has no leader that answers. */
+/** Returns a lookup of a partition's offset range, which is undefined when it has no active leader. */
 export function logsIn({
   topics,
   logs,
@@ -38,9 +38,9 @@ export function logsIn({
 }
 
 /**
- * A group that has members, or had some in the state, keeps its offsets: they are those of its application.
- * @param skipped the groups that are as the seeds have left them
- * @param isEmptied tells the topics that have lost their records since the last look
+ * A group that has members, or had some in the snapshot, keeps its offsets: they belong to its application.
+ * @param skipped the groups that are unchanged since seeding
+ * @param isEmptied true for topics that were emptied since the last refresh
  */
 export async function restoreGroups(
   visit: Visit,
@@ -49,7 +49,7 @@ export async function restoreGroups(
   isEmptied: (topic: string) => boolean,
 ): Promise<void> {
   const present = new Map(visit.view.groups.map((group) => [group.groupId, group]));
-  // A group that had only forgotten members belongs to the test that has left them.
+  // A group that had only stale members belongs to the test that left them.
   const remembered = new Map(
     [...state.groups].filter(([, { members }]) => members.length === 0 || members.some(({ yields }) => !yields)),
   );
@@ -88,7 +88,10 @@ export async function restoreGroups(
   await Promise.all([...remembered].filter(([groupId]) => isFree(groupId)).map(restoreOne));
 }
 
-/** Most tests leave a group, and a new client would cost more than the rest of the return. A client follows a coordinator that has moved. */
+/**
+ * Uses broker operations, because most tests leave a group and a new client would cost more than the rest of the
+ * restore. Falls back to a client when a coordinator has moved.
+ */
 async function deleteAtCoordinators(visit: Visit, groupIds: readonly string[]): Promise<void> {
   for (const { operations, view } of visit.view.brokers) {
     const own = view.groups.flatMap(({ groupId }) => (groupIds.includes(groupId) ? groupId : []));
@@ -98,7 +101,7 @@ async function deleteAtCoordinators(visit: Visit, groupIds: readonly string[]): 
   }
 }
 
-/** Only an offset creates a group. One that had none gets this for a moment; its topic exists wherever groups do. */
+/** Only a commit creates a group, so one without offsets gets this temporarily. Its topic exists wherever groups do. */
 const PASSING = { topic: OFFSETS_TOPIC, partition: 0, offset: 0 };
 
 type Offsets = readonly Pick<GroupOffset, 'topic' | 'partition' | 'offset'>[];
@@ -110,7 +113,7 @@ async function writeOffsets(client: KafkaClient, groupId: string, set: Offsets, 
   if (deleted.length > 0) allSucceeded(await deleteConsumerGroupOffsets(client, groupId, deleted));
 }
 
-/** A share group forgets only whole topics. */
+/** A share group's offsets can be deleted only per topic. */
 async function writeShareOffsets(
   client: KafkaClient,
   groupId: string,

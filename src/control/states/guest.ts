@@ -1,4 +1,4 @@
-/** States in the Kafka of OTTLA_USE. They have only the run's own topics and seeds; all else there may be somebody else's. */
+/** Snapshots on an external cluster (OTTLA_USE). They cover only the topics and seeds that this test run owns. */
 import { listGroups } from '../../client/admin/groups/list-groups.ts';
 import { succeeded } from '../../client/results.ts';
 import { type DescribedGroup, describeGroups } from '../../inspect/groups.ts';
@@ -54,7 +54,7 @@ export async function restoreOwn(
       hasTransactions: false,
       isStirred: false,
       progress: JSON.stringify([...lags]),
-      // Another Kafka does not tell who has fetched a record, nor which members a test has left.
+      // An external cluster does not expose who has fetched a record, nor which members are stale.
       findHolders: async () => [],
     };
   };

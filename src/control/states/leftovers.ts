@@ -1,6 +1,7 @@
 /**
- * Keeps a wait from taking a member that an earlier test has left for the consumer that it waits for. Such a member may also be a
- * long-lived application that has joined late. So the wait gives a new consumer time to replace it, and looks if a program polls it.
+ * Keeps `waitForGroup` from counting a stale member: one that an earlier test left unclosed. A suspected member may
+ * also be a long-lived application that joined late, so the wait gives a new consumer time to replace it, and probes
+ * whether it is still polled.
  */
 import { within } from '../../base/waiting/deadline.ts';
 import type { Doubt } from '../../broker/operations.ts';
@@ -16,17 +17,18 @@ import type { AsyncOperations } from '../target.ts';
 const GRACE_MS = 2000;
 /** The time that it gets when no probe is possible. A client that commits every 5 s has shown by then that it is polled. */
 const PATIENCE_MS = 6000;
-/** A probe begins only while this much of the wait is left for the answer. */
+/** A probe starts only while this much of the wait remains for its result. */
 const ANSWER_MS = 700;
+/** How long the coordinator keeps a probe armed. */
 const ARM_MS = 300;
-/** A look that ends this close to the time limit may be the last one. */
+/** A poll that ends this close to the deadline may be the last one. */
 const LAST_LOOK_MS = 300;
 
 export class Leftovers {
   readonly #session: Session;
   readonly #client: KafkaClient;
   readonly #deadlineMs: number;
-  /** The monotonic times of the first and the last doubt. */
+  /** When suspected members were first and last seen, on the monotonic clock. */
   #doubted: { readonly firstMs: number; readonly lastMs: number } | undefined;
 
   constructor(session: Session, client: KafkaClient, timeoutMs: number) {
@@ -35,7 +37,7 @@ export class Leftovers {
     this.#deadlineMs = session.clock.monotonicMs() + timeoutMs;
   }
 
-  /** The end of the error of a wait; empty when it has met no such member. */
+  /** A suffix for the wait's timeout error; empty when no member was suspected. */
   get remark(): string {
     return this.#doubted === undefined
       ? ''
@@ -43,8 +45,9 @@ export class Leftovers {
   }
 
   /**
-   * True when a group that looks as expected must not end the wait yet.
-   * @param isCounting true when the wait is for an exact number of members. Otherwise one member beyond doubt is enough.
+   * True when a group is in the expected state only because of possibly stale members.
+   * @param needsExactCount true when the wait is for an exact number of members; otherwise one unsuspected member is
+   *   enough
    */
   async holdUp(group: GroupFacts | undefined, isCounting: boolean): Promise<boolean> {
     if (group === undefined) return false;
@@ -86,7 +89,10 @@ export class Leftovers {
     );
   }
 
-  /** Undefined when the coordinator is not ottla's, rejects the operation, or does not answer. No restore has worked there then. */
+  /**
+   * Undefined when the coordinator is not ottla's, rejects the operation, or does not respond; no restore can have
+   * marked members there.
+   */
   async #atCoordinator<T>(group: GroupFacts, ask: (operations: AsyncOperations) => Promise<T>): Promise<T | undefined> {
     const { target, clock } = this.#session;
     const attempt = async (): Promise<T | undefined> => {
@@ -98,7 +104,7 @@ export class Leftovers {
   }
 }
 
-/** The time after which doubted members count, unless a probe speaks against them. */
+/** How long until suspected members count, unless a probe shows that they are not polled. */
 function neededMs({ sign, wereStarting }: Doubt, mayProbe: boolean): number {
   if (sign === 'polled' || wereStarting) return GRACE_MS;
   return mayProbe ? Number.POSITIVE_INFINITY : PATIENCE_MS;

@@ -1,4 +1,7 @@
-/** Removes the members that a test has left in groups. */
+/**
+ * Expires the group members that joined after a snapshot, or marks them as stale (`yields`): a stale member is expired
+ * when another one joins.
+ */
 
 import { KafkaError } from '../../base/kafka-error.ts';
 import { counted } from '../../base/text/counts.ts';
@@ -24,7 +27,7 @@ function newMembers({ members }: GroupView, then: RememberedGroup | undefined): 
   });
 }
 
-/** The members that belong to the state, and those that are known to be polled. */
+/** The members that are in the snapshot, and those that are known to be polled. */
 export function steadyMembers(group: GroupView, state: State): Members {
   const added = newMembers(group, state.groups.get(group.groupId));
   return group.members.filter(
@@ -46,7 +49,10 @@ function startingClients(target: Target): readonly unknown[] {
   return Array.isArray(clientIds) ? clientIds : [];
 }
 
-/** Notes the clients that are starting when a state is remembered. They are not a part of it, because they would change its id. */
+/**
+ * Records the clients that are starting up when a snapshot is taken. They are stored separately, because they would
+ * change its id.
+ */
 export function noteStartingClients({ view, session: { target } }: Visit): void {
   const clientIds = [...new Set(view.brokers.flatMap(({ view }) => view.startingClientIds))].sort();
   if (!isSame(clientIds, startingClients(target))) writeMemo(target, 'starting', '', clientIds);

@@ -1,4 +1,4 @@
-/** Returns the processes and the network of a local cluster to a state. */
+/** Restores the node states and network partitions of a local cluster from a snapshot. */
 import type { Target } from '../target.ts';
 import type { State } from './state.ts';
 import type { ClusterView, Visit } from './visit.ts';
@@ -7,7 +7,10 @@ export function nodesOf({ nodes, cuts }: Target): State['nodes'] {
   return new Map(nodes?.nodes.map(({ id, state }) => [String(id), { state, cutOffFrom: cuts?.of(id) ?? [] }]));
 }
 
-/** Brings back the nodes and the network, so that the cluster can be changed. A node that the state has stopped stays so if it can. */
+/**
+ * Restarts nodes and heals the network, so that the cluster accepts changes. A node that is stopped in the snapshot
+ * stays stopped unless the quorum needs it.
+ */
 export async function repairNodes(visit: Visit, state: State, fullDiskMs?: number): Promise<void> {
   const { nodes: control, cuts } = visit.session.target;
   const nodes = control?.nodes ?? [];
@@ -33,7 +36,7 @@ export async function repairNodes(visit: Visit, state: State, fullDiskMs?: numbe
 export function outOfSync({ topics, activeIds }: ClusterView, countsMoves: boolean): string | undefined {
   for (const { name, partitions } of topics) {
     for (const [partition, { replicas, isr, isReassigning }] of partitions.entries()) {
-      // A throttle of the test may hold a move, until the configs are back.
+      // A test's throttle may block a reassignment until the configs are restored.
       if (isReassigning && !countsMoves) continue;
       const late = replicas.find((id) => activeIds.includes(id) && !isr.includes(id));
       // Without a leader no replica can catch up.
@@ -45,7 +48,7 @@ export function outOfSync({ topics, activeIds }: ClusterView, countsMoves: boole
   return undefined;
 }
 
-/** Stops, cuts and freezes the nodes as they were in the state. */
+/** Stops, partitions and pauses the nodes as in the snapshot. */
 export async function breakNodes({ nodes: control, cuts }: Target, { nodes }: State): Promise<void> {
   const known = (control?.nodes ?? []).flatMap(({ id, state: now }) => {
     const then = nodes.get(String(id));

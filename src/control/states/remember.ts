@@ -1,4 +1,4 @@
-/** Reads the present state of a broker or cluster. */
+/** Takes a snapshot of a broker or cluster; this implements the public `remember()`. */
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Session } from '../session.ts';
 import { logsIn, offsetsOf } from './groups.ts';
@@ -12,7 +12,7 @@ import { readSubjects } from './subjects.ts';
 import type { RememberOptions } from './types.ts';
 import { Visit } from './visit.ts';
 
-/** Returns the id of the state. */
+/** Returns the id of the snapshot. */
 export async function remember(session: Session, { base, since, until }: RememberOptions): Promise<string> {
   const { target } = session;
   if ((base === undefined) !== (since === undefined) || (until !== undefined && since === undefined))
@@ -38,7 +38,7 @@ async function readCluster(visit: Visit): Promise<Partial<State>> {
   const logOf = logsIn(view);
   const groups = view.groups.map(async (group) => {
     const { groupId, type, members } = group;
-    // The offsets of a group with members belong to these.
+    // The offsets of a group with members belong to its application, and are not saved.
     const offsets = members.length > 0 ? [] : await offsetsOf(visit, group);
     const isAfterEnd = offsets.some((place) => place.offset > (logOf(place)?.end ?? place.offset));
     return [groupId, { type, members, offsets, ...(isAfterEnd && { isAfterEnd }) }] as const;

@@ -1,6 +1,6 @@
 /**
- * Returns to a remembered state. It keeps no list of what a test has done: each step compares a part of the state with the present,
- * and changes what differs. So a return after a test that has changed nothing only looks.
+ * Restores a snapshot. There is no undo log: each step diffs one section of the snapshot against the cluster and
+ * applies the difference, so a restore after a test that changed nothing only reads.
  */
 
 import { KafkaError } from '../../base/kafka-error.ts';
@@ -48,7 +48,7 @@ async function restoreCluster(visit: Visit, id: string, state: State, options: R
   await restoreRepaired(visit, id, state, options);
 }
 
-/** The records on a full disk must go first, so the note of the restore covers all of its steps. */
+/** The records on a full disk must be deleted first, so the pending marker covers all steps. */
 async function restoreFullCluster(visit: Visit, id: string, state: State, options: RestoreOptions): Promise<void> {
   const { session } = visit;
   const disks = await fullDisks(session);
@@ -67,7 +67,7 @@ async function restoreRepaired(visit: Visit, id: string, state: State, options: 
   // The work in flight ends without faults, but with the ACLs and configs under which it began.
   const rules = visit.view.brokers.flatMap(({ view }) => view.faults);
   if (rules.length > 0) await setFaults(visit.view, []);
-  // The requests that a rule has held have their effect now.
+  // Requests that a rule was delaying take effect now.
   const mayHaveHeld = rules.some(({ add, chosenCount }) => chosenCount > 0 && add.delayMs !== undefined);
   if (!keepMembers) await expireNewMembers(visit, state);
   await endWork(visit, state, mayHaveHeld, timeoutMs);
@@ -77,7 +77,7 @@ async function restoreRepaired(visit: Visit, id: string, state: State, options: 
   const work = { kind: 'restore', state: id, present, only } as const;
   await restoreData(visit, state, work, { timeoutMs, afterNewTopics: () => restoreSettings(visit, state) });
   if (keepMembers) await letNewMembersYield(visit, state);
-  // The brokers forget only now, so that the doctor blames no test for the changes above.
+  // Diagnostics are cleared last, so that the doctor does not attribute the changes above to a test.
   await setFaults(visit.view, [...state.faults.values()]);
   await breakNodes(visit.session.target, state);
 }
@@ -93,14 +93,14 @@ async function endWork(visit: Visit, state: State, isStirred: boolean, timeoutMs
         `the transaction ${safeLine(transactionalId)} was still open; ottla has aborted it, which fences its producer`,
       );
     await visit.look();
-    // The transaction may only have held a group up. That group gets the records behind it now.
+    // The transaction may have been blocking a group, which now receives the records after it.
     const leftMs = Math.max(0, (timeoutMs ?? DEFAULT_HOLDING_MS) - (clock.monotonicMs() - startMs));
     if (lags.size > 0) lags = await awaitRest(visit, (isAgain) => readWork(visit, state, isAgain), leftMs);
   }
   noteBusyGroups(visit, lags);
 }
 
-/** The topics that lose their records although the others keep theirs: those that are created again, or may have half a seed. */
+/** The topics that are emptied despite `keepRecords`: those that are recreated, or may be partly seeded. */
 function topicsToRefill({ view, session: { target } }: Visit, state: State): string[] {
   const counts = new Map(view.topics.map(({ name, partitions }) => [name, partitions.length]));
   const created = [...state.topics].flatMap(([name, { length }]) =>
@@ -117,11 +117,11 @@ function topicsToRefill({ view, session: { target } }: Visit, state: State): str
 
 interface DataOptions {
   readonly timeoutMs?: number | undefined;
-  /** Runs when topics were deleted or created. One that a client has caused in the meantime lacks its configs. */
+  /** Runs when topics were deleted or created. One that a client auto-created meanwhile lacks its configs. */
   readonly afterNewTopics?: () => Promise<void>;
 }
 
-/** The steps between which a seed is not whole. */
+/** The steps during which seeded data is incomplete; they run under the pending marker. */
 function restoreData(
   visit: Visit,
   state: State,
@@ -140,7 +140,10 @@ function restoreData(
   return withPending(visit.session, work, steps, state.seeds.size > 0);
 }
 
-/** Repeats those steps after a restore was broken off. The settings were back before them, and users and faults are those of this start. */
+/**
+ * Resumes an interrupted restore at {@link restoreData}. Settings were restored before that, and users and faults come
+ * from this startup.
+ */
 export function finishRestore(session: Session, work: PendingRestore): Promise<void> {
   const { target } = session;
   if (target.kind === 'cluster' && target.nodes === undefined)
@@ -152,7 +155,10 @@ export function finishRestore(session: Session, work: PendingRestore): Promise<v
   });
 }
 
-/** This also forgets the recorded requests and the rejected clients. Brokers that share their rules must not write at the same time. */
+/**
+ * Also clears the recorded requests and rejected clients. Sequential, because brokers that share their rules must not
+ * write concurrently.
+ */
 async function setFaults({ brokers }: ClusterView, faults: readonly RememberedFault[]): Promise<void> {
   for (const { operations, view } of brokers)
     await operations.forget(
@@ -193,7 +199,7 @@ async function restoreContent(visit: Visit, state: State, only?: readonly string
   writeMemo(target, 'seeded', traceOf(visit.view), true);
 }
 
-/** True when applications read the seeded records, although the seeds say that each of them has done so long ago. */
+/** True when live groups consume the seeded records, although the seeds put all of their offsets at the end. */
 function isWorkUnwanted({ groups }: ClusterView, written: WrittenSeeds): boolean {
   const readings = groups.flatMap(({ groupId, topics }) =>
     topics.flatMap((topic) => (written.topics.includes(topic) ? { groupId, topic } : [])),

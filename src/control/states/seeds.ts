@@ -1,4 +1,4 @@
-/** Writes the seeds of a state again, into topics that have their shapes and no records. */
+/** Rewrites a snapshot's seeds into topics that are already restored and empty. */
 import { safeLine } from '../../base/text/escape.ts';
 import { dropCopies, holdCopies, openSeed } from '../seeds/keeping/copies.ts';
 import { readMemory, writeMemory } from '../seeds/keeping/memory.ts';
@@ -17,19 +17,19 @@ function presentSeeds(target: Target): Pick<State, 'seeds' | 'seedShapes'> {
   };
 }
 
-/** The seeds for a new state. Their files stay from now on. */
+/** The seeds for a new snapshot. Pins their files. */
 export function seedsOf(target: Target): Pick<State, 'seeds' | 'seedShapes'> {
   holdCopies(target, readMemory(target).seeds);
   return presentSeeds(target);
 }
 
-/** The topics of the seeds that came since. They are read before {@link restoreSeedMemory}. */
+/** The topics of seeds added since the snapshot. Call it before {@link restoreSeedStore}. */
 export function topicsSeededSince(target: Target, state: State): string[] {
   const { set } = changes(state.seeds, presentSeeds(target).seeds);
   return [...set.values()].flatMap(({ written, unfinished }) => (written ?? unfinished)?.topics ?? []);
 }
 
-/** Forgets the seeds that came since, so that no reseed brings them back. */
+/** Removes the seeds added since the snapshot, so that no reseed brings them back. */
 export function restoreSeedMemory(target: Target, state: State): void {
   const memory = { seeds: [...state.seeds.values()], shapes: [...state.seedShapes.values()] };
   const present = readMemory(target);
@@ -41,12 +41,12 @@ export function restoreSeedMemory(target: Target, state: State): void {
 export interface WrittenSeeds {
   /** The topics that have got records. */
   readonly topics: readonly string[];
-  /** The groups with members that the seeds put behind all records of a topic. */
+  /** The groups with members whose seeded offset is the end of a topic. */
   readonly caughtUp: readonly { readonly groupId: string; readonly topic: string }[];
 }
 
 /**
- * A topic that the state does not have was deleted after its seed, so it is left out.
+ * Skips topics that are not in the snapshot: they were deleted after seeding.
  * @param only the topics to write; the default is all
  */
 export async function writeSeeds(

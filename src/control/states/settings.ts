@@ -1,4 +1,4 @@
-/** Returns feature levels, configs, ACLs, quotas, users and tokens to a state, by the requests that change them. */
+/** Restores feature levels, configs, ACLs, quotas, users and tokens from a snapshot, with admin requests. */
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { safeLine } from '../../base/text/escape.ts';
@@ -113,7 +113,7 @@ async function writeConfigs(visit: Visit, { set, removed }: ChangesOf<'configs'>
   const all = [...alterations.values()];
   const client = await visit.client();
   const errors = await incrementalAlterConfigs(client, all);
-  // A resource gets all of its changes or none, and one config that Kafka rejects must not keep the others.
+  // Changes are atomic per resource, so retry them one by one: a rejected config must not block the others.
   for (const { resource, ops } of all.filter((_, i) => errors[i] !== undefined)) {
     for (const op of ops) {
       const [error] = await incrementalAlterConfigs(client, [{ resource, ops: [op] }]);

@@ -1,6 +1,6 @@
 /**
- * A remembered state. Each part is a map of plain values, so that one function finds the changes of any part. States are files in the
- * directory of the broker or cluster, where each of its processes finds them.
+ * A snapshot of a broker or cluster. Each section is a map of plain values, so one function can diff any of them.
+ * Snapshots are files in the data directory, shared by all processes of a cluster.
  */
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
@@ -28,7 +28,7 @@ export interface Placement {
 }
 
 export interface RememberedGroup extends Pick<GroupView, 'type' | 'members' | 'offsets'> {
-  /** Set when the group has committed after the end of a partition. A test may want that back. */
+  /** Set when the group had committed past the end of a partition, which a restore must then not clamp. */
   readonly isAfterEnd?: true;
 }
 
@@ -40,7 +40,7 @@ export interface RememberedFault {
 
 interface Parts {
   readonly topics: readonly Placement[];
-  /** With OTTLA_USE these replace `topics`: the run's own topics. */
+  /** Replaces `topics` on an external cluster (OTTLA_USE): the topics that the test run owns. */
   readonly ownTopics: TopicShape;
   readonly configs: ConfigValue;
   readonly acls: Acl;
@@ -54,6 +54,7 @@ interface Parts {
   readonly seeds: RememberedSeed;
   readonly seedShapes: TopicShape;
   readonly faults: RememberedFault;
+  /** The log directory of each replica. */
   readonly folders: ReplicaDirectory;
   /** By node id, as are the nodes. */
   readonly loggers: readonly (readonly [name: string, level: string])[];
@@ -70,7 +71,7 @@ export const EMPTY_STATE: State = {
 };
 
 const PARTS = Object.keys(EMPTY_STATE) as (keyof Parts)[];
-/** The parts whose order has a meaning. */
+/** The sections whose order matters. */
 const IN_ORDER: ReadonlySet<keyof Parts> = new Set(['subjects', 'seeds', 'seedShapes', 'faults']);
 const ID_LENGTH = 20;
 
@@ -78,7 +79,7 @@ function stateOf(entriesOf: (part: keyof Parts) => Iterable<readonly [string, un
   return { ...EMPTY_STATE, ...Object.fromEntries(PARTS.map((part) => [part, new Map(entriesOf(part))])) };
 }
 
-/** Makes a part from values and the fields that identify each. */
+/** Builds a section from values and their identifying fields. */
 export function keyed<Value>(values: Iterable<Value>, keyOf: (value: Value) => unknown): Map<string, Value> {
   return new Map(Array.from(values, (value) => [JSON.stringify(keyOf(value)), value]));
 }
@@ -93,7 +94,6 @@ export interface Changes<Value> {
   readonly removed: ReadonlyMap<string, Value>;
 }
 
-/** The changes that turn one content of a part into another. */
 export function changes<Value>(from: ReadonlyMap<string, Value>, to: ReadonlyMap<string, Value>): Changes<Value> {
   return {
     set: new Map([...to].filter(([key, value]) => !isSame(from.get(key), value))),
@@ -101,7 +101,7 @@ export function changes<Value>(from: ReadonlyMap<string, Value>, to: ReadonlyMap
   };
 }
 
-/** Returns `base` with the changes that lead from one state to another. */
+/** Applies the difference between two snapshots to `base`. */
 export function withChanges(base: State, from: State, to: State): State {
   return stateOf((part) => {
     const { set, removed } = changes<unknown>(from[part], to[part]);
@@ -119,7 +119,7 @@ function pathOf({ folder }: Target, name: string): string {
   return join(folder(), `${STATE_FILE_PREFIX}${name}.json`);
 }
 
-/** Returns the id. It follows from the content, so a suite that remembers before each test makes few files. */
+/** Returns the id, a content digest, so a suite that takes a snapshot before each test creates few files. */
 export function storeState(target: Target, state: State): string {
   const entriesOf = (part: keyof Parts) =>
     IN_ORDER.has(part) ? [...state[part]] : [...state[part]].sort(([one], [other]) => (one < other ? -1 : 1));
@@ -142,7 +142,7 @@ export function loadState(target: Target, id: string): State {
   throw new KafkaError('RESOURCE_NOT_FOUND', problem);
 }
 
-/** A result that stays true as long as the digest of its inputs is the same. It saves the next call some work. */
+/** Reads a result cached on disk; undefined when it was computed for other inputs. */
 export function readMemo(target: Target, name: string, inputs: string): unknown {
   const memo = readObject(pathOf(target, name));
   return memo?.['inputs'] === inputs ? memo['result'] : undefined;

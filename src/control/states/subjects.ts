@@ -1,4 +1,4 @@
-/** Reads the content of the schema registry, and returns to it. `registry/store/content.ts` knows its records. */
+/** Snapshots and restores the content of the Schema Registry. */
 import { SCHEMAS_TOPIC } from '../../base/internal-topics.ts';
 import { withRegistry } from '../seeds/writing/schemas.ts';
 import { changes, readMemo, type State, writeMemo } from './state.ts';

@@ -1,4 +1,4 @@
-/** Returns the topics to a state: which ones exist, their partitions, their replicas, their leaders and their data dirs. */
+/** Restores topics from a snapshot: which ones exist, and their partitions, replicas, leaders and log directories. */
 
 import { INTERNAL_TOPICS, isNamedLikeStreamsTopic, SCHEMAS_TOPIC } from '../../base/internal-topics.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
@@ -18,14 +18,16 @@ import { settingsOf } from './settings.ts';
 import { changes, isSame, type Placement, type State } from './state.ts';
 import type { ClusterView, Visit } from './visit.ts';
 
-/** A connected client can cause a topic between its deletion and its creation. The next round then gives that one its shape. */
+/**
+ * A connected client can auto-create a topic between its deletion and its creation. The next round then corrects it.
+ */
 const MAX_ROUNDS = 5;
 
 const isOfTests = (name: string): boolean => !INTERNAL_TOPICS.has(name) && name !== SCHEMAS_TOPIC;
 
 /**
- * True when a topic that came during a test must stay, because deleting it would break a group with members. Kafka Streams creates
- * its own topics only when it has joined.
+ * True when a topic created during a test must stay, because deleting it would break a group with members. Kafka
+ * Streams creates its internal topics only after joining.
  */
 export function isNeeded(
   name: string,
@@ -42,7 +44,7 @@ export function isNeeded(
   return reader !== undefined;
 }
 
-/** @param deletable the topics that may be deleted if the state does not have them */
+/** @param deletable the topics that may be deleted if they are not in the snapshot */
 export async function restoreTopics(visit: Visit, state: State, deletable: readonly string[]): Promise<void> {
   const mayGo = new Set(deletable);
   const groups = visit.view.groups.filter(({ members }) => members.length > 0);
@@ -100,7 +102,10 @@ function sized(replicas: readonly number[], first: readonly number[]): readonly 
 
 type Move = TopicPartition & Placement;
 
-/** The partitions that are not placed as in the state. One that the state does not know gets its preferred leader. */
+/**
+ * The partitions whose replicas or leader differ from the snapshot. One that is not in the snapshot gets its preferred
+ * leader.
+ */
 function movesOf({ topics, activeIds }: ClusterView, state: State): (Move & { readonly now: Placement })[] {
   return topics.flatMap(({ name: topic, partitions }) =>
     partitions.flatMap((now, partition) => {
@@ -146,7 +151,7 @@ async function restoreDirectories(visit: Visit, state: State): Promise<void> {
   });
 }
 
-/** The partitions with records, without that of the schemas. */
+/** The non-empty partitions, except that of the schemas topic. */
 export function filledIn({ logs, topics }: ClusterView) {
   const ids = new Map(topics.map(({ name, id }) => [name, id]));
   return logs.flatMap(({ topic, partition, start, end }) =>

@@ -1,4 +1,4 @@
-/** The public types of `remember` and `restore`. */
+/** The public types of `remember` (take a snapshot) and `restore`. */
 
 export const RESTORE_TIMEOUT_MS = 10_000;
 
@@ -20,8 +20,8 @@ export interface RestoreOptions {
   /** True to leave the records in the topics that stay. Only a topic with a seed that the snapshot does not have is emptied. */
   readonly keepRecords?: boolean | undefined;
   /**
-   * The longest wait for the work in flight of the remaining members. Without it, the wait ends after 10 s, or after 3.5 s in which
-   * nothing moves.
+   * The longest wait for the remaining members to finish in-flight work. By default the wait ends after 10 s, or after
+   * 3.5 s without progress.
    */
   readonly timeoutMs?: number | undefined;
 }

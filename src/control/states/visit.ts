@@ -1,4 +1,6 @@
-/** A call's access to a broker or cluster of ottla: its newest view, and a Kafka client for the changes. */
+/**
+ * The context of a snapshot or restore: the latest view of the cluster, an admin client, and the collected warnings.
+ */
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { GroupView, LogRange, MetadataView, StateView } from '../../broker/operations.ts';
 import { describeMetadataQuorum } from '../../client/admin/cluster/quorum.ts';
@@ -19,7 +21,7 @@ export interface ClusterView extends MetadataView {
   readonly transactionalIds: readonly string[];
 }
 
-/** Names the thing that is not as it should be yet; undefined when there is none. */
+/** Describes a condition that is not met yet; undefined when all are. */
 type Obstacle = (view: ClusterView) => string | undefined;
 
 export class Visit {
@@ -32,28 +34,29 @@ export class Visit {
     this.session = session;
   }
 
-  /** Runs work, and closes the client afterwards. */
+  /** Runs an action with a new context, and closes its client afterwards. */
   static async during<T>(session: Session, work: (visit: Visit) => Promise<T>): Promise<T> {
     const visit = new Visit(session);
     const close = (): void => void visit.#client?.then((client) => client.close()).catch(() => {});
     return session.using({ close }, () => work(visit)).finally(close);
   }
 
-  /** A return after a test that has changed nothing needs no client. */
+  /** Created lazily: a restore after a test that changed nothing needs no client. */
   client(): Promise<KafkaClient> {
     this.#client ??= KafkaClient.create('admin', this.session.clientProperties, this.session.clientEnvironment);
     return this.#client;
   }
 
-  /** The view of the last {@link look}. */
+  /** The result of the last {@link refresh}. */
   get view(): ClusterView {
     if (this.#view === undefined) throw new RangeError('look must have resolved before the view is read');
     return this.#view;
   }
 
   /**
-   * Gets a view that has all changes so far, as soon as nothing is in its way. Throws KafkaError with the last obstacle.
-   * @param fullDiskMs the time after which it gives up with FullDiskError, when a disk is full
+   * Polls until the view includes all committed changes and passes `check`. On timeout, throws KafkaError with the last
+   * unmet condition.
+   * @param fullDiskMs how long until it throws FullDiskError, when a disk is full
    */
   async look(obstacle: Obstacle = () => undefined, fullDiskMs = NOTICE_ROOM_MS): Promise<ClusterView> {
     const { clock } = this.session;
@@ -84,7 +87,7 @@ export class Visit {
     return (await describeMetadataQuorum(await this.client(), { timeoutMs: TIMEOUT_MS })).highWatermark - 1;
   }
 
-  /** Notes a change that Kafka rejects. Throws an error after which the change may still work. */
+  /** Adds a warning for a rejected change. Rethrows a timeout, after which the change may still apply. */
   noteRefusal(what: string, error: KafkaError | undefined): void {
     if (error?.errorName === 'REQUEST_TIMED_OUT') throw error;
     const note = error && `${what} cannot be restored: ${error.message}`;

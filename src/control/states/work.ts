@@ -14,15 +14,18 @@ import type { ClusterView, Visit } from './visit.ts';
 
 const POLL_MS = 5;
 const SLOW_POLL_MS = 25;
-/** The time without a new record or commit after which the wait ends, unless an application holds a record. */
+/** The time without a new record or commit after which the wait ends, unless an application is processing a record. */
 const QUIET_MS = 1000;
-/** The same time for an application that holds a record, when the caller has given no timeout. jest ends a hook after 5 s. */
+/**
+ * The same limit while an application is processing a record, when the caller gave no timeout. Jest times out a hook
+ * after 5 s.
+ */
 export const DEFAULT_HOLDING_MS = 3500;
 /** Members learn of a rebalance with their next heartbeat, by default after up to 5 s. */
 const REBALANCE_MS = 6000;
 /** An application may commit before its producer has sent the results. Kafka's producer waits 5 ms by default. */
 const LINGER_MS = 25;
-/** After this many waits in vain, a group is not waited for even when it has committed in between. */
+/** After this many timed-out waits, a group is no longer waited for, even when it has committed in between. */
 const MAX_STALLS = 2;
 const DEFAULT_TIMER = { fromMs: 4000, toMs: 5200 };
 const REMEMBERED_STALLS = 100;
@@ -33,20 +36,22 @@ const REBALANCING: ReadonlySet<string> = new Set([
   'Reconciling',
 ]);
 
-/** A long-lived group that has got records, and has not committed them. The digests tell if it has changed. */
+/** A long-lived group with fetched but uncommitted records. `members` and `commits` are digests, to detect changes. */
 interface Holder {
   readonly groupId: string;
   readonly members: string;
   readonly commits: string;
 }
 
-/** A holder for which an earlier return has waited in vain. It may be paused, or never commit, and must not slow down each test. */
+/**
+ * A group for which an earlier restore timed out. It may be paused or never commit, and must not slow down every test.
+ */
 interface Stall extends Holder {
   readonly waitedMs: number;
   readonly count: number;
 }
 
-/** The work of applications at one moment. */
+/** A sample of the applications' in-flight work. */
 export interface Work {
   /** The records that each busy group has not committed. */
   readonly lags: ReadonlyMap<string, number>;
@@ -61,8 +66,8 @@ export interface Work {
 }
 
 /**
- * Waits until no group is busy. The wait ends early when nothing moves, and no application works on a record.
- * @param read gets true when it is called again
+ * Waits until no group is busy. Ends early when there is no progress and no application is processing a record.
+ * @param read receives true on every call but the first
  * @returns the lags of the groups that are still busy
  */
 export async function awaitRest(
@@ -84,14 +89,14 @@ export async function awaitRest(
     return waitedMs < holdingMs || (commits !== holder.commits && count < MAX_STALLS);
   };
   let movedMs = clock.monotonicMs();
-  /** Undefined until nothing has moved for a while. */
+  /** Undefined until there has been no progress for a while. */
   let holders: readonly Holder[] | undefined;
   const polling = (await visit.client()).polling(timeoutMs ?? RESTORE_TIMEOUT_MS, () =>
     holders ? SLOW_POLL_MS : POLL_MS,
   );
   await pollUntil(polling, async (_, pauses) => {
     const before = work;
-    // Only a read that began after a quiet period proves that nothing has moved in it.
+    // Only a read that began after a quiet period proves that there was no progress in it.
     const readMs = pauses > 0 ? clock.monotonicMs() : movedMs;
     if (pauses > 0) work = await read(true);
     if (work.progress !== before.progress || work.isRebalancing !== before.isRebalancing) {
@@ -104,7 +109,7 @@ export async function awaitRest(
     holders ??= work.lags.size === 0 ? [] : (await work.findHolders()).filter(mayFinish);
     return holders.length === 0 || stillMs >= holdingMs;
   });
-  // A group that has worked for most of the time has only had too much to do.
+  // A group that made progress for most of the time is just slow, not stalled.
   const hasStood = clock.monotonicMs() - movedMs >= holdingMs / 2;
   const stalled = ((hasStood && holders) || []).map((it) => ({
     ...it,
@@ -115,7 +120,7 @@ export async function awaitRest(
   return work.lags;
 }
 
-/** A group that commits after about 5 s probably does so by its client's default timer, and then makes each test wait for nothing. */
+/** A commit after about 5 s is probably the default auto-commit interval, which delays every test needlessly. */
 function noteTimers({ notes }: Visit, finished: readonly Holder[], waitedMs: number): void {
   if (waitedMs < DEFAULT_TIMER.fromMs || waitedMs > DEFAULT_TIMER.toMs) return;
   for (const { groupId } of finished)
@@ -134,7 +139,7 @@ export function noteBusyGroups(visit: Visit, lags: Work['lags']): void {
   }
 }
 
-/** The parts of the logs that a group reads and has not committed. */
+/** The uncommitted offset ranges of the topics that a group consumes. */
 function uncommitted({ topics, offsets }: GroupView, logs: readonly LogRange[]): LogRange[] {
   const commits = new Map(offsets.map(({ topic, partition, offset }) => [partitionName(topic, partition), offset]));
   return logs.flatMap((log) => {
@@ -143,7 +148,10 @@ function uncommitted({ topics, offsets }: GroupView, logs: readonly LogRange[]):
   });
 }
 
-/** Reads the work from the views. A group that seems to be behind is asked, because markers and aborted records are no work. */
+/**
+ * Samples activity from the brokers' views. An apparent lag is recounted exactly, because control and aborted records
+ * do not count.
+ */
 export async function readWork(visit: Visit, state: State, isAgain: boolean, isStirred = false): Promise<Work> {
   const view = isAgain ? await visit.look() : visit.view;
   const { groups: all, logs, transactionalIds } = view;
@@ -161,7 +169,7 @@ export async function readWork(visit: Visit, state: State, isAgain: boolean, isS
   }
   // A group that has caught up since the view has written records that the view lacks.
   const progress = progressOf(hasAsked ? await visit.look() : view);
-  // A forgotten consumer never ends its rebalance.
+  // A stale consumer never completes its rebalance.
   const isForgotten = ({ members, trustedIds }: GroupView): boolean =>
     trustedIds.length === 0 && members.every(({ yields }) => yields);
   const busy = groups.filter(({ groupId }) => lags.has(groupId));
@@ -175,7 +183,7 @@ export async function readWork(visit: Visit, state: State, isAgain: boolean, isS
   };
 }
 
-/** A paused member has not fetched its records, and a member that a test has left may not be polled. Neither is working. */
+/** A paused member has not fetched its records, and a stale member may not be polled. Neither is processing. */
 async function findHolders(view: ClusterView, state: State, groups: readonly GroupView[]): Promise<Holder[]> {
   const topics = [...new Set(groups.flatMap((group) => group.topics))];
   const accounts = await accountsOf(view.brokers)({ groupIds: [], topics, growingTopics: [] });
@@ -185,7 +193,7 @@ async function findHolders(view: ClusterView, state: State, groups: readonly Gro
     const own = readings.filter((reading) => members.some(({ clientId }) => clientId === reading.clientId));
     const isFetched = ({ topic, partition, start }: LogRange): boolean =>
       own.some((reading) => reading.topic === topic && reading.partition === partition && reading.sentOffset > start);
-    // The brokers keep no readings of share groups.
+    // Brokers keep no fetch history for share groups.
     if (members.length === 0 || (group.type !== 'share' && !uncommitted(group, view.logs).some(isFetched))) return [];
     const digest = (value: unknown): string => digestOf(JSON.stringify(value));
     const memberIds = members.map(({ memberId }) => memberId).sort();

@@ -1,6 +1,7 @@
 /**
- * The groups and transactions of a run in the Kafka of OTTLA_USE. They have no id that proves who has made them, and ACLs hide
- * the topics that a user may not describe. So a group or transaction that seems to use only the run's topics may use others, too.
+ * Cleans up a test run's groups and transactions on an external cluster (OTTLA_USE). They have no id that proves who
+ * created them, and ACLs hide topics that the user may not describe, so one that seems to use only the run's topics may
+ * use others too.
  */
 
 import { KafkaError } from '../../base/kafka-error.ts';
@@ -21,7 +22,7 @@ import { note, RunNotes } from './run-notes.ts';
 
 const ANY = 1;
 
-/** True only for a Kafka without ACLs, which hides nothing from anybody. */
+/** True only for a cluster without an authorizer, where no topic is hidden. */
 async function seesEverything(client: KafkaClient): Promise<boolean> {
   const filter = { resourceType: ANY, patternType: ANY, operation: ANY, permissionType: ANY };
   return describeAcls(client, { ...filter, resourceName: 'kafka-cluster', principal: null, host: null }).then(
@@ -30,7 +31,10 @@ async function seesEverything(client: KafkaClient): Promise<boolean> {
   );
 }
 
-/** The partitions in which each group has committed offsets, as far as this user sees them. A group that does not tell is left out. */
+/**
+ * The partitions in which each group has committed offsets, as visible to this user. Groups whose request fails are
+ * left out.
+ */
 async function commitsOf(client: KafkaClient, ids: readonly string[]): Promise<Map<string, TopicPartition[]>> {
   const results = succeeded(await listConsumerGroupOffsets(client, new Map(ids.map((id) => [id, undefined]))));
   return new Map(
@@ -38,7 +42,7 @@ async function commitsOf(client: KafkaClient, ids: readonly string[]): Promise<M
   );
 }
 
-/** Throws KafkaError INVALID_REQUEST for a group of a seed that has offsets in a topic of somebody else. */
+/** Throws KafkaError INVALID_REQUEST for a seed's group that has offsets in a topic that the run does not own. */
 export async function checkOwnGroups(client: KafkaClient, target: Target, ids: readonly string[]): Promise<void> {
   const own = ids.length === 0 ? undefined : await ownTopics(client, target);
   if (own === undefined) return;
@@ -55,7 +59,7 @@ export async function checkOwnGroups(client: KafkaClient, target: Target, ids: r
   }
 }
 
-/** Notes the groups that the next commits will make. */
+/** Records in the run journal the groups that the next commits will create. */
 export async function noteNewGroups(client: KafkaClient, { use }: Target, ids: readonly string[]): Promise<void> {
   if (use === undefined || ids.length === 0) return;
   const { groups, errors } = await listGroups(client);
@@ -76,7 +80,8 @@ export async function clearOwnGroups(client: KafkaClient, target: Target, use: R
   for (const [id, partitions] of commits) {
     if (!partitions.some(isOwn)) continue;
     own = await ownTopics(client, target);
-    // The group may have got members, and the user may lack the right. Then it keeps offsets that lie before all records.
+    // Fails if the group has gained members or the user lacks permission. Its offsets then stay below the log start
+    // offset.
     if (partitions.some(isOwn)) await ifAnswered(deleteConsumerGroupOffsets(client, id, partitions.filter(isOwn)));
   }
   const made = new RunNotes(use.folder).all('group').filter((id) => commits.has(id));
@@ -87,7 +92,10 @@ export async function clearOwnGroups(client: KafkaClient, target: Target, use: R
   await ifAnswered(deleteEmptyGroups(client, empty));
 }
 
-/** Aborts the open transactions that have written only to the run's topics, if that is certain. It warns of the others there. */
+/**
+ * Aborts open transactions that provably wrote only to the run's topics. Warns about other transactions open in those
+ * topics.
+ */
 export async function abortOwnTransactions(client: KafkaClient, target: Target, use: RealKafka): Promise<void> {
   const ids = await transactionalIds(client, { states: ['Ongoing'] });
   if (ids.length === 0) return;
@@ -98,7 +106,8 @@ export async function abortOwnTransactions(client: KafkaClient, target: Target, 
     const topics = topicPartitions.map(({ topic }) => topic);
     const held = topics.find((topic) => own?.has(topic));
     if (held === undefined) return [];
-    // Offsets that a transaction commits are not visible before its end, so `__consumer_offsets` counts as a topic of others.
+    // Transactional offset commits are invisible until the transaction ends, so `__consumer_offsets` counts as not
+    // owned.
     if (isCertain && topics.every((topic) => own?.has(topic))) return id;
     const doubt = 'It may have records or offsets of others, so it stays open until its timeout';
     use.warn(`the transaction ${safeLine(id)} is open in ${held}, and blocks its read_committed consumers. ${doubt}`);

@@ -1,6 +1,7 @@
 /**
- * The topics that a run owns in the Kafka of OTTLA_USE. A name proves nothing, because anybody can delete a topic and create another
- * one. So a topic is the run's own only while it has an id that Kafka gave to the run. With a broker of ottla, the tests own all topics.
+ * Tracks which topics a test run owns on an external cluster (OTTLA_USE). Anyone can recreate a topic under the same
+ * name, so ownership goes by the topic id that CreateTopics returned to the run. On an ottla broker the tests own all
+ * topics.
  */
 
 import { KafkaError } from '../../base/kafka-error.ts';
@@ -17,11 +18,14 @@ import { deleteByIds, deleteEverywhere, type TopicIds, topicIdsOf } from '../cha
 import type { RealKafka, Target } from '../target.ts';
 import { MARK, note, otherRuns, RunNotes, removeRunDirectory } from './run-notes.ts';
 
-/** Both configs are "never" by default, and a mark means the same: it is more than 200,000 years. */
+/**
+ * A run tags its topics by setting one of these configs to its marker. Both default to "never", and so does a marker in
+ * effect: it is over 200,000 years.
+ */
 const MARK_CONFIGS = ['max.compaction.lag.ms', 'flush.ms'];
 const KNOWN_TIMEOUT_MS = 5000;
 
-/** The configs for a new topic. */
+/** Adds the run's marker to the configs of a new topic. */
 export function withRunMark({ use }: Target, configs: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
   if (use === undefined || [...configs.values()].includes(use.mark)) return configs;
   const free = MARK_CONFIGS.find((name) => !configs.has(name));
@@ -30,7 +34,7 @@ export function withRunMark({ use }: Target, configs: ReadonlyMap<string, string
   throw new KafkaError('INVALID_CONFIG', problem);
 }
 
-/** The topics that are the run's own at this moment. Undefined for a broker of ottla. */
+/** The topics that the run currently owns. Undefined for an ottla broker. */
 export async function ownTopics(client: KafkaClient, { use }: Target): Promise<TopicIds | undefined> {
   if (use === undefined) return undefined;
   const notes = new RunNotes(use.folder);
@@ -42,7 +46,9 @@ function only(topics: TopicIds, isChosen: (name: string, id: string) => boolean)
   return new Map([...topics].filter(([name, id]) => isChosen(name, id)));
 }
 
-/** The ids of topics that the run is about to change. Throws KafkaError TOPIC_ALREADY_EXISTS when one is not its own any more. */
+/**
+ * The ids of topics that the run is about to change. Throws KafkaError TOPIC_ALREADY_EXISTS when it no longer owns one.
+ */
 export async function checkOwnTopics(
   client: KafkaClient,
   target: Target,
@@ -84,7 +90,7 @@ export async function createOwnTopics(
     'created',
     namesOf(({ created }) => created !== undefined),
   );
-  // The topic may be the run's own, from another call. The mark tells, as soon as the brokers know that topic.
+  // Another call of this run may have created it. The marker shows that once the metadata has propagated.
   for (const name of namesOf(({ failure }) => isExisting(failure))) {
     await ifAnswered(waitUntilTopicsKnown(client, [name], { timeoutMs: KNOWN_TIMEOUT_MS }));
     await ifAnswered(claimTopics(client, target, [name]));
@@ -97,7 +103,7 @@ export async function createOwnTopics(
   return reports;
 }
 
-/** Deletes those of some topics that belong to the tests, and waits until no broker knows them. */
+/** Deletes the named topics that the tests own, and waits until no broker knows them. */
 export async function deleteOwnTopics(client: KafkaClient, target: Target, names: readonly string[]): Promise<void> {
   const own = names.length === 0 ? undefined : await ownTopics(client, target);
   if (own === undefined) await deleteEverywhere(client, names);
@@ -108,7 +114,10 @@ export async function deleteOwnTopics(client: KafkaClient, target: Target, names
     );
 }
 
-/** The marks of topics. A topic is left out when it was replaced during the question. */
+/**
+ * The run markers of topics. A topic that was deleted during the request is left out, and a recreated one has no
+ * marker.
+ */
 async function marksOf(client: KafkaClient, topics: TopicIds): Promise<Map<string, string | undefined>> {
   const resources = Array.from(topics.keys(), (name) => ({ type: ConfigResourceType.TOPIC, name }));
   const described = await describeConfigs(client, resources, { names: MARK_CONFIGS });
@@ -128,8 +137,8 @@ function hasCreated(notes: RunNotes, name: string, id: string, mark: string | un
 }
 
 /**
- * Makes sure that each topic is the run's own or does not exist. Topics that a dead run on this machine has left are deleted. Throws
- * KafkaError TOPIC_ALREADY_EXISTS for any other, and then deletes none.
+ * Ensures that each topic is owned by the run or does not exist. Topics left by a dead run on this machine are deleted.
+ * For any other topic it throws KafkaError TOPIC_ALREADY_EXISTS, and deletes none.
  */
 export async function claimTopics(client: KafkaClient, { use }: Target, names: readonly string[]): Promise<void> {
   if (use === undefined || names.length === 0) return;
@@ -166,16 +175,16 @@ function refusal({ address }: RealKafka, name: string, isInUse: boolean, isMarke
   );
 }
 
-/** Creates a missing topic as the run's own. One that the broker creates on demand would be somebody else's. */
+/** Creates a missing topic explicitly, because the run would not own an auto-created one. */
 export async function ensureOwnTopic(client: KafkaClient, target: Target, name: string): Promise<void> {
   if ((await ownTopics(client, target))?.has(name) !== false) return;
   await claimTopics(client, target, [name]);
   throwUnlessDone(await createOwnTopics(client, target, [{ name }]), isExisting);
-  // Somebody else may have been faster.
+  // Another client may have created it first.
   await claimTopics(client, target, [name]);
 }
 
-/** Removes the notes of dead runs in this Kafka whose topics are all gone. */
+/** Removes the journals of dead runs on this cluster whose topics are all gone. */
 export async function forgetDeadRuns(client: KafkaClient, { folder, address }: RealKafka): Promise<void> {
   const dead = otherRuns(folder).filter(({ isDead, notes }) => isDead && notes.all('address')[0] === address);
   if (dead.length === 0) return;

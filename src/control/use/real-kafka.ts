@@ -1,4 +1,7 @@
-/** OTTLA_USE: the test calls go to a Kafka that runs already. `ownership.ts` keeps them to the run's own topics. */
+/**
+ * With OTTLA_USE, test API calls go to an external cluster. `ownership.ts` restricts them to the topics that the run
+ * owns.
+ */
 import { messageOf } from '../../base/errors.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import { describeCluster } from '../../client/admin/cluster/cluster.ts';
@@ -27,7 +30,7 @@ export interface KafkaSettings {
 /** Throws KafkaError INVALID_CONFIG. */
 export function settingsOf(env: Environment, cwd: string): KafkaSettings {
   const parts = normalizeAddresses(env['OTTLA_USE'] ?? '').split(',');
-  // Not every client of a test takes all forms that Kafka's does.
+  // Normalized, because not every client accepts all address forms that the Java client does.
   const addresses = parts.flatMap((part) => parseHostPort(part) ?? []).map(hostPortText);
   if (addresses.length < parts.length) {
     const problem = `OTTLA_USE must be host:port, or several with commas; received ${JSON.stringify(env['OTTLA_USE'])}`;
@@ -42,7 +45,7 @@ export function settingsOf(env: Environment, cwd: string): KafkaSettings {
   }
 }
 
-/** The parts of the settings that other kinds of clients can take: a name with a password, and an authority in PEM. */
+/** The settings that non-Java clients can use: a user name and password, and a CA certificate in PEM. */
 function accessOf({ properties }: KafkaSettings): Access {
   const protocol = properties.get('security.protocol')?.toUpperCase() ?? '';
   const jaas = protocol.startsWith('SASL') ? properties.get('sasl.jaas.config') : undefined;
@@ -56,7 +59,7 @@ function accessOf({ properties }: KafkaSettings): Access {
   };
 }
 
-/** The target of a run, also for another process of that run. */
+/** The TestCluster of a run. Its worker processes use this too. */
 export function realKafkaTarget(settings: KafkaSettings, run: Pick<RealKafka, 'mark' | 'folder' | 'warn'>): Target {
   const use = { ...run, ...settings };
   return {
@@ -72,7 +75,7 @@ export function realKafkaTarget(settings: KafkaSettings, run: Pick<RealKafka, 'm
   };
 }
 
-/** A run of tests in a real Kafka. */
+/** A test run on an external cluster. */
 export interface GuestRun {
   readonly use: RealKafka;
   readonly session: Session;
@@ -88,7 +91,8 @@ async function removeOwn(target: Target, use: RealKafka): Promise<void> {
   const names = [...new Set(notes.all('creating'))];
   if (names.length === 0) return;
   await new Session(target).withClient(async (client) => {
-    // The answer to a creation may have been lost. A topic of somebody else is rejected, which is no error here.
+    // A CreateTopics response may have been lost. A topic that the run does not own is rejected, which is not an error
+    // here.
     for (const name of names.filter((it) => notes.isCreating(it)))
       await claimTopics(client, target, [name]).catch(() => {});
     try {
@@ -106,8 +110,8 @@ async function removeOwn(target: Target, use: RealKafka): Promise<void> {
 }
 
 /**
- * Begins a run, and checks that the names of its first topics are free. Throws KafkaError.
- * @param onOpened gets the function that ends a wait for the Kafka
+ * Starts a run, and checks that the names of its initial topics are free. Throws KafkaError.
+ * @param onOpened receives a function that aborts the wait for the cluster
  */
 export async function joinRealKafka(
   settings: KafkaSettings,

@@ -1,6 +1,7 @@
 /**
- * The notes of a run in the Kafka of OTTLA_USE: the ids of the topics that it has created. They are in a temporary directory, which the
- * run locks while it lives. So a later run on this machine can prove that a run is dead, and which topics it has left.
+ * The journal of a test run on an external cluster (OTTLA_USE): the topics and groups that it created. It is in a
+ * temporary directory that the run keeps locked, so a later run on this machine can prove that it is dead, and which
+ * topics it left.
  */
 import { appendFileSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,10 +15,13 @@ const NOTES_FILE_NAME = 'run-notes';
 const LOCK_FILE_NAME = '.lock';
 const RUN_FILES: OwnFiles = [...SEEDS_FILES, [/^run-notes$/]];
 
-/** The value of a config that marks a topic. The marks of earlier releases begin with 807; those releases would delete such a topic. */
+/**
+ * A run's marker: the config value that tags its topics. Markers of earlier releases begin with 807, and those releases
+ * would delete such a topic.
+ */
 export const MARK = /^80[78]\d{13}$/;
 
-/** The first word of a line says what the rest is. */
+/** The first word of a journal line. */
 type Kind =
   | 'mark'
   | 'address'
@@ -45,7 +49,10 @@ export class RunNotes {
     return this.#lines.flatMap((line) => (line.startsWith(`${kind} `) ? JSON.parse(line.slice(kind.length)) : []));
   }
 
-  /** True when a request to create this topic got no answer that was noted. The topic's mark then tells who has made it. */
+  /**
+   * True when no response to a CreateTopics request for this topic was recorded. The topic's marker then shows who
+   * created it.
+   */
   isCreating(name: string): boolean {
     const count = (kind: Kind): number => this.all(kind).filter((other) => other === name).length;
     return count('creating') > count('answered');
@@ -55,14 +62,14 @@ export class RunNotes {
 export interface RunDirectory {
   readonly folder: string;
   readonly mark: string;
-  /** Ends the run. Its notes stay for the next run, unless it has left nothing. */
+  /** Ends the run. Its journal is kept for the next run, unless it cleaned up everything. */
   end(hasLeftNothing: boolean): void;
 }
 
 export function beginRun(address: string): RunDirectory {
   const folder = makeTemporaryDirectory(DIRECTORY_KIND);
   const lock = nodeFileSystem.lock(join(folder, LOCK_FILE_NAME));
-  // The mark is below 2^53, so that every program keeps its digits.
+  // Below 2^53, so that no client loses digits.
   const mark = `808${Array.from({ length: 13 }, () => systemRandom.int(10)).join('')}`;
   note(folder, 'mark', [mark]);
   note(folder, 'address', [address]);
@@ -88,7 +95,7 @@ export interface OtherRun {
   readonly isDead: boolean;
 }
 
-/** The runs whose notes this user can read, without the one in `ownDirectory`. */
+/** The runs whose journals this user can read, except the one in `ownDirectory`. */
 export function otherRuns(ownDirectory: string): OtherRun[] {
   return temporaryDirectories(DIRECTORY_KIND).flatMap(({ folder }) => {
     if (folder === ownDirectory || !existsSync(join(folder, NOTES_FILE_NAME))) return [];

@@ -1,6 +1,7 @@
 /**
- * The one account of a group's records. `ottla groups`, `ottla topics`, the doctor, the web UI and the waits all take their numbers from
- * {@link accountFor}. Kafka's tools and the metrics count offsets instead.
+ * Computes a group's consumption: how many records it has read, has waiting, has skipped or has lost to deletion.
+ * `ottla groups`, `ottla topics`, the doctor, the web UI and the test waits all use {@link computeConsumption}. Kafka's
+ * tools and the metrics count offsets instead.
  */
 import { within } from '../../base/waiting/deadline.ts';
 import type { BrokerAccount } from '../../broker/operations.ts';
@@ -22,23 +23,29 @@ import { droppedIn } from './totals.ts';
 type Topics = ReadonlyMap<string, TopicFacts>;
 
 export interface AccountOptions {
-  /** The time limit of each question. */
+  /** The timeout of each request. */
   readonly timeoutMs?: number | undefined;
-  /** The brokers that are not asked, because they do not answer. */
+  /** The unresponsive brokers, which are not queried. */
   readonly silent?: ReadonlySet<number> | undefined;
-  /** Topics and logs that the caller has already read. The default is the `log` of each partition. The account reads the others. */
+  /**
+   * Topics and log offsets that the caller has already read. The default is each partition's `log`; missing ones are
+   * fetched.
+   */
   readonly topics?: Topics | undefined;
   readonly logs?: Logs | undefined;
-  /** True when the counter already follows `logs`. */
+  /** True when the counter already tracks `logs`. */
   readonly isCounted?: boolean | undefined;
-  /** True when a status follows, which needs more of the brokers' memory. */
+  /** True when the result is used for a group status, which needs more diagnostics. */
   readonly isForStatus?: boolean;
 }
 
 export interface Accounted<G> {
-  /** The groups, with all partitions of their topics in order. Each partition with a leader has its `log` and its `account`. */
+  /**
+   * The groups, with all partitions of their topics in order. Each partition with a leader has its log offsets and
+   * consumption.
+   */
   readonly groups: G[];
-  /** The facts that the brokers have reported about these groups and their topics. */
+  /** What the brokers reported about these groups and their topics. */
   readonly seen: BrokerAccount;
 }
 
@@ -73,8 +80,8 @@ async function withTopics(client: KafkaClient, names: readonly string[], options
 }
 
 /**
- * Leaves out the logs that end before a commit, so that their leaders are asked. A follower learns the high watermark later than a
- * consumer does, and a caller may have read the ends beside the commits.
+ * Drops log offsets that end before a committed offset, so that they are fetched from the leader. A follower learns the
+ * high watermark later than a consumer, and a caller may have read end offsets and commits concurrently.
  */
 function withoutStaleLogs(logs: Logs, groups: readonly GroupFacts[]): Logs {
   const current = new Map(logs);
@@ -95,7 +102,7 @@ async function withLogs(
   const known =
     options.logs ??
     new Map(partitions.flatMap((entry) => (entry.log ? [[nameOfPartition(entry), entry.log] as const] : [])));
-  // A partition without a leader would not answer.
+  // Skip partitions without a responsive leader.
   const missing = partitions.filter((entry) => {
     const leader = topics.get(entry.topic)?.partitions[entry.partition]?.leader ?? -1;
     return !known.has(nameOfPartition(entry)) && leader >= 0 && !silent?.has(leader);
@@ -114,11 +121,14 @@ interface Classified {
 }
 
 const openSpans = ({ waiting, mayWait, skipped }: Ledger): Spans => union(waiting, mayWait, ...skipped.values());
-/** Without a history these would be all records before the commit, and that is not worth a download. */
+/** Without a fetch history these would be all records before the commit, which are not worth fetching. */
 const pastSpans = ({ read, unknown, unknownCause }: Ledger): Spans =>
   unknownCause === 'no-history' ? [] : union(read, unknown);
 
-/** The logs in which records must be told from markers and gaps, each from the first offset that matters. */
+/**
+ * The logs that need an exact count, excluding control records and compaction gaps, each from the first relevant
+ * offset.
+ */
 function logsToCount(
   classified: readonly Classified[],
   topics: Topics,
@@ -151,7 +161,8 @@ function counted({ entry, log, ledger, dropped, recreated }: Classified, counter
   const countsOf = (spans: Spans) =>
     spans.map(([offset, endOffset]) => counter.count({ topic, partition, offset, endOffset }));
   const gone = span(0, log.startOffset);
-  // A counter that has run for long knows the markers among deleted offsets. A new one does not, and both must give one number.
+  // Deleted offsets all count as records: only a long-running counter knows the markers among them, and a new one must
+  // agree with it.
   const countOf = (spans: Spans): number =>
     countsOf(without(spans, gone)).reduce((sum, { count }) => sum + count, sizeOf(common(spans, gone)));
   const isExact = (spans: Spans): boolean => countsOf(without(spans, gone)).every((part) => part.isExact);
@@ -161,7 +172,7 @@ function counted({ entry, log, ledger, dropped, recreated }: Classified, counter
       return count === 0 ? [] : [{ topic, partition, offset: spans[0]?.[0] ?? 0, count, cause }];
     },
   );
-  // A share group finishes its records in any order, and its broker counts the others.
+  // A share group acknowledges records in any order, and the broker counts the unacknowledged ones.
   const waiting = Math.min(countOf(ledger.waiting), unfinishedCount ?? Number.POSITIVE_INFINITY);
   const skipped = union(...ledger.skipped.values());
   const counts = {
@@ -197,7 +208,7 @@ function counted({ entry, log, ledger, dropped, recreated }: Classified, counter
   return { ...bare, log, account, lag: hasPlace ? waiting : undefined, ...(isLagEstimate && { isLagEstimate }) };
 }
 
-/** Accounts for each record of each topic that the groups subscribe to, have had partitions of, or have committed in. */
+/** Classifies every record of the topics that the groups subscribe to, have been assigned, or have committed in. */
 export async function accountFor<G extends GroupFacts>(
   client: KafkaClient,
   groups: readonly G[],
@@ -214,7 +225,7 @@ export async function accountFor<G extends GroupFacts>(
       ...(options.isForStatus && { growingTopics: names, wantsRefusals: true }),
     });
   const namesOf = (): string[] => [...new Set(own.flatMap((names) => [...names]))];
-  // The ends are read before the deliveries, so that no record seems to be passed while it is on its way.
+  // End offsets are read before the fetch history, so that a record in flight does not look skipped.
   let topics = await withTopics(client, namesOf(), options);
   const partitionsOf = () => groups.map((group, at) => allPartitions(group, own[at] ?? [], topics));
   let logs = await withLogs(client, partitionsOf().flat(), topics, options);
@@ -229,7 +240,7 @@ export async function accountFor<G extends GroupFacts>(
     seen = await ask(namesOf());
   }
   const histories = new Histories(seen, topics);
-  // After a move of the leader, several brokers have a run. The one that has got furthest comes last, and counts.
+  // After a leader change, several brokers report the share partition. The most advanced one sorts last, and wins.
   const runs = seen.shareRuns.toSorted((a, b) => a.stateEpoch - b.stateEpoch || a.offset - b.offset);
   const shares = groupBy(runs, (share) => `${nameOfPartition(share)} ${share.groupId}`);
   const partitions = partitionsOf();
@@ -253,7 +264,7 @@ export async function accountFor<G extends GroupFacts>(
   });
   const count = (spansOf: typeof openSpans) =>
     counter.follow(client, logsToCount(classified.flat(), topics, options, spansOf));
-  // The lag comes first, so that a long past does not use up the limits. A wait shows no other numbers.
+  // Count the lag first, so that a long history does not exhaust the limits. Test waits need nothing else.
   const counting = count(openSpans).then(() => (options.isForStatus ? count(pastSpans) : undefined));
   await (options.timeoutMs === undefined
     ? counting

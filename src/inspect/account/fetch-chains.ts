@@ -120,8 +120,8 @@ function reconnectedChains(session: ConsumerSession, all: readonly FetchChain[])
 }
 
 /**
- * `own` are the chains that fit a session, and `sole` those of them without a concurrent one. For want of a better fit, it may also have
- * received the records of `possible`.
+ * Matches chains to a session. `matching` are those that fit it, and `exclusive` those of them without a concurrent
+ * one. For lack of a better match, it may also have received the records of `possible`.
  */
 export function chainsOf(session: ConsumerSession, all: readonly FetchChain[]) {
   const { groupId, memberId, clientId, connectedMs, lastMs } = session;
@@ -183,7 +183,7 @@ export function sentToMembers(groupId: string, untilMs: number, all: readonly Fe
   const received = chains.flatMap((chain) =>
     (!fitsOnlyGroup(chain, groupId) && isForeign(chain) ? [] : chain.deliveries)
       .filter(({ firstMs }) => firstMs <= untilMs)
-      // The last fetch of a client may be answered after it has left.
+      // The response to a client's last fetch may be sent after it has left.
       .map((it) => (isLate(chain, it.sentMs) ? { ...it, endOffset: it.responseOffset } : it)),
   );
   return offsetsIn([{ deliveries: received }]);

@@ -10,8 +10,9 @@ function isJoiningAt(timeMs: number, { connectedMs, assignedMs }: Pick<Owner, 'c
 }
 
 /**
- * The topics in which members have had partitions, because a member may end before its first commit. Also those that were missing when a
- * member of librdkafka joined, unless a member of another group with the same client id may have asked for them.
+ * The topics that past members were assigned, because a member may leave before its first commit. Also subscribed
+ * topics that did not exist when a librdkafka member joined, unless another group's member with the same client id may
+ * have requested them.
  */
 export function furtherTopics(
   { groupId, members }: GroupFacts,

@@ -1,4 +1,4 @@
-/** Indexes the histories of all brokers by group and partition. */
+/** Indexes the fetch and commit histories of all brokers by group and partition. */
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import { isOffsetTool } from '../../base/own-clients.ts';
 import type { BrokerAccount, CoordinatedGroup, Life, Owner, SeenDeliveries } from '../../broker/operations.ts';
@@ -9,10 +9,10 @@ import type { TopicFacts } from '../topics.ts';
 import { type FetchChain, fetchChainsOf, type Member } from './fetch-chains.ts';
 import type { PartitionHistory } from './ledger.ts';
 
-/** A coordinator cuts the list of a member's partitions at these numbers. */
+/** A coordinator truncates a member's recorded assignment at these sizes. */
 const LISTED = { topics: 20, partitions: 50 };
 
-/** True when a member has had a partition, or when its list of partitions is cut. */
+/** True when a member was assigned a partition, or its recorded assignment is truncated. */
 export function mayHaveHad({ partitions }: Pick<Life, 'partitions'>, { topic, partition }: TopicPartition): boolean {
   const own = partitions.filter((assigned) => assigned.topic === topic).map((assigned) => assigned.partitions);
   if (own.length === 0) return partitions.length >= LISTED.topics;

@@ -1,4 +1,4 @@
-/** The types that describe a group's records. The browser shares them, so this file imports nothing. */
+/** The types that describe a group's consumption. The web UI shares them, so this file imports nothing. */
 
 /** Each record is in exactly one of these counts. */
 export interface RecordCounts {
@@ -33,7 +33,7 @@ export interface MissedRecords<Cause = SkipCause | 'deleted'> {
   readonly cause: Cause;
 }
 
-/** The records of one partition that a share group has given up at its delivery limit. They count as read. */
+/** The records of one partition that a share group archived at its delivery count limit. They count as read. */
 export interface DroppedRecords {
   /** The lowest of their offsets. */
   readonly offset: number;
@@ -44,9 +44,9 @@ export interface DroppedRecords {
 }
 
 /**
- * The reason why records are `unknown`. `no-history`: a broker has not reported what it has sent. `forgotten`: it has restarted since, or
- * its history has outgrown the limit. `uncommitted`: a consumer received them and did not commit them. `ambiguous`: the fetches fit
- * several consumers. `deleted`: a share group may have finished records before they were deleted.
+ * Why records are `unknown`. `no-history`: a broker did not report its fetch history. `forgotten`: the history was lost
+ * in a restart or evicted. `uncommitted`: a consumer received them and did not commit them. `ambiguous`: the fetches
+ * match several consumers. `deleted`: a share group may have acknowledged records before they were deleted.
  */
 export type UnknownCause = 'no-history' | 'forgotten' | 'uncommitted' | 'ambiguous' | 'deleted';
 
@@ -55,9 +55,9 @@ export interface PartitionAccount {
   readonly missed: readonly MissedRecords[];
   /** The time at which the group has last gone past deleted records; null when it has not, or has yet to. */
   readonly lossMs: number | null;
-  /** The deleted records after the commit that the group has not got, or may not have got. */
+  /** The deleted records after the committed offset that the group did not receive, or may not have. */
   readonly pendingLoss: number;
-  /** The part of `counts.unknown` that may still wait, because nothing is committed in the partition. */
+  /** The part of `counts.unknown` that may be lag, because nothing is committed in the partition. */
   readonly mayWait: number;
   /** Null when no record is unknown. */
   readonly unknownCause: UnknownCause | null;
@@ -65,7 +65,7 @@ export interface PartitionAccount {
   readonly possibleSkip?: { readonly clientId: string; readonly count: number };
   /** Set when the group has skipped the first records of a recreated topic. */
   readonly recreated?: Recreation;
-  /** The offset at which the group goes on; null when that is not known. */
+  /** The next offset that the group will consume; null when unknown. */
   readonly next: number | null;
   /** Set when the number of skipped records includes offsets that may have no record. */
   readonly isSkipEstimate?: true;

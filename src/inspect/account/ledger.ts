@@ -16,16 +16,16 @@ import {
 import type { Recreation, SkipCause, UnknownCause } from './kinds.ts';
 import { common, type Spans, span, union, without } from './spans.ts';
 
-/** The facts that the coordinator and all replicas of a partition have reported. */
+/** The commit and fetch history that the coordinator and all replicas of a partition reported. */
 export interface PartitionHistory {
   readonly groupId: string;
   readonly chains: readonly FetchChain[];
   readonly series: readonly CommitSeries[];
-  /** The group's present consumer. Without one and without a commit, its last member. */
+  /** The group's current consumer. Without one and without a commit, its last member. */
   readonly consumer: Pick<ConsumerSession, 'memberId' | 'clientId' | 'connectedMs' | 'lastMs'> | undefined;
   /** The time at which a member first got partitions of the topic. */
   readonly beganMs: number | undefined;
-  /** No replica lacks a delivery after this time, or from this offset on. */
+  /** The fetch history of every replica is complete after this time, and from this offset on. */
   readonly completeSinceMs: number;
   readonly completeFromOffset: number;
   readonly deletions: readonly Mark[];
@@ -76,7 +76,7 @@ export class Ledger {
   }
 }
 
-/** The log start offset at a time, or a later one when the history is cut. */
+/** The log start offset at a time, or a later one when the history is truncated. */
 function logStartAt(timeMs: number, { deletions }: PartitionHistory, log: LogOffsets): number {
   return deletions.find(([movedMs]) => movedMs > timeMs)?.[1] ?? log.startOffset;
 }
@@ -99,8 +99,9 @@ function isStartLost(session: ConsumerSession, own: readonly FetchChain[], histo
 }
 
 /**
- * Enters offsets that a consumer has passed and that no delivery covers. The delivery after each gap tells the cause. A start at the end
- * is a fact by itself, unless the member began earlier; any other gap is a skip only where no replica has lost its history.
+ * Classifies offsets that a consumer has passed and that no delivery covers. The delivery after each gap shows the
+ * cause. A start at the log end proves a skip, unless the member began earlier; any other gap is a skip only where no
+ * replica has lost its history.
  */
 function enterGaps(
   ledger: Ledger,
@@ -131,7 +132,10 @@ function enterGaps(
   return ledger.enterUnknown(union(...forgotten), 'forgotten');
 }
 
-/** The offsets that only some of a session's chains have jumped over. Notes a start at the end that another group's member also fits. */
+/**
+ * The offsets that only some of a session's chains jumped over. Records a start at the log end that also matches
+ * another group's member.
+ */
 function ambiguousOffsets(ledger: Ledger, session: ConsumerSession, own: readonly FetchChain[], from: number): Spans {
   const { groupId, clientId } = session;
   const atEnd = own.filter((chain) => chain.first.isFromEnd && chain.members.length > 0);
@@ -141,7 +145,10 @@ function ambiguousOffsets(ledger: Ledger, session: ConsumerSession, own: readonl
   return union(...own.map((chain) => jumpsOf(chain, from, own)));
 }
 
-/** A client that has not joined begins a new series with each connection. Its session began with the first of those in a row. */
+/**
+ * A standalone consumer begins a new commit series with each connection. Its session began with the first consecutive
+ * one.
+ */
 function sessionOf(
   consumer: Omit<ConsumerSession, 'groupId' | 'beforeMs'>,
   earlier: readonly CommitSeries[],
@@ -196,7 +203,7 @@ function enterSeries(ledger: Ledger, series: CommitSeries, history: PartitionHis
   ledger.enter('read', without(fetched, ambiguous, unprovenOffsets(own, [...earlier, series], history)));
   const received = union(offsetsIn(possible), sentToGroup(history, series));
   ledger.enterUnknown(common(passed, received), 'uncommitted');
-  // The fetches of another client id put an earlier skip in doubt only where the commits have moved over it again.
+  // Fetches with another client id make an earlier skip uncertain only where the commits have passed over it again.
   const named = possible.filter(({ first }) => first.clientId === series.clientId);
   const replayed = union(offsetsIn(named), span(series.firstOffset, series.highestOffset));
   const doubted = union(passed, common(union(...ledger.skipped.values()), replayed));
@@ -215,7 +222,7 @@ function showsPosition(
   return memberId === '' || current.some((chain) => chain === first || resumes(chain, beforeOffset, own));
 }
 
-/** Enters the offsets after the commit. The consumer may have passed some of them without committing yet. */
+/** Classifies the offsets after the commit. The consumer may have passed some of them without committing yet. */
 function enterUncommitted(ledger: Ledger, committed: number | null, history: PartitionHistory, log: LogOffsets): void {
   const { groupId, consumer, series, chains } = history;
   const lastMs = Number.POSITIVE_INFINITY;
@@ -267,7 +274,7 @@ function enterUncommitted(ledger: Ledger, committed: number | null, history: Par
   else ledger.mayWait = union(forgotten, ledger.enterUnknown(without(jumped, certain, gone), 'ambiguous'));
 }
 
-/** The ledger of a group that commits offsets. Without a history, only the records after the commit are known. */
+/** Classifies offsets for a group that commits them. Without a history, only the records after the commit are known. */
 export function ledgerOf(
   committed: number | null,
   log: LogOffsets,
@@ -293,7 +300,10 @@ export function ledgerOf(
   return ledger;
 }
 
-/** The ledger of a share group. Its leader has delivered every record from the beginning to the start offset. */
+/**
+ * Classifies offsets for a share group. The leader has delivered every record from the group's initial offset to its
+ * start offset.
+ */
 export function shareLedgerOf(
   startOffset: number | null,
   log: LogOffsets,

@@ -29,8 +29,8 @@ const UNKNOWN_TEXTS: Readonly<Record<UnknownCause, string>> = {
 };
 
 /**
- * One sentence for each cause for which a group has missed records.
- * @param subject the group in words, such as `It` or `Group billing`
+ * One message per cause of missed records.
+ * @param subject how the message refers to the group, such as `It` or `Group billing`
  */
 export function missedSentences(
   subject: string,
@@ -54,7 +54,7 @@ export function missedSentences(
   });
 }
 
-/** The sentence about the records that a share group has dropped; empty when there are none. */
+/** The message about the records that a share group dropped; empty when there are none. */
 export function droppedSentences(partitions: readonly Entry[]): string[] {
   const places = partitions.filter(({ account }) => account?.dropped);
   return places.length === 0
@@ -74,7 +74,7 @@ export function unknownSentence(object: string, partitions: readonly Entry[]): s
     : `It is unknown whether ${object} consumed ${recordsText(total, places)}: ${[...reasons].join(', and ')}.`;
 }
 
-/** The sentences about all records that a group has skipped, lost or dropped, or may have. */
+/** The messages about all records that a group has skipped, lost or dropped, or may have. */
 export function leftOutSentences(group: Group): string[] {
   const unknown = unknownSentence('the group', group.partitions);
   return [...missedSentences('It', group), ...droppedSentences(group.partitions), ...(unknown ? [unknown] : [])];

@@ -1,8 +1,8 @@
 /** Sets of offsets as short lists of ranges. */
 
-/** The offsets from the first number up to the second, which is not included. */
+/** A half-open range. */
 type Span = readonly [offset: number, endOffset: number];
-/** Sorted, and without empty or touching spans. */
+/** Sorted, without empty or adjacent ranges. */
 export type Spans = readonly Span[];
 
 export function span(offset: number, endOffset: number): Spans {

@@ -1,4 +1,4 @@
-/** Adds up the accounts of partitions, for a whole group or for one of its topics. */
+/** Sums per-partition consumption, for a whole group or one of its topics. */
 import type { DroppedRecords, MissedRecords, PartitionAccount, RecordCounts } from './kinds.ts';
 
 interface Entry {
@@ -8,13 +8,13 @@ interface Entry {
 }
 
 export interface Totals {
-  /** The waiting records; null when the place of the group is known in no partition. */
+  /** In records; null when the group's position is unknown in every partition. */
   readonly lag: number | null;
-  /** Set when more records may wait: a leader does not answer, or it is not known where the group begins in a partition. */
+  /** Set when the lag may be higher: a leader does not respond, or the group's position in a partition is unknown. */
   readonly isLagPartial?: true;
   /** Set when `lag` includes offsets that may have no record. */
   readonly isLagEstimate?: true;
-  /** The account of all records in the partitions whose leaders answer. */
+  /** The counts over all partitions whose leaders respond. */
   readonly records: RecordCounts;
 }
 

@@ -1,4 +1,4 @@
-/** The states of a cluster that stop its clients, and their messages. The doctor and `cause.ts` both use these. */
+/** Cluster problems that block clients, and their messages. Shared by the doctor and `cause.ts`. */
 import { KafkaError } from '../../base/kafka-error.ts';
 import { plural } from '../../base/text/counts.ts';
 import { sizeText } from '../../base/text/sizes.ts';
@@ -12,7 +12,7 @@ const LOW_SPACE_BYTES = 1_000_000_000;
 const LOW_SPACE_SHARE = 0.05;
 /** With less space, brokers cannot even write the next segment's index. */
 const NO_SPACE_BYTES = 20_000_000;
-/** ottla rejects writes before the last bytes are used, see `log/directories/disk-reserve.ts`. */
+/** ottla keeps a disk reserve, and rejects writes before the last bytes are used. */
 const RESERVED_BYTES = 5_300_000;
 
 export interface NodeFacts {
@@ -53,7 +53,7 @@ export function logDirFacts(node: number, { logDir, error, totalBytes, usableByt
   return { node, path: logDir, isOffline: error?.errorName === 'KAFKA_STORAGE_ERROR', totalBytes, usableBytes };
 }
 
-/** Undefined for a disk that works and has room. */
+/** Undefined for a healthy disk with enough free space. */
 export function diskState({ isOffline, totalBytes, usableBytes }: LogDirFacts) {
   if (isOffline) return 'failed';
   const lowBytes = Math.max(
@@ -97,9 +97,9 @@ export function majorityOf(controllers: number): number {
 }
 
 /**
- * Says why no controller leads.
- * @param all the number of controllers; 0 when it is not known
- * @param present the number of those that take part, when it is known
+ * Explains why there is no active controller.
+ * @param all the number of controllers; 0 when unknown
+ * @param present the number of reachable ones, when known
  */
 export function quorumText(all: number, present: number | undefined): string {
   const needed = majorityOf(all);

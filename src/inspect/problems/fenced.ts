@@ -8,13 +8,13 @@ import { type LogDirFacts, logDirFacts, type NodeFacts } from './facts.ts';
 
 /** A frozen broker blocks the caller for this long, unless the user has set a longer timeout. */
 const TIMEOUT_MS = 1000;
-/** More brokers than this are not asked, because a cluster may keep the registrations of many that are long gone. */
+/** Limited, because a cluster may keep the registrations of many brokers that are long gone. */
 const MAX_ASKED = 10;
 
-/** The fenced brokers that answer, each with its log directories. */
+/** The fenced brokers that respond, each with its log directories. */
 export type FencedBrokers = ReadonlyMap<number, readonly LogDirFacts[]>;
 
-/** @param mayDescribe false when the user may not ask for disks */
+/** @param mayDescribe false when the user is not authorized for DescribeLogDirs */
 export async function askFenced(
   client: KafkaClient,
   nodes: ReadonlyMap<number, NodeFacts>,

@@ -1,4 +1,7 @@
-/** Finds the state of a cluster that explains a wait. Each reason is a clause, and has no number that changes while the state lasts. */
+/**
+ * Finds the cluster problem that explains a blocked request. Each reason is a clause whose text stays the same while
+ * the problem lasts.
+ */
 
 import { internalLast, OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../base/internal-topics.ts';
 import { coordinatorPartition } from '../../base/java/hash.ts';
@@ -30,9 +33,9 @@ const COORDINATORS = {
   group: { topic: OFFSETS_TOPIC, factorConfig: 'offsets.topic.replication.factor' },
   'transactional id': { topic: TRANSACTIONS_TOPIC, factorConfig: 'transaction.state.log.replication.factor' },
 } as const;
-/** A voter that has had all records this short a time ago runs, even when its broker is fenced. */
+/** A voter that was caught up this recently is running, even when its broker is fenced. */
 const FOLLOWING_MS = 5000;
-/** The errors that a state of the cluster may explain. Any other one speaks for itself. */
+/** The errors that a cluster problem may explain. Others are self-explanatory. */
 const VAGUE_ERRORS: ReadonlySet<string> = new Set([
   'REQUEST_TIMED_OUT',
   'KAFKA_STORAGE_ERROR',
@@ -58,7 +61,7 @@ function isAboutReplicas({ refusal }: Wait): boolean {
   return refusal?.errorName.startsWith('NOT_ENOUGH_REPLICAS') === true;
 }
 
-/** The topics that {@link reasonFor} needs in its survey. */
+/** The topics that the probe must describe for {@link reasonFor}. */
 export function topicsFor(wait: Wait): readonly string[] | 'all' {
   const { topic, topics = [], coordinated } = wait.subject;
   if (coordinated !== undefined) return [COORDINATORS[coordinated.kind].topic];
@@ -86,13 +89,13 @@ export function reasonFor(wait: Wait, survey: Survey, local: ControllerCount | u
   // A leader cannot open a new partition on a full disk.
   const isUnopened = subject.partition !== undefined && refusal?.errorName === 'NOT_LEADER_OR_FOLLOWER';
   if (disk !== undefined && (subject.isWrite === true || subject.coordinated !== undefined || isUnopened)) return disk;
-  // A broker that the work does not need is no reason for an answer of another one.
+  // An unresponsive broker that the request does not need cannot explain another broker's error.
   const silent = refusal === undefined || refusal.errorName === 'REQUEST_TIMED_OUT' ? silentIds(survey) : [];
   const isElsewhere = subject.node !== undefined || subject.partition !== undefined;
   return silent.length === 0 || isElsewhere ? heldRequestReason(wait, survey) : { text: silenceText(silent) };
 }
 
-/** The reason for a request without an answer from a broker that has answered the survey. */
+/** Explains a request that got no response from a broker that did respond to the probe. */
 function heldRequestReason({ loss }: Wait, { nodes, answering, mayHaveFaults }: Survey): Reason | undefined {
   if (!(loss instanceof PeerError) || loss.kind !== 'silent') return undefined;
   const node = [...(nodes?.values() ?? [])].find(({ id, address }) => address === loss.address && answering.has(id));
@@ -156,7 +159,7 @@ function diskReason(
   return undefined;
 }
 
-/** The problem of the broker, the partitions or the coordinator that the work needs. */
+/** The problem of the broker, partitions or coordinator that the request needs. */
 function subjectText(wait: Wait, survey: Survey): string | undefined {
   const { node, topic, partition, coordinated, brokers } = wait.subject;
   if (brokers !== undefined) return absenceText(survey, brokers);
@@ -171,7 +174,7 @@ function subjectText(wait: Wait, survey: Survey): string | undefined {
   return own ?? (node === undefined || survey.answering.has(node) ? undefined : absenceText(survey, [node]));
 }
 
-/** The problem of the first partition in the survey that has one. */
+/** The problem of the first probed partition that has one. */
 function partitionsText(survey: Survey, isWrite: boolean, only?: number): string | undefined {
   for (const { name, partitions } of internalLast([...(survey.topics?.values() ?? [])], (topic) => topic.name)) {
     const needed = isWrite ? (survey.minInsyncReplicas.get(name) ?? 1) : undefined;
@@ -195,7 +198,7 @@ function partitionText(name: string, facts: PartitionFacts, minInsync: number | 
   if (isMissing(survey, leader)) return `broker ${leader}, which leads ${name}, does not answer`;
   if (minInsync === undefined) return undefined;
   const followers = replicas.filter((id) => id !== leader);
-  // Apache Kafka 4 and ottla ask for no more replicas than a partition has.
+  // Apache Kafka 4 and ottla cap `min.insync.replicas` at the replication factor.
   if (isr.length < Math.min(minInsync, replicas.length))
     return `${name} has ${isr.length} of ${replicas.length} replicas in sync${why(followers)}, but min.insync.replicas is ${minInsync}`;
   const inSync = followers.filter((id) => isr.includes(id));

@@ -1,4 +1,4 @@
-/** Surveys a cluster that keeps a client waiting. Any request may stay unanswered. */
+/** Probes a cluster on which a request is blocked. Any probe request may get no response. */
 
 import { KafkaError } from '../../base/kafka-error.ts';
 import { HTTP_SIGN } from '../../base/own-clients.ts';
@@ -16,12 +16,12 @@ import { readAllTopics, readTopics, type TopicFacts } from '../topics.ts';
 import { type LogDirFacts, logDirFacts, type NodeFacts, ROLE_CONFIGS, readNodes } from './facts.ts';
 import { askFenced, type FencedBrokers } from './fenced.ts';
 
-/** A survey follows the user's timeouts within these bounds. It delays an error that is already certain. */
+/** The probe follows the user's timeouts within these bounds, since it delays an error that is already certain. */
 const MIN_SURVEY_MS = 1800;
 const MAX_SURVEY_MS = 10_000;
-/** The requests outlast the survey, so only its end cuts them off. */
+/** Longer than the probe, so that only its end aborts the requests. */
 const OPTIONS = { timeoutMs: 2 * MAX_SURVEY_MS };
-/** A request counts as unanswered after this time, and after some round trips to a distant cluster. */
+/** A node counts as unresponsive after this time, or after several round trips to a distant cluster. */
 const MIN_SILENCE_MS = 800;
 const SILENCE_FACTOR = 3;
 const MAX_TOPICS_WITH_CONFIGS = 200;
@@ -31,21 +31,21 @@ const BROKER_CONFIGS = [
   'transaction.state.log.replication.factor',
 ];
 
-/** The answers that came in time. */
+/** The responses that arrived in time. */
 export interface Survey {
-  /** The nodes that were asked and did not answer, each with the failure of its connection if it had one. */
+  /** The nodes that did not respond, each with its connection error, if any. */
   readonly silent: Map<Node, KafkaError | undefined>;
-  /** The brokers that answered, each with those of {@link BROKER_CONFIGS} that it reported. */
+  /** The brokers that responded, each with the {@link BROKER_CONFIGS} that it reported. */
   readonly answering: Map<number, ReadonlyMap<string, string | null>>;
   readonly logDirs: LogDirFacts[];
   readonly minInsyncReplicas: Map<string, number>;
   clusterId?: string | null;
   nodes?: ReadonlyMap<number, NodeFacts>;
-  /** These are neither in `silent` nor in `answering`. */
+  /** These are in neither `unresponsive` nor `responsive`. */
   fenced?: FencedBrokers;
   topics?: ReadonlyMap<string, TopicFacts>;
   quorum?: QuorumInfo;
-  /** True when a broker that answers has held DescribeQuorum, as it does while it knows no leader. */
+  /** True when a responsive broker left DescribeQuorum pending, as it does while it knows no leader. */
   holdsDescribeQuorum?: boolean;
   /** True when a broker is ottla's and serves HTTP, so that it can have fault rules. */
   mayHaveFaults?: boolean;
@@ -67,9 +67,9 @@ class Surveyor {
   readonly #survey: Survey = { silent: new Map(), answering: new Map(), logDirs: [], minInsyncReplicas: new Map() };
   readonly #startMs: number;
   #silenceMs = MIN_SILENCE_MS;
-  /** The times at which the nodes were asked. */
+  /** When each node was probed. */
   readonly #askedMs = new Map<Node, number>();
-  /** The times of the unanswered DescribeQuorum requests, by broker. */
+  /** When each pending DescribeQuorum request was sent, by broker. */
   readonly #quorumAskedMs = new Map<number, number>();
   readonly #greetings = new Map<string, Promise<boolean>>();
 
@@ -87,7 +87,7 @@ class Surveyor {
     await Promise.any(client.knownNodes.map(async (node) => (await this.#greet(node)) || Promise.reject()));
     this.#silenceMs = Math.max(MIN_SILENCE_MS, SILENCE_FACTOR * (this.#nowMs() - this.#startMs));
     const brokers = [...client.metadata.brokers.values()];
-    // From here on only the brokers count that the cluster names now.
+    // From here on, only the brokers in the current metadata count.
     for (const node of this.#survey.silent.keys()) if (node.id < 0) this.#survey.silent.delete(node);
     const allowed = allowedTo(client, OPTIONS);
     await Promise.allSettled([
@@ -110,7 +110,7 @@ class Surveyor {
     return survey;
   }
 
-  /** Makes one attempt to get an answer from a node. */
+  /** Sends one Metadata request per node; true when it responds. */
   #greet(node: Node): Promise<boolean> {
     const key = `${node.id} ${node.host}:${node.port}`;
     const greeting = this.#greetings.get(key) ?? this.#askForBrokers(node);

@@ -5,8 +5,10 @@ import { groupBy } from '../../client/admin/by-topic.ts';
 import type { ErrorName } from '../../protocol/error-codes.ts';
 import { FENCINGS, MISSING_TOPICS, ONE_COMMAND, RUN_GAP_MS, toleranceOf } from '../../protocol/expected-errors.ts';
 
-/** The rejections of one client with one error for one resource, on all brokers. The details are those of the first one, so
- * that all brokers report the same sentence. */
+/**
+ * The rejections of one client with one error for one resource, on all brokers. The details are those of the first one,
+ * so that all brokers report the same message.
+ */
 export interface UnexpectedRejection extends RejectionSummary {
   readonly apis: readonly string[];
   readonly topics: readonly string[];

@@ -1,4 +1,4 @@
-/** The messages for rejected requests. Every error gets Kafka's own description, and {@link ADVICE} adds to that. */
+/** The messages for rejected requests. Every error gets Kafka's own description, and {@link HINTS} adds to that. */
 import { safeLine } from '../../base/text/escape.ts';
 import { type ErrorName, errorInfo } from '../../protocol/error-codes.ts';
 import { timesText } from '../status/messages.ts';
@@ -99,7 +99,7 @@ function lossText({ ground, circumstance }: UnexpectedRejection): string {
     : 'The records were not written.';
 }
 
-/** The sentence, evidence and suggested command for a rejection, in a finding or a group status. */
+/** The message, evidence and suggested command for a rejection, in a finding or a group status. */
 export function describeRejection(rejection: UnexpectedRejection, nowMs: number, prefix: CommandPrefix) {
   const { apis, error, reason, host, count, firstMs, lastMs, topic, partitions, isDenial } = rejection;
   const meaning = errorInfo(error).message ?? '';

@@ -12,7 +12,7 @@ export interface Literal {
   readonly isQuoted: boolean;
 }
 
-/** A value in a record. A `word` is `true`, `false`, `null`, an object or an array; `missing` is a key or value that is null. */
+/** A value in a record. The kind `word` is JSON other than a string or number; `missing` is a null key or value. */
 export interface Found {
   readonly text: string;
   readonly kind: 'text' | 'word' | 'missing';
@@ -33,7 +33,7 @@ export function stepsOf(path: string): Step[] {
   });
 }
 
-/** The most names in a path that are tried in both spellings. */
+/** The maximum number of path steps that are tried in both camelCase and snake_case. */
 const MAX_SPELLED_STEPS = 6;
 
 /** The paths that a user may mean in Protobuf. Its JSON has `orderId` for the field `order_id`, but the keys of a map stay as they are. */
@@ -117,7 +117,8 @@ export function comparisonTest(operator: string, literal: Literal): Test {
   if (operator === '!=') return ({ text, kind }) => kind !== 'missing' && order(text) !== 0;
   const isInOrder = ORDERS[operator];
   if (isInOrder === undefined) return ({ text, kind }) => (kind === 'missing' ? isNull(literal) : order(text) === 0);
-  // By their letters, `null` and "n/a" would be greater than every number. A date such as 2026-12-01 is greater than 2026.
+  // Compared as strings, `null` and "n/a" would be greater than every number. A date such as 2026-12-01 is greater than
+  // 2026.
   const needsDigits = !literal.isQuoted && isNumber(expected);
   return ({ text, kind }) => kind === 'text' && (!needsDigits || /^-?\d/.test(text)) && isInOrder(order(text));
 }

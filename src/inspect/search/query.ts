@@ -19,13 +19,13 @@ import {
 } from './fields.ts';
 import { adviceOnValue, adviceOnWord } from './warnings.ts';
 
-/** The search line, ready to be applied to records. */
+/** A parsed search query. */
 export interface Query extends Condition {
   /** True when the query matches every record. */
   readonly isEmpty: boolean;
   /** True when the query names an internal topic. Otherwise internal topics are left out. */
   readonly hasInternalTopics: boolean;
-  /** Repeats its times as they were understood, and warns of doubtful times, sizes and words. */
+  /** How its times were interpreted, and warnings about ambiguous times, sizes and terms. */
   readonly remarks: readonly string[];
   /** Names the paths that led to no plain value in any record that `matches` has looked at. They may be misspelled. */
   readonly missedPaths: () => string[];
@@ -73,7 +73,7 @@ export async function parseQuery(text: string, nowMs: number, maxRegexWork = MAX
   return new Parser(text, nowMs, re2js, maxRegexWork).parse();
 }
 
-/** A path of a query, and the most that it has led to. */
+/** A JSON path in a query, and the best match that it has had so far. */
 interface PathUse {
   readonly name: string;
   readonly at: number;
@@ -97,7 +97,7 @@ class Parser {
   readonly #paths: PathUse[] = [];
   /** The start of a word that would continue the value before it, had the two been in quotes. */
   #afterValue = -1;
-  /** The end of the last doubtful word. An operator that follows it belongs to the same mistake. */
+  /** The end of the last word that caused a warning. An operator after it gets no second warning. */
   #afterWarning = -1;
   #at = 0;
   #depth = 0;

@@ -1,6 +1,6 @@
 /**
- * A word that is no condition is searched as text. These warnings tell a person who has meant a condition, so that a search does not
- * find nothing in silence. Quotes avoid each of them.
+ * A term that is not a condition is searched as text. These warnings catch terms that were probably meant as
+ * conditions, so that a search does not silently find nothing. Quoting suppresses them.
  */
 import { similarName } from '../../base/text/closest.ts';
 import { isNumber } from '../../base/text/decimal.ts';
@@ -9,7 +9,7 @@ const FIELD_NAMES = ['topic', 'partition', 'offset', 'key', 'value', 'header', '
 const CONDITIONS = 'conditions look like value.total > 10, value.name:an* and header:trace=abc';
 const TIMES = 'for times, write after:10m or before:2026-12-24';
 const NAMED = /^[$.]{0,2}([\p{L}_][\p{L}\p{N}_.-]*)(:(?!\/\/)|[<>=]|!=)/u;
-/** The words of SQL and of other searches that follow the name of a field. */
+/** Operators of SQL and other query languages. */
 const FOREIGN_OPERATOR = /^\s+(?:in|is|like|contains|matches|between|exists|not\s+(?:in|like))(?:[\s(]|$)/i;
 
 const ADVICE: readonly (readonly [RegExp, string])[] = [
@@ -35,8 +35,8 @@ function adviceOnName(name: string, sign: string): string {
 }
 
 /**
- * The advice for a word without quotes that looks like a part of a condition; undefined for an ordinary word.
- * @param rest the search after the word
+ * The hint for an unquoted word that looks like part of a condition; undefined for an ordinary word.
+ * @param rest the query after the word
  */
 export function adviceOnWord(word: string, rest: string): string | undefined {
   const advice = ADVICE.find(([pattern]) => pattern.test(word))?.[1];
@@ -47,7 +47,7 @@ export function adviceOnWord(word: string, rest: string): string | undefined {
   return word.includes('*') ? '* stands for any text only after a colon, as in key:an*' : undefined;
 }
 
-/** The advice for a value without quotes that is taken letter by letter, but may mean more. */
+/** The hint for an unquoted value that is taken literally, but was probably meant as syntax. */
 export function adviceOnValue(operator: string, value: string): string | undefined {
   if (/&&|\|\||[,;]$/.test(value)) return 'to join conditions, write and or or, with blanks around it';
   if (/^(?:and|or|not)$/.test(value)) return 'a value may be missing before it';

@@ -1,4 +1,4 @@
-/** Decides whether an open transaction holds a group back. Its application is then not to blame. */
+/** Decides whether a group's lag is caused by an open transaction rather than by its application. */
 
 import { count } from '../../base/text/counts.ts';
 import { durationText } from '../../base/text/durations.ts';
@@ -14,14 +14,15 @@ import type { Assessment, GroupEvidence } from './types.ts';
 /** Kafka ends a transaction after this time, unless its producer asked for more. */
 const DEFAULT_TIMEOUT_MS = 60_000;
 
-/** True when the consumer of a partition has all that it can get before an open transaction ends. */
+/** True when the consumer of a partition has reached the last stable offset of an open transaction. */
 export function isBlocked(partition: Waiting, consumer: Consumer | undefined, { nowMs }: GroupEvidence): boolean {
   const { transaction, next } = partition;
   if (transaction === null) return false;
   const readings = consumer === undefined ? [] : openReadings(consumer, partition);
   if (readings.length > 0)
     return readings.some(({ readsCommitted, offset }) => readsCommitted && offset >= transaction.startOffset);
-  // A waiting group may stand before the start of the transaction, because markers and aborted records lie between.
+  // A blocked group's position may be before the start of the transaction, because markers and aborted records lie
+  // between.
   const onlyHeldWait = partition.lag <= partition.log.endOffset - transaction.startOffset;
   return (
     next <= transaction.startOffset &&
@@ -33,7 +34,10 @@ function ownerText({ transactionalId, producerId }: OpenTransaction): string {
   return transactionalId === null ? `producer ${producerId}` : `transactional id ${nameText(transactionalId)}`;
 }
 
-/** Most transactions take less than a second. One is long when it outlasts the usual pause of the group, too. */
+/**
+ * Most transactions take less than a second. One counts as long when it also outlasts the group's usual commit
+ * interval.
+ */
 function assessTransaction(
   open: OpenTransaction,
   usualPauseMs: number,

@@ -1,4 +1,4 @@
-/** Learns from the past commits of a consumer how long it usually takes. A pause is assessed against that time. */
+/** Estimates a consumer's usual commit interval from its past commits. A gap in commits is judged against it. */
 
 import { type Consumer, openReadings } from './consumers.ts';
 import { arrivalOf, maxOf } from './offset-history.ts';
@@ -17,11 +17,11 @@ interface Move {
 }
 
 export interface Cadence {
-  /** The moves since the consumer has joined, oldest first. */
+  /** The offset advances since the consumer joined, oldest first. */
   readonly moves: readonly Move[];
-  /** The offsets that each commit has moved, in all partitions together. */
+  /** How many offsets each commit advanced, summed over all partitions. */
   readonly steps: readonly number[];
-  /** The lower and the upper bound of the longest time without a commit while records waited. */
+  /** The lower and upper bound of the longest time without a commit while there was lag. */
   readonly pauseMs: number;
   readonly maxPauseMs: number;
   /** The bounds of the time for one record in the consumer's quickest commit; undefined before the first commit. */
@@ -45,7 +45,7 @@ export function cadenceOf(consumer: Consumer, sinceMs: number, nowMs: number): C
   const moves = partitions
     .flatMap((partition) => movesOf(consumer, partition, sinceMs, nowMs))
     .sort((a, b) => a.timeMs - b.timeMs);
-  // Before this time, the moves of some partition are forgotten, so a pause may be none.
+  // Before this time some partition's commit history is truncated, so an apparent gap may not be real.
   const knownMs = maxOf(partitions, ({ isCut, moves: [first] }) => (isCut ? (first?.[0] ?? 0) : 0));
   const commits: { timeMs: number; step: number; fromMs: number; toMs: number }[] = [];
   for (const { timeMs, offsetCount, arrival } of moves.filter((move) => move.timeMs > knownMs)) {

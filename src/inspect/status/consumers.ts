@@ -1,4 +1,7 @@
-/** Finds out who reads for a group. A Fetch names no group, so a connection belongs to a member by its client id, host and age. */
+/**
+ * Finds the consumers of a group. A Fetch names no group, so a connection is matched to a member by client id, host and
+ * age.
+ */
 
 import type { Life, SeenReading } from '../../broker/operations.ts';
 import { groupBy } from '../../client/admin/by-topic.ts';
@@ -6,7 +9,7 @@ import { CONNECTING_MS } from '../account/further-topics.ts';
 import { maxOf } from './offset-history.ts';
 import type { GroupEvidence, PartitionEvidence } from './types.ts';
 
-/** A group without members is at work while its offsets move this often. */
+/** A group without members counts as active while its offsets advance this often. */
 const OUTSIDE_COMMITS_MS = 15_000;
 
 interface Client {
@@ -25,22 +28,25 @@ export function isSameClient(one: Client, other: Client): boolean {
   return one.clientId === other.clientId && one.host === other.host;
 }
 
-/** The newest life of each member id. */
+/** The newest session of each member id. */
 export function livesById(lives: readonly Life[] = []): Map<string, Life> {
   return new Map(lives.map((life) => [life.memberId, life]));
 }
 
-/** False for the reading of an older application, which may have the same client id as the member. */
+/** False for the fetches of an older application, which may have the same client id as the member. */
 export function isOpenedBy(life: Life | undefined, { firstMs }: SeenReading): boolean {
   return firstMs >= (life?.connectedMs ?? 0) - CONNECTING_MS;
 }
 
-/** The readings that may be a member's. */
+/** The fetch histories that may be a member's. */
 export function readingsOf(client: Client, life: Life | undefined, readings: readonly SeenReading[]): SeenReading[] {
   return readings.filter((reading) => isSameClient(reading, client) && isOpenedBy(life, reading));
 }
 
-/** The open readings that may be a consumer's. There are several when applications with one client id have started together. */
+/**
+ * The fetch histories of open connections that may be a consumer's. There are several when applications with one client
+ * id started together.
+ */
 export function openReadings(consumer: Consumer, { readings }: PartitionEvidence): SeenReading[] {
   const open = readingsOf(consumer, consumer.life, readings).filter(({ closedMs }) => closedMs === null);
   // The connection to an earlier leader stays open.

@@ -1,4 +1,7 @@
-/** Orders the joins, leaves and rebalances of a group. Their times cannot: two may share a millisecond, or a pause may part them. */
+/**
+ * Orders the joins, leaves and rebalances of a group. Timestamps cannot: two events may share a millisecond, or a
+ * process pause may separate related ones.
+ */
 import type { Life } from '../../broker/operations.ts';
 import { maxOf } from './offset-history.ts';
 import type { GroupEvidence } from './types.ts';
@@ -10,7 +13,7 @@ interface EventOrder {
   hasEndedWithRebalance(life: Life): boolean;
   /** The number of rebalances since a member last joined or ended. */
   readonly rebalancesSinceChange: number;
-  /** The present member that joined the last rebalance first. */
+  /** The current member that joined the last rebalance first. */
   readonly initiator: Life | undefined;
 }
 

@@ -1,4 +1,4 @@
-/** The statuses of an application that works on its records for so long that the group removes it. */
+/** The statuses of a consumer that processes records for so long that the group evicts it. */
 import { count } from '../../base/text/counts.ts';
 import { durationText } from '../../base/text/durations.ts';
 import type { Life } from '../../broker/operations.ts';
@@ -22,7 +22,10 @@ const CAUSES = {
   unsaid: 'leaves while processing records, probably because it exceeds max.poll.interval.ms',
 } as const;
 
-/** The reason why the group may have removed a member. `unsaid` counts only when the same process joins again. */
+/**
+ * Why the group may have evicted a member. `unsaid` (it left without a reason) counts only when the same process
+ * rejoins.
+ */
 function causeOf({ end, closedMs, assignedMs }: Life, { partitions }: GroupEvidence): keyof typeof CAUSES | undefined {
   if (end === null || closedMs !== null) return undefined;
   if (POLL_TIMEOUT.test(end.text)) return 'poll';

@@ -12,7 +12,7 @@ function membersOf({ members }: GroupFacts): MemberEvidence[] {
   });
 }
 
-/** @param groups have their accounts */
+/** @param groups the result of `computeConsumption` */
 export function evidenceOf(groups: readonly GroupFacts[], seen: BrokerAccount, nowMs: number): GroupEvidence[] {
   const coordinated = new Map(seen.groups.map((group) => [group.groupId, group]));
   const allReadings = groupBy(seen.readings, nameOfPartition);

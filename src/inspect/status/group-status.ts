@@ -1,4 +1,4 @@
-/** Derives the status of a group from its evidence. No other code does; docs/reference/doctor.md has the rules in words. */
+/** Derives the status of a group from its evidence. docs/reference/doctor.md describes the rules. */
 import { nameOfPartition } from '../../client/types.ts';
 import { droppedSentences, leftOutSentences, missedSentences, withCounts } from '../account/messages.ts';
 import { droppedCountOf, missedIn, totalsOf } from '../account/totals.ts';
@@ -24,11 +24,11 @@ const UNASSIGNED_MS = 30_000;
 const SLACK_MS = 5000;
 const CONSOLE_GROUP = /^console-consumer-\d+$/;
 
-/** The status of a group. It depends on nothing but its arguments. */
+/** A pure function of its arguments. */
 export function statusOf(evidence: GroupEvidence, prefix: CommandPrefix): Status {
   const uncommitted = evidence.partitions.filter(isWaiting);
   const assessed = explainedByRejection(assess(evidence, uncommitted, prefix), evidence, prefix);
-  // An application that reads without commits is not late.
+  // An application that consumes without committing has no time lag.
   const waiting = assessed.rule === 'nothing-committed' && assessed.severity === 'note' ? [] : uncommitted;
   const { kind, place = null } = assessed;
   const hasPlace = place !== null && (kind === 'standing' || kind === 'crashing');
@@ -54,7 +54,10 @@ export function statusOf(evidence: GroupEvidence, prefix: CommandPrefix): Status
   };
 }
 
-/** The sentences about the records that a group has not read. A problem is reported alone, because it is more urgent. */
+/**
+ * The messages about records that a group did not consume. A problem is reported without them, because it is more
+ * urgent.
+ */
 function leftOutBy({ kind, severity }: Assessment, evidence: GroupEvidence): string[] {
   if (kind !== 'caught-up' && kind !== 'stopped' && kind !== 'working') return [];
   if (kind !== 'working' && severity === 'note') return leftOutSentences(evidence);
@@ -72,7 +75,7 @@ function notReady(evidence: GroupEvidence): Assessment {
     : { ...base, kind: 'unknown', severity: 'note' };
 }
 
-/** A cause comes before its effects: a crash also leaves a dead member, which causes lag. */
+/** Causes are checked before their effects: a crash also leaves a dead member, which causes lag. */
 function assess(evidence: GroupEvidence, waiting: readonly Waiting[], prefix: CommandPrefix): Assessment {
   const { nowMs, groupType, watchedSinceMs } = evidence;
   if (!evidence.isDescribed) return unknownStatus(evidence, 'its coordinator does not respond');
@@ -83,7 +86,7 @@ function assess(evidence: GroupEvidence, waiting: readonly Waiting[], prefix: Co
       ...partitions.flatMap(({ readings }) => readings.map(({ firstMs }) => firstMs)),
       nowMs,
     );
-    // The first look at another Kafka is no commit.
+    // The first sample of an external cluster is not a commit.
     const sinceMs = watchedSinceMs === null ? (life?.joinedMs ?? life?.assignedMs ?? firstFetchMs) : watchedSinceMs + 1;
     return { consumer, cadence: cadenceOf(consumer, sinceMs, nowMs) };
   });
@@ -145,7 +148,9 @@ function isWanted({ members, state }: GroupEvidence, { topic, committed }: Waiti
   return REBALANCING.has(state) || members.some(({ topics }) => topics.includes(topic));
 }
 
-/** Assesses records that wait for a member, because a rebalance does not end or nobody has noticed a new partition. */
+/**
+ * Assesses lag in unassigned partitions: a rebalance does not complete, or no member has discovered a new partition.
+ */
 function withoutOwner(
   evidence: GroupEvidence,
   waiting: readonly Waiting[],

@@ -1,7 +1,8 @@
-/** The form of a status. The browser shares it, so this file imports only types. */
+/** The types of a group status. The web UI shares them, so this file imports only types. */
 import type { MissedRecords, RecordCounts } from '../account/kinds.ts';
 import type { OptionalSuggestion } from '../suggestion.ts';
 
+/** Part of the JSON output. `standing` means stalled, and `held` means blocked by a transaction. */
 export type StatusKind =
   | 'caught-up'
   | 'working'
@@ -27,7 +28,7 @@ export const STATUS_LABELS: Readonly<Record<StatusKind, string>> = {
   unknown: 'unknown',
 };
 
-/** The status of a group. The waits, the doctor, `ottla topics` and the web UI all show these words. */
+/** The status of a group, as shown by the test waits, the doctor, `ottla topics` and the web UI. */
 export type Status = StatusFields & OptionalSuggestion;
 
 export interface StatusFields {
@@ -39,25 +40,27 @@ export interface StatusFields {
   readonly rule: StatusRule | null;
   /** The status in a few words, such as `stalled at orders-0 offset 5`. */
   readonly label: string;
+  /** The full message. */
   readonly sentence: string;
-  /** The sentence without its end, which names the records that the group has not read. The doctor has its own findings for them. */
+  /** The message without the part about unconsumed records, for which the doctor has separate findings. */
   readonly summary: string;
   readonly evidence: readonly string[];
-  /** The time since which it is so, or has at least been so; null when that is not known. */
+  /** Since when, at least, the group has had this status; null when unknown. */
   readonly sinceMs: number | null;
   /** The client id that the status is about. */
   readonly client: string | null;
+  /** The partition and offset at which the group is stuck. */
   readonly place: Place | null;
   /** The topics that the problem concerns; empty when it concerns the whole group. */
   readonly topics: readonly string[];
   /** The transaction that holds the group back. */
   readonly transactionalId: string | null;
-  /** The records that wait for the group, and the age of the oldest of them; null when that is not known. */
+  /** The lag in records, and the age of the oldest uncommitted record; the age is null when unknown. */
   readonly lag: number;
   readonly lagMs: number | null;
   /** False when no broker has reported the group's history. The status may then miss a problem. */
   readonly hasHistory: boolean;
-  /** The account of the group's records, and the places of those that it has skipped or lost. */
+  /** The group's record counts, and the positions of the records that it skipped or lost. */
   readonly records: RecordCounts;
   readonly missed: readonly MissedRecords[];
   /** The time since which the stalled client has not fetched; null when it fetches, or when that is not known. */
@@ -71,8 +74,8 @@ export interface Place {
 }
 
 /**
- * The doctor's rules that show statuses, in the form of `doctor/rule.ts`. A status with one of the `names` denies the `healthy` state.
- * Only a broker's `history` can confirm some states.
+ * The doctor rules that report statuses. A status with one of the `names` fails the `healthy` check. Some checks need a
+ * broker's `history`.
  */
 export const STATUS_RULES = [
   { names: ['group-refused'], needs: ['groups', 'history'], healthy: 'no group gets error responses' },

@@ -11,12 +11,18 @@ import { endAt, firstArrival, isWaiting, lagMsOf, lastMoveMs, maxOf, offsetAt, s
 import { WATCH_MS } from './stalls.ts';
 import type { Assessment, GroupEvidence } from './types.ts';
 
-/** The lag must grow for at least the first time, so that a burst is no problem. Only the commits of the second time are compared. */
+/**
+ * The lag must grow for at least MIN_WINDOW_MS, so that a burst does not count. Only the commits within WINDOW_MS are
+ * compared.
+ */
 const MIN_SPAN_MS = 14_000;
 const SPAN_MS = 60_000;
-/** A broker notes the end of each partition at this interval. */
+/** A broker samples each partition's end offset at this interval. */
 const MARK_MS = 5000;
-/** The arrivals must exceed the commits by this factor. A short look at another Kafka may miss a part of a commit's records. */
+/**
+ * The produce rate must exceed the commit rate by this factor. A short observation of an external cluster may miss part
+ * of a commit's records.
+ */
 const EXCESS = 1.05;
 const SHORT_LOOK_EXCESS = 1.25;
 
@@ -30,7 +36,7 @@ function exceeds(from: Point, to: Point, factor: number): boolean {
   return to.committed > from.committed && to.end - from.end > factor * (to.committed - from.committed) + 1;
 }
 
-/** The first and the last commit of a time in which more arrived than the consumer committed. */
+/** The first and last commit of a window in which more was produced than committed. */
 function growthOf(
   consumer: Consumer,
   cadence: Cadence,

@@ -1,4 +1,4 @@
-/** The habits of client libraries that change what their fetches and commits mean. */
+/** Client library behaviours that change what their fetches and commits mean. */
 import type { SeenReading } from '../../broker/operations.ts';
 import type { Consumer } from './consumers.ts';
 import { lastMoveMs, offsetAt, type Waiting } from './offset-history.ts';
@@ -48,7 +48,10 @@ export function repeats(partition: Waiting, reading: SeenReading | undefined): b
   return reading.repeatedOffset >= partition.next || reading.repeatedMs > lastMoveMs(partition) + SLACK_MS;
 }
 
-/** True when the consumer has gone back behind its commit. librdkafka commits nothing until it has come past that again. */
+/**
+ * True when the consumer has sought to before its committed offset. librdkafka commits nothing until it passes that
+ * offset again.
+ */
 export function replays(partition: Waiting, reading: SeenReading | undefined): boolean {
   if (reading === undefined) return false;
   const { repeatCount, repeatedOffset, repeatedMs, firstOffset, firstMs } = reading;

@@ -30,7 +30,7 @@ const SHORT_LIFE_MS = 60_000;
 const OWN_REBALANCES = 6;
 const REBALANCES_PER_CHANGE = 3;
 
-/** The runs that got the next record of a partition, and ended without committing it. */
+/** The consumer runs that fetched the next record of a partition, and ended without committing it. */
 function runsEndedAt(partition: Waiting, runs: readonly Run[], { account, members, nowMs }: GroupEvidence): Run[] {
   const { next, readings } = partition;
   const sinceMs = Math.max(lastMoveMs(partition), firstArrival(partition, nowMs).fromMs);
@@ -95,7 +95,8 @@ export function crashing(
   const loops = waiting
     .map((partition) => ({ partition, rounds: runsEndedAt(partition, runs, evidence) }))
     .filter(({ partition, rounds }) => isLoop(partition, rounds, nowMs))
-    // The application has worked its way up to the bad record. It may never have come to the other partitions.
+    // Prefer the partition with the latest commit: the application progressed up to the bad record, and may never have
+    // reached the others.
     .sort((a, b) => b.rounds.length - a.rounds.length || lastMoveMs(b.partition) - lastMoveMs(a.partition));
   const [loop] = loops;
   const rounds = loop?.rounds ?? consecutiveRuns(runs.filter(({ isLost }) => isLost));

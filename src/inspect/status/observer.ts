@@ -1,4 +1,4 @@
-/** Looks at groups: it takes the account of their records, gathers the further evidence, and gives the statuses. */
+/** Observes groups: computes their consumption, gathers the remaining evidence, and derives their statuses. */
 import { timeLimitMs } from '../../client/admin/snapshot.ts';
 import { type KafkaClient, nameOfPartition } from '../../client/index.ts';
 import { ifAnswered } from '../../client/results.ts';
@@ -16,13 +16,13 @@ import { withRejections } from './rejections.ts';
 import { EarlierSamples } from './samples.ts';
 import type { GroupEvidence, PartitionEvidence, Status } from './types.ts';
 
-/** One look reads the timestamps of this many records. */
+/** The maximum number of record timestamps looked up per observation. */
 const MAX_TIMESTAMPS = 50;
 const MAX_KNOWN_TIMESTAMPS = 5000;
 const QUESTION_MS = 2000;
 
 export interface Observation<G> {
-  /** The groups in their order, with the account of each partition. */
+  /** The groups in input order, with the consumption of each partition. */
   readonly groups: G[];
   /** Groups of other protocols, such as Connect's, have no evidence and no status. */
   readonly evidence: GroupEvidence[];
@@ -45,7 +45,7 @@ const keyOf = (entry: PartitionEvidence): string =>
 
 export class GroupObserver {
   readonly counter: RecordCounter;
-  /** True when the time limit may have cut the last search for the ages of records and for open transactions. */
+  /** True when the timeout may have cut short the last lookup of record ages and open transactions. */
   wasLate = false;
   readonly #source: AccountSource;
   readonly #prefix: CommandPrefix;
@@ -59,7 +59,7 @@ export class GroupObserver {
     this.#prefix = prefix;
   }
 
-  /** The groups with the accounts of their records, for a view that shows no status. */
+  /** The groups with their consumption, for callers that need no status. */
   async account<G extends GroupFacts>(
     client: KafkaClient,
     groups: readonly G[],
@@ -75,7 +75,7 @@ export class GroupObserver {
   ): Promise<Observation<G>> {
     const { timeoutMs = timeLimitMs(client, QUESTION_MS) } = options;
     const { clock } = client.environment;
-    // The offsets of the groups were read before. A status must not count the time that the questions take.
+    // Taken first: the group offsets were read earlier, and a status must not count the time of the requests below.
     const nowMs = clock.nowMs();
     const { groups, seen } = await this.#accountFor(client, found, { ...options, isForStatus: true });
     const sampled = evidenceOf(groups.filter(readsTopics), seen, nowMs)

@@ -1,8 +1,7 @@
-/** Reads the histories of offsets. A mark is one offset with the time at which a broker has noted it. */
+/** Queries on offset histories, which are lists of (timestamp, offset) samples. */
 import type { Mark } from '../../broker/operations.ts';
 import type { PartitionEvidence } from './types.ts';
 
-/** A partition in which records wait. */
 export interface Waiting extends PartitionEvidence {
   readonly log: NonNullable<PartitionEvidence['log']>;
   readonly next: number;
@@ -13,7 +12,9 @@ export function isWaiting(partition: PartitionEvidence): partition is Waiting {
   return partition.log !== null && partition.next !== null && (partition.lag ?? 0) > 0;
 }
 
-/** The earliest and the latest time at which a record can have arrived. The earliest is 0 when it came before the first mark. */
+/**
+ * The earliest and latest time at which a record can have arrived. The earliest is 0 when it predates the first sample.
+ */
 export function arrivalOf(ends: readonly Mark[], offset: number, nowMs: number): { fromMs: number; toMs: number } {
   const at = ends.findIndex(([, end]) => end > offset);
   if (at < 0) return { fromMs: ends.at(-1)?.[0] ?? 0, toMs: nowMs };
@@ -21,26 +22,27 @@ export function arrivalOf(ends: readonly Mark[], offset: number, nowMs: number):
 }
 
 /**
- * The arrival of the first record that waits. Markers and aborted records may lie before it and be much older, so it is counted
- * back from the end. A timestamp only counts when it is older than the marks, because producers may choose any.
+ * The arrival time of the first uncommitted record. Much older markers and aborted records may precede it, so it is
+ * counted back from the end. Its own timestamp is used only when it predates the samples, because producers may set
+ * any.
  */
 export function firstArrival({ ends, log, lag, nextRecordMs }: Waiting, nowMs: number) {
   const { fromMs, toMs } = arrivalOf(ends, log.endOffset - lag, nowMs);
   return fromMs === 0 && nextRecordMs !== null ? { fromMs, toMs: Math.min(toMs, nextRecordMs) } : { fromMs, toMs };
 }
 
-/** The time for which the oldest record has waited, as exactly as the marks tell. */
+/** The age of the oldest uncommitted record, to the precision of the samples. */
 export function lagMsOf(partition: Waiting, nowMs: number): number {
   const { fromMs, toMs } = firstArrival(partition, nowMs);
   return Math.max(0, Math.round(nowMs - (fromMs === 0 ? toMs : (fromMs + toMs) / 2)));
 }
 
-/** The offset of the last mark up to a time. */
+/** The offset of the last sample up to a time. */
 export function offsetAt(marks: readonly Mark[], timeMs: number): number | undefined {
   return marks.findLast(([atMs]) => atMs <= timeMs)?.[1];
 }
 
-/** The end of a partition at a time, if it grew evenly between two marks. */
+/** The end offset at a time, interpolated between samples. */
 export function endAt({ ends, log }: PartitionEvidence, timeMs: number): number {
   const at = ends.findIndex(([atMs]) => atMs > timeMs);
   const [before, after] = [ends.at(at < 0 ? -1 : Math.max(0, at - 1)), ends[at]];

@@ -11,7 +11,7 @@ import { readTopics } from '../topics.ts';
 import { type OpenTransaction, openTransactions, transactionalProducers, withOwners } from '../transactions.ts';
 import type { GroupEvidence, PartitionEvidence } from './types.ts';
 
-/** One look finds the open transactions of this many partitions, and the pending offsets of this many groups. */
+/** Limits per observation: partitions checked for open transactions, and groups checked for pending offsets. */
 const MAX_HELD_PARTITIONS = 50;
 const MAX_HELD_GROUPS = 50;
 
@@ -23,7 +23,8 @@ async function readHolders(
 ): Promise<Map<string, OpenTransaction>> {
   if (ends.length === 0) return new Map();
   const unique = new Map(ends.map((entry) => [nameOfPartition(entry), entry]));
-  // The ends were read before the stable ends. Otherwise records that arrive meanwhile would look like an open transaction.
+  // The high watermarks were read before the last stable offsets. Otherwise records that arrive in between would look
+  // like an open transaction.
   const stable = await listOffsetsAt(client, [...unique.values()], OffsetSpec.LATEST, {
     ...options,
     readCommitted: true,

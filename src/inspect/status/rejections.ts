@@ -1,4 +1,4 @@
-/** A rejection that explains the state of a group is its status: a rejected join, commit or fetch. */
+/** Derives a group's status from error responses that explain its state: a rejected join, commit or fetch. */
 import type { BrokerAccount, RejectionSummary } from '../../broker/operations.ts';
 import type { ErrorName } from '../../protocol/error-codes.ts';
 import { LOST_MEMBERSHIPS, RUN_GAP_MS } from '../../protocol/expected-errors.ts';
@@ -8,7 +8,7 @@ import { describeRejection, rejectionLabel } from '../rejections/words.ts';
 import { type CommandPrefix, nameText } from '../words.ts';
 import type { Assessment, GroupEvidence } from './types.ts';
 
-/** The requests of a group's work, by the step that they belong to. A cause comes before its effects. */
+/** A consumer's APIs by step, with causes before their effects. */
 const STEPS = [
   {
     apis: /^(?:FindCoordinator|JoinGroup|SyncGroup)$|Heartbeat$/,
@@ -83,7 +83,8 @@ function explains(rejection: UnexpectedRejection, assessed: Assessment, { nowMs,
   // A group reads its other topics while one is missing, and the doctor has a rule for that.
   if (api === 'Metadata' && error === 'UNKNOWN_TOPIC_OR_PARTITION') return false;
   if (api === 'Metadata') return partitions.every((partition) => partition.topic !== topic);
-  // A client of another group may have the same id. If a client with this id does read the partition, the group must also be in problem.
+  // A client of another group may have the same id. If a client with this id does fetch the partition, the group must
+  // also show a problem.
   return partitions.some(({ topic: name, partition, readings, moves }) => {
     if (name !== topic || !rejection.partitions.includes(partition)) return false;
     const sinceMs = Math.max(runSinceMs, lastMs - LAST_COMMIT_MS);
@@ -94,7 +95,7 @@ function explains(rejection: UnexpectedRejection, assessed: Assessment, { nowMs,
   });
 }
 
-/** A group does not exist while its first member is rejected. Returns a sentence for each such group, by its id. */
+/** A group does not exist while its first member is rejected. Returns a message for each such group, by group id. */
 export async function refusedMissingGroups(
   source: AccountSource,
   existing: readonly { readonly groupId: string }[],

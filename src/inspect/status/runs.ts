@@ -1,12 +1,12 @@
-/** Finds the runs of an application, from its start to its end, in the history of a group's members. */
+/** Finds consumer runs, each from an application's start to its exit, in a group's membership history. */
 import type { Life } from '../../broker/operations.ts';
 import { isSameClient, livesById, readingsOf } from './consumers.ts';
 import type { GroupEvidence, MemberEvidence } from './types.ts';
 
-/** An application that ends this many times in a row is in a loop. Fewer ends may be restarts by a person. */
+/** This many consecutive exits are a crash loop. Fewer may be manual restarts. */
 export const ROUNDS = 3;
 const LOOP_MS = 600_000;
-/** A loop is over when no round has ended for this long, or for three of its rounds. */
+/** A loop is over when there was no exit for this long, or for three of its periods. */
 export const LOOP_PAUSE_MS = 60_000;
 /** A client that has only lost its connection is back with its next heartbeat. A static member may restart for a while. */
 const RECONNECT_MS = 7000;
@@ -68,7 +68,7 @@ export function runsOf({ account, nowMs }: GroupEvidence, dead: readonly DeadMem
   return runs.filter(({ endMs }) => nowMs - endMs < LOOP_MS);
 }
 
-/** The longest sequence of runs in which each begins after the one before has ended. Members that end side by side are no loop. */
+/** The longest sequence of non-overlapping runs. Members that exit concurrently are not a loop. */
 export function consecutiveRuns<R extends Run>(runs: readonly R[]): R[] {
   const rounds: R[] = [];
   for (const run of runs.toSorted((a, b) => a.endMs - b.endMs))

@@ -1,4 +1,6 @@
-/** Another Kafka keeps no history of its groups. This file builds a short one from the offsets that earlier samples have read. */
+/**
+ * An external cluster keeps no group history. This file builds a short one from the offsets of earlier observations.
+ */
 
 import type { Mark } from '../../broker/operations.ts';
 import { nameOfPartition } from '../../client/types.ts';
@@ -10,7 +12,7 @@ const MIN_MARK_DISTANCE_MS = 2500;
 /** After a longer break, the time of a commit is not known. */
 const MAX_BREAK_MS = 30_000;
 
-/** Adds a mark. Marks that follow each other quickly replace each other. */
+/** Appends a sample. Samples in quick succession replace each other. */
 function withMark(marks: readonly Mark[], mark: Mark): Mark[] {
   const isQuick = mark[0] - (marks.at(-2)?.[0] ?? 0) < MIN_MARK_DISTANCE_MS;
   return [...marks.slice(1 - MAX_MARKS, isQuick ? -1 : undefined), mark];
@@ -19,7 +21,7 @@ function withMark(marks: readonly Mark[], mark: Mark): Mark[] {
 export class EarlierSamples {
   readonly #last = new Map<string, GroupEvidence>();
 
-  /** Remembers a sample, and returns it with the history of its offsets. The history begins again when the members change. */
+  /** Stores a sample, and returns it with the history of its offsets. The history restarts when the members change. */
   add(sample: GroupEvidence): GroupEvidence {
     const { groupId, nowMs } = sample;
     const idsOf = ({ members }: GroupEvidence): string =>

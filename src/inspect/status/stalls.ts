@@ -18,7 +18,7 @@ import type { Assessment, GroupEvidence, PartitionEvidence } from './types.ts';
 const PAUSE_MS = 10_000;
 const STREAMS_PAUSE_MS = 40_000;
 const SLACK_MS = 2000;
-/** Another Kafka must be watched for this long, to see one commit at the default interval. */
+/** An external cluster must be observed for this long to see one commit at the default interval. */
 export const WATCH_MS = 5500;
 /** Few applications commit less often than once a minute. */
 const RARE_COMMIT_MS = 65_000;
@@ -46,7 +46,10 @@ interface Stall {
   readonly mayHaveStopped: boolean;
 }
 
-/** The behaviour of a consumer during a pause. */
+/**
+ * What a consumer does while it does not commit; {@link CAUSES} describes each. `outside` means that no fetch history
+ * is available.
+ */
 type Cause = 'repeats' | 'replays' | 'pauses' | 'silent' | 'holds' | 'ignores' | 'fetches' | 'unseen' | 'outside';
 
 function stallOf(partition: Waiting, consumer: Consumer, cadence: Cadence, evidence: GroupEvidence): Stall {
@@ -62,7 +65,7 @@ function stallOf(partition: Waiting, consumer: Consumer, cadence: Cadence, evide
       : 0,
   );
   const reading = readings.length === 1 ? readings[0] : undefined;
-  // A new member that fails at the same record is no new beginning.
+  // A new member that fails at the same record does not reset the stall.
   const beginMs = repeats(partition, reading) ? 0 : assignedMs;
   const sinceMs = Math.max(lastMoveMs(partition), firstArrival(partition, nowMs).toMs, beginMs, awaitedMs);
   // An application with a backlog works through one partition after the other.
@@ -184,7 +187,7 @@ export function stallStatus(
   const found = all
     .filter(({ pauseMs }) => pauseMs >= usualPauseMs)
     .map((stall) => ({ stall, result: causeOf(stall, all, consumer, cadence, evidence) }))
-    // The record in which an application hangs lies where it has worked last.
+    // An application most likely hangs in the partition of its last commit.
     .sort(
       (a, b) =>
         Number(b.result[0] === 'repeats') - Number(a.result[0] === 'repeats') ||

@@ -1,4 +1,4 @@
-/** The evidence about a group. It is plain JSON; all times are those of the wall clock. */
+/** The input from which a group's status is derived. It is serialized as JSON; all times are wall-clock times. */
 import type { CoordinatedGroup, Mark, RejectionSummary, SeenReading } from '../../broker/operations.ts';
 import type { TopicPartition } from '../../client/index.ts';
 import type { PartitionAccount } from '../account/kinds.ts';
@@ -25,24 +25,27 @@ export interface MemberEvidence {
 export interface PartitionEvidence extends TopicPartition {
   readonly memberId: string | null;
   readonly committed: number | null;
-  /** null when its leader has not answered. */
+  /** Null when its leader has not responded. */
   readonly log: { readonly startOffset: number; readonly endOffset: number } | null;
-  /** The offset at which the group goes on: its commit, or else the offset at which its consumer began; null when neither is known. */
+  /**
+   * The group's position: its committed offset, or else the offset at which its consumer began; null when neither is
+   * known.
+   */
   readonly next: number | null;
   /** The records from `next` on; null without `next` or `log`. */
   readonly lag: number | null;
   readonly isLagEstimate?: true;
-  /** Undefined without `log`. */
+  /** The group's consumption of the partition; undefined without `log`. */
   readonly account?: PartitionAccount;
   /** The timestamp of the record at `next`. It is only read when `ends` do not tell when that record came. */
   readonly nextRecordMs: number | null;
-  /** The last moves of the commit, oldest first. */
+  /** The recent changes of the committed offset, oldest first. */
   readonly moves: readonly Mark[];
-  /** True when there were earlier moves. */
+  /** True when that commit history is truncated. */
   readonly isCut: boolean;
-  /** The past ends of the partition, oldest first. */
+  /** Samples of the end offset, oldest first. */
   readonly ends: readonly Mark[];
-  /** The fetches of all clients that may read for the group. */
+  /** The fetch histories of all clients that may consume for the group. */
   readonly readings: readonly SeenReading[];
   /** The oldest open transaction. */
   readonly transaction: OpenTransaction | null;
@@ -60,9 +63,9 @@ export interface GroupEvidence {
   readonly partitions: readonly PartitionEvidence[];
   /** The open transactions that may hold offsets of the group, the oldest first. */
   readonly pendingOffsets: readonly OpenTransaction[];
-  /** The coordinator's account; null with another Kafka. */
+  /** The coordinator's history of the group; null on an external cluster. */
   readonly account: Omit<CoordinatedGroup, 'groupId' | 'commits' | 'topics' | 'topicsSinceMs'> | null;
-  /** Without an account: the time of the first look. Nothing is known about the commits before it. */
+  /** Without that history: the time of the first observation. Nothing is known about earlier commits. */
   readonly watchedSinceMs: number | null;
   /** True when a share group has finished records in the last seconds. */
   readonly hasShareMoved: boolean;

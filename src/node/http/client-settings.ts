@@ -18,7 +18,7 @@ function interBrokerListener({ node }: BrokerView): ListenerConfig | undefined {
   return node.listeners.find(({ name }) => name === node.interBrokerListenerName);
 }
 
-/** The settings of the clients. They use the listener on which brokers reach each other. */
+/** The properties of the internal clients. They use the inter-broker listener. */
 export function innerProperties(broker: BrokerView): Map<string, string> {
   const listener = interBrokerListener(broker);
   const { host, port } =
@@ -26,7 +26,9 @@ export function innerProperties(broker: BrokerView): Map<string, string> {
   return new Map([['bootstrap.servers', `${host.includes(':') ? `[${host}]` : host}:${port}`]]);
 }
 
-/** In a secured cluster the clients are a part of the broker: they reach it without a socket, and other brokers as it does. */
+/**
+ * In a secured cluster the clients act as the broker: they reach it in-process, and other brokers with its credentials.
+ */
 export function innerEnvironment(
   { view: broker, gateway }: GuardedBroker,
   clientId: string,
@@ -53,7 +55,7 @@ function localAddress(node: NodeAddress, broker: BrokerView): NodeAddress {
   return own === undefined ? node : addressHere(broker, own);
 }
 
-/** The address of another broker on the listener on which brokers reach each other; undefined when it is gone. */
+/** Another broker's address on the inter-broker listener; undefined when it is gone. */
 export function interBrokerAddress({ node, metadata }: BrokerView, nodeId: number): NodeAddress | undefined {
   const { listeners = [] } = metadata.brokers.get(nodeId) ?? {};
   return listeners.find(({ name }) => name === node.interBrokerListenerName);

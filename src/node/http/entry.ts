@@ -21,7 +21,7 @@ const NODE_BACKLOG = 511;
 export interface HttpOptions {
   /** True to serve HTTP also on listeners that other machines can reach. */
   readonly isForEverybody: boolean;
-  /** True to serve nothing but the broker's accounts and its doctor, and only to this machine. */
+  /** True to serve only the broker's diagnostics and doctor endpoints, and only to this machine. */
   readonly isOnlyForTools?: boolean;
   /** Host names that browsers may use for this broker, beside those of this machine. */
   readonly allowedHosts: readonly string[];
@@ -37,7 +37,7 @@ export interface HttpOptions {
 export interface RegistryPort {
   readonly host: string;
   readonly port: number;
-  /** True for a port that is as open as the PLAINTEXT listener. Otherwise it is like the best protected listener. */
+  /** True to use the security of the PLAINTEXT listener; otherwise that of the most secure listener. */
   readonly isOpen: boolean;
 }
 
@@ -46,7 +46,10 @@ type EntryOptions = HttpOptions &
     readonly containers?: ContainerAccess | undefined;
   };
 
-/** Takes the HTTP connections of a broker and decides which clients are served. The server is loaded with the first one. */
+/**
+ * Accepts a broker's HTTP connections and decides which clients are served. The server is loaded on the first
+ * connection.
+ */
 export class HttpEntry {
   readonly registryUrls: string[] = [];
   readonly #broker: ServedBroker;
@@ -64,7 +67,7 @@ export class HttpEntry {
     this.#listeners = broker.view.node.listeners.filter(({ type }) => type === 'broker');
   }
 
-  /** Takes the HTTP clients of the broker's listeners from now on. */
+  /** Starts accepting HTTP connections on the broker's listeners. */
   open(): void {
     this.#broker.gateway.serveHttp((connection, client) => this.#accept(connection, client));
   }
@@ -79,7 +82,7 @@ export class HttpEntry {
     return this.#urlOf(this.#listeners.find((listener) => this.#servesPage(listener)));
   }
 
-  /** The address at which programs on this machine find the schema registry. */
+  /** The schema registry URL for clients on this machine. */
   get localUrl(): string | undefined {
     return this.#urlOf(this.#listeners[0]);
   }
@@ -97,7 +100,7 @@ export class HttpEntry {
     return this.#options.isForEverybody || isLoopback(boundHost) || securityProtocol === 'SASL_SSL';
   }
 
-  /** Programs on this machine can always use the schema registry, and ask for health and metrics. */
+  /** Local clients can always use the schema registry, the health checks and the metrics. */
   #accept(connection: Duplex, { listener, principal, remoteAddress, localAddress, localPort }: ConnectionView): void {
     if (this.#options.isOnlyForTools && !isLoopback(remoteAddress)) {
       connection.destroy();
@@ -178,8 +181,8 @@ export class HttpEntry {
   }
 
   /**
-   * A listener with a login, else one with TLS. The listener between brokers may know other users. It counts only when it is the
-   * only one, or the only protected one and other machines can reach it.
+   * Prefers SASL, then TLS. The inter-broker listener may have other users, so it is chosen only when it is the only
+   * listener, or the only secured one and reachable from other machines.
    */
   #bestProtectedListener(listeners: readonly ListenerInfo[]): ListenerInfo | undefined {
     const rankOf = ({ name, securityProtocol, boundHost }: ListenerInfo): number => {

@@ -6,8 +6,8 @@ import { FrameSplitter } from '../../network/frame-splitter.ts';
 const MAX_FRAME_BYTES = 0x7fffffff;
 
 /**
- * A client's connection to the broker in this process. It has no socket, so it needs neither a certificate nor a login. Like a
- * listener, it handles one request at a time, each in its own turn.
+ * A client's connection to the broker in this process. It has no socket, so it needs neither TLS nor authentication.
+ * Like a listener, it handles one request at a time, each in its own event loop iteration.
  */
 export class InProcessStream extends Duplex {
   readonly #handleFrame: InProcessHandler;
@@ -55,7 +55,7 @@ export class InProcessStream extends Duplex {
 
   #handle(frame: Buffer): void {
     if (this.destroyed) return;
-    // The client must not continue inside the handler that answers.
+    // Deferred, so that client code does not run inside the broker's request handler.
     const finish = (response?: Buffer): void =>
       void this.#clock.schedule(0, () => {
         if (this.destroyed) return;

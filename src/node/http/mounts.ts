@@ -6,8 +6,8 @@ import { pageData } from '../../page/index.ts';
 import { registry } from './registry.ts';
 
 /**
- * All that a broker serves over HTTP beside the web UI's files; docs/reference/http.md lists the routes. The first mount that owns a request
- * answers it. A mount must start no work before its first request.
+ * Everything that a broker serves over HTTP except the web UI's static files; docs/reference/http.md lists the routes.
+ * The first mount that owns a request handles it. A mount must start no work before its first request.
  */
 export const MOUNTS: readonly ((context: PageContext) => Mount)[] = [
   health, // /healthz, /readyz

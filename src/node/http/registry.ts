@@ -10,7 +10,7 @@ import type { HttpSource, RegistryRequest, RegistryResponse, SchemaRegistry } fr
 
 const FORWARDED = 'x-ottla-forwarded';
 const PASS_ON_TIMEOUT_MS = 10_000;
-/** The first parts of the registry's addresses. */
+/** The registry's path prefixes. */
 const REGISTRY_PATH =
   /^\/(?:subjects|schemas|config|mode|compatibility|contexts|associations|exporters|dek-registry|v1\/metadata)(?:\/|$)/;
 /** These POST requests only find and compare schemas. */
@@ -24,7 +24,7 @@ export function isSchemaChange({ method, path }: RequestHead): boolean {
 const ACCESS: AccessRule = {
   name: 'registry',
   denialOf(request, { name, lacks, remedy }) {
-    // The answer to a change can quote stored schemas, so a change needs READ, too.
+    // The response to a change can quote stored schemas, so a change needs READ too.
     const isChange = isSchemaChange(request);
     const missing = isChange ? lacks('TOPIC', SCHEMAS_TOPIC, 'READ', 'WRITE') : lacks('TOPIC', SCHEMAS_TOPIC, 'READ');
     if (missing.length === 0) return undefined;
@@ -35,10 +35,10 @@ const ACCESS: AccessRule = {
   },
 };
 
-/** The schema registry as a mount. It has a router of its own, in `registry/rest/routes.ts`. */
+/** The schema registry as a mount. It has its own router. */
 export function registry(context: PageContext): Mount {
   return {
-    // Clients of schema registries ask for `/` to see if somebody is there.
+    // Schema Registry clients request `/` as a liveness check.
     owns: (request) => REGISTRY_PATH.test(request.path) || (request.path === '/' && asksForJson(request)),
     access: ACCESS,
     handler: { answer: (request) => registryAnswer(request, context) },
@@ -55,7 +55,7 @@ async function registryAnswer(message: CheckedRequest, context: PageContext): Pr
       );
     }
     if (context.outsideRegistry !== undefined) return outsideAnswer(message, await context.outsideRegistry());
-    // The registry waits longer for its cluster than a person does.
+    // Fail fast when the cluster is down; the registry's own timeout is too long for a UI.
     await describeCluster(await context.admin());
   }
   const body = await message.body();
@@ -64,7 +64,7 @@ async function registryAnswer(message: CheckedRequest, context: PageContext): Pr
   return { content: response.body, contentType: response.contentType, status: response.status };
 }
 
-/** Passes on the questions of the screen Schemas. Other requests must not get the user's login for that registry. */
+/** Proxies the requests of the Schemas screen. No other request may use the user's credentials for that registry. */
 async function outsideAnswer({ method, path, query }: CheckedRequest, { client, place }: HttpSource): Promise<Answer> {
   const isPlain = /^\/(?:subjects|schemas)(?:\/(?!(?:\.|%2e){1,2}(?:\/|$))[^/\\]+)*$/i.test(path);
   if (method !== 'GET' || !isPlain)
@@ -86,7 +86,9 @@ export async function openRegistry(context: PageContext): Promise<SchemaRegistry
   });
 }
 
-/** Sends a request to the registry of another broker. The user was let in here, so it goes in the name of this broker. */
+/**
+ * Forwards a request to another broker's registry with this broker's credentials; the user was already authorized here.
+ */
 async function passOn(
   { broker, httpOf }: PageContext,
   nodeId: number,

@@ -23,7 +23,7 @@ import type { Site } from './site.ts';
 const ONLY_FOR_TOOLS =
   'This broker serves no web UI, schema registry or test calls over HTTP. Start it with startBroker({ page: true }) to get them.';
 
-/** True for the two questions of `ottla doctor`, `groups` and `topics`. Both only read. */
+/** True for the two read-only requests that `ottla doctor`, `groups` and `topics` send. */
 function isQuestionOfTools({ method, path }: RequestHead): boolean {
   if (method === 'POST') return path === '/_/steer/account';
   return method === 'GET' && /^\/_\/doctor(?:\/groups\/[^/]+)?$/.test(path);
@@ -37,17 +37,17 @@ export interface HttpServiceOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** The broker in this process; undefined for `ottla ui`, which shows another Kafka. */
+  /** The broker in this process; undefined for `ottla ui`, which is attached to an external cluster. */
   readonly broker?: ServedBroker;
   /** True to serve the calls that destroy data or disturb clients. */
   readonly allowsControl?: boolean;
-  /** The settings of the clients of another Kafka, with `bootstrap.servers`. */
+  /** The client properties for an external cluster, with `bootstrap.servers`. */
   readonly clientProperties?: ReadonlyMap<string, string>;
-  /** Keeps those clients with one cluster. */
+  /** Pins those clients to one cluster. */
   readonly guard?: ClusterGuard;
   /** The schema registry of that Kafka; without it, schemas come from the topic `_schemas`. */
   readonly schemaRegistry?: RegistryAccess | undefined;
-  /** True when the lists of that Kafka count by offsets, and download no records. */
+  /** True to compute record counts from offsets, without fetching records from that cluster. */
   readonly isGuest?: boolean;
   readonly terminal: CommandPrefix;
   /** Returns the name of the instance or profile, for the header of the web UI. */
@@ -57,7 +57,7 @@ export interface HttpServiceOptions {
   readonly isInBackground?: boolean;
   /** Host names that browsers may use for this server, beside those of this machine. */
   readonly allowedHosts: readonly string[];
-  /** True to reject all requests but those for the broker's accounts and its doctor. */
+  /** True to reject all requests except those for the broker's diagnostics and doctor. */
   readonly isOnlyForTools?: boolean;
 }
 
@@ -75,7 +75,7 @@ export class HttpService {
     const { clock, logger, allowedHosts, broker, terminal } = options;
     this.#options = options;
     const access = pageAccess(terminal, broker?.view.bootstrapServers ?? terminal.bootstrapServers);
-    // The file goes out first.
+    // Send the file before loading the rest.
     this.#files = pageFiles(access, () => clock.schedule(0, () => void this.#loadSite().catch(() => {}), true));
     this.#server = new HttpServer({
       clock,
@@ -112,7 +112,7 @@ export class HttpService {
   }
 }
 
-/** The address and the settings file for the command lines that a broker offers in its answers. */
+/** The bootstrap servers and client config file for the commands that a broker suggests in its responses. */
 export function terminalOf(broker: BrokerView, command: string, clusterDirectory: string | undefined): CommandPrefix {
   const { node, bootstrapServers, firstListener, isSecured } = broker;
   // `--user` and `--tls` write this file for a broker or its cluster.
@@ -126,7 +126,7 @@ export function terminalOf(broker: BrokerView, command: string, clusterDirectory
   if (clusterDirectory !== undefined && node.listeners.some(({ name }) => name === INTERNAL_LISTENER))
     return withFile(written, `localhost:${broker.port(INTERNAL_LISTENER)}`);
   if (isSecured && existsSync(written)) return withFile(written);
-  // The user's own properties protect the broker, so the user has to write the file.
+  // The broker is secured by the user's own properties, so the user must provide the file.
   if (firstListener.securityProtocol !== 'PLAINTEXT') return withFile('client.properties');
   return { command, bootstrapServers, options: [] };
 }

@@ -23,7 +23,7 @@ import { MOUNTS } from './mounts.ts';
 import { isSchemaChange, openRegistry } from './registry.ts';
 import type { HttpServiceOptions } from './service.ts';
 
-/** Another Kafka can be gone, and a cluster can be without a controller. A person wants to know it soon. */
+/** Short, so that the user soon sees that an external cluster is down or that there is no controller. */
 const TIMEOUT_MS = 8000;
 const TIMEOUT_OF_OTHER_KAFKA_MS = 4000;
 /** The time that controllers get to elect a new leader. */
@@ -34,14 +34,14 @@ const NO_ANSWER = 'The cluster did not respond in time. It may have no active co
 const SILENT_BROKER = 'The broker does not respond.';
 const NO_CONTROLLER = 'The cluster has no active controller, so nothing can be changed. See Doctor.';
 
-/** Clients of schema registries try addresses that only new registries have. They need this answer to go on without them. */
+/** Schema Registry clients probe paths that only newer registries have, and need this response to fall back. */
 const NOT_FOUND = {
   status: 404,
   content: JSON.stringify({ error_code: 404, message: 'HTTP 404 Not Found' }),
   contentType: 'application/vnd.schemaregistry.v1+json',
 };
 
-/** The questions of the web UI that are too large for an address. */
+/** Web UI queries that use POST because they are too large for a URL. */
 const READING_POST = /^\/_\/(?:records\/transactions|curves\/part|groups\/[^/]+\/offsets\/preview)$/;
 
 /** True for a request that is known to change nothing. */
@@ -104,12 +104,12 @@ export class Site {
       onClose: (run) => void this.#closing.push(run),
     };
     this.#mounts = MOUNTS.map((mount) => mount(this.#context));
-    // An address that no mount owns has the strictest rule.
+    // A path that no mount owns gets the strictest rule.
     const access = pageAccess(terminal, this.#context.bootstrapServers);
     this.#unknownPaths = { owns: () => true, access, handler: { answer: () => NOT_FOUND } };
   }
 
-  /** The findings of a new examination by the doctor. */
+  /** Runs the doctor, bypassing its cache. */
   async findings(): Promise<readonly Finding[]> {
     this.#diagnoses ??= new Diagnoses(this.#context);
     return (await this.#diagnoses.diagnosis(true)).findings;
@@ -130,7 +130,7 @@ export class Site {
       KafkaClient.create('admin', properties, clientEnvironment).then(
         (client) => (this.#isMetadataOnly ? setMetadataOnly(client) : client),
         (error) => {
-          // The name of the broker may be known later.
+          // The broker's host name may resolve later.
           this.#clients.delete(use);
           throw error;
         },
@@ -140,7 +140,7 @@ export class Site {
 
   async #clientOfController(): Promise<KafkaClient> {
     const client = await this.#sharedClient();
-    // The broker would keep the change, and make it long after the person was told that it failed.
+    // The broker would queue the change, and apply it long after the user saw it fail.
     if (!(await pollUntil(client.polling(ELECTION_MS, POLL_MS), () => hasController(this.#context))))
       throw new HttpError(503, NO_CONTROLLER);
     return client.forController;

@@ -1,10 +1,10 @@
-/** Translates the options of a start for the launcher of a cluster. */
+/** Translates startup options for the cluster launcher. */
 import type { NodeFlags } from '../../cluster/layout.ts';
 import type { ClusterPlan } from '../../cluster/spec/plan.ts';
 import type { SecurityChoice } from '../../security/setup/choice.ts';
 import { flagOf, START_OPTIONS, type StartOptions } from './table.ts';
 
-/** The parts of the protection that the user has named. */
+/** The security options that the user set explicitly. */
 export function securityOf({ users, noUsers, tls, acls }: StartOptions): Partial<SecurityChoice> {
   return {
     ...(noUsers === true && { users: [] }),

@@ -8,7 +8,7 @@ import type { NodeOptions } from '../start-node.ts';
 import { securityOf } from './cluster-plan.ts';
 import type { StartOptions } from './table.ts';
 
-/** The choices in which `ottla serve` and `startBroker` differ. */
+/** The settings in which `ottla serve` and `startBroker` differ. */
 interface OwnChoices extends Omit<NodeOptions, 'security'> {
   readonly security: Pick<AllowedWeakening, 'namesListeners' | 'wording'> &
     Pick<SecurityRequest, 'ownListener' | 'repeatedUsers'>;
@@ -19,7 +19,7 @@ export function otherHostsOf({ allowedHosts = [], containers }: StartOptions): r
   return containers === true ? [...allowedHosts, ...CONTAINER_HOSTS] : allowedHosts;
 }
 
-/** Gives the options of a start their effect on a node. Every node passes here, also that of a cluster. */
+/** Converts startup options to NodeOptions. Used for every node, including those of a cluster. */
 export function nodeOptionsOf(options: StartOptions, own: OwnChoices): NodeOptions {
   const { clusterId, directoryId, initialControllers, topics = [], noUsers = false, tls, acls } = options;
   const { ownListener, repeatedUsers, ...wording } = own.security;

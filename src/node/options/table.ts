@@ -1,6 +1,6 @@
 /**
- * The options of a start, each once. The command lines (`tools/ottla/start-options/start-options.ts`), the checks of the library
- * (`testing/options.ts`) and the arguments of a cluster's nodes (`cluster-plan.ts`) are made from this table.
+ * The single definition of all startup options. The CLI flags, the library's validation and the arguments of a
+ * cluster's nodes are generated from this table.
  */
 import type { Logger } from '../../base/logger.ts';
 import type { TopicSpec } from '../../configs/topic-spec.ts';
@@ -63,13 +63,13 @@ interface Details {
   readonly preset?: string;
   /** A switch that this option turns on. */
   readonly implies?: string;
-  /** True when a cluster remembers the option, and gives it to the `ottla serve` of each node. */
+  /** True when a cluster persists the option, and passes it to each node's `ottla serve`. */
   readonly isForNodes?: true;
   /** With OTTLA_USE, an option that a test relies on is rejected. One that does not change its result is ignored with a warning. */
   readonly withRealKafka?: 'refused' | 'ignored';
-  /** True when the library must not repeat a wrong value, because it may hold a password or a key. */
+  /** True when errors must not echo an invalid value, because it may hold a password or a key. */
   readonly mayBeSecret?: true;
-  /** Words that follow the library's error for a wrong value. */
+  /** Appended to the library's error for an invalid value. */
   readonly advice?: string;
 }
 
@@ -240,13 +240,13 @@ const TABLE = {
   /** The address of the registry's own ports. The image gives it, because `--host` would replace the listeners. */
   registryHost: option('text', '--schema-registry-host <host>', ['serve']),
   // Only the launcher of a cluster gives the remaining options, to its nodes.
-  /** Ports of the registry that are as open as the broker's PLAINTEXT listener. */
+  /** Registry ports with the security of the broker's PLAINTEXT listener. */
   openRegistryPorts: option('ports', '--open-schema-registry <port>', ['serve']),
   /** The directory of the cluster that this node belongs to. */
   clusterDir: option('text', '--cluster-dir <dir>', ['serve']),
-  /** The file with the nodes from which this one is cut off; see `watchFaultFile`. */
+  /** The file that lists the nodes from which this one is partitioned; see `watchFaultFile`. */
   cutsFile: option('text', '--faults <file>', ['serve']),
-  /** The present addresses of the controllers; they replace those in the metadata log. */
+  /** The current addresses of the controllers; they override those in the metadata log. */
   controllersAt: option('voters', '--controllers-at <id@host:port:directory-id,...>', ['serve']),
   /** The node never syncs, because the launcher removes its data. */
   unsynced: option('switch', '--unsynced', ['serve']),
@@ -256,7 +256,7 @@ const TABLE = {
 
 export type OptionName = keyof typeof TABLE;
 
-/** The options that a start was given. */
+/** The parsed startup options. */
 export type StartOptions = { readonly [Name in OptionName]?: Values[(typeof TABLE)[Name]['type']] };
 
 /** The options of a command line. `start-values.ts` reads the four that are still texts. */
@@ -278,7 +278,9 @@ export function flagOf({ flag }: StartOption): string {
   return flag.replace(/ .*/, '');
 }
 
-/** The given options that a real Kafka rejects or ignores. False, 0 and an empty list ask for nothing, so they do not count. */
+/**
+ * The options that are set, but rejected or ignored on an external cluster. False, 0 and an empty list count as unset.
+ */
 export function unfitForRealKafka(options: StartOptions, how: 'refused' | 'ignored'): [OptionName, StartOption][] {
   const asks = (value: unknown): boolean =>
     Boolean(typeof value === 'object' ? Object.keys(value ?? {}).length : value);

@@ -1,4 +1,7 @@
-/** A data directory remembers its protection, so that a start with forgotten options does not open it to everybody. */
+/**
+ * A data directory records which security features it was served with, so that a restart without those options does not
+ * expose it.
+ */
 import { join } from 'node:path';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { FileSystem } from '../../base/system/files/file-system.ts';
@@ -7,7 +10,7 @@ import { storageError } from '../../base/system/files/storage-error.ts';
 import type { BrokerView } from '../../broker/broker-view.ts';
 
 export interface Protection {
-  /** True when clients authenticate, with SASL or with a certificate: at some listener, and at all of them. */
+  /** True when clients must authenticate, with SASL or a certificate: on some listener, and on all of them. */
   readonly login: boolean;
   readonly loginEverywhere: boolean;
   readonly tls: boolean;
@@ -19,16 +22,18 @@ export interface SecurityState extends Protection {
   readonly nodePassword: string;
   /** The users that ottla has put into the metadata log. Users of kafka-configs are not among them. */
   readonly userNames: readonly string[];
-  /** True when Kafka's properties gave the protection, and not ottla's options. */
+  /** True when security was configured with Kafka properties rather than ottla's options. */
   readonly isByProperties: boolean;
 }
 
-/** The user's permission for a start with less protection. */
+/** The security features that the user has explicitly turned off. */
 export interface AllowedWeakening {
   readonly noUsers: boolean;
   readonly noTls: boolean;
   readonly noAcls: boolean;
-  /** True when the user has named the listeners. As in Kafka, properties may then change what properties gave. */
+  /**
+   * True when the user set `listeners`. As in Kafka, properties may then override security that properties configured.
+   */
   readonly namesListeners: boolean;
   /** Says whether messages name the flags of a command or the options of the library. */
   readonly wording: 'command' | 'library';
@@ -110,7 +115,7 @@ export function protectionOf(
   };
 }
 
-/** The protection that a directory remembers after a start. Only the user's word takes something away. */
+/** The security features to record after startup. A feature is dropped only when the user turned it off explicitly. */
 export function remembered(
   before: Protection | undefined,
   now: Protection,
@@ -127,8 +132,8 @@ export function remembered(
 }
 
 /**
- * Compares the protection of a start with that of the directory. Throws KafkaError INVALID_CONFIG when logins or ACLs are gone and the
- * user has not said so. Returns a warning for a smaller loss.
+ * Compares the configured security features with those recorded in the directory. Throws KafkaError INVALID_CONFIG when
+ * authentication or ACLs are missing without an explicit opt-out. Returns a warning for a lesser downgrade.
  */
 export function checkProtection(
   directory: string,

@@ -1,4 +1,7 @@
-/** The protection of a broker that `ottla serve` or `startBroker` starts. An open broker in an open directory loads no more than this. */
+/**
+ * Prepares security for a broker that `ottla serve` or `startBroker` starts. A broker that was never secured loads only
+ * this file.
+ */
 import { join } from 'node:path';
 import { SECURITY_FILE_NAMES } from '../../base/system/files/safe-removal.ts';
 import type { BrokerView } from '../../broker/broker-view.ts';
@@ -21,7 +24,10 @@ export interface SecurityRequest {
 
 export type SecurityEnvironment = Pick<BrokerEnvironment, 'fileSystem' | 'clock' | 'random'>;
 
-/** Returns undefined for a broker that has no protection and had none. Throws KafkaError INVALID_CONFIG or KAFKA_STORAGE_ERROR. */
+/**
+ * Returns undefined for a broker that is not secured and never was. Throws KafkaError INVALID_CONFIG or
+ * KAFKA_STORAGE_ERROR.
+ */
 export async function prepareSecurity(
   properties: ReadonlyMap<string, string>,
   request: SecurityRequest,
@@ -39,13 +45,13 @@ export async function prepareSecurity(
   return secureBroker(properties, request, environment);
 }
 
-/** The warning for a started broker that is less protected than its directory was; undefined when there is none. */
+/** The warning for a broker that is less secure than its data directory was before; undefined when there is none. */
 export function protectionWarning(
   { node, hasAcls }: BrokerView,
   secured: SecuredBroker | undefined,
 ): string | undefined {
   if (secured !== undefined) return secured.warning();
-  // A directory of Apache Kafka has no record of its protection, but only an authorizer stores ACLs.
+  // An Apache Kafka data directory has no security state file, but stored ACLs imply an authorizer.
   if (!hasAcls()) return undefined;
   return `${node.logDirs[0]} has ACLs, but this start has no authorizer, so anyone who can reach the port has full access`;
 }

@@ -1,4 +1,4 @@
-/** `--user`, `--tls` and `--acls` for a single broker. It is loaded only for a broker that is protected, or was before. */
+/** `--user`, `--tls` and `--acls` for a single broker. Loaded only for a broker that is or was secured. */
 import { join, resolve } from 'node:path';
 import { configError } from '../../base/kafka-error.ts';
 import { isForeignFile, OWN_FILE_MARK, OWNER_ONLY, SECURITY_FILE_NAMES } from '../../base/system/files/safe-removal.ts';
@@ -130,7 +130,10 @@ export function secureBroker(
   };
 }
 
-/** Removes the login from the files for clients. Tools that still use these files would be refused by an open listener. */
+/**
+ * Removes the credentials from the generated client config files, since a PLAINTEXT listener would reject tools that
+ * still use them.
+ */
 function openClientFiles(
   { view: { firstListener, bootstrapServers } }: BrokerServer,
   directory: string,
@@ -142,7 +145,7 @@ function openClientFiles(
   writeClientFiles(fileSystem, directory, { ...OPEN_ACCESS, bootstrapServers });
 }
 
-/** Makes the data directories that do not exist yet, for their owner alone. */
+/** Creates missing data directories with owner-only permissions. */
 function makePrivateDirectories({ fileSystem }: SecurityEnvironment, directories: readonly string[]): void {
   for (const directory of directories.filter((path) => !fileSystem.exists(path))) {
     try {
@@ -155,7 +158,7 @@ function makePrivateDirectories({ fileSystem }: SecurityEnvironment, directories
   }
 }
 
-// Another node would have another authority and another password for nodes.
+// Each node would generate its own CA and inter-node password.
 function checkIsAlone(properties: ReadonlyMap<string, string>): void {
   const hasOthers =
     listOf(properties.get('process.roles') ?? 'broker,controller').length < 2 ||

@@ -1,9 +1,9 @@
-/** The option `restore` of vitest and jest: hooks that give back all that a test or a file has changed. */
+/** The `restore` option for Vitest and Jest: hooks that undo all changes of a test or a file. */
 import { isAboutMissedRecords } from '../../control/findings.ts';
 import { warnProcess } from '../options.ts';
 import type { SuiteHelpers } from '../suite-helpers.ts';
 
-/** A return waits for work in flight, so it may take longer than a runner allows its hooks. */
+/** A restore waits for in-flight work, so it may exceed a runner's default hook timeout. */
 const HOOK_MARGIN_MS = 110_000;
 /** The longest delay of a timer. */
 const MAX_HOOK_MS = 0x7fffffff;
@@ -25,9 +25,9 @@ export interface Runner {
   currentTest(): Task | undefined;
 }
 
-/** These hooks are the first of a file, so they run before the user's own, and after these. */
+/** Registered first in a file, so they run before the user's setup hooks and after the user's teardown hooks. */
 export function addReturns(broker: SuiteHelpers, runner: Runner, timeoutMs: number): void {
-  // A return with seeds may wait twice.
+  // A restore with seeds may wait twice.
   const hookMs = Math.min(MAX_HOOK_MS, 2 * timeoutMs + HOOK_MARGIN_MS);
   const shown = new Set<string>();
   const restore = async (state: string | undefined, keepMembers: boolean, when: string): Promise<void> => {
@@ -53,7 +53,7 @@ export function addReturns(broker: SuiteHelpers, runner: Runner, timeoutMs: numb
     const [state, test] = [ofTest, runner.currentTest()];
     ofTest = undefined;
     const hasFailed = test?.result?.state === 'fail';
-    // The return makes the doctor forget, and a record that a group never got explains many failures.
+    // Report missed records now: they explain many failures, and the restore clears the doctor's history.
     for (const { sentence } of hasFailed ? (await broker.doctor().catch(() => [])).filter(isAboutMissedRecords) : [])
       warnProcess(`in the test "${test?.name}": ${sentence}`);
     await restore(state, !hasFailed, `after the test "${test?.name}"`);

@@ -1,4 +1,4 @@
-/** The brokers of a test run, in its main process. The workers reach them with the protocol of `control/remote.ts`. */
+/** Hosts the brokers of a test run in its main process. Workers reach them over HTTP with `sendOperation`. */
 import { createServer } from 'node:net';
 import { systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/errors.ts';
@@ -20,12 +20,12 @@ import type { RunOptions } from './suite.ts';
 
 interface BrokerFacts {
   readonly bootstrapServers: string;
-  /** Undefined when the broker has no page and no schema registry. */
+  /** Undefined when the broker has no web UI and no schema registry. */
   readonly url: string | undefined;
   readonly containers: Broker['containers'] | undefined;
   readonly caFile: string | undefined;
   readonly dataDir: string;
-  /** The mark of the run in the Kafka of OTTLA_USE. */
+  /** The marker that tags the run's topics on an external cluster (OTTLA_USE). */
   readonly mark: string | undefined;
   /** The options that the worker reads. */
   readonly options: RunOptions;
@@ -66,7 +66,7 @@ function operationsOfRun(broker: Broker, options: RunOptions): RunOperations {
 }
 
 export class RunHost {
-  /** The brokers by their user: a worker, or all files with the same options. */
+  /** The brokers by owner: a worker, or all files with the same options. */
   readonly #brokers = new Map<string, { readonly options: RunOptions; readonly broker: Promise<Broker> }>();
   readonly #projects = new Map<string, RunOptions>();
   readonly #optionsOf: (project: string) => RunOptions;
@@ -96,9 +96,10 @@ export class RunHost {
     this.#projects.set(project, options);
     const isShared = options.per === 'run';
     const worker = `worker ${query.get('worker')}`;
-    // `restore` empties a shared broker. If a runner ignores the project's wish for one worker, each worker gets its own.
+    // `restore` empties a shared broker. If the runner ignores the single-worker setting, each worker gets its own.
     const own = isShared ? `project ${project} ${options.restore ? worker : ''}` : worker;
-    // A real Kafka has each topic once, so its files run one after another, and each replaces the run of the last.
+    // An external cluster has one topic namespace, so files run serially, and each replaces the run of the previous
+    // one.
     const user = process.env['OTTLA_USE'] ? '' : own;
     const before = this.#brokers.get(user);
     if (before !== undefined && (operation !== 'start' || (isShared && before.options === options))) return before;

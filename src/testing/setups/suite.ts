@@ -1,4 +1,6 @@
-/** Brokers for all files of a test run. They run in its main process (`run-host.ts`); the worker of each file asks for one. */
+/**
+ * Brokers for all files of a test run. They run in its main process (`run-host.ts`); each file's worker requests one.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import { isMainThread } from 'node:worker_threads';
 import { systemClock } from '../../base/clock.ts';
@@ -45,7 +47,7 @@ export interface FileBroker extends SuiteHelpers {
   fail(api: string, errorName: string, options?: FaultOptions): Promise<void>;
 }
 
-/** The number of a project's options. The runner carries it from the project's settings to its test files. */
+/** The index of a project's options. The runner passes it from the project's settings to its test files. */
 export const PROJECT = 'OTTLA_SUITE_PROJECT';
 const OPTIONS = 'OTTLA_SUITE_OPTIONS';
 const PORT = 'OTTLA_SUITE_PORT';
@@ -77,8 +79,8 @@ function rememberedOptions(): Remembered {
 }
 
 /**
- * Keeps the options until the run starts, and returns their number. Runners load the settings of all projects earlier, in the
- * same process. Equal options get the same number, because vitest loads the root's settings again for each project.
+ * Stores the options until the run starts, and returns their index. Runners load the settings of all projects earlier,
+ * in the same process. Equal options get the same index, because Vitest reloads the root's settings for each project.
  */
 export function rememberOptions({ seed, ...options }: RunOptions): string {
   const { per = 'file', restore = false, restoreTimeoutMs = 0 } = options;
@@ -87,7 +89,7 @@ export function rememberOptions({ seed, ...options }: RunOptions): string {
     throw new Error(`restore must be true or false, received ${JSON.stringify(restore)}`);
   if (!Number.isInteger(restoreTimeoutMs) || restoreTimeoutMs < 0 || restoreTimeoutMs > NO_LIMIT_MS)
     throw new Error(`restoreTimeoutMs must be a whole number of milliseconds, received ${shown(restoreTimeoutMs)}`);
-  // A seed may be larger than a variable, and JSON would change its bytes.
+  // The seed is left out: it may be too large for an environment variable, and JSON would change its bytes.
   process.env[OPTIONS] = JSON.stringify(options);
   const whole: RunOptions = { ...JSON.parse(process.env[OPTIONS]), ...(seed !== undefined && { seed }) };
   const remembered = rememberedOptions();
@@ -96,7 +98,10 @@ export function rememberOptions({ seed, ...options }: RunOptions): string {
   return String(index === -1 ? remembered.all.push(whole) - 1 : index);
 }
 
-/** Finds a project's options. Those of the last call serve settings that lost the number, or that another process has loaded. */
+/**
+ * Finds a project's options. Falls back to those of the last call when the settings lost the index, or another process
+ * loaded them.
+ */
 function optionsOf(project: string): RunOptions {
   const { all, last = optionsInVariable() } = rememberedOptions();
   if (project !== '') return all[Number(project)] ?? last;
@@ -110,7 +115,9 @@ function optionsInVariable(): RunOptions {
   return JSON.parse(process.env[OPTIONS] ?? '{}');
 }
 
-/** True when files would disturb each other: they share the topics of a real Kafka, or a broker that each test empties. */
+/**
+ * True when files would interfere: they share the topics of an external cluster, or a broker that each test empties.
+ */
 export function needsTurns({ per, restore }: RunOptions): boolean {
   return Boolean(process.env['OTTLA_USE']) || (per === 'run' && restore === true);
 }

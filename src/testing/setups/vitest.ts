@@ -30,7 +30,7 @@ export function ottla(options: RunOptions = {}): VitestPlugin {
       for (const inline of test.projects ?? []) {
         if (typeof inline === 'object') inline.plugins = [...(inline.plugins ?? []), { name: 'ottla:own-server' }];
       }
-      // The root's plugin comes before the project's own one, which then replaces the number of the options.
+      // The root's plugin runs before the project's own, which then overrides the options index.
       const present = [test.setupFiles].flat();
       return {
         test: {

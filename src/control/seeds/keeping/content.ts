@@ -1,4 +1,4 @@
-/** Tells if a single broker holds the same as it did at an earlier time. */
+/** Detects whether a single broker's data has changed since an earlier time. */
 import type { StateView } from '../../../broker/operations.ts';
 import { digestOf } from '../../states/state.ts';
 

@@ -1,6 +1,6 @@
 /**
- * The contents of seeds, as files in the directory of the broker. Each has the digest of its content in its name, so it never changes.
- * A seed is checked and written from these copies, and so is each reseed: what happens to the user's files meanwhile does not matter.
+ * Immutable, content-addressed copies of seed files in the broker's data directory. Seeds and reseeds are validated and
+ * written from these copies, so later changes to the user's files have no effect.
  */
 import { createHash } from 'node:crypto';
 import { closeSync, openSync } from 'node:fs';
@@ -19,12 +19,15 @@ import { pathIn, type RememberedSeed, readMemory } from './memory.ts';
 
 const COPY_CHUNK_BYTES = 256 * 1024;
 
-/** `json` has the texts of a seed, and `records` is a file of records. `held` is empty, and says that a state needs the copy. */
+/**
+ * `json` holds a seed's source texts, and `records` a records file. `held` is an empty marker that pins the copy for a
+ * snapshot.
+ */
 export function copyPathOf(target: Target, digest: string, kind: 'json' | 'records' | 'held'): string {
   return pathIn(target, `${SEED_COPY_PREFIX}${digest}.${kind}`);
 }
 
-/** Creates an empty file that only this account can read. */
+/** Creates an empty file that only its owner can read. */
 export function createPrivateFile(path: string): void {
   closeSync(openSync(path, 'w', OWNER_ONLY));
 }
@@ -81,7 +84,7 @@ function removeUnused(target: Target, digests: readonly string[]): void {
   }
 }
 
-/** Removes the copies of some seeds, unless the memory or a state needs them. */
+/** Removes the copies of the given seeds, unless the seed store or a snapshot references them. */
 export function dropCopies(target: Target, seeds: readonly RememberedSeed[]): void {
   removeUnused(
     target,
@@ -89,13 +92,16 @@ export function dropCopies(target: Target, seeds: readonly RememberedSeed[]): vo
   );
 }
 
-/** Keeps the copies of some seeds for good, because a state names them. */
+/** Pins the copies of the given seeds permanently, because a snapshot references them. */
 export function holdCopies(target: Target, seeds: readonly RememberedSeed[]): void {
   const paths = seeds.flatMap(({ source }) => digestsOf(source)).map((digest) => copyPathOf(target, digest, 'held'));
   for (const path of paths) if (!disk.exists(path)) createPrivateFile(path);
 }
 
-/** Runs work with a seed in the directory. Afterwards the copies stay only if the memory has the seed. Throws KafkaError. */
+/**
+ * Copies a seed to the data directory and runs an action. The copies are then removed unless the seed store references
+ * them. Throws KafkaError.
+ */
 export async function withCopies<T>(
   target: Target,
   source: SeedSource,
@@ -129,7 +135,7 @@ export async function withCopies<T>(
   }
 }
 
-/** Parses a remembered seed. Throws KafkaError. */
+/** Parses a stored seed. Throws KafkaError. */
 export async function openSeed(target: Target, source: RememberedSeed['source']): Promise<ParsedSeed> {
   if (!('digest' in source)) return parseSource(source);
   const { name, digest, copies } = source;

@@ -1,4 +1,7 @@
-/** Recognizes the seeds in a directory of release 0.3.0. It kept the text of each named file in the memory, also that of records. */
+/**
+ * Recognizes seeds in a data directory of release 0.3.0, which stored every referenced file inline in the seed store,
+ * records files included.
+ */
 import { dirname } from 'node:path';
 import { readTextFile, TextError } from '../../../base/text/decode.ts';
 import type { Target } from '../../target.ts';
@@ -7,7 +10,7 @@ import { digestOf, type KeptSource, type SeedSource } from '../source.ts';
 import { copyPathOf } from './copies.ts';
 import { type RememberedSeed, readMemory, writeMemory } from './memory.ts';
 
-/** @param textOf gives the present text of a file that the seed names */
+/** @param textOf returns the current text of a file that the seed references */
 function isUnchanged({ origin, source }: RememberedSeed, text: string, textOf: (name: string) => string | undefined) {
   if (origin === 'topics' || 'digest' in source || source.text !== text) return false;
   return Object.entries(source.files ?? {}).every(([name, content]) => textOf(name) === content);
@@ -22,7 +25,9 @@ function textOfFile(path: string, cwd?: string): string | undefined {
   }
 }
 
-/** A seed with files of records has another digest today. So its entry gets the present form, and then counts as the same seed. */
+/**
+ * Seeds with records files now have a different digest, so a legacy entry is converted in order to match the same seed.
+ */
 export function adoptEarlier(target: Target, { text, files = {} }: SeedSource, kept: KeptSource): void {
   const textOf = (name: string): string | undefined => {
     const copy = Object.hasOwn(kept.copies, name) ? kept.copies[name] : undefined;
@@ -34,7 +39,10 @@ export function adoptEarlier(target: Target, { text, files = {} }: SeedSource, k
     writeMemory(target, { seeds: seeds.map((seed) => (seed === old ? { ...seed, source: kept } : seed)), shapes });
 }
 
-/** True when that release has written the whole of this seed to a directory. The seed need not be one that can be read today. */
+/**
+ * True when release 0.3.0 has written this seed completely to a directory. The seed need not be valid for the current
+ * parser.
+ */
 export function isWrittenEarlier(directory: string, { text, path }: SeedSource, cwd: string): boolean {
   const textOf = (name: string) => textOfFile(name, path === undefined ? cwd : dirname(path));
   const { seeds } = readMemory({ folder: () => directory });

@@ -1,9 +1,10 @@
 /**
- * The seeds that a broker or cluster has got. They are in a file of its directory, so they outlast a restart and every broker of a
- * cluster finds them. A topic would show up in the tests, and retention or a user could empty it.
+ * The seed store: the seeds that a broker or cluster has received. It is a file in the data directory, so it survives a
+ * restart and all brokers of a cluster share it. A topic would be visible to tests, and retention or a user could empty
+ * it.
  *
- * The first line of the file has the whole memory, and each further line has a change. So a seed costs the same after any number of
- * others. The file is written anew when it has as many changes as its first line has seeds.
+ * The first line is a full snapshot and each further line a change, so adding a seed has constant amortized cost. The
+ * file is rewritten when it has as many changes as the snapshot has seeds.
  */
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -16,13 +17,13 @@ import { digestOf, type KeptSource, type SeedSource } from '../source.ts';
 
 const MAX_KNOWN_FILES = 8;
 
-/** The topics and groups of a seed that are written, or were. */
+/** The names of a seed's topics and groups. */
 export interface SeedParts {
   readonly topics: readonly string[];
   readonly groups: readonly string[];
 }
 
-/** A seeding that has begun. The ends of the partitions before it tell how far it has come. */
+/** A seeding in progress. The end offsets from before it began show how far it got. */
 export interface Progress extends SeedParts {
   /** The end offsets by `topic-partition`; a missing one is 0. */
   readonly ends: Readonly<Record<string, number>>;
@@ -33,9 +34,9 @@ export interface Progress extends SeedParts {
 export interface RememberedSeed {
   /** `topics` is the library's option of this name. */
   readonly origin: 'topics' | 'start' | 'call';
-  /** That option, and the seeds in directories of release 0.3.0, have their text here. */
+  /** Inline text for that option and for seeds stored by release 0.3.0; otherwise a reference to stored copies. */
   readonly source: KeptSource | SeedSource;
-  /** The parts that this seed and its earlier versions have written. */
+  /** The topics and groups that this seed and its earlier versions have written. */
   readonly written?: SeedParts | undefined;
   readonly unfinished?: Progress | undefined;
 }
@@ -50,14 +51,14 @@ export interface TopicShape {
 
 export interface SeedMemory {
   readonly seeds: readonly RememberedSeed[];
-  /** The seeded topics as they were after their seeding. */
+  /** The partition counts, replication factors and configs of the topics right after seeding. */
   readonly shapes: readonly TopicShape[];
 }
 
 export interface SeedChange {
   /** The seed whose earlier versions are removed. */
   readonly like: Pick<RememberedSeed, 'origin' | 'source'>;
-  /** The seed that takes their place. */
+  /** The replacement. */
   readonly by?: RememberedSeed | undefined;
   readonly shapes?: readonly TopicShape[];
 }
@@ -88,7 +89,7 @@ export function isVersionOf({ origin, source }: SeedChange['like']): (other: Rem
       digestOf(other.source) === digest);
 }
 
-/** The seed after some of its parts are written. */
+/** Marks topics and groups of a seed as written. */
 export function withWritten({ origin, source, written }: RememberedSeed, parts: SeedParts): RememberedSeed {
   const both = (name: keyof SeedParts): string[] => [...new Set([...(written?.[name] ?? []), ...parts[name]])];
   return { origin, source, written: { topics: both('topics'), groups: both('groups') } };
@@ -111,7 +112,7 @@ function stampOf(path: string): string | undefined {
 function readFile(path: string, stamp: string): KnownFile {
   const [whole, ...changes] = nodeFileSystem.readFile(path).toString().trimEnd().split('\n').map(parseObject);
   const { seeds, shapes } = whole ?? {};
-  // A kill may have cut the last change short.
+  // A kill may have left the last line truncated.
   const isCut = changes.length > 0 && changes.at(-1) === undefined;
   if (isCut) changes.pop();
   if (!Array.isArray(seeds) || !Array.isArray(shapes) || changes.some((change) => change?.['like'] === undefined))
@@ -139,7 +140,7 @@ export function readMemory(target: Pick<Target, 'folder'>): SeedMemory {
   return present(pathIn(target)).memory;
 }
 
-/** Replaces the whole memory. */
+/** Rewrites the whole store. */
 export function writeMemory(target: Target, memory: SeedMemory, isSynced = true): void {
   const path = pathIn(target);
   const fileSystem = isSynced ? nodeFileSystem : ephemeralFileSystem;
@@ -148,7 +149,7 @@ export function writeMemory(target: Target, memory: SeedMemory, isSynced = true)
   else if (fileSystem.exists(path)) fileSystem.remove(path);
 }
 
-/** Puts a seed in the place of its earlier versions. It works within one turn, so no other call of this process comes between. */
+/** Replaces the earlier versions of a seed. Synchronous, so no other call in this process can interleave. */
 export function changeMemory(target: Target, change: SeedChange): void {
   const path = pathIn(target);
   const { memory: before, room } = present(path);

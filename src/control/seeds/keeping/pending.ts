@@ -1,6 +1,6 @@
 /**
- * The note of a seed, reseed or restore that has begun and not ended. It is a file in the directory of the broker or cluster, so the next
- * start finds it after a kill. The time of the file's last change is kept a little ahead, and tells until when the work may have gone on.
+ * The marker file of a seed, reseed or restore in progress. It is in the data directory, so the next startup finds it
+ * after a kill. Its mtime is a heartbeat, kept slightly in the future: an upper bound on when the operation last wrote.
  */
 
 import { existsSync, statSync, truncateSync, utimesSync, writeFileSync } from 'node:fs';
@@ -18,38 +18,42 @@ import type { Target } from '../../target.ts';
 const FILE_NAME = `${STATE_FILE_PREFIX}pending.json`;
 const TOUCH_MS = 100;
 const AHEAD_MS = 500;
-/** The note has room for {@link Pending.left}, because a full disk may give it no more. */
+/** Reserves space for {@link PendingMarker.left}, because the file may be unable to grow on a full disk. */
 const SPARE = ' '.repeat(40);
 
 export interface PendingRestore {
   readonly kind: 'restore';
+  /** The name of the snapshot. */
   readonly state: string;
-  /** The names of the topics before the restore. Any other topic came later, and is not its business. */
+  /** The topics that existed before the restore. Topics created later are left alone. */
   readonly present: readonly string[];
   /** The topics to empty and to seed; undefined for all. */
   readonly only: readonly string[] | undefined;
 }
 
-/** A seed has its progress in the memory of seeds. */
+/** A seed's progress is in the seed store. */
 export type Work = { readonly kind: 'seed' } | { readonly kind: 'reseed'; readonly schemas: boolean } | PendingRestore;
 
 export interface Pending {
-  /** Undefined when the note is damaged. */
+  /** The operation; undefined when the marker is corrupt. */
   readonly work: Work | undefined;
-  /** The process that does the work, or did it. */
+  /** The process that runs or ran the operation. */
   readonly pid: number;
-  /** The work has written nothing after this time. */
+  /** The operation wrote nothing after this time. */
   readonly untilMs: number;
-  /** Set when a broker has outlived the work: the digest of the content that the work has left, or null when that is unknown. */
+  /**
+   * Set when a broker kept running after the operation failed: the digest of its data at that point, or null when
+   * unknown.
+   */
   readonly left?: string | null | undefined;
 }
 
-/** Each start asks this, and loads the code of seeds only for a yes. */
+/** Checked on every startup, so that the seeding code is loaded only when needed. */
 export function hasPending(directory: string | undefined): boolean {
   return directory !== undefined && existsSync(join(directory, FILE_NAME));
 }
 
-/** The directory of OTTLA_USE has no next start. */
+/** An external cluster (OTTLA_USE) has no marker, because its run directory is never reused. */
 function pathOf({ folder, use }: Target): string | undefined {
   return folder === undefined || use !== undefined ? undefined : join(folder(), FILE_NAME);
 }
@@ -62,7 +66,7 @@ export function readPending(target: Target): Pending | undefined {
   return { work, pid, left, untilMs: stats.mtimeMs };
 }
 
-/** The sentence about work that stays broken off. */
+/** The message for an interrupted operation that is not resumed. */
 export function unfinishedText({ work }: Pending, cause?: string): string {
   const why = cause === undefined ? '' : ` It cannot be finished now: ${cause.replace(/\.$/, '')}.`;
   const remedy = 'To replace all records with the seeds, run ottla clear --reseed, which needs --allow-control';
@@ -76,7 +80,10 @@ export function dropPending(target: Target): void {
   if (path !== undefined && existsSync(path)) nodeFileSystem.remove(path);
 }
 
-/** Notes that clients are served while a reseed or restore stays unfinished. A later start must not undo what they do. */
+/**
+ * Records that the broker serves clients while a reseed or restore is unfinished, so that a later startup does not undo
+ * their writes.
+ */
 export function noteOutlived(target: Target, left: string | null): void {
   const [path, pending] = [pathOf(target), readPending(target)];
   if (path === undefined || pending?.work === undefined || pending.work.kind === 'seed') return;
@@ -84,12 +91,15 @@ export function noteOutlived(target: Target, left: string | null): void {
   try {
     writeFileSync(path, text.padEnd(statSync(path).size), { flag: 'r+' });
   } catch {
-    // No start acts on a damaged note.
+    // Startup never resumes from a corrupt marker.
     truncateSync(path);
   }
 }
 
-/** Does the same after a failure. A single broker that is stopping serves nobody any more, so that counts like a kill. */
+/**
+ * Like {@link markBrokerContinued}, after a failure. A single broker that is shutting down serves no more clients, so
+ * that counts as a kill.
+ */
 export async function noteFailure(target: Target): Promise<void> {
   const [broker] = target.kind === 'broker' ? target.brokers() : [];
   if ((await broker?.operations.condition().catch(() => undefined))?.isStopping) return;
@@ -99,8 +109,10 @@ export async function noteFailure(target: Target): Promise<void> {
 }
 
 /**
- * Runs the steps of some work under its note, which stays when they fail. Throws KafkaError before them when it cannot be written.
- * @param needsNote false for work without seeds, which then goes on. It may make room on a full disk.
+ * Runs an operation under its marker, which remains on failure. Throws KafkaError up front when the marker cannot be
+ * written.
+ * @param needsMarker false for an operation without seeds, which then runs anyway, since it may free space on a full
+ *   disk
  */
 export async function withPending<T>(
   { target, clock }: Session,
@@ -110,7 +122,7 @@ export async function withPending<T>(
 ): Promise<T> {
   const path = pathOf(target);
   if (path === undefined) return steps();
-  // Suites restore after each test, and their states are not synced either.
+  // No fsync otherwise: suites restore after each test, and snapshots are not synced either.
   const fileSystem = work.kind === 'reseed' ? nodeFileSystem : ephemeralFileSystem;
   try {
     fileSystem.writeFileAtomically(path, JSON.stringify({ work, pid: process.pid }) + SPARE, OWNER_ONLY);
@@ -139,7 +151,7 @@ export async function withPending<T>(
     return result;
   } catch (error) {
     timer?.cancel();
-    // The error of the work is the one that the caller must see.
+    // Do not mask the operation's error.
     await noteFailure(target).catch(() => {});
     touch(0);
     throw error;

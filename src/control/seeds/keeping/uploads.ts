@@ -1,4 +1,4 @@
-/** Files of records that arrive by HTTP, piece by piece. The seed that names one takes it. */
+/** Records files uploaded over HTTP in chunks. The seed that references an upload consumes it. */
 import { messageOf } from '../../../base/errors.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { nodeFileSystem as disk } from '../../../base/system/files/file-system.ts';
@@ -11,7 +11,7 @@ import { createPrivateFile } from './copies.ts';
 import { pathIn } from './memory.ts';
 
 const ENDING = '.upload';
-/** The sender of an upload that has not grown for so long has gone. */
+/** An upload that has not grown for this long is abandoned. */
 const ABANDONED_MS = 3_600_000;
 
 function pathOf(target: Target, id: string): string {
@@ -29,7 +29,7 @@ function removeAbandoned(target: Target, nowMs: number): void {
   }
 }
 
-/** Adds bytes at the end of an upload, and returns its size. The position 0 begins it anew. Throws KafkaError. */
+/** Appends to an upload, and returns its new size. Position 0 restarts it. Throws KafkaError. */
 export function addPiece(target: Target, id: string, position: string, bytes: Buffer, nowMs: number): number {
   const path = pathOf(target, id);
   const sizeBytes = position !== '0' && disk.exists(path) ? disk.fileSizeBytes(path) : 0;
@@ -59,7 +59,7 @@ export function addPiece(target: Target, id: string, position: string, bytes: Bu
   }
 }
 
-/** Runs work with uploads, whose ids are given by the names of their files. It removes those that the work has not taken. */
+/** Runs an action with uploads, given as file name to upload id. Removes those that the action did not consume. */
 export async function withUploads<T>(
   target: Target,
   ids: Readonly<Record<string, string>>,

@@ -1,4 +1,4 @@
-/** Reads a file of records piece by piece. */
+/** Reads a records file in chunks. */
 import { sleep, systemClock } from '../../../base/clock.ts';
 import { nodeFileSystem } from '../../../base/system/files/file-system.ts';
 
@@ -9,7 +9,9 @@ export const TOO_MANY_BYTES =
 /** A file on the disk, or the text of one that came through a pipe or in a request. */
 export type FileContent = { readonly path: string } | { readonly text: string };
 
-/** Each chunk is a new buffer. Between two of them, the broker in this process serves its clients. */
+/**
+ * Each chunk is a new buffer. Yields to the event loop between chunks, so that an in-process broker stays responsive.
+ */
 export async function* chunksOf(content: FileContent, chunkBytes: number): AsyncGenerator<Buffer, void> {
   const bytes = 'text' in content ? Buffer.from(content.text) : undefined;
   const file = 'path' in content ? nodeFileSystem.open(content.path, 'read') : undefined;

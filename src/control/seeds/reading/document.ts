@@ -11,11 +11,14 @@ import { atPlace, INVISIBLE, seedError, startOf, type Warnings } from './place.t
 
 const MAX_YAML_LENGTH = 4 * 1024 * 1024;
 export const TO_A_FILE = 'put the records of a large seed into a file of JSON lines, and name that in recordsFile';
-/** Such a character as indentation, or after a dash or a colon. */
+/** An invisible character used as indentation, or after a dash or a colon. */
 const IN_PLACE_OF_SPACE = new RegExp(`(?:^[ -]*|:)(${INVISIBLE.source})`, 'm');
 /** The start of a text that is meant as JSON. Block YAML begins otherwise. */
 const START_OF_JSON = /^[\s\u200b-\u200f\u2060]*(?:(?:#.*|---)\n\s*){0,100}[[{/]/;
-/** A word without quotes that is no text with its quotes missing: a comment, values without a comma, or a value of another language. */
+/**
+ * Unquoted scalars that are not just strings without quotes: comments, values without a comma, or literals of another
+ * language.
+ */
 const NO_TEXT = [
   /\n|"|(?<!:\/?)\/\/|(?:^|[\s\d])\/\*|\*\/$|\s'/,
   /^(?:true|false|null|-?\d[\d.e+-]*)(?:\s+(?:true|false|null|-?\d[\d.e+-]*))+$/i,
@@ -46,7 +49,7 @@ async function yamlTree(text: string, file: string | undefined, onTree: (tree: T
   return first ?? { kind: 'plain', line: 1, text: '' };
 }
 
-/** Reads broken JSON as YAML if that can only give what its writer meant, because nothing but quotes is missing. */
+/** Parses invalid JSON as YAML when that is unambiguous, because only quotes are missing. */
 async function withMissingQuotes(text: string, file: string): Promise<Tree | undefined> {
   let maps = 0;
   let hasGap = false;
@@ -92,7 +95,7 @@ async function treeOf(text: string, file: string | undefined, warnings: Warnings
   }
 }
 
-/** Adds the first character that stands in the place of a space to an error of a seed in YAML. It is often the cause. */
+/** Extends a YAML seed's error with the first invisible character used instead of a space, which is often the cause. */
 export function withInvisibleCause(error: unknown, text: string): unknown {
   const found = error instanceof KafkaError && !START_OF_JSON.test(text) ? IN_PLACE_OF_SPACE.exec(text) : null;
   if (found === null || !(error instanceof KafkaError)) return error;

@@ -7,7 +7,7 @@ import { type Place, seedError, startOf } from './place.ts';
 
 const JSON_WORD = /^(?:true|false|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][-+]?\d+)?)$/;
 const BYTES = bytes('The text of !!binary.');
-/** Kafka's protocol has no longer strings. */
+/** The maximum length of a string in the Kafka protocol. */
 const MAX_NAME_BYTES = 32_767;
 
 /** "did you mean", or else all names. */
@@ -17,7 +17,10 @@ export function hintFor(word: string, known: readonly string[]): string {
   return known.length === 0 || known.length > 12 ? '' : `; there are ${known.join(', ')}`;
 }
 
-/** A value of a seed with its place. Each method reads it as one type, or throws KafkaError INVALID_REQUEST. */
+/**
+ * A node of a seed document with its source location. Each method reads it as one type, or throws KafkaError
+ * INVALID_REQUEST.
+ */
 export class Field {
   readonly #tree: Tree;
   readonly place: Place;
@@ -27,7 +30,7 @@ export class Field {
     this.place = place;
   }
 
-  /** The same value, whose errors name a topic. So do those of its parts. */
+  /** A copy whose errors, and those of its children, name the topic. */
   inTopic(topic: string): Field {
     return new Field(this.#tree, { ...this.place, topic });
   }
@@ -121,7 +124,9 @@ export class Field {
     return text;
   }
 
-  /** A scalar as the whole number or the flag that it spells, also in quotes. Any other value stays, for a schema to reject. */
+  /**
+   * A scalar, quoted or not, as an integer or boolean. Any other value is returned unchanged, for a schema to reject.
+   */
   get literal(): unknown {
     const text = 'text' in this.#tree && this.kind !== 'binary' ? this.#tree.text : '';
     if (/^(?:true|false)$/i.test(text)) return text.toLowerCase() === 'true';
@@ -133,7 +138,9 @@ export class Field {
     return 'text' in this.#tree ? this.#tree.text.replaceAll(/\s/g, '') : this.#tree;
   }
 
-  /** Checks the value, or the input that was made of it, with a schema of the calls. The error names the wrong part. */
+  /**
+   * Validates the value, or an input derived from it, against a valibot schema. The error points to the invalid child.
+   */
   as<T>(schema: v.GenericSchema<unknown, T>, input = this.literal): T {
     const { issues, output } = v.safeParse(schema, input);
     if (issues === undefined) return output;
@@ -150,7 +157,7 @@ export class Field {
     return Buffer.from('text' in this.#tree ? this.text() : this.json());
   }
 
-  /** JSON without blanks. A scalar without quotes is a string, unless JSON has a number or a word that is written so. */
+  /** Compact JSON. An unquoted scalar becomes a string unless it is a JSON number or literal. */
   json(tree = this.#tree): string {
     if (tree.kind === 'list') return `[${tree.items.map((item) => this.json(item)).join()}]`;
     if (tree.kind === 'map') {

@@ -3,7 +3,7 @@ import type { JsonError } from '../../../base/text/json-reader.ts';
 import { startOf } from './place.ts';
 
 const SHOWN_LENGTH = 30;
-/** The part of a string before its first mistake. */
+/** The valid prefix of a JSON string. */
 const GOOD_START = /^"(?:[ !#-[\]-\uffff]|\\["\\/bfnrt]|\\u[0-9a-fA-F]{4})*/;
 /** A pattern would overflow its stack in a long string. */
 const MAX_SEARCHED = 10_000;
@@ -18,7 +18,7 @@ function stringMistake(rest: string): string {
   return `${string} has ${character === '\t' ? 'a tab, which JSON writes as \\t' : characterName(character)}`;
 }
 
-/** Says what is wrong with JSON, for a person who looks at the line of the error. */
+/** Describes a JSON syntax error for the user. */
 export function jsonMistake(text: string, { mistake, message }: JsonError): string {
   if (mistake === undefined) return message;
   const rest = text.slice(mistake.position);

@@ -1,4 +1,4 @@
-/** Gets a seed from the disk or from a program, and keeps the last parsed ones for reseeds. */
+/** Loads a seed from a file or an object, and caches the most recently parsed ones for reseeds. */
 import { dirname, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { KafkaError } from '../../../base/kafka-error.ts';
@@ -14,10 +14,10 @@ import { recordsOf } from './records-file.ts';
 
 export const MAX_CHARACTERS = 64 * 1024 * 1024;
 const MAX_KEPT = 8;
-/** So many records of a file are checked before a broker starts. The check of all comes with the plan. */
+/** This many records per file are validated before a broker starts. The rest are validated during planning. */
 const FIRST_RECORDS = 1000;
 
-/** The parsed seeds, by the digest of their texts and their name. Each use brings its own files of records. */
+/** Parsed seeds by content digest and name. Records files are resolved again on each use. */
 const kept = new Map<string, ParsedSeed>();
 
 const keyOf = (source: SeedSource): string => `${contentDigest(source)} ${source.name}`;
@@ -28,7 +28,7 @@ function keep(key: string, seed: ParsedSeed): ParsedSeed {
   return seed;
 }
 
-/** Counts each use of a file, because an alias can name it many times. */
+/** Enforces the size limits. Every reference to a file counts, because a YAML alias can repeat it. */
 function limited(files: NamedFiles): NamedFiles {
   let [characters, bytes] = [0, 0];
   const count = (text: string): string => {
@@ -91,7 +91,7 @@ async function checkFirstRecords({ topics }: ParsedSeed): Promise<void> {
 }
 
 /**
- * Paths in a file start at its directory, and those in an object at `cwd`. Throws KafkaError INVALID_REQUEST.
+ * Relative paths resolve against the seed file's directory, or `cwd` for an object. Throws KafkaError INVALID_REQUEST.
  * @param checkSize may reject the seed before its text is parsed
  */
 export async function loadSeed(

@@ -1,4 +1,4 @@
-/** Reads the text of a seed, and checks all that needs no broker. */
+/** Parses a seed, with all validation that needs no broker. */
 
 import { dirname, isAbsolute, join } from 'node:path';
 import * as v from 'valibot';
@@ -24,9 +24,12 @@ import type { RecordsFile } from './records-file.ts';
 import { earlierTypeOf, isBareName, schemaTypeOf } from './schema-type.ts';
 
 const MAX_REPLICAS = 0x7fff;
-/** The least that a record in the text of a seed needs while it is read. */
+/** The minimum heap that an inline record needs during parsing. */
 const RECORD_HEAP_BYTES = 900;
-/** A step reads this many records, topics, schemas or groups. Long records count as several. */
+/**
+ * The number of records, topics, schemas or groups parsed between yields to the event loop. Long records count as
+ * several.
+ */
 const PARTS_A_STEP = 250;
 const BYTES_A_PART = 512;
 const TOPIC_NAME = /^(?!\.\.?$)[a-zA-Z0-9._-]{1,249}$/;
@@ -40,9 +43,9 @@ export interface ParsedTopic {
   readonly replicationFactor: number | undefined;
   readonly configs: Readonly<Record<string, string>>;
   readonly message: string | undefined;
-  /** `field` has its name as it is written. */
+  /** `field` holds the file name as written in the seed. */
   readonly file: (RecordsFile & { readonly field: Field }) | undefined;
-  /** The records in the text of the seed. They come after those of the file. */
+  /** The inline records. They follow those of the file. */
   readonly records: readonly ParsedRecord[];
 }
 
@@ -50,7 +53,10 @@ export interface ParsedSchema {
   readonly place: Place;
   readonly subject: string;
   readonly type: string;
-  /** Another type that release 0.3.0 has guessed. It counts if the subject has the schema in that type. */
+  /**
+   * The type that release 0.3.0 inferred, if different. It is used when the subject already has the schema with that
+   * type.
+   */
   readonly earlierType?: string | undefined;
   readonly text: string;
   readonly references: readonly { name: string; subject: string; version: number | undefined }[];
@@ -78,7 +84,7 @@ export interface ParsedSeed {
   readonly warnings: readonly string[];
 }
 
-/** The files that a seed names. Both methods throw an Error with the cause. */
+/** Resolves the files that a seed references. Both methods throw an Error with the cause. */
 export interface NamedFiles {
   /** The text of a schema, with `\n` as line ends. */
   text(name: string, shownName: string): string;
@@ -134,7 +140,7 @@ function countOf(field: Field | undefined, max?: number): number | undefined {
     : field.as(wholeNumber('A count.', 1, max));
 }
 
-/** The records in the text of a seed are all in the heap. Too many would end the process, which may be the broker. */
+/** Inline records are all held in the heap. Too many would crash the process, which may be the broker. */
 async function checkRoom(topics: readonly Field[]): Promise<void> {
   const maxRecords = Math.floor((await heapLimit()).maxBytes / RECORD_HEAP_BYTES);
   let count = 0;
@@ -184,7 +190,7 @@ export function checkPartition(
 function guessedType(entry: Field, fileName: string, text: string, warnings: Warnings): string {
   const type = schemaTypeOf(fileName, text);
   const subject = fileName || 'the schema';
-  // Release 0.3.0 has taken these, such as `properties` beside Avro's `doc`.
+  // Release 0.3.0 accepted these, such as `properties` next to Avro's `doc`.
   if (type === 'unclear' && earlierTypeOf(fileName, text) === 'JSON') return 'JSON';
   if (type === 'unclear') throw entry.error(`: ${subject} does not show its type; add type: AVRO or type: JSON`);
   if (type !== 'either') return type;
@@ -296,7 +302,7 @@ function* readParts(
   return { topics, schemas, groups, warnings: warnings.all };
 }
 
-/** Throws KafkaError with the file, the line and the field. A large seed takes many turns of the event loop. */
+/** Throws KafkaError with the file, line and field. Yields to the event loop while parsing a large seed. */
 export async function parseSeed({ text, name: file }: SeedSource, files: NamedFiles): Promise<ParsedSeed> {
   const warnings = new Warnings();
   const lines = text.replaceAll(/\r\n?/g, '\n');

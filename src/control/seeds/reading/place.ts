@@ -8,7 +8,7 @@ const MAX_WARNINGS = 10;
 /** The characters that look like a space, or like nothing. */
 export const INVISIBLE = /[\u0085\u00a0\u00ad\u1680\u180e\u2000-\u200f\u2028-\u202f\u205f-\u2069\u3000\ufeff]/;
 
-/** A place in a seed. A seed that is no file has only the field. */
+/** A location in a seed. For a seed that is not a file, only `field` applies. */
 export interface Place {
   readonly file: string | undefined;
   readonly line: number;
@@ -22,7 +22,10 @@ export function startOf(text: string, length: number): string {
   return text.length > length ? `${text.slice(0, length).toWellFormed()}…` : text;
 }
 
-/** A sentence that names a place. `rest` continues the name of the field, or is a colon and a sentence of its own. */
+/**
+ * Prefixes a message with its location. `rest` either continues the field name, or starts with a colon and stands
+ * alone.
+ */
 export function atPlace({ file, line, field, topic }: Place, rest: string): string {
   const isOwnSentence = rest[0] === ':';
   const subject = startOf(field, MAX_FIELD_LENGTH) || (file !== undefined && isOwnSentence ? undefined : 'the seed');
@@ -37,7 +40,7 @@ export function seedError(place: Place, rest: string, errorName = 'INVALID_REQUE
   return new KafkaError(errorName, atPlace(place, rest));
 }
 
-/** The things that a seed may have meant otherwise. A million lines with the same doubt give one warning. */
+/** Collects warnings about ambiguous input in a seed, at most one per kind. */
 export class Warnings {
   readonly #byKind = new Map<string, string>();
 

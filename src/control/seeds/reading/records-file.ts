@@ -1,4 +1,4 @@
-/** Reads the records of a topic piece by piece. Its file is read with the code of `ottla produce --input json`. */
+/** Reads a seed topic's records in chunks. Its records file is parsed with the code of `ottla produce --input json`. */
 
 import { isUtf8 } from 'node:buffer';
 import { sleep, systemClock } from '../../../base/clock.ts';
@@ -33,10 +33,10 @@ export interface RecordsFile {
   readonly needsSchema: boolean;
 }
 
-/** One of the passes over the records. */
+/** The options of one pass over the records: validation or writing. */
 export interface Pass {
   readonly warnings?: Warnings;
-  /** True when an earlier pass has found the same bytes to be JSON. */
+  /** True when an earlier pass has already validated the JSON syntax. */
   readonly isChecked?: boolean;
 }
 
@@ -48,10 +48,10 @@ interface TopicRecords {
 
 const NOT_ENCODED = 'the record had a schema, and is written as plain JSON; give its topic schema: true to encode it';
 
-/** True for the content of an export that stands in the place of the bytes that were read. */
+/** True for an exported key or value that holds decoded JSON instead of the original bytes. */
 const isDecoded = (notes: PartNotes | undefined): boolean => notes?.original !== undefined && notes.form === 'json';
 
-/** `JSON.parse` has rejected an entry, or the entry is no record. */
+/** The error for an entry that is invalid JSON or not a record. */
 function errorOf(error: unknown, text: string, place: Place): KafkaError {
   if (error instanceof KafkaError) return error;
   if (error instanceof NoValueError) return seedError(place, `: ${error.message}; ${UNDER_VALUE}`);
@@ -140,7 +140,7 @@ async function* recordsOfFile(file: RecordsFile, topic: string, pass: Pass): Asy
     try {
       cut();
     } finally {
-      // A mistake in an earlier entry is often the cause of an error of the cut.
+      // Parse earlier entries first: an error in one of them often causes the splitter's error.
       for (let start = 0; start < entries.length; start += RECORDS_A_PIECE) {
         const records: ParsedRecord[] = [];
         for (let i = start; i < Math.min(entries.length, start + RECORDS_A_PIECE); i++) {
@@ -171,7 +171,7 @@ export async function* recordsOf(
 ): AsyncGenerator<readonly ParsedRecord[], void> {
   if (file !== undefined) yield* recordsOfFile(file, name, pass);
   for (let start = 0; start < records.length; start += RECORDS_A_PIECE) {
-    // The broker in this process serves its clients here, as it does between the chunks of a file.
+    // Yield to the event loop, so that an in-process broker stays responsive.
     if (start > 0) await sleep(systemClock, 0);
     yield records.slice(start, start + RECORDS_A_PIECE);
   }

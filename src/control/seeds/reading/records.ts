@@ -1,4 +1,4 @@
-/** Reads the records in the text of a seed. */
+/** Parses the inline records of a seed. */
 import { sameName, similarName } from '../../../base/text/closest.ts';
 import { characterName } from '../../../base/text/escape.ts';
 import type { RecordFromJson } from '../../../client/record-json.ts';
@@ -25,7 +25,7 @@ function headerOf(header: Field): object {
   return { name: header.needs('name', name).text(), value: value?.base64 ?? null };
 }
 
-/** An object with foreign fields and no value is most likely meant as the value. */
+/** An object with unknown fields and no `value` is most likely meant as the value. */
 function checkIsRecord(record: Field): void {
   const names = [...record.members().keys()];
   const foreign = names.find((name) => !RECORD_FIELDS.includes(name));
@@ -34,7 +34,7 @@ function checkIsRecord(record: Field): void {
   throw record.error(`has no field ${shown(foreign)}; ${meant ? `did you mean ${meant}? If not, ` : ''}${UNDER_VALUE}`);
 }
 
-/** @param needsSchema the choice of the record's topic */
+/** @param needsSchema the topic's default for `schema` */
 export function readRecord(record: Field, needsSchema: boolean): ParsedRecord {
   if (record.kind === 'list' || record.isNull) throw record.mustBe('a string or an object with key, value and more');
   const [, invisible] = (record.kind === 'plain' && FIELD_WITHOUT_SPACE.exec(record.text())) || [];

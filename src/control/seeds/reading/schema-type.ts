@@ -1,4 +1,4 @@
-/** Tells the type of a schema from its text. Avro and JSON Schema both come in `.json` files, and share some words. */
+/** Infers a schema's type from its text. Avro and JSON Schema both come in `.json` files, and share some keywords. */
 
 import { isObject, parseObject } from '../../../base/json-object.ts';
 import { TextError } from '../../../base/text/decode.ts';
@@ -6,7 +6,7 @@ import { JsonError } from '../../../base/text/json-reader.ts';
 import { jsonTree, type Tree } from '../../../base/text/tree.ts';
 import { atOnce } from '../../../base/waiting/steps.ts';
 
-/** `either` is valid as Avro and as JSON Schema. `unclear` shows no sign of a type, and is no Avro. */
+/** `either` is valid as both Avro and JSON Schema. `unclear` has no distinguishing keyword, and is not valid Avro. */
 type Finding = 'AVRO' | 'JSON' | 'PROTOBUF' | 'either' | 'unclear';
 
 const words = (text: string): ReadonlySet<string> => new Set(text.split(/\s+/));
@@ -14,7 +14,7 @@ const AVRO_TYPES = words('record error enum fixed map int long float double byte
 const JSON_TYPES = words('object integer number');
 const SHARED_TYPES = words('string boolean null');
 const AVRO_WORDS = words('fields symbols values size namespace aliases doc logicalType avro.java.string');
-/** Every word that begins with `$` is one, too. */
+/** Any name that begins with `$` also counts. */
 const JSON_WORDS =
   words(`title description examples enum const format pattern minLength maxLength contentEncoding contentMediaType
   contentSchema minimum maximum exclusiveMinimum exclusiveMaximum multipleOf minItems maxItems uniqueItems contains minContains
@@ -61,7 +61,7 @@ export function schemaTypeOf(fileName: string, text: string): Finding {
     return tree.kind === 'list' ? 'AVRO' : findingOf(tree);
   } catch (error) {
     if (!(error instanceof JsonError || error instanceof TextError)) throw error;
-    // The registry names the mistake, or takes a repeated name.
+    // Best guess: the registry will report the syntax error, or accept a duplicate key.
     if (!START_OF_JSON.test(text.slice(0, 10_000))) return 'PROTOBUF';
     return !text.includes('"fields"') && /"(?:\$\w+|properties|object)"/.test(text) ? 'JSON' : 'AVRO';
   }

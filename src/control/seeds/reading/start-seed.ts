@@ -1,4 +1,7 @@
-/** Loads the seed of a start. Release 0.3.0 took some seeds that are rejected today, and its directories must still start with them. */
+/**
+ * Loads the startup seed. Release 0.3.0 accepted some seeds that are now invalid, and its data directories must still
+ * start with them.
+ */
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { isWrittenEarlier } from '../keeping/earlier-release.ts';
 import type { SeedSource } from '../source.ts';
@@ -6,12 +9,12 @@ import { loadSeed } from './load.ts';
 
 export interface StartPlace {
   readonly cwd: string;
-  /** The directory in which the broker or cluster will remember its seeds; undefined for a new one. */
+  /** The data directory that holds the seed store; undefined for a new one. */
   readonly folder: () => string | undefined;
   readonly warn: (warning: string) => void;
 }
 
-/** Returns undefined for such a seed, because the directory has it already. Throws KafkaError INVALID_REQUEST. */
+/** Returns undefined for an invalid seed that release 0.3.0 has already written. Throws KafkaError INVALID_REQUEST. */
 export async function loadStartSeed(
   given: unknown,
   { cwd, folder, warn }: StartPlace,

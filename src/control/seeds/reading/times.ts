@@ -1,4 +1,4 @@
-/** Reads the times of records. */
+/** Parses the timestamps of seed records. */
 import { momentHint, readMoment } from '../../../base/text/moments.ts';
 import { hasOddDigits, unitHint } from '../../../base/text/time-units.ts';
 import type { Field } from './field.ts';
@@ -7,11 +7,11 @@ const TIME_FORMS = 'a time such as -2h, 8d ago, +5m, now, 2026-12-17T06:00Z or m
 
 export interface Time {
   readonly timestampMs: number | undefined;
-  /** The time after the seeding, in place of a timestamp. The past is negative. */
+  /** An offset from the time of seeding, instead of a timestamp. Negative for the past. */
   readonly relativeMs?: number | undefined;
-  /** True when the timestamp was written as a number that is not of this age, so it may have another unit. */
+  /** True when a numeric timestamp is implausible as milliseconds, so it may be in another unit. */
   readonly hasOddDigits?: boolean | undefined;
-  /** A sentence about a text that may have been meant otherwise. */
+  /** A warning about ambiguous input. */
   readonly timeWarning?: string | undefined;
 }
 

@@ -1,4 +1,4 @@
-/** Writes a planned seed. When a step fails, the steps before it are taken back. */
+/** Executes a seed plan. When a step fails, the earlier steps are rolled back. */
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { waitUntilTopicsKnown } from '../../../client/admin/topics/known-topics.ts';
 import type { KafkaClient } from '../../../client/index.ts';
@@ -12,13 +12,13 @@ import { needsRegistry, registerSchemas, withRegistryIf } from './schemas.ts';
 import { createShapes } from './topics.ts';
 import { Traces } from './traces.ts';
 
-/** Thousands of commits at once would keep the broker from its other clients. */
+/** Thousands of concurrent commits would starve the broker's other clients. */
 const GROUPS_AT_ONCE = 50;
 
-/** The error of a seed that could not be taken back completely. Its message says what stays. */
+/** A seed failed and could not be rolled back completely. The message lists what remains. */
 export class PartialSeedError extends KafkaError {}
 
-/** Returns the plan that holds now. */
+/** Returns the plan, recomputed if a topic was created concurrently. */
 async function createTopics(session: Session, client: KafkaClient, plan: Plan, created: string[]): Promise<Plan> {
   const missing = plan.topics.filter(({ exists }) => !exists);
   try {
@@ -26,7 +26,7 @@ async function createTopics(session: Session, client: KafkaClient, plan: Plan, c
     return plan;
   } catch (error) {
     if (!(error instanceof KafkaError) || error.errorName !== 'TOPIC_ALREADY_EXISTS') throw error;
-    // Another client was faster, or the request was sent twice. The next plan checks the topic's shape.
+    // Another client won the race, or the request was retried. Replanning validates the existing topic.
     await waitUntilTopicsKnown(
       client,
       missing.map(({ name }) => name),
@@ -35,7 +35,7 @@ async function createTopics(session: Session, client: KafkaClient, plan: Plan, c
   }
 }
 
-/** Returns the number of written records. Throws KafkaError. After the end of the session nothing is taken back. */
+/** Returns the number of written records. Throws KafkaError. Nothing is rolled back once the session has ended. */
 export async function carryOut(session: Session, client: KafkaClient, planned: Plan): Promise<number> {
   const { target, clock } = session;
   const { schemas } = planned.seed;

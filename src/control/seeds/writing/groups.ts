@@ -10,7 +10,7 @@ import { checkPartition, type ParsedGroup } from '../reading/parse.ts';
 import { seedError } from '../reading/place.ts';
 import type { KnownTopic } from './topics.ts';
 
-/** The offsets that a seed's numbers refer to: those of its own records, or of the present ones when it writes none. */
+/** The range that a seed's relative offsets refer to: its own records, or the existing ones when it writes none. */
 export interface OffsetRange {
   readonly first: number;
   readonly end: number;
@@ -21,7 +21,10 @@ export interface GroupCommit {
   readonly offsets: readonly (TopicPartition & { readonly offset: number })[];
 }
 
-/** Returns the ids of all groups. Throws KafkaError NON_EMPTY_GROUP: Kafka takes offsets from outside only while a group has no members. */
+/**
+ * Returns the ids of all groups. Throws KafkaError NON_EMPTY_GROUP: Kafka accepts commits from non-members only while a
+ * group is empty.
+ */
 export async function checkNoMembers(client: KafkaClient, groups: readonly ParsedGroup[]): Promise<Set<string>> {
   if (groups.length === 0) return new Set();
   const listed = new Map((await listGroups(client)).groups.map((group) => [group.groupId, group]));
@@ -35,7 +38,10 @@ export async function checkNoMembers(client: KafkaClient, groups: readonly Parse
   return new Set(listed.keys());
 }
 
-/** Turns the offsets of a group into real ones. Throws for an unknown topic or partition, and for an offset after the end. */
+/**
+ * Resolves a group's relative offsets to absolute ones. Throws for an unknown topic or partition, and for an offset
+ * past the end.
+ */
 export function resolveOffsets(
   group: ParsedGroup,
   topics: ReadonlyMap<string, KnownTopic>,

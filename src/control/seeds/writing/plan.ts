@@ -1,4 +1,4 @@
-/** A seed is written in two steps. The plan checks all of it and changes nothing; `carry-out.ts` has the second step. */
+/** Plans a seed: validates all of it and changes nothing. `executeSeedPlan` then writes it. */
 import { sleep } from '../../../base/clock.ts';
 import { Pace } from '../../../base/waiting/steps.ts';
 import { listOffsetsAt, OffsetSpec } from '../../../client/admin/topics/offsets.ts';
@@ -18,19 +18,19 @@ import { checkRecords, type TopicWrite } from './records.ts';
 import { needsRegistry, type RecordSource, registerSchemas, withRegistryIf } from './schemas.ts';
 import { checkShape, findTopics, type KnownTopic, tryTopics } from './topics.ts';
 
-/** The numbers of a seed's records, by topic and partition. */
+/** A seed's record counts, by topic and partition. */
 export type Counts = ReadonlyMap<string, readonly number[]>;
 
 export interface PlanOptions {
-  /** The parts to write. The default is all; schemas are always registered, which changes nothing the second time. */
+  /** The topics and groups to write; the default is all. Schemas are always registered, which is idempotent. */
   readonly only?: SeedParts | undefined;
-  /** A seeding that was broken off. The records that it has written are left out. */
+  /** An interrupted seeding to resume. The records that it wrote are skipped. */
   readonly resumes?: Progress | undefined;
   /** True to write no records to a topic that has some. */
   readonly fillsOnlyEmpty?: boolean;
-  /** True when the caller has just given the topics their shapes. */
+  /** True when the caller has just restored the topics' partitions and configs. */
   readonly trustsShapes?: boolean;
-  /** The result of {@link checkContent}, when the caller has just checked the seed for these shapes. */
+  /** The result of {@link checkSeedRecords}, when the caller has just validated the seed against these topics. */
   readonly counts?: Counts | undefined;
 }
 
@@ -40,7 +40,7 @@ export interface Plan {
   readonly progress: Progress;
   /** The topics that are written, as they are or will be. */
   readonly topics: readonly KnownTopic[];
-  /** The offsets of the records that are there now, by `topic-partition`. */
+  /** The current offset ranges, by `topic-partition`. */
   readonly present: ReadonlyMap<string, OffsetRange>;
   readonly writes: readonly TopicWrite[];
   readonly commits: readonly GroupCommit[];
@@ -64,7 +64,7 @@ export async function presentRanges(
   );
 }
 
-/** Returns the records that are still to write, and moves the ranges of the topic to the seed's records. */
+/** Returns the records still to write, and sets the topic's `ranges` to the offsets of the seed's records. */
 export function missingRecords(
   { name }: KnownTopic,
   counts: readonly number[],
@@ -77,7 +77,7 @@ export function missingRecords(
   if (isFilled || counts.every((count) => count === 0)) return undefined;
   const skips = present.map(({ first: start, end }, i) => {
     const count = counts[i] ?? 0;
-    // The records of the last attempt may have been taken back or cleared.
+    // The records of the last attempt may have been rolled back or cleared.
     const first =
       resumes === undefined || start === end ? end : Math.min(end, resumes.ends[partitionName(name, i)] ?? 0);
     ranges.set(partitionName(name, i), { first, end: first + count });
@@ -86,7 +86,7 @@ export function missingRecords(
   return skips.some((skip, i) => skip !== counts[i]) ? { counts, skips, isBehindOthers } : undefined;
 }
 
-/** Reads all records once, and checks them for the topics as they are or will be. Throws KafkaError with the place in the seed. */
+/** Validates all records against the existing or planned topics. Throws KafkaError with the location in the seed. */
 export async function checkContent(
   { clock }: Session,
   source: RecordSource,
@@ -104,7 +104,7 @@ export async function checkContent(
   return counts;
 }
 
-/** Throws KafkaError with the place in the seed. */
+/** Throws KafkaError with the location in the seed. */
 export async function planSeed(
   session: Session,
   client: KafkaClient,

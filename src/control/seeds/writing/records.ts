@@ -18,11 +18,11 @@ import { RECORDS_A_PIECE } from '../reading/records-file.ts';
 import type { RecordSource } from './schemas.ts';
 import type { KnownTopic } from './topics.ts';
 
-/** More than a batch adds to one record, and than a record adds to a header. */
+/** Upper bounds for the encoding overhead. */
 const BATCH_OVERHEAD_BYTES = 100;
 const HEADER_OVERHEAD_BYTES = 10;
 const RECORD_OVERHEAD_BYTES = 20;
-/** The producer holds about so many bytes at most. */
+/** The producer is flushed when about this many bytes are unacknowledged. */
 const UNANSWERED_BYTES = 1024 * 1024;
 const CODECS = ['gzip', 'snappy', 'lz4', 'zstd'] as const;
 
@@ -34,7 +34,6 @@ export interface TopicWrite {
   readonly counts: readonly number[];
   /** For each partition: how many of them an earlier attempt has written. */
   readonly skips: readonly number[];
-  /** True when the topic has records already. */
   readonly isBehindOthers: boolean;
 }
 
@@ -56,7 +55,10 @@ function contentBytes({ key, value, headers }: ParsedRecord): number {
   return bytes;
 }
 
-/** A record above half of the limit travels alone. The broker's compression makes a batch with random bytes a little larger. */
+/**
+ * A record above half the limit is sent in its own batch. Broker-side compression slightly enlarges incompressible
+ * data.
+ */
 function sizeProblem({ key, value, headers }: ParsedRecord, topic: KnownTopic): string | undefined {
   const limit = batchLimitOf(topic);
   const batch = new BatchBuilder();
@@ -99,14 +101,17 @@ function checkerOf(topic: KnownTopic, nowMs: number): (record: ParsedRecord) => 
   };
 }
 
-/** The same records always get the same partitions, so group offsets can count them and a broken seeding can go on. */
+/** Deterministic, so that group offsets can refer to the records and an interrupted seeding can resume. */
 function partitionerOf({ partitions }: KnownTopic): (record: ParsedRecord) => number {
   let keyless = 0;
   return ({ partition, key }) =>
     partition ?? (key ? partitionOfKey(key, 0, key.length, partitions) : keyless++ % partitions);
 }
 
-/** Says why some brokers take no records for a topic. Apache Kafka 4 and ottla ask for no more replicas than a topic has. */
+/**
+ * Describes a `min.insync.replicas` above the replication factor. Older brokers reject such writes; Apache Kafka 4 and
+ * ottla cap the minimum.
+ */
 function replicaProblem(topic: KnownTopic): string | undefined {
   const { name, replicationFactor: replicas } = topic;
   const minimum = Number(topic.effective.get('min.insync.replicas') ?? 1);
@@ -115,7 +120,7 @@ function replicaProblem(topic: KnownTopic): string | undefined {
     : undefined;
 }
 
-/** The first pass. Returns the number of records for each partition. Throws KafkaError with the place of a record. */
+/** The first pass. Returns the record count per partition. Throws KafkaError with the location of an invalid record. */
 export async function checkRecords(
   source: RecordSource,
   parsed: ParsedTopic,
@@ -153,14 +158,14 @@ function warnOfUnit({ timestampMs = 0, place }: ParsedRecord, warnings: Warnings
   warnings.add(atPlace(place, `: ${unitDoubt(timestampMs)}; write a date such as 2026-12-17T06:00Z`), kind);
 }
 
-/** Sends records, and knows the place of each until the broker has answered. */
+/** Sends records, and tracks each one's source location until it is acknowledged. */
 class Sender {
   readonly #writes: ReadonlyMap<string, TopicWrite>;
   readonly #acknowledged: Map<string, number>;
-  /** For each topic and partition: the places of the records without an answer, in their order. */
+  /** By topic and partition: the source locations of the unacknowledged records, in order. */
   readonly #waiting = new Map<string, Place[][]>();
   #unansweredBytes = 0;
-  /** Makes the error for the first batch that was lost. */
+  /** Throws the error of the first failed batch. */
   #failure: (() => Promise<never>) | undefined;
 
   constructor(writes: readonly TopicWrite[], acknowledged: Map<string, number>) {
@@ -202,13 +207,13 @@ class Sender {
     if (this.#failure !== undefined) await this.#failure();
   }
 
-  /** Records without a time get one millisecond after another up to now, which keeps their order across partitions. */
+  /** Records without a timestamp get consecutive milliseconds up to now, which keeps their order across partitions. */
   async #send(producer: Producer, source: RecordSource, write: TopicWrite, nowMs: number): Promise<void> {
     const { parsed, topic, counts } = write;
     const skips = [...write.skips];
     const waiting = counts.map((): Place[] => []);
     this.#waiting.set(topic.name, waiting);
-    // Records behind older ones cannot be taken back, so they wait until all before them have succeeded.
+    // Appends to a non-empty topic cannot be rolled back, so they wait until all earlier writes have succeeded.
     if (write.isBehindOthers) await this.#flush(producer);
     const partitionOf = partitionerOf(topic);
     const earliestMs = nowMs - Math.floor(limitOf(topic, 'message.timestamp.before.max.ms') / 2);
@@ -239,8 +244,8 @@ class Sender {
 }
 
 /**
- * The second pass. Throws KafkaError with the place of the first record that the broker has not taken.
- * @param acknowledged gets the numbers of written records by `topic-partition`, also when a later one fails
+ * The second pass. Throws KafkaError with the location of the first rejected record.
+ * @param acknowledged receives the written record counts by `topic-partition`, even when a later write fails
  */
 export async function writeRecords(
   session: Session,
@@ -261,7 +266,7 @@ export async function writeRecords(
   const use = {
     topics: writes.map(({ topic }) => topic.name),
     maxBatchBytes: Math.floor(leastLimit / 2),
-    // A Kafka that rejects such a topic would be asked again until the time is over.
+    // An older Kafka rejects such a topic with a retriable error, which would be retried until the timeout.
     triesOnce: session.target.use !== undefined && writes.some(({ topic }) => replicaProblem(topic) !== undefined),
     onBatch: sender.take,
   };

@@ -1,4 +1,4 @@
-/** Writes a seed, and notes its progress in the memory of seeds. */
+/** Writes a seed, and records its progress in the seed store. */
 import type { KafkaClient } from '../../../client/index.ts';
 import type { Session } from '../../session.ts';
 import { dropCopies, openSeed } from '../keeping/copies.ts';
@@ -7,7 +7,7 @@ import { dropPending, readPending, withPending } from '../keeping/pending.ts';
 import { carryOut, PartialSeedError } from './carry-out.ts';
 import { type Plan, planSeed } from './plan.ts';
 
-/** The note of earlier work stays as it is. That of a seed goes when no seed is unfinished any more. */
+/** Keeps the pending marker of an earlier operation. A seed's marker is removed once no seed is unfinished. */
 async function withNote<T>(session: Session, steps: () => Promise<T>): Promise<T> {
   const { target } = session;
   try {
@@ -18,7 +18,10 @@ async function withNote<T>(session: Session, steps: () => Promise<T>): Promise<T
   }
 }
 
-/** The memory says "unfinished" from before the first write until after the last, so a start after a kill can go on. */
+/**
+ * The seed is stored as unfinished from before the first write until after the last, so that a restart after a kill can
+ * resume it.
+ */
 export function writeRemembered(
   session: Session,
   client: KafkaClient,
@@ -32,7 +35,7 @@ export function writeRemembered(
     changeMemory(target, { like, by: { ...entry, unfinished: plan.progress } });
     try {
       const records = await carryOut(session, client, plan).catch((error: unknown) => {
-        // A seed of which something stays is left unfinished, so that the next attempt writes only the rest.
+        // A partly rolled back seed stays unfinished, so that the next attempt writes only the rest.
         if (!session.isEnded && !(error instanceof PartialSeedError)) changeMemory(target, { like, by: earlier[0] });
         throw error;
       });

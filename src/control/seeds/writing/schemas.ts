@@ -1,4 +1,7 @@
-/** Registers the schemas of a seed, and encodes its records. Both are tried on a draft of the registry before anything is written. */
+/**
+ * Registers the schemas of a seed, and encodes its records. Both are validated on a dry-run registry before anything is
+ * written.
+ */
 
 import { sleep } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/errors.ts';
@@ -13,7 +16,7 @@ import { seedError } from '../reading/place.ts';
 import type { ParsedRecord } from '../reading/records.ts';
 import { type Pass, recordsOf } from '../reading/records-file.ts';
 
-/** Gives the records of a topic piece by piece, encoded with their schemas. */
+/** Yields a topic's records in chunks, encoded with their schemas. */
 export type RecordSource = (topic: ParsedTopic, pass: Pass) => AsyncIterable<readonly ParsedRecord[]>;
 
 export async function withRegistry<T>(
@@ -41,7 +44,7 @@ async function register(
   const versions = new Map<string, number>();
   const ids: number[] = [];
   for (const { place, subject, type, earlierType, text, references, compatibility } of schemas) {
-    // A draft of the registry does no I/O, so nothing else would let the broker serve its clients.
+    // A dry-run registry does no I/O, so yield to the event loop explicitly.
     if (ids.length > 0) await sleep(clock, 0);
     const send = async (method: string, path: string, body?: object) => {
       const request = { method, path, query: new URLSearchParams(), body: Buffer.from(JSON.stringify(body ?? {})) };
@@ -107,7 +110,10 @@ async function encoderOf(registry: SchemaRegistry, { name, message }: ParsedTopi
   };
 }
 
-/** Registers the schemas of a seed, and returns the source of its records for their ids. A draft of the registry writes nothing. */
+/**
+ * Registers the schemas of a seed, and returns a source of records encoded with their ids. A dry-run registry writes
+ * nothing.
+ */
 export async function registerSchemas(
   session: Session,
   registry: SchemaRegistry | undefined,

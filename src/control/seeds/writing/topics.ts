@@ -52,8 +52,10 @@ export async function findTopics(client: KafkaClient, names: readonly string[]):
   return new Map(topics.map((topic) => [topic.name, topic]));
 }
 
-/** Compares meanings: a broker writes `0.50` as `0.5`. */
-/** Throws KafkaError TOPIC_ALREADY_EXISTS for a topic that exists in another shape. */
+/**
+ * Throws KafkaError TOPIC_ALREADY_EXISTS when an existing topic has other partitions, replicas or configs. Configs are
+ * compared by value: a broker reports `0.50` as `0.5`.
+ */
 export function checkShape(topic: ParsedTopic, found: KnownTopic): void {
   const counts = (['partitions', 'replicationFactor'] as const).flatMap((name) =>
     (topic[name] ?? found[name]) === found[name] ? [] : `${name} ${found[name]}, and the seed has ${topic[name]}`,
@@ -74,8 +76,8 @@ function creationError({ name, place }: NewTopic, { message, errorName }: KafkaE
 }
 
 /**
- * Asks the controller how it would create topics, and creates none. Throws its rejection with the place in the seed.
- * @param askedName the name in the question, for a topic that exists
+ * Sends CreateTopics with `validateOnly`. Throws a rejection with its location in the seed.
+ * @param requestName the name to use in the request, for a topic that already exists
  */
 export async function tryTopics(
   client: KafkaClient,
@@ -109,7 +111,10 @@ export async function tryTopics(
   });
 }
 
-/** The topics that {@link restoreShapes} will change, as they will be. Throws KafkaError for one that cannot be created. */
+/**
+ * The resulting state of the topics that {@link restoreTopicSpecs} will change. Throws KafkaError for one that cannot
+ * be created.
+ */
 export async function tryShapes(
   client: KafkaClient,
   shapes: readonly TopicShape[],
@@ -127,7 +132,7 @@ export async function tryShapes(
       (config) => config in configs && isSameTopicConfig(config, configs[config] ?? '', topic?.configs[config]),
     );
     if (place === undefined || (stays && topic.partitions === partitions && hasConfigs)) return [];
-    // A topic that stays needs no broker for each of its replicas.
+    // A topic that is not recreated does not need a live broker per replica.
     if (stays) kept.set(name, topic.replicationFactor);
     return [
       { name, place, partitions, configs, replicationFactor: stays ? 1 : replicas === -1 ? undefined : replicas },
@@ -142,8 +147,8 @@ export async function tryShapes(
 
 /**
  * Creates topics, and waits until every broker knows them.
- * @param created gets the names, also when another topic fails
- * @param parsed gives an error its place
+ * @param created receives the names, even when another topic fails
+ * @param parsed provides the source locations for errors
  */
 export async function createShapes(
   client: KafkaClient,
@@ -177,8 +182,9 @@ async function grow(client: KafkaClient, target: Target, shapes: readonly TopicS
 }
 
 /**
- * Gives topics their numbers of partitions and replicas. Kafka cannot take partitions away, so such a topic is created again. A
- * connected client may be faster and cause one with the defaults; the next round grows it. Returns the topics that were not created.
+ * Restores partition counts and replication factors. Kafka cannot remove partitions, so such a topic is recreated. A
+ * connected client may auto-create it first; the next round then adds partitions. Returns the topics that were not
+ * recreated.
  */
 async function restoreCounts(
   client: KafkaClient,
@@ -217,7 +223,7 @@ async function restoreCounts(
   }
 }
 
-/** Brings topics back into their shapes. */
+/** Restores the partitions, replication factors and configs of topics. */
 export async function restoreShapes(client: KafkaClient, target: Target, shapes: readonly TopicShape[]): Promise<void> {
   const found = await restoreCounts(client, target, shapes);
   const changes = shapes

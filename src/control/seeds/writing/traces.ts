@@ -1,4 +1,7 @@
-/** The changes of a seed so far, and the way back. Only the seed's own changes are undone: other clients may work beside it. */
+/**
+ * Tracks a seed's changes so that they can be rolled back. Only its own changes are undone, since other clients may be
+ * active.
+ */
 
 import { parseObject } from '../../../base/json-object.ts';
 import { counted } from '../../../base/text/counts.ts';
@@ -50,7 +53,7 @@ export class Traces {
   #offsets: ReadonlyMap<string, Offsets> = new Map();
   /** The registry before the seed, and the seed's subjects. */
   #registry: { readonly before: ReadonlyMap<string, string>; readonly subjects: readonly string[] } | undefined;
-  /** The keys of the registry's records that the seed has written; undefined when the registration has not ended well. */
+  /** The keys of the registry records that the seed wrote; undefined when registration failed. */
   #changedKeys: readonly string[] | undefined;
 
   async noteOffsets(client: KafkaClient, { commits, knownGroups }: Plan): Promise<void> {
@@ -80,7 +83,7 @@ export class Traces {
     return [...keys].filter((key) => content.get(key) !== before?.get(key) && isOwn(parseObject(key)?.['subject']));
   }
 
-  /** Returns a sentence about the things that stay; undefined when there are none. */
+  /** Returns a message that lists what could not be rolled back; undefined when everything was. */
   async takeBack(session: Session, client: KafkaClient, plan: Plan): Promise<string | undefined> {
     const orElse = (work: Promise<string[]>, left: string): Promise<string[]> => work.catch(() => [left]);
     const { topics, commits } = this;
@@ -127,7 +130,10 @@ export class Traces {
     return left;
   }
 
-  /** Kafka removes records only from the start of a partition. So they go if the partition has no others. */
+  /**
+   * Kafka deletes records only from the start of a partition, so the seed's records are deleted only when it has no
+   * others.
+   */
   async #removeRecords(session: Session, client: KafkaClient, { writes, present }: Plan): Promise<string[]> {
     const topics = writes.flatMap(({ topic }) => (this.topics.includes(topic.name) ? [] : topic));
     if (topics.length === 0) return [];
