@@ -5,10 +5,10 @@ import { launcherAddress, type NodeSpec } from './layout.ts';
 import { launcherProperties, launcherServers } from './security/access.ts';
 
 const PROBE_TIMEOUT_MS = 2000;
-/** Faults spare this client id. */
+/** Fault injection ignores this client id. */
 export const LAUNCHER_CLIENT = ['client.id', 'ottla-cluster'] as const;
 
-/** A dead node stays in the metadata, and another program may have its port. */
+/** A dead node stays in the metadata, and another process may have taken its port. */
 function guardOf(cluster: Cluster): ClusterGuard {
   const isDeadAt = (port: number): boolean => {
     const node = cluster.nodes.find((each) => launcherAddress(each).endsWith(`:${port}`));

@@ -30,22 +30,25 @@ import { type ClusterPlan, listenersLike, makeNode, planCluster } from './spec/p
 import { claimPorts, nextFreePort, withFreeControllerPorts } from './spec/ports.ts';
 import { initialControllers, nodeProperties } from './spec/server-properties.ts';
 
-/** The disk, clock and chance that a launcher uses, and the way it starts nodes. */
+/** The file system, clock and random source that the launcher uses, and how it starts nodes. */
 export interface ClusterEnvironment {
   readonly fileSystem: FileSystem;
   readonly clock: Clock;
   readonly random: Random;
   /** The command that runs a node. */
   readonly command: OttlaCommand;
-  /** The KAFKA_* variables that the cluster remembers for later starts. */
+  /** The KAFKA_* variables, which the cluster stores for later starts. */
   readonly variables?: Readonly<Record<string, string>>;
   /** Throws for a port that is free, but must not be taken. */
   readonly checkPorts?: (ports: readonly number[], directory: string) => void;
-  /** Writes a line of `ottla cluster` that means the cluster in a directory, for advice. By default it names none. */
+  /**
+   * Formats an `ottla cluster` command that targets the cluster in a directory, for hints. The default names no
+   * directory.
+   */
   readonly lineFor?: (directory: string, words: readonly string[]) => string;
   /** True when the nodes must stop when this process ends; default false. */
   readonly endsWithUs?: boolean;
-  /** True when the nodes need not sync, because their data is removed with them; default false. */
+  /** True when the nodes need not fsync, because their data is removed with them; default false. */
   readonly skipsSyncs?: boolean;
 }
 
@@ -67,7 +70,7 @@ export class Cluster {
   #resetsPasswords = false;
   /** `--no-users` and `--no-acls` of `compose up`: they let nodes start with less protection than their data had. */
   weakeningFlags: readonly string[] = [];
-  /** True when the next start allows calls by HTTP that destroy data or disturb clients. */
+  /** True when the next start allows test API calls that destroy data or disrupt clients. */
   allowsControl = false;
   /** The fault rules that the next {@link start} adds. */
   readonly firstRules: FirstRule[] = [];
@@ -117,7 +120,7 @@ export class Cluster {
     return this.#spec;
   }
 
-  /** A line of `ottla cluster` for this cluster. */
+  /** An `ottla cluster` command line for this cluster. */
   line(...words: string[]): string {
     return this.#environment.lineFor?.(this.layout.directory, words) ?? `ottla cluster ${words.join(' ')}`;
   }
@@ -171,11 +174,11 @@ export class Cluster {
   }
 
   /**
-   * Starts every stopped node. Resolves when each broker is unfenced and leads its share; brokers that are paused or cut off do not count. Throws
-   * ClusterError when a port is in use, a node has ended or hangs, no majority of the controllers can communicate, a minute has passed, or
-   * `isCancelled` returns true. In these cases the started nodes are stopped again. Returns the users whose changed
-   * passwords were reset.
-   * @param fileUsers the changes of the users of a compose file
+   * Starts every stopped node. Resolves when each broker is unfenced and leadership is balanced; paused or isolated
+   * brokers do not count. Throws ClusterError when a port is in use, a node has exited or hangs, the controllers have
+   * no quorum, a minute has passed, or `isCancelled` returns true. In these cases the started nodes are stopped again.
+   * Returns the users whose changed passwords were reset.
+   * @param fileUsers the user changes from a compose file
    */
   async start(isCancelled: () => boolean = () => false, fileUsers?: UserChanges): Promise<string[]> {
     await Promise.all(this.#ids.map((id) => !this.process(id).isPausedOnPurpose() && isWorking(this, id)));
@@ -217,7 +220,7 @@ export class Cluster {
     if (!isDeepStrictEqual(variables, this.#spec.variables ?? {})) this.#writeSpec({ ...this.#spec, variables });
   }
 
-  /** Old faults end with a stop. Users must be stored again when the metadata log is gone. */
+  /** Faults do not survive a full stop. Users must be stored again when the metadata log is gone. */
   #prepareColdStart(): void {
     const { security } = this.#spec;
     this.layout.removeFaults();
@@ -235,7 +238,7 @@ export class Cluster {
     const launches = new Map<number, Launch>();
     try {
       for (const node of nodes) launches.set(node.id, this.#startNode(node, changes));
-      // The end of a node is checked by its lock.
+      // The exit of a node is detected through its lock.
       prepareLocks();
       await waitUntilReady(this, awaited, launches, isCancelled);
     } finally {
@@ -259,7 +262,10 @@ export class Cluster {
       : { users: toStore, droppedNames: toDrop, storedNames };
   }
 
-  /** Notes that the changes of users are made, or makes them in a running cluster. Returns the users whose passwords were reset. */
+  /**
+   * Records that the user changes are applied, or applies them to a running cluster. Returns the users whose passwords
+   * were reset.
+   */
   async #finishUserChanges(started: readonly NodeSpec[]): Promise<string[]> {
     const { security } = this.#spec;
     const changes = this.#userChanges();
@@ -335,7 +341,7 @@ export class Cluster {
       ...(skipsSyncs ? ['--unsynced'] : []),
       ...(hasPage ? [] : ['--no-page']),
       ...Object.entries(nodeFlags).map(([flag, value]) => (value === true ? flag : `${flag}=${value}`)),
-      // Outside of compose the launcher guards the protection itself, so its nodes need not reject a weaker start.
+      // Outside of compose the launcher checks for security downgrades itself, so its nodes need not reject them.
       ...(fileSystem.exists(this.layout.composeNotesPath)
         ? this.weakeningFlags
         : ['--no-users', '--no-acls', '--no-tls']),
@@ -346,7 +352,7 @@ export class Cluster {
     });
   }
 
-  /** Starts one node. Resolves when it is ready; a node that is cut off from the controllers is not waited for. */
+  /** Starts one node. Resolves when it is ready; a node that is isolated from the controllers is not waited for. */
   async startNode(id: number): Promise<void> {
     const node = this.node(id);
     this.#noteIdleness(1);
@@ -437,8 +443,8 @@ export class Cluster {
   }
 
   /**
-   * Cuts the traffic between the groups of nodes in both directions; clients still reach all nodes. Earlier cuts of the named
-   * nodes are replaced. Resolves when every running node has confirmed its cuts.
+   * Creates a network partition between the groups of nodes, in both directions; clients still reach all nodes. It
+   * replaces earlier network partitions of the named nodes. Resolves when every running node has confirmed it.
    */
   async partition(groups: readonly (readonly number[])[]): Promise<void> {
     if (groups.length < 2) throw new ClusterError('a partition needs two groups of nodes, as in: partition 1 / 2,3');
@@ -449,12 +455,12 @@ export class Cluster {
     await this.cuts.cut(groups);
   }
 
-  /** Removes all cuts. */
+  /** Removes all network partitions. */
   async heal(): Promise<void> {
     await this.cuts.heal(this.#ids);
   }
 
-  /** Returns the nodes that a node is cut off from. */
+  /** The nodes from which a network partition separates a node. */
   cutOffFrom(id: number): readonly number[] {
     return this.cuts.of(id);
   }

@@ -10,7 +10,7 @@ export const HOST_ENTRY = `${CONTAINER_HOST}:host-gateway`;
 export interface ContainerAddresses {
   /** `host.docker.internal:port,...` of all brokers. */
   readonly bootstrapServers: string;
-  /** The address of the schema registry, the web UI and the test calls; undefined when the brokers serve none. */
+  /** The URL of the schema registry, the web UI and the test API; undefined when the brokers serve no HTTP. */
   readonly registryUrl: string | undefined;
   /** The entries for `extra_hosts` or `--add-host`. Only an engine that runs directly on Linux needs them. */
   readonly extraHosts: readonly string[];

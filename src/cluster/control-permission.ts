@@ -1,4 +1,7 @@
-/** The permission for calls that destroy data or disturb clients. The launcher stores it at the start, and the nodes read it for each call. */
+/**
+ * The permission for test API calls that destroy data or disrupt clients. The launcher stores it at startup, and the
+ * nodes read it for each call.
+ */
 import { parseObject } from '../base/json-object.ts';
 import type { Random } from '../base/random.ts';
 import { OWNER_ONLY } from '../base/system/files/safe-removal.ts';

@@ -36,7 +36,7 @@ export interface NodeSpec {
   readonly rack?: string;
   /** Additional published broker ports (a compose file may have several). */
   readonly extraPorts?: readonly number[];
-  /** The listeners on `port` and `extraPorts`, when a compose file protects them. */
+  /** The listeners on `port` and `extraPorts`, when a compose file configures security. */
   readonly listeners?: readonly NamedListener[];
   /** The port for other nodes and the launcher; only a broker with `listeners` has one. */
   readonly internalPort?: number;
@@ -44,7 +44,7 @@ export interface NodeSpec {
   readonly containerPort?: number;
   /** The ports on which the broker serves the schema registries of a compose file, by the names of their services. */
   readonly registryPorts?: Readonly<Record<string, number>>;
-  /** The registries that ask for no authentication and no TLS, although the broker has protected listeners. */
+  /** The registries without authentication and TLS, although the broker has secured listeners. */
   readonly openRegistries?: readonly string[];
   /** Properties of this node only. */
   readonly overrides?: Readonly<Record<string, string>>;
@@ -70,14 +70,13 @@ export function launcherAddress({ host, internalPort, port, controllerPort }: No
   return `${host}:${internalPort ?? port ?? controllerPort}`;
 }
 
-/** The protection of a cluster. */
 export interface ClusterSecurity extends SecurityChoice {
   readonly nodePassword: string;
   /** Users whose former passwords may still be in the metadata log. */
   readonly droppedNames: readonly string[];
   /** Users whose passwords have been stored. kafka-configs may have changed them since. */
   readonly storedNames?: readonly string[];
-  /** True when only the traffic between nodes is protected in this way; a compose file protects the other listeners. */
+  /** True when this secures only inter-node traffic; a compose file configures the other listeners. */
   readonly isInternal?: boolean;
 }
 
@@ -113,7 +112,7 @@ export interface ClusterSpec {
   readonly configOrigin?: string | undefined;
   /** The variable, file or option of a compose file that sets each property, by node id. */
   readonly nodeOrigins?: Readonly<Record<number, Readonly<Record<string, string>>>> | undefined;
-  /** False when the brokers serve no page; default true. */
+  /** False when the brokers serve no web UI; default true. */
   readonly hasPage?: boolean;
   /** The user's options that each node gets. */
   readonly nodeFlags?: NodeFlags | undefined;
@@ -144,7 +143,7 @@ export class ClusterError extends Error {
   }
 }
 
-/** Throws an error again, a KafkaError as a ClusterError. */
+/** Rethrows an error, wrapping a KafkaError in a ClusterError. */
 export function asClusterError(error: unknown): never {
   throw error instanceof KafkaError ? new ClusterError(error.message, { cause: error }) : error;
 }
@@ -219,7 +218,7 @@ export class ClusterLayout {
     return join(this.directory, 'compose.json');
   }
 
-  /** The file of `control-permission.ts`. */
+  /** The file with the permission for destructive test API calls. */
   get permissionPath(): string {
     return join(this.directory, 'control-consent.json');
   }
@@ -256,7 +255,7 @@ export class ClusterLayout {
     return join(this.nodeDirectory(id), 'process.json');
   }
 
-  /** The file with the nodes that a running node is cut off from. */
+  /** The file with the peers that a network partition blocks for a node. */
   faultsPath(id: number): string {
     return join(this.nodeDirectory(id), 'faults.json');
   }

@@ -1,4 +1,7 @@
-/** Spreads the leaders over the brokers after a restart. The first broker that is back would lead everything for five minutes. */
+/**
+ * Rebalances leadership after a restart. Otherwise the first broker that is back would lead everything for five
+ * minutes.
+ */
 
 import { KafkaError } from '../base/kafka-error.ts';
 import { pollUntil } from '../base/waiting/deadline.ts';
@@ -33,7 +36,8 @@ async function electOnce(client: KafkaClient, brokerIds: readonly number[]): Pro
 }
 
 /**
- * Gives each partition to its preferred leader, once that is in sync. Gives up in silence, because the cluster works without it.
+ * Elects the preferred leader of each partition, once that is in sync. Best effort, because the cluster works without
+ * it.
  * @param brokerIds the running brokers; the partitions of other brokers keep their leaders
  */
 export async function electPreferredLeaders(

@@ -54,10 +54,12 @@ export type NodeVerb = 'kill' | 'stop' | 'start' | 'restart' | 'pause' | 'resume
 export class ClusterNodes implements NodeControl {
   protected readonly cluster: Cluster;
   readonly #endsWithUs: boolean;
-  /** Ends the guards of frozen nodes, by node id. */
+  /** The functions that stop the watchdogs of paused nodes, by node id. */
   readonly #guards = new Map<number, () => void>();
 
-  /** @param endsWithUs true when the nodes end with this process; a frozen one then needs a guard that ends it */
+  /**
+   * @param stopsWithParent true when the nodes stop with this process; a paused one then needs a watchdog that ends it
+   */
   constructor(cluster: Cluster, endsWithUs: boolean) {
     this.cluster = cluster;
     this.#endsWithUs = endsWithUs;
@@ -132,7 +134,7 @@ export class ClusterNodes implements NodeControl {
     await this.cluster.heal();
   }
 
-  /** Ends the guards of all frozen nodes, before the cluster is stopped. */
+  /** Stops the watchdogs of all paused nodes, before the cluster is stopped. */
   protected endGuards(): void {
     for (const id of [...this.#guards.keys()]) this.#endGuard(id);
   }

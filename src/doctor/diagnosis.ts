@@ -14,8 +14,8 @@ export function sorted(findings: readonly Finding[]): Finding[] {
 }
 
 /**
- * Adds the findings that only brokers know. Of findings with the same sentence, the most severe one stays.
- * @param brokers the diagnosis of each broker; undefined for one that has not answered
+ * Adds the findings that only brokers can report. Of findings with the same message, the most severe one is kept.
+ * @param brokers the diagnosis of each broker; undefined for one that has not responded
  */
 export function withBrokers(own: Diagnosis, brokers: readonly (Diagnosis | undefined)[]): Diagnosis {
   const findings = new Map(own.findings.map((finding) => [finding.sentence, finding]));

@@ -1,4 +1,4 @@
-/** Selects the findings that a person reads, in the terminal and in the web UI. JSON always has all findings. */
+/** Selects the findings to display in the terminal and the web UI. JSON output always has all findings. */
 import { groupBy } from '../client/admin/by-topic.ts';
 import { STATUS_RULE_NAMES } from '../inspect/status/kinds.ts';
 import { listed, nameText } from '../inspect/words.ts';
@@ -18,13 +18,13 @@ interface Link {
   readonly causes: readonly string[];
   /** Selects the effects, when only some findings of the rule have these causes. */
   readonly when?: (effect: Finding) => boolean;
-  /** The sentence that the cause gets. By default a problem adds its own, and a warning adds none. */
+  /** The text appended to the cause's message. By default a problem appends its own message, and a warning nothing. */
   readonly text?: (effect: Finding) => string;
 }
 
 const groupText = ({ about }: Finding): string => `Group ${nameText(about.group ?? '')}`;
 
-/** The rules that can cause the findings of another rule. The first link that fits counts. There are no cycles. */
+/** The rules that can cause the findings of another rule. The first matching link applies. There are no cycles. */
 const LINKS: readonly Link[] = [
   { effect: 'broker-missing', subject: 'node', causes: ['disk-full', 'disk-failed', 'no-active-controller'] },
   { effect: 'broker-silent', subject: 'node', causes: ['no-active-controller'] },
@@ -71,7 +71,9 @@ function isCause({ rule, severity, about }: Finding, effect: Finding, { subject,
   return isShared && (subject !== 'topic' || overlaps('partition'));
 }
 
-/** Folds each effect into the finding about its root cause, which gets their sentences and the severity of the problems among them. */
+/**
+ * Merges each effect into its root cause's finding, appending its message. The result is a problem if any effect is.
+ */
 function byRootCause(findings: readonly Finding[]): Finding[] {
   const linked = new Map(
     findings.map((effect) => {

@@ -29,13 +29,13 @@ export interface ClusterFacts {
   /** `min.insync.replicas` of the topics that have few in-sync replicas. */
   readonly minInsyncReplicas: ReadonlyMap<string, number>;
   readonly logDirs: readonly LogDirFacts[];
-  /** The brokers that are not fenced, but did not answer. */
+  /** The brokers that are not fenced, but did not respond. */
   readonly silent: ReadonlySet<number>;
-  /** The fenced brokers that answer. */
+  /** The fenced brokers that respond. */
   readonly fenced?: FencedBrokers;
   /** `lagMs` is undefined for a voter that has never caught up with the current leader. */
   readonly quorum?: { voterCount: number; lagging: readonly { id: number; lagMs: number | undefined }[] } | undefined;
-  /** True when brokers answer, but none of them finds an active controller. */
+  /** True when brokers respond, but none of them finds an active controller. */
   readonly hasNoController?: boolean;
   /** True when the user may not describe the cluster. */
   readonly isHidden?: boolean;
@@ -55,13 +55,13 @@ export interface ShareFacts {
   readonly startsAtEarliest: boolean;
 }
 
-/** A group with the facts that only the doctor asks for. */
+/** A group with the extra information that only the doctor requests. */
 export interface ExaminedGroup extends GroupFacts {
-  /** Only a share group has them. */
+  /** Share groups only. */
   readonly share?: ShareFacts;
 }
 
-/** The facts that only a broker itself knows. */
+/** Broker state that the Kafka protocol does not expose. Available when the doctor runs inside a broker. */
 export interface InsideFacts {
   readonly nodeId: number;
   /** All topics. A broker has them in its memory; a Metadata request would be slow. */
@@ -69,15 +69,15 @@ export interface InsideFacts {
   nodes(): ReadonlyMap<number, NodeFacts>;
   /** True when this broker has auto-created the topic. */
   isAutoCreated(topic: string): boolean;
-  /** The ids of the controllers that vote. */
+  /** The ids of the quorum's voters. */
   controllers(): readonly number[];
   /** The processes of the nodes, when ottla has started the cluster. */
   processes(): ProcessFacts | undefined;
-  /** The problems of clients that may still last. */
+  /** The client problems that may still be ongoing. */
   clientProblems(): readonly ClientProblem[];
-  /** The rejections that this broker and the others in its cluster have given. */
+  /** The error responses sent by all brokers of the cluster. */
   rejections(): Promise<readonly RejectionSummary[]>;
-  /** The replicas that the broker has found without records that they had. */
+  /** The replicas on this broker that were found to have lost records. */
   lostReplicas(): readonly ReplicaLoss[];
   dataLosses(): readonly DataLoss[];
   storageDamage(): readonly StorageDamage[];
@@ -90,9 +90,9 @@ export interface InsideFacts {
 
 /** The state of the node processes, which only the launcher of a cluster knows. */
 export interface ProcessFacts {
-  /** The nodes that cannot take part: their processes are stopped or frozen, or they are cut off. */
+  /** The nodes that are stopped, frozen or behind a network partition. */
   readonly unavailable: ReadonlySet<number>;
-  /** The command that brings nodes back; null when all of them take part. */
+  /** The command that recovers the nodes; null when all of them are available. */
   recoveryCommand(ids: readonly number[]): string | null;
 }
 
@@ -105,7 +105,7 @@ export interface DoctorOptions {
   readonly missingHistory?: () => string | undefined;
   /** Called once the client has the metadata and its permissions, before any slow request. */
   readonly onConnected?: () => void;
-  /** True when a broker itself knows an active controller. An unanswered DescribeQuorum was then only late. */
+  /** True when a broker reports an active controller, so that a DescribeQuorum timeout does not mean a lost quorum. */
   readonly knowsController?: () => Promise<boolean>;
 }
 
@@ -124,7 +124,7 @@ export interface Facts {
   readonly rejections?: readonly RejectionSummary[] | undefined;
   /** The records that this broker has rejected and that were not written later. */
   readonly unwritten?: readonly UnwrittenRecords[] | undefined;
-  /** The offsets of the topics that `topicsToLookInto` and `abandonedTopics` name, by the names of their partitions. */
+  /** The log offsets of the topics from `topicsNeedingOffsets` and `abandonedTopics`, by partition name. */
   readonly logs: ReadonlyMap<string, LogOffsets>;
   /** Undefined when the doctor does not run inside a broker. */
   readonly inside: InsideFacts | undefined;

@@ -1,4 +1,4 @@
-/** The facts that an examination could not get. Rules that need them count as not checked. */
+/** The data that the doctor could not collect. Rules that need it count as not checked. */
 import { listed, nameText } from '../inspect/words.ts';
 import type { Facts } from './facts.ts';
 import { findingOf, type Need } from './rule.ts';
@@ -10,7 +10,7 @@ const NOTE_RULES: Partial<Record<Need, string>> = { inside: CLIENTS_NOT_EXAMINED
 
 export interface Gap {
   readonly need: Need;
-  /** The missing facts and the reason; undefined when another finding explains the gap. */
+  /** The missing data and the reason; undefined when another finding explains the gap. */
   readonly text?: string | undefined;
 }
 

@@ -3,14 +3,15 @@ import type { ExaminedGroup, Facts } from './facts.ts';
 import type { Finding } from './types.ts';
 
 /**
- * A kind of facts that the doctor may fail to get.
- * - `metadata`: all topics and their partitions, as an active controller knows them
+ * A kind of data that the doctor may fail to collect.
+ * - `metadata`: all topics and their partitions, according to an active controller
  * - `quorum`: the state of the controllers
  * - `disks`: the free space of the brokers' log directories
  * - `configs`: the configs of topics
  * - `groups`: all groups, with their members and offsets
  * - `history`: the history of the groups, which ottla brokers record
- * - `inside`: a broker's own state, for example of its clients. Each broker checks such a rule, and their findings are merged.
+ * - `inside`: a broker's internal state, such as client errors. Each broker runs such a rule, and the findings are
+ *   merged.
  */
 export type Need = 'metadata' | 'quorum' | 'disks' | 'configs' | 'groups' | 'history' | 'inside';
 
@@ -23,7 +24,7 @@ export type Draft<Name extends string = string> = Pick<Finding, 'severity' | 'se
 export interface Rule<Name extends string = string> {
   readonly names: readonly Name[];
   readonly needs: readonly Need[];
-  /** The check that passes when the rule has all that it needs and finds nothing; null for none. */
+  /** The check that is reported as passed when the rule has its data and finds nothing; null for none. */
   readonly healthy: string | null;
   /** True when even a note of the rule may mean a problem, so that the headline is not "All is well". */
   readonly isDoubt?: true;

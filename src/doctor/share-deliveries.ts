@@ -10,7 +10,7 @@ import type { ExplainedDeliveries, PartitionDeliveries } from './types.ts';
 
 type Members = readonly { readonly memberId: string; readonly clientId: string }[];
 
-/** Asks ottla brokers. The partitions of one that does not answer in time are missing, so a frozen broker does not block the caller. */
+/** Queries ottla brokers over HTTP. A broker that times out is left out, so a frozen one does not block the caller. */
 export async function askForDeliveries(brokers: readonly HttpTarget[], groupId: string, timeoutMs = 1000) {
   const path = `/_/groups/${encodeURIComponent(groupId)}/deliveries`;
   const answers = await Promise.all(brokers.map((broker) => getJson(broker, path, timeoutMs)));

@@ -25,20 +25,20 @@ interface FindingFields<Name extends string> {
     readonly client?: string;
     readonly node?: number;
   };
-  /** The state with its numbers, and the likely cause. */
+  /** The message: the observed state with its numbers, and the likely cause. */
   readonly sentence: string;
-  /** The facts that led to the finding: names, offsets, times. */
+  /** Supporting details: names, offsets, times. */
   readonly evidence: readonly string[];
 }
 
-/** GET /_/doctor (with `?now` always a new examination), and GET /_/doctor/groups/GROUP with the findings about one group. */
+/** The response of GET /_/doctor (`?now` bypasses the cache), and of GET /_/doctor/groups/GROUP for one group. */
 export interface Diagnosis {
   readonly findings: readonly Finding[];
   /** The checks that passed, such as `every partition has a leader`. */
   readonly checked: readonly string[];
   /** The checks that could not run. */
   readonly unchecked?: readonly string[];
-  /** `All is well`, or a weaker sentence when something is unknown; null when there are problems or warnings. */
+  /** `All is well`, or a weaker statement when something is unknown; null when there are problems or warnings. */
   readonly headline?: string | null;
   /** The number of problems and warnings that `--group` or `--topic` has left out. */
   readonly leftOutCount?: number;
@@ -46,24 +46,26 @@ export interface Diagnosis {
   readonly verdicts?: readonly Status[];
 }
 
-/** GET /_/groups/GROUP/deliveries (inside only) lists the partitions that members of a share group fetch from this broker. */
+/**
+ * The in-flight state of a share partition that this broker leads, from the internal GET /_/groups/GROUP/deliveries.
+ */
 export interface PartitionDeliveries {
   readonly topic: string;
   readonly partition: number;
-  /** The first record that is not finished. The stored start offset can be lower. */
+  /** The share-partition start offset (SPSO). The persisted one can be lower. */
   readonly startOffset: number;
   readonly lockedCount: number;
   /** New records, and those that wait for another delivery. */
   readonly waitingCount: number;
-  /** True when no new record is delivered before the first one is finished. */
+  /** True when the in-flight limit is reached, so that no new record is delivered until the start offset advances. */
   readonly isFull: boolean;
   readonly maxRecordLocks: number;
   readonly deliveryCountLimit: number;
   /** The reason why the last dead letters were dropped. */
   readonly deadLetterProblem: string | null;
-  /** True when the configs showed that reason, too. A broker still remembers it after they are fixed. */
+  /** True when that reason was a missing config. It stays set after the config is fixed. */
   readonly isDeadLetterConfigMissing: boolean;
-  /** The first records that were delivered and are not finished. */
+  /** The first ranges of in-flight records. */
   readonly ranges: readonly {
     readonly firstOffset: number;
     readonly lastOffset: number;
@@ -77,7 +79,7 @@ export interface PartitionDeliveries {
 
 export interface ExplainedDeliveries {
   readonly partitions: readonly PartitionDeliveries[];
-  /** The ranges of all partitions in words. */
+  /** The ranges of all partitions, formatted for display. */
   readonly rows: readonly {
     readonly topic: string;
     readonly partition: number;
@@ -86,6 +88,6 @@ export interface ExplainedDeliveries {
     readonly delivered: string;
     readonly state: string;
   }[];
-  /** Sentences about partitions that are blocked or lose dead letters. */
+  /** Messages about partitions that are blocked or lose dead letters. */
   readonly notes: readonly string[];
 }

@@ -54,8 +54,8 @@ export function writeBroker(exposition: Exposition, { node, metadata, onlineData
 }
 
 /**
- * True for the one broker that reports the facts about the whole cluster, because dashboards add up the series of all brokers. It
- * is the active controller. That may have no HTTP port; then it is the first working broker.
+ * True for the one broker that reports the cluster-wide metrics, because dashboards sum the series of all brokers. It
+ * is the active controller or, when that has no HTTP port, the unfenced broker with the lowest id.
  */
 export function reportsForCluster({ node, metadata, quorum }: BrokerView): boolean {
   const { leaderId } = quorum().leader;
@@ -63,7 +63,7 @@ export function reportsForCluster({ node, metadata, quorum }: BrokerView): boole
   return node.nodeId === (leaderId !== undefined && alive.includes(leaderId) ? leaderId : Math.min(...alive));
 }
 
-/** The cluster's brokers, and the work of the controller. */
+/** Writes the broker info and the controller metrics. */
 export function writeCluster(
   exposition: Exposition,
   { node, metadata: image, quorum }: BrokerView,
@@ -103,7 +103,7 @@ export function writeCluster(
     .add(uncleanElections);
 }
 
-/** Counts the elections of leaders that were not in sync, which lose records. Returns the function that gives the number. */
+/** Starts counting unclean leader elections. Returns a getter for the count. */
 export function countUncleanElections({ metadata, onMetadataChange }: BrokerView): () => number {
   let count = 0;
   onMetadataChange((changes) => {
@@ -138,7 +138,10 @@ export function writeConnections(exposition: Exposition, broker: BrokerView): vo
   for (const [labels, count] of bySoftware) software.add(count, labels);
 }
 
-/** Writes the quotas, and the pauses that they have caused. Series belong to quotas, because clients choose their own ids. */
+/**
+ * Writes the quotas and their throttling. There is a series per quota, not per client, because client ids are
+ * unbounded.
+ */
 export function writeQuotas(exposition: Exposition, broker: BrokerView): void {
   const limits = exposition.gauge('kafka_server_quota_limit', 'The value of a quota');
   const counts = exposition.counter(

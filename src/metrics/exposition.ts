@@ -1,4 +1,7 @@
-/** The length at which text becomes bytes. Long texts of many parts are expensive for the garbage collector. */
+/**
+ * The length at which pending text is flushed to a Buffer. Long concatenated strings are expensive for the garbage
+ * collector.
+ */
 const MAX_TEXT_LENGTH = 8192;
 
 /** The metrics of one name. */
@@ -33,12 +36,10 @@ export class MetricFamily {
 export class Exposition {
   readonly #families: MetricFamily[] = [];
 
-  /** A value that can rise and fall. */
   gauge(name: string, help: string): MetricFamily {
     return this.#family(name, 'gauge', help);
   }
 
-  /** A number that only rises, until the broker starts again. */
   counter(name: string, help: string): MetricFamily {
     return this.#family(name, 'counter', help);
   }
@@ -59,7 +60,6 @@ export class Exposition {
   }
 }
 
-/** The text of a label value. */
 export function escapeLabel(value: string): string {
   return value.replaceAll(/[\\"\n]/g, (character) => ESCAPED[character] ?? '');
 }

@@ -15,7 +15,7 @@ import { type Exposition, escapeLabel, labelsOf } from './exposition.ts';
 const LOOKUP_MS = 500;
 /** A share group whose state cannot be read must not hold up the next lookup for long. */
 const SHARE_TIMEOUT_MS = 5000;
-/** The number of offsets after which the time is checked. */
+/** The number of offsets between checks whether to yield to the event loop. */
 const OFFSETS_PER_CHECK = 64;
 
 export interface MetricsContext {
@@ -27,7 +27,7 @@ export interface MetricsContext {
 }
 
 interface GroupTopic extends CommittedOffsets {
-  /** A share group has start offsets, and a `lag` of its own, because it finishes records in any order. */
+  /** A share group has start offsets, and a `lag` of its own, because records are acknowledged in any order. */
   readonly offsets: readonly { readonly partition: number; readonly offset: number; readonly lag?: number }[];
 }
 
@@ -84,7 +84,7 @@ export class GroupMetrics {
     }
   }
 
-  // Asks the leaders of partitions that have no replica here.
+  // Sends ListOffsets to the leaders of partitions that have no local replica.
   async #lookUpEnds(positions: readonly GroupTopic[]): Promise<void> {
     const missing = new Map<string, TopicPartition>();
     for (const { topic, offsets } of positions) {

@@ -60,11 +60,11 @@ export function health({ broker }: { readonly broker: BrokerView | undefined }):
 function healthAnswer(broker: BrokerView | undefined): Answer {
   const reason = broker === undefined ? undefined : unhealthyReason(broker);
   if (broker === undefined || reason === undefined) return { content: 'ok\n', contentType: TEXT };
-  // Everybody may ask, so a secured broker does not tell the reason.
+  // The endpoint is unauthenticated, so a secured broker does not reveal the reason.
   return { content: `${broker.isSecured ? 'not ready' : reason}\n`, contentType: TEXT, status: 503 };
 }
 
-/** Starts to watch a broker. Returns the function that gives its metrics as text; scrapes at the same time share one answer. */
+/** Starts observing a broker. Returns a function that renders its metrics; concurrent scrapes share one result. */
 function collector(context: MetricsContext, broker: BrokerView): () => Promise<Buffer> {
   const { clock } = context;
   const requests = new RequestMetrics(broker, clock);

@@ -3,7 +3,7 @@ import type { BrokerView, ReplicaView } from '../broker/broker-view.ts';
 import type { TopicImage } from '../metadata/metadata-image.ts';
 import { type Exposition, labelsOf } from './exposition.ts';
 
-/** The number of partitions after which the time is checked. */
+/** The number of partitions between checks whether to yield to the event loop. */
 const PARTITIONS_PER_CHECK = 64;
 
 // The names of topics need no escapes, and these labels are written thousands of times.
@@ -78,7 +78,7 @@ export async function writeTopics(
   const isUnderReplicated = gauge('partition_under_replicated_partition', '1 when the partition is under-replicated');
   // Each partition must be reported by one broker only.
   const isReportedHere = (leaderId: number): boolean => (leaderId < 0 ? isForCluster : leaderId === broker.node.nodeId);
-  // The topics may change during a rest.
+  // Copied, because the topics may change while this function yields.
   const topics: readonly TopicImage[] = [...broker.metadata.topics()];
   let written = 0;
   for (const { name: topic, partitions } of topics) {

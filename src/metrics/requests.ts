@@ -10,14 +10,14 @@ import { includesVersion } from '../protocol/versions.ts';
 import { type Exposition, labelsOf } from './exposition.ts';
 
 const FETCH = 1;
-/** The client id of a follower that copies records. Kafka's followers use it, too. */
+/** The client id of a replica fetcher, as in Kafka. */
 const FOLLOWER = /^broker-\d+-fetcher-\d+$/;
 /** Errors are looked for in responses up to this size. A longer one has records or long lists, and takes time to decode. */
 const MAX_DECODED_BYTES = 4096;
 /** The number of latest durations from which the quantiles are computed. */
 const MAX_DURATIONS = 512;
 const QUANTILES = [0.5, 0.75, 0.95, 0.98, 0.99, 0.999];
-/** Requests are no longer observed when nobody has asked for the metrics for this time. */
+/** Requests are no longer observed after this long without a scrape. */
 const IDLE_MS = 5 * 60_000;
 
 type RequestSource = Pick<BrokerView, 'observeRequests'>;
@@ -149,12 +149,12 @@ function errorsIn(chunks: readonly Uint8Array[], schema: MessageSchema, version:
     readResponseHeader(schema, version, reader);
     findErrors(schema.decode(reader, version), found);
   } catch {
-    // Old clients authenticate with tokens that are no requests, and the answers are no responses.
+    // Old clients exchange raw SASL tokens, which have no Kafka headers.
   }
   return found.length === 0 ? NO_ERRORS : found;
 }
 
-// This runs for each response. `for … in` makes no lists.
+// This runs for each response; `for … in` allocates no arrays.
 function findErrors(value: Readonly<Record<string, unknown>>, found: number[]): void {
   for (const name in value) {
     const inner = value[name];

@@ -1,4 +1,7 @@
-/** Leaves out the series that Kafka's protocol would not show to a user. It judges by labels, so it also covers new metrics. */
+/**
+ * Filters out the series about resources that a user may not describe. It goes by labels, so it also covers new
+ * metrics.
+ */
 import { getOrInsert } from '../base/get-or-insert.ts';
 import type { Slices } from '../base/waiting/slices.ts';
 import { CLUSTER_NAME, type ResourceType } from '../protocol/acls.ts';

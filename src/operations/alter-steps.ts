@@ -1,4 +1,4 @@
-/** The three requests that change a topic. The keys of their endings are the names of the topics. */
+/** The three requests that alter a topic. Their results are keyed by topic name. */
 import { type AlterConfigOp, ConfigResourceType, incrementalAlterConfigs } from '../client/admin/configs.ts';
 import { findUnservedTopic } from '../client/admin/topics/known-topics.ts';
 import { alterPartitionReassignments, listPartitionReassignments } from '../client/admin/topics/partitions.ts';
@@ -63,7 +63,7 @@ export function addPartitions(site: Site, counts: PartitionCounts): Promise<Map<
   });
 }
 
-/** Starts reassignments. The brokers copy the records afterwards. */
+/** Starts reassignments, without waiting for them to complete. */
 export async function moveReplicas(site: Site, moves: readonly ReplicaMove[]): Promise<Map<string, Ending>> {
   const { client } = site;
   const findChanged: Step['findChanged'] = async (names, question) => {
@@ -77,7 +77,7 @@ export async function moveReplicas(site: Site, moves: readonly ReplicaMove[]): P
     const replicasOf = ({ topic, partition }: TopicPartition) =>
       topics.get(topic)?.partitions[partition]?.replicas ?? [];
     const begun = asked.filter((move) => move.replicas.every((id) => replicasOf(move).includes(id)));
-    // A replica that is to go stays listed until the others have caught up.
+    // A replica that is being removed stays listed until the others have caught up.
     const larger = begun.filter((move) => replicasOf(move).length > move.replicas.length);
     const ongoing = larger.length === 0 ? [] : await listPartitionReassignments(client, larger, question);
     const shrinking = new Set(

@@ -48,11 +48,14 @@ type AlterationPart = 'configs' | 'partitions' | 'replicas';
 
 export interface AlterationReport extends Report {
   readonly item: Alteration;
-  /** The parts that are as wanted for certain, also those that needed no change. */
+  /** The parts that are confirmed to be in the requested state, including those that needed no change. */
   readonly doneParts: readonly AlterationPart[];
 }
 
-/** A broker accepts the reset of a misspelt config without any effect. Other Kafkas have more configs than ottla knows. */
+/**
+ * A broker silently accepts the reset of a misspelled config. External clusters may have configs that ottla does not
+ * know.
+ */
 async function checkConfigNames({ client }: Site, topic: string, names: readonly string[]): Promise<void> {
   const strange = names.filter((name) => !TOPIC_TABLE.has(name));
   if (strange.length === 0) return;
@@ -93,7 +96,10 @@ function permissionFor(part: AlterationPart, topic: string): string {
   }[part];
 }
 
-/** Lets the controller validate each request. A single request for one topic is its own check. */
+/**
+ * Has the controller validate each request (validateOnly). Skipped for a single request, which cannot be applied in
+ * part.
+ */
 async function withRefusals(site: Site, items: readonly Alteration[]): Promise<readonly Alteration[]> {
   const [configs, counts, moving] = [configsOf(items), countsOf(items), items.filter(({ moves }) => moves.length > 0)];
   const requestCount = configs.size + counts.size + moving.length;
@@ -133,7 +139,7 @@ const STEPS: readonly [AlterationPart, (site: Site, items: readonly Alteration[]
   ],
 ];
 
-/** Makes the parts of the change in turn. A topic gets no further part after one that is not done. */
+/** Applies the parts of the change in order. After one fails for a topic, the rest are skipped for that topic. */
 async function alter(site: Site, items: readonly Alteration[]): Promise<AlterationReport[]> {
   const states = items.map((item) => ({ item, doneParts: [] as AlterationPart[], endings: [] as Ending[] }));
   for (const [part, step] of STEPS) {

@@ -26,7 +26,7 @@ const EVERY_ACL: AclFilter = {
   permissionType: AclPermission.ANY,
 };
 
-/** The ACLs to ask the server for. An empty scope is all of them. */
+/** The ACLs to describe. An empty scope matches all of them. */
 export interface AclScope {
   readonly principals?: readonly string[] | undefined;
   readonly resource?: Pick<AclFilter, 'resourceType' | 'resourceName' | 'patternType'> | undefined;
@@ -49,7 +49,7 @@ export async function readAcls(
   return new Map(acls.sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
-/** Creates or deletes exactly these ACLs, which are all in the scope. Gives the ending of each by its key. */
+/** Creates or deletes exactly these ACLs, which are all in the scope. Returns the results by ACL key. */
 export function changeAcls(
   site: Site,
   change: 'create' | 'delete',

@@ -22,13 +22,13 @@ export function ownSourceOf({ type, name }: ConfigResource): number {
   return name === '' ? ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG : ConfigSource.DYNAMIC_BROKER_CONFIG;
 }
 
-/** Removes the differences between a value that was set and a broker's way to write it: case, blanks, repeats and number formats. */
+/** Normalizes what a broker may format differently: case, whitespace, duplicates and number formats. */
 function normalised(value: string | null): string {
   const items = (value ?? '').split(',').map((item) => item.trim().toLowerCase());
   return String([...new Set(items.map((item) => (item === '' || Number.isNaN(Number(item)) ? item : Number(item))))]);
 }
 
-/** The overrides that are not as the changes should have left them; null for one that is not set. Throws KafkaError. */
+/** The overrides that differ from the requested values; null for one that is not set. Throws KafkaError. */
 async function differingConfigs(
   client: KafkaClient,
   resource: ConfigResource,
@@ -48,7 +48,10 @@ async function differingConfigs(
   return differing;
 }
 
-/** The configs that a server has accepted, and then adjusted or ignored. Without a delay, the brokers have shown the new values. */
+/**
+ * The configs that a server accepted, but then adjusted or ignored. Only checked when the new values failed to
+ * propagate.
+ */
 export async function adjustedConfigs(
   client: KafkaClient,
   resource: ConfigResource,
@@ -63,7 +66,7 @@ function stepFor({ client }: Site, resource: ConfigResource, ops: readonly Alter
   const ownNode =
     resource.type === ConfigResourceType.BROKER && resource.name !== '' ? Number(resource.name) : undefined;
   const findChanged: Step['findChanged'] = async (keys, question) => {
-    // Only a broker itself knows its configs, so the others have nothing to learn.
+    // Per-broker configs can be verified only on that broker.
     if (ownNode !== undefined && (question.node ?? ownNode) !== ownNode) return keys;
     return (await differingConfigs(client, resource, ops, question)).size === 0 ? keys : [];
   };
@@ -74,7 +77,7 @@ function stepFor({ client }: Site, resource: ConfigResource, ops: readonly Alter
   return { keys: [resource.name], send, findChanged, findDelay: unlessShown(findChanged) };
 }
 
-/** Makes all changes or none. They are only SET and DELETE. */
+/** Applies the operations atomically. Only SET and DELETE are supported. */
 export async function changeConfigs(
   site: Site,
   resource: ConfigResource,

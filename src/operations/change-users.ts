@@ -34,7 +34,9 @@ function credentialsOf(infos: readonly ScramCredentialInfo[]): Credential[] {
   );
 }
 
-/** The credentials of those named users that exist. Throws KafkaError unless the server answers for each name. */
+/**
+ * The credentials of those named users that exist. Throws KafkaError unless the response has a result for each name.
+ */
 export async function readUsers(
   client: KafkaClient,
   names: readonly string[],
@@ -53,7 +55,10 @@ export async function readUsers(
   return users;
 }
 
-/** With ZooKeeper, older brokers list URL-encoded names (KAFKA-15243). So the server is asked for both readings of such a name. */
+/**
+ * With ZooKeeper, older brokers list URL-encoded names (KAFKA-15243), so both the raw and the decoded name are
+ * described.
+ */
 export async function readAllUsers(client: KafkaClient, question?: Question): Promise<Map<string, Credential[]>> {
   const all = allSucceeded(await describeUserScramCredentials(client, [], question));
   const readings = [...all.keys()].flatMap((name) => (name.includes('%') ? [name, urlDecoded(name)] : []));
@@ -90,7 +95,7 @@ export async function setPassword(
       password,
     };
     const findChanged = finder(site, mechanism, true);
-    // A broker that knows the last change knows the earlier ones.
+    // A broker that has applied the last change has applied the earlier ones.
     const findDelay = mechanism === mechanisms.at(-1) ? { findDelay: unlessShown(findChanged) } : {};
     const step: Step = {
       keys: [user],
@@ -103,7 +108,7 @@ export async function setPassword(
   return joinEndings(endings);
 }
 
-/** Deletes the given mechanisms of each user. Gives the endings by user. */
+/** Deletes the given mechanisms of each user. Returns the results by user. */
 export async function deleteCredentials(
   site: Site,
   users: ReadonlyMap<string, readonly Mechanism[]>,

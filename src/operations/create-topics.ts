@@ -23,7 +23,7 @@ import {
 import { carryOut, refusalsOf, type Step } from './step.ts';
 
 export interface CreationReport extends Report {
-  /** Set when this change has created the topic. A number is -1 when the broker does not tell it. */
+  /** Set when this operation created the topic. A number is -1 when the broker does not return it. */
   readonly created?: CreatedTopic | undefined;
   /** True when the name still belongs to a deleted topic. */
   readonly isBeingDeleted?: boolean;
@@ -38,7 +38,7 @@ export interface CreationOptions {
 
 const EXISTS = 'TOPIC_ALREADY_EXISTS';
 
-/** Another client may have created a topic of this name, so its shape and its configs must be the wanted ones. */
+/** Another client may have created a topic of this name, so its layout and its configs must match the request. */
 function hasShape(
   { partitions }: TopicFacts,
   { numPartitions = -1, replicationFactor = -1, replicaAssignments }: NewTopic,
@@ -117,8 +117,8 @@ async function absentAmong({ client }: Site, names: readonly string[]): Promise<
 }
 
 /**
- * Plans new topics. A topic that exists is refused, but does not stop the others, so that a script can be run again. Any other refusal
- * stops all.
+ * Plans topic creation. An existing topic is rejected but does not stop the others, so that a script can be rerun. Any
+ * other validation error stops all.
  */
 export async function planCreation(
   site: Site,
@@ -127,7 +127,7 @@ export async function planCreation(
 ): Promise<Plan<NewTopic & PlanItem, CreationReport>> {
   const names = topics.map(({ name }) => name);
   const before = site.look?.topics ?? (await topicsAt(site.client, names));
-  // A single request is its own check.
+  // A single topic needs no validateOnly request.
   const isValidated = !isEachAlone && names.filter((name) => !before.has(name)).length > 1;
   const refusals = isValidated
     ? await refusalsOf(site, names, createTopics(site.client, topics, { validateOnly: true }))
@@ -162,7 +162,6 @@ export async function planCreation(
   return { items, apply };
 }
 
-/** True for the failure of a topic that exists. */
 export function isExisting(failure: KafkaError | undefined): boolean {
   return failure instanceof KafkaError && failure.errorName === EXISTS;
 }

@@ -26,7 +26,7 @@ export function isMissingGroup(described: DescribedGroup | KafkaError | undefine
   return described instanceof KafkaError ? isOtherType(described) : described?.state === 'Dead';
 }
 
-/** True when every replica that must have a change of a group answers. ACLs may hide them. */
+/** True when all in-sync replicas of __consumer_offsets respond, or when ACLs hide that topic. */
 async function canKeepGroups(client: KafkaClient, question: Question): Promise<boolean> {
   const { partitions = [] } = (await topicsAt(client, [OFFSETS_TOPIC], question)).get(OFFSETS_TOPIC) ?? {};
   const all = partitions.map((_, partition) => ({ topic: OFFSETS_TOPIC, partition }));

@@ -27,7 +27,7 @@ export interface DeletionReport extends Report {
 
 const MISSING: ReadonlySet<string> = new Set(['UNKNOWN_TOPIC_OR_PARTITION', 'UNKNOWN_TOPIC_ID']);
 
-/** Deletes by id, because a connected client may cause a new topic of the same name before a request is repeated. */
+/** Deletes by id, because a connected client may auto-create a topic of the same name before a request is retried. */
 function deletion({ client }: Site, topics: readonly TopicDeletion[]): Step {
   const ids = new Map(topics.map(({ name, id }) => [name, id]));
   // Brokers before Kafka 2.8 have no ids.
@@ -41,7 +41,7 @@ function deletion({ client }: Site, topics: readonly TopicDeletion[]): Step {
   return {
     keys: [...ids.keys()],
     send: (options) => deleteTopics(client, [...ids.keys()], { ...options, topicIds }),
-    // A topic that did not show before proves nothing by its absence.
+    // The absence of a topic that was not visible before does not prove its deletion.
     findChanged: async (names, question) =>
       (await findChanged(names, question)).filter((name) => ids.get(name) !== undefined),
     findDelay: unlessShown(findChanged),

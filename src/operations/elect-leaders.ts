@@ -45,7 +45,7 @@ function electionStep({ client }: Site, election: Election, items: readonly Part
   const send: Step['send'] = async (options) => {
     const type = election === 'preferred' ? ElectionType.PREFERRED : ElectionType.UNCLEAN;
     const results = await electLeaders(client, type, items, options);
-    // The controller has come first, or an earlier attempt has arrived.
+    // The controller has already elected the leader, by itself or for an earlier attempt.
     for (const [name, result] of results)
       if (result instanceof KafkaError && result.errorName === 'ELECTION_NOT_NEEDED') results.set(name, undefined);
     return results;

@@ -31,7 +31,7 @@ export interface EmptyingReport extends Report {
   readonly logs: Emptying['logs'];
 }
 
-/** Deletes the records before `endOffset`. The keys of the endings are `topic-partition`. */
+/** Deletes the records before `endOffset`. The results are keyed by `topic-partition`. */
 export function emptyLogs(
   site: Site,
   logs: readonly (TopicPartition & Pick<LogOffsets, 'endOffset'>)[],
@@ -56,7 +56,10 @@ function compactedError(): KafkaError {
   return new KafkaError('POLICY_VIOLATION', `it is compacted, and so keeps the newest record of each key. ${advice}`);
 }
 
-/** The topics among some that are only compacted. A topic whose configs the user may not read is left to the broker. */
+/**
+ * Those of the topics that are compact-only. A topic whose configs the user may not describe is left to the broker to
+ * check.
+ */
 async function compactedAmong({ client }: Site, names: readonly string[]): Promise<Set<string>> {
   const resources = names.map((name) => ({ type: ConfigResourceType.TOPIC, name }));
   const described = await describeConfigs(client, resources, { names: ['cleanup.policy'] });

@@ -1,4 +1,4 @@
-/** The facts that operations check before a change, and look at after it. */
+/** Reads the cluster state that admin operations validate before a change and verify after it. */
 
 import { KafkaError } from '../base/kafka-error.ts';
 import { pollUntil } from '../base/waiting/deadline.ts';
@@ -24,7 +24,7 @@ import { metadataRequest, metadataResponse } from '../protocol/messages/03-metad
 import { PlanError, type Site } from './outcome.ts';
 import type { Question } from './step.ts';
 
-/** The topics among the names that a broker knows now. The client also learns their partitions. */
+/** Fetches the metadata of those named topics that exist, and updates the client's metadata cache. */
 export async function topicsAt(
   client: KafkaClient,
   names: readonly string[],
@@ -51,8 +51,8 @@ const PAUSE_MS = 20;
 const versionOf = (topic: TopicFacts | undefined): string => `${topic?.id} ${topic?.partitions.length}`;
 
 /**
- * The topics before a change. The map has at least the named ones that exist. A broker that is cut off tells an old state, so a topic
- * counts as most of the brokers see it. With equal numbers, the first look decides.
+ * The topics before a change, including at least the named ones that exist. A broker behind a network partition has
+ * stale metadata, so the majority view of each topic is used. The initial metadata breaks ties.
  */
 export async function topicsBefore(
   { client, look }: Site,
@@ -106,7 +106,7 @@ export async function existingTopics(site: Site, names: readonly string[]): Prom
   return names.flatMap((name) => topics.get(name) ?? []);
 }
 
-/** Throws for partitions whose leader does not answer, so that a change is not made in part. */
+/** Throws for partitions whose leader is missing or unresponsive, so that a change is not applied in part. */
 export async function requireLeaders(
   { client, look }: Site,
   topics: readonly TopicFacts[],
@@ -126,8 +126,8 @@ export async function requireLeaders(
 }
 
 /**
- * The partitions among some whose replicas in sync all answer. A leader shows a change before the others have it, and the old state
- * returns if one of them takes over.
+ * Those of the partitions whose in-sync replicas all respond. A leader exposes a change before its followers have it,
+ * so a failover could undo it.
  */
 export async function withAnsweringReplicas(
   client: KafkaClient,
@@ -144,7 +144,7 @@ export async function withAnsweringReplicas(
   return partitions.filter((partition) => !isrOf(partition).some((id) => silent.has(id)));
 }
 
-/** The user's permissions. A single request is its own check, so they are not read for it. */
+/** The user's permissions. They are not fetched for a single item, where the request itself fails cleanly. */
 export async function permissionsFor({ client }: Site, itemCount: number): Promise<Allowed> {
   return itemCount > 1 ? allowedTo(client) : ALL_ALLOWED;
 }
@@ -154,7 +154,7 @@ export function denial(errorName: `${string}_AUTHORIZATION_FAILED`, operation: s
   return new KafkaError(errorName, `you lack the permission ${operation} on ${resource}`);
 }
 
-/** The topics among some whose own configs are as the changes leave them. Throws KafkaError when the broker does not tell. */
+/** Those of the topics whose config overrides reflect the changes. Throws KafkaError when DescribeConfigs fails. */
 export async function withConfigsApplied(
   client: KafkaClient,
   changes: ReadonlyMap<string, readonly AlterConfigOp[]>,

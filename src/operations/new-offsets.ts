@@ -5,7 +5,7 @@ import { partitionName, type TopicPartition } from '../client/types.ts';
 /** Offsets by `topic-partition`. */
 export type OffsetsByPartition = ReadonlyMap<string, number>;
 
-/** A place in each partition. */
+/** The position to reset to in each partition. */
 export type LogPlace =
   | { readonly kind: 'to-earliest' | 'to-latest' }
   | { readonly kind: 'to-time'; readonly timeMs: number }
@@ -13,14 +13,14 @@ export type LogPlace =
 
 export interface NewOffset extends TopicPartition {
   readonly offset: number;
-  /** Differs from `offset` when the place is outside the log, whose nearest end is then taken. -1 for a time after the last record. */
+  /** Differs from `offset` when the target is out of range and was clamped. -1 for a time after the last record. */
   readonly wantedOffset: number;
 }
 
 /** Reads the offsets at a time in ms or at an OffsetSpec; -1 when there is none. */
 export type OffsetReader = (partitions: readonly TopicPartition[], timestamp: number) => Promise<OffsetsByPartition>;
 
-/** The offset of a place in each of the partitions, in their order. */
+/** Resolves the target to an offset for each of the partitions, in their order. */
 export async function findOffsets(
   read: OffsetReader,
   partitions: readonly TopicPartition[],

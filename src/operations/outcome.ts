@@ -1,4 +1,4 @@
-/** The words of all operations: their plans, their outcomes and their failures. */
+/** The types that all admin operations share: plans, results and errors. */
 import { KafkaError } from '../base/kafka-error.ts';
 import type { KafkaClient } from '../client/index.ts';
 import type { FirstLook } from '../inspect/silent-brokers.ts';
@@ -9,28 +9,28 @@ export type Outcome = 'done' | 'refused' | 'unknown';
 
 export type Noun = 'topic' | 'group';
 
-/** The Kafka that an operation works on. */
+/** The client and the settings with which an admin operation runs. */
 export interface Site {
   readonly client: KafkaClient;
-  /** With it, the topics are not read again, and nothing waits for a broker that does not answer. */
+  /** When set, topic metadata is not fetched again, and unresponsive brokers are skipped. */
   readonly look?: FirstLook | undefined;
-  /** The time limit of a change. The default is `default.api.timeout.ms`. */
+  /** Defaults to `default.api.timeout.ms`. */
   readonly changeTimeoutMs?: number | undefined;
   /** The command line that shows a topic or a group to this user. */
   readonly showCommand?: (noun: Noun, name: string) => string;
 }
 
-/** The end of one item of a change. */
+/** The result for one item of a change, such as a topic, a group or a partition. */
 export type Ending =
   | {
       readonly outcome: 'done';
-      /** Names the brokers that answer, but have not learned of the change in time. */
+      /** Names the responsive brokers to which the change did not propagate in time. */
       readonly delay?: KafkaError | undefined;
     }
   | {
       readonly outcome: 'refused' | 'unknown';
       readonly cause: KafkaError;
-      /** True for an item that is changed in part, and whose other parts were refused. */
+      /** True for an item that is partly changed, and whose other parts were rejected. */
       readonly isFinal?: boolean;
     };
 
@@ -44,18 +44,18 @@ export interface Report {
 
 export interface PlanItem {
   readonly name: string;
-  /** Set when the check has found that Kafka would refuse this item. No item is changed then. */
+  /** Set when validation shows that Kafka would reject this item. No item is changed then. */
   readonly refusal?: KafkaError | undefined;
 }
 
-/** A checked change that has not begun. Its numbers are absolute, so a repeated request cannot apply anything twice. */
+/** A validated change that is not applied yet. Its numbers are absolute, so retries are idempotent. */
 export interface Plan<Item extends PlanItem, Done extends Report = Report> {
   readonly items: readonly Item[];
-  /** Makes the change, and gives a report for each item, in their order. */
+  /** Applies the change, and returns a report for each item, in their order. */
   apply(): Promise<Done[]>;
 }
 
-/** An item that is not done. The message says what became of it and why; `errorName` is that of the cause. */
+/** The error for an item that was rejected or whose outcome is unknown. `errorName` is that of the cause. */
 export class ChangeFailure extends KafkaError {
   static override readonly name: string = 'KafkaError';
   readonly outcome: 'refused' | 'unknown';
@@ -68,7 +68,7 @@ export class ChangeFailure extends KafkaError {
   }
 }
 
-/** The mistakes for which a front has a remedy in its own words. */
+/** The validation errors to which a caller, such as the CLI, adds its own hint. */
 export type Mistake =
   | 'fewer-partitions'
   | 'too-many-replicas'
@@ -79,7 +79,7 @@ export type Mistake =
   | 'no-offset'
   | 'past-the-end';
 
-/** A request that cannot be planned. The message is a clause, and nothing is changed. */
+/** An invalid request; nothing was changed. The message is a fragment, for the caller to embed. */
 export class PlanError extends KafkaError {
   readonly mistake: Mistake;
 
@@ -89,7 +89,7 @@ export class PlanError extends KafkaError {
   }
 }
 
-/** The cause for an item that was left alone because of other items. */
+/** The cause for an item that was skipped because other items are invalid. */
 export class LeftAlone extends KafkaError {}
 
 /**
@@ -102,7 +102,7 @@ export function withPermission(error: KafkaError, permission: string): KafkaErro
   return new KafkaError(error.errorName, `you lack the permission ${permission} (${answer})`, { cause: error });
 }
 
-/** Does the same for the cause of an ending. */
+/** Applies `withPermissionHint` to the cause of a failed result. */
 export function endingWithPermission(ending: Ending, permission: string): Ending {
   return ending.outcome === 'done' ? ending : { ...ending, cause: withPermission(ending.cause, permission) };
 }
@@ -126,14 +126,14 @@ function failureWith(what: string, { outcome, cause, isFinal }: Failed, showComm
   return new ChangeFailure(outcome, `${text} ${advice}: ${showCommand()}`, cause);
 }
 
-/** @param what a clause, such as `topic orders was not deleted` */
+/** @param summary such as `topic orders was not deleted` */
 export function failureOf(site: Site, noun: Noun, name: string, what: string, ending: Failed): ChangeFailure {
   return failureWith(what, ending, () => describeCommand(site, noun, name));
 }
 
 /**
- * @param item its words in a sentence, such as `user bob`
- * @param participle the change as it continues "the topic was", such as `deleted`
+ * @param item its label in messages, such as `user bob`
+ * @param pastTenseVerb such as `deleted`
  */
 export function reportOnItem(
   name: string,
@@ -148,12 +148,12 @@ export function reportOnItem(
   return { name, outcome: ending.outcome, failure: failureWith(what, ending, showCommand) };
 }
 
-/** Does the same for a topic or a group. */
+/** `itemReport` for a topic or a group. */
 export function reportOf(site: Site, noun: Noun, name: string, participle: string, ending: Ending): Report {
   return reportOnItem(name, `${noun} ${nameText(name)}`, participle, ending, () => describeCommand(site, noun, name));
 }
 
-/** The endings of all items when the check has refused one of them; else undefined. */
+/** Rejects all items when any of them has a validation error; otherwise returns undefined. */
 export function refusedByCheck(items: readonly PlanItem[]): Map<string, Ending> | undefined {
   const refused = items.filter(({ refusal }) => refusal !== undefined);
   const [first] = refused;
@@ -163,7 +163,10 @@ export function refusedByCheck(items: readonly PlanItem[]): Map<string, Ending> 
   return new Map(items.map(({ name, refusal = leftAlone }) => [name, { outcome: 'refused', cause: refusal }]));
 }
 
-/** Throws the failure that matters most, or the delay of a broker. A program must not go on as if all brokers knew the change. */
+/**
+ * Throws the most significant failure, or else a propagation error: the caller must not assume that all brokers have
+ * the change.
+ */
 export function throwUnlessDone(
   reports: readonly Report[],
   isAccepted = (_failure: ChangeFailure): boolean => false,

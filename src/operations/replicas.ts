@@ -9,9 +9,10 @@ import { PlanError, type Site } from './outcome.ts';
 const NO_REPLICAS = { leader: -1, replicas: [], isr: [] };
 
 /**
- * The replicas of each partition. Leaders stay, and as few copies move as possible. A new copy goes to the broker that has the fewest.
- * A copy on a missing broker goes first, then one that is out of sync, and then one of the broker that has the most.
- * @param brokerIds the brokers that answer
+ * The replica assignment of each partition. Leaders are kept, and as few replicas move as possible. A new replica goes
+ * to the broker with the fewest. Replicas are removed in this order: on an unavailable broker, out of sync, on the
+ * broker with the most.
+ * @param brokerIds the responsive brokers
  */
 export function replicasFor(
   partitions: readonly PartitionFacts[],
@@ -44,7 +45,7 @@ export function replicasFor(
   });
 }
 
-/** The brokers that answer. Throws when they are fewer than the copies. */
+/** The responsive brokers. Throws when there are fewer than the replication factor. */
 export async function brokersFor({ client, look }: Site, factor = 1): Promise<number[]> {
   const silent = await look?.silent;
   const ids = [...client.metadata.brokers.keys()].filter((id) => !silent?.has(id));
@@ -53,7 +54,7 @@ export async function brokersFor({ client, look }: Site, factor = 1): Promise<nu
   throw new PlanError('INVALID_REPLICATION_FACTOR', 'too-many-replicas', problem);
 }
 
-/** The moves for each topic. Throws when one of them has no leader, whose records the other replicas would need. */
+/** The reassignments for each topic. Throws when an affected partition has no leader to replicate from. */
 export async function planReplicas(
   site: Site,
   grown: readonly { readonly topic: TopicFacts; readonly newPartitions: number }[],
@@ -69,7 +70,7 @@ export async function planReplicas(
   });
   const topics = grown.map(({ topic }) => topic);
   await requireLeaders(site, topics, 'changed', moves.flat());
-  // The metadata list a replica before it has its records.
+  // The metadata lists an added replica before it joins the ISR.
   const mayBeMoving = topics.flatMap(({ name: topic, partitions }) =>
     partitions.flatMap(({ replicas, isr }, partition) => (isr.length < replicas.length ? { topic, partition } : [])),
   );

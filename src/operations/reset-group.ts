@@ -17,7 +17,7 @@ export interface ResetReport extends Report {
 
 type Offset = TopicPartition & Partial<OffsetAndMetadata> & { readonly offset: number };
 
-/** The errors with which a coordinator refuses offsets from outside while its group has members. */
+/** The errors with which a coordinator rejects an admin's offset commit while the group has members. */
 const HAS_MEMBERS: ReadonlySet<string> = new Set([
   'UNKNOWN_MEMBER_ID',
   'NON_EMPTY_GROUP',
@@ -81,7 +81,7 @@ export async function setOffsets(
   return { name: groupId, outcome: failure?.outcome ?? 'done', failure, outcomes };
 }
 
-/** Sets the offsets of a plan. Throws the plan's refusal. */
+/** Sets the offsets of a plan, or throws its validation error. */
 export function applyReset(
   site: Site,
   { group, moves, refusal }: Pick<ResetPlan, 'group' | 'moves' | 'refusal'>,

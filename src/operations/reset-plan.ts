@@ -39,9 +39,9 @@ export interface ResetPlan {
   readonly group: GroupFacts;
   /** Sorted by partition. */
   readonly moves: readonly OffsetMove[];
-  /** Sentences on the offsets that are not where they were asked for. */
+  /** Warnings about offsets that were clamped or skipped. */
   readonly remarks: readonly string[];
-  /** The reason why the plan cannot be applied now. A preview does no harm then. */
+  /** The reason why the plan cannot be applied now. It can still be previewed. */
   readonly refusal: KafkaError | undefined;
 }
 
@@ -83,7 +83,7 @@ async function defaultTopics(site: Site, source: GroupFacts, { place, partitions
 }
 
 interface ChosenPartition extends TopicPartition {
-  /** True when the request has its number. */
+  /** True when the request lists this partition. */
   readonly isNamed: boolean;
 }
 
@@ -125,7 +125,9 @@ function outsideRemarks(place: ResetPlace, found: readonly NewOffset[]): string[
   ];
 }
 
-/** Plans a reset. Throws KafkaError when something that the request names is missing, or when a leader does not answer. */
+/**
+ * Plans a reset. Throws KafkaError when a requested topic or partition is missing, or when a leader does not respond.
+ */
 export async function planReset(site: Site, group: GroupFacts, request: ResetRequest): Promise<ResetPlan> {
   const { client } = site;
   const { place } = request;

@@ -1,4 +1,4 @@
-/** Sends a change, and decides for each of its items whether it is done, refused or unknown. No other code decides that. */
+/** Sends a change, and classifies each of its items as applied, rejected or unknown. No other code decides that. */
 import { getOrInsert } from '../base/get-or-insert.ts';
 import { KafkaError } from '../base/kafka-error.ts';
 import { pollUntil } from '../base/waiting/deadline.ts';
@@ -10,7 +10,10 @@ import { causeOf, problemOf, withCause } from '../inspect/cause.ts';
 import { namedError, timeoutError } from '../network/errors.ts';
 import type { Ending, Site } from './outcome.ts';
 
-/** After these errors a change may have happened, or may still happen: a broker also gives them when it has waited in vain for others. */
+/**
+ * After these errors a change may have been applied, or still may be: a broker also returns them when it times out
+ * waiting for others.
+ */
 const INCONCLUSIVE: ReadonlySet<string> = new Set([
   'REQUEST_TIMED_OUT',
   'NETWORK_EXCEPTION',
@@ -23,44 +26,49 @@ const INCONCLUSIVE: ReadonlySet<string> = new Set([
   'NOT_LEADER_OR_FOLLOWER',
   'NOT_ENOUGH_REPLICAS_AFTER_APPEND',
 ]);
-/** The meaning of an error from a broker that does not work with a change yet. */
+/** What an error means when it comes from a broker that has not applied a change yet. */
 const DELAYS: Readonly<Record<string, string>> = {
   NOT_LEADER_OR_FOLLOWER: 'it has not opened the new partitions',
   UNKNOWN_TOPIC_OR_PARTITION: 'its metadata are behind',
 };
-/** The time in which a change without an answer may show. */
+/** How long to poll for a change whose outcome is uncertain. */
 const LOOK_MS = 1000;
 const QUESTION_MS = 2000;
 const PAUSE_MS = 4;
-/** Each search for a cause asks the whole cluster. Further errors keep the last words of their broker. */
+/** Each diagnosis queries the whole cluster. Errors beyond this limit keep the broker's message. */
 const MAX_SEARCHES = 5;
 
-/** The broker to ask, or any, and the time limit of each request. */
+/** The options of a request that verifies a change. Without `node`, it goes to any broker. */
 export interface Question {
   readonly node?: number;
   readonly timeoutMs: number;
 }
 
-/** One kind of request, for several items. The client repeats a request without an answer, so its values must be absolute. */
+/**
+ * One kind of request, for several items. The client retries a request that gets no response, so its values must be
+ * absolute.
+ */
 export interface Step {
   readonly keys: readonly string[];
   send(options: ChangeOptions): Promise<Results<string, unknown>>;
-  /** The keys among some whose change shows. Throws KafkaError when it gets no answer. */
+  /** Those of the keys whose change is visible. Throws KafkaError when it gets no response. */
   findChanged(keys: readonly string[], question: Question): Promise<readonly string[]>;
   /**
-   * Only for a change that every broker must learn. Gives the reason why a broker does not work with it yet, or undefined. Throws
-   * KafkaError when the broker does not answer.
+   * Only for a change that must propagate to every broker. Returns the reason why a broker has not applied it yet, or
+   * undefined. Throws KafkaError when the broker does not respond.
    */
   findDelay?(keys: readonly string[], question: Required<Question>): Promise<KafkaError | undefined>;
 }
 
-/** The {@link Step.findDelay} of a change that a broker works with as soon as it shows it. */
+/**
+ * The {@link ChangeStep.checkPropagation} for a change that takes effect on a broker as soon as it is visible there.
+ */
 export function unlessShown(findChanged: Step['findChanged']): NonNullable<Step['findDelay']> {
   return async (keys, question) =>
     (await findChanged(keys, question)).length === keys.length ? undefined : timeoutError('its metadata are behind');
 }
 
-/** Replaces the text of a timeout by its cause. Items with the same error share one search. */
+/** Replaces the message of a timeout with its diagnosed cause. Items with the same error share one diagnosis. */
 function explainer({ client }: Site): (error: KafkaError) => Promise<KafkaError> {
   const causes = new Map<string, Promise<KafkaError>>();
   return async (error) => {
@@ -75,7 +83,7 @@ function explainer({ client }: Site): (error: KafkaError) => Promise<KafkaError>
   };
 }
 
-/** The keys among some whose change shows within a moment. */
+/** Those of the keys whose change becomes visible within VERIFY_TIMEOUT_MS. */
 async function lookFor(site: Site, step: Step, keys: readonly string[]): Promise<Set<string>> {
   const changed = new Set<string>();
   const look = async (): Promise<boolean> => {
@@ -87,7 +95,10 @@ async function lookFor(site: Site, step: Step, keys: readonly string[]): Promise
   return changed;
 }
 
-/** Waits until every broker that answers knows a change. Gives an error that names the first broker that is too late. */
+/**
+ * Waits until every responsive broker has applied a change. Returns an error that names the first broker that timed
+ * out.
+ */
 async function untilKnown(site: Site, step: Step, keys: readonly string[]): Promise<KafkaError | undefined> {
   const { client, look } = site;
   const { findDelay } = step;
@@ -97,7 +108,7 @@ async function untilKnown(site: Site, step: Step, keys: readonly string[]): Prom
   const waitFor = async (node: number, wait: Wait): Promise<KafkaError | undefined> => {
     let delay: KafkaError | undefined;
     await pollUntil(client.polling(defaultApiTimeoutMs, PAUSE_MS), async () => {
-      // The delay is an error too, so it needs a wrapper that tells it from a failed question.
+      // The result is an error too, so it is wrapped to distinguish it from a failed request.
       delay = (await ifAnswered(findDelay(keys, { node, timeoutMs }).then((found) => ({ found }))))?.found;
       return delay === undefined;
     });
@@ -114,7 +125,7 @@ async function untilKnown(site: Site, step: Step, keys: readonly string[]): Prom
   return [...(delays?.values() ?? [])].find((delay) => delay !== undefined);
 }
 
-/** Carries a step out. Gives the ending of each key, in their order. */
+/** Returns the result for each key, in their order. */
 export async function carryOut(site: Site, step: Step): Promise<Map<string, Ending>> {
   const { keys } = step;
   if (keys.length === 0) return new Map();
@@ -130,7 +141,7 @@ export async function carryOut(site: Site, step: Step): Promise<Map<string, Endi
       : namedError('UNKNOWN_SERVER_ERROR', 'the answer has left it out');
     if (result instanceof KafkaError) errors.set(key, result);
   }
-  // The refusal of a repeated request proves nothing: the first one may have caused it.
+  // The rejection of a retry proves nothing: the success of the first attempt may have caused it.
   const isInDoubt = (key: string, { errorName }: KafkaError): boolean =>
     (sendCounts.get(key) ?? 0) > (INCONCLUSIVE.has(errorName) ? 0 : 1);
   const doubtful = [...errors].flatMap(([key, error]) => (isInDoubt(key, error) ? key : []));
@@ -149,7 +160,7 @@ export async function carryOut(site: Site, step: Step): Promise<Map<string, Endi
   return new Map(await Promise.all(keys.map(endingOf)));
 }
 
-/** The one ending of an item that has several parts. It is refused only when every part is. */
+/** Merges the results of an item's parts. The item is rejected only when every part is. */
 export function joinEndings(endings: readonly Ending[]): Ending {
   const failed = endings.flatMap((ending) => (ending.outcome === 'done' ? [] : ending));
   const worst = failed.find(({ outcome }) => outcome === 'unknown') ?? failed[0];
@@ -160,7 +171,7 @@ export function joinEndings(endings: readonly Ending[]): Ending {
     : { outcome: 'unknown', cause: worst.cause, isFinal: worst.outcome === 'refused' };
 }
 
-/** The refusals of a request that only validates. Without an answer, every item is refused. */
+/** The errors of a validateOnly request. When the whole request fails, every item gets that error. */
 export async function refusalsOf(
   site: Site,
   keys: readonly string[],

@@ -1,7 +1,7 @@
 /**
- * The data that the web UI gets from the server, under `/_/`. Server and browser share these types. All numbers are safe integers.
- * Answers are JSON. Addresses that end with `/live` answer with server-sent events; each interface names its event. All of them also
- * send `lost` when the Kafka that the web UI shows does not answer; any later event means that it is back, `back` means only that.
+ * The web UI's HTTP API under `/_/`. Server and browser share these types. All numbers are safe integers. Responses are
+ * JSON. Paths that end with `/live` stream server-sent events; each interface names its event. All streams also send
+ * `lost` when the cluster is unreachable. Any later event means that it is reachable again; `back` means only that.
  */
 
 import type { ExplainedDeliveries, Finding } from '../doctor/types.ts';
@@ -15,7 +15,6 @@ export type { FaultState } from '../control/faults/types.ts';
 export type { Diagnosis, ExplainedDeliveries, Finding } from '../doctor/types.ts';
 export type * from './records/api.ts';
 
-/** The answer to a request that failed. */
 export interface Failure {
   readonly error: string;
   /** Only for a change of a topic or a group. After `unknown`, the change may have been made. */
@@ -33,25 +32,28 @@ export interface Hello {
   readonly clusterId: string;
   /** The broker that serves the web UI; null for `ottla ui`. */
   readonly nodeId: number | null;
-  /** True when the web UI is served by the broker itself, which knows its clients, writers and rebalances. */
+  /**
+   * True when the web UI is embedded in a broker, which knows its clients, producers and rebalances; false for `ottla
+   * ui`.
+   */
   readonly isInside: boolean;
   /** True when ACLs may hide topics and groups from the user of `ottla ui`. */
   readonly isLimited: boolean;
   /** The name of the read-only profile of `ottla ui`; null when the web UI can change things. */
   readonly readOnlyProfile: string | null;
-  /** True when the web UI can kill, pause and cut off nodes, because `ottla cluster` started them. */
+  /** True when the web UI can kill, pause and isolate nodes, because `ottla cluster` started them. */
   readonly hasFaults: boolean;
   /** True when the broker accepts the calls that disturb clients or destroy data: see `--allow-control`. */
   readonly allowsControl: boolean;
-  /** True when the web UI can show schemas. Only a page that is inside can also change them. */
+  /** True when the web UI can show schemas. Only the embedded web UI can also change them. */
   readonly hasSchemas: boolean;
   /** The command that runs ottla in a terminal: `ottla`, or a path to it. */
   readonly command: string;
   /** The options with which a tool reaches the cluster: `--bootstrap-server`, and `--command-config` if it is secured. */
   readonly connectOptions: string;
-  /** The pages of the other brokers of the cluster, when ottla started them. Some things only a broker itself knows. */
+  /** The web UIs of the other brokers, when ottla started them. Some state is local to each broker. */
   readonly otherPages: readonly { readonly nodeId: number; readonly url: string }[];
-  /** Three commands that put the first records there, to paste into a terminal. */
+  /** Three getting-started commands, to paste into a terminal. */
   readonly firstCommands: readonly string[];
 }
 
@@ -71,16 +73,16 @@ export interface GroupSummary {
   readonly memberCount: number | null;
   /** The topics with committed offsets, and those that members read. */
   readonly topics: readonly string[];
-  /** The records that wait for the group; null when its place is known in no partition. */
+  /** The lag in records; null when the group's position is unknown in all partitions. */
   readonly lag: number | null;
   readonly records: RecordCounts;
-  /** True when more records may wait than `lag` says. */
+  /** True when `lag` is only a lower bound. */
   readonly isLagPartial: boolean;
   /** Set when `lag` may include offsets without a record, because they were not read. */
   readonly isLagEstimate?: true | undefined;
   /** Records that the group commits per second. */
   readonly recordsPerSecond: number;
-  /** null for a group that reads no records, such as that of Kafka Connect. */
+  /** The group's status; null for a group that consumes no records, such as that of Kafka Connect. */
   readonly verdict: Status | null;
 }
 
@@ -121,7 +123,10 @@ export interface GroupDetail extends GroupSummary {
   readonly epoch: number | null;
   readonly members: readonly GroupMember[];
   readonly partitions: readonly GroupPartition[];
-  /** The bars of its first `topics`. They are from the same moment as the rest, so that no two panels disagree. */
+  /**
+   * The data for the partition bars of its first `topics`, from the same snapshot as the rest, so that all panels
+   * agree.
+   */
   readonly logs: readonly (TopicPositions & { readonly topic: string })[];
   /** The lag in offsets, which counts the markers of transactions, too; null when `lag` is. */
   readonly offsetLag: number | null;
@@ -133,13 +138,16 @@ export interface GroupDetail extends GroupSummary {
   readonly describeCommand: string;
   /** The reason why a streams group cannot run; null when it can, and for other types. */
   readonly notReadyReason: string | null;
-  /** The records that a share group has in flight; null for other types, and when the web UI is not inside a broker. */
+  /**
+   * The records that a share group has in flight; null for other types, and when the web UI is not embedded in a
+   * broker.
+   */
   readonly deliveries: ExplainedDeliveries | null;
   /** The permissions that the user of `ottla ui` lacks on the group. */
   readonly missingPermissions: readonly Permission[];
 }
 
-/** One event in the life of a group, with the reason that the client or the coordinator gave. */
+/** An event in a group's timeline, with the reason that the client or the coordinator gave. */
 export interface GroupEvent {
   readonly number: number;
   readonly timeMs: number;
@@ -149,9 +157,9 @@ export interface GroupEvent {
   readonly clientId: string | null;
   /** The generation or epoch of the group. */
   readonly generation: number | null;
-  /** The rest of a sentence that begins with the member or the group. */
+  /** The description, displayed after the name of the member or the group. */
   readonly text: string;
-  /** The partitions that the member has, for `assigned`. Long lists are cut. */
+  /** The member's assignment, for `assigned`. Long lists are truncated. */
   readonly partitions: readonly { readonly topic: string; readonly partitions: readonly number[] }[];
 }
 
@@ -161,7 +169,10 @@ export interface TimelineEvent {
   readonly events: readonly GroupEvent[];
 }
 
-/** POST /_/groups/GROUP/offsets/preview shows what POST /_/groups/GROUP/offsets will do. Both answer with {@link OffsetChange}s. */
+/**
+ * POST /_/groups/GROUP/offsets/preview is the dry run of POST /_/groups/GROUP/offsets. Both return
+ * {@link OffsetChange}s.
+ */
 export interface OffsetReset {
   /** null = all topics with committed offsets. */
   readonly topic: string | null;
@@ -193,7 +204,7 @@ export interface OffsetChange {
 
 // DELETE /_/groups/GROUP deletes a group without members.
 
-// ---- Clients (inside only) ----
+// ---- Clients (embedded web UI only) ----
 
 export interface ClientSummary {
   /** The id of the connection. */
@@ -208,12 +219,12 @@ export interface ClientSummary {
   readonly softwareVersion: string;
   readonly address: string;
   readonly listener: string;
-  /** The name from the client's login or certificate; null when it has neither. */
+  /** The user from SASL or the client certificate; null when there is neither. */
   readonly user: string | null;
   readonly connectedMs: number;
   readonly writes: readonly string[];
   readonly reads: readonly string[];
-  /** The groups for which the client works, and those that it has named since somebody opened the web UI. */
+  /** The groups that the client is a member of, and those in its requests since the web UI was opened. */
   readonly groups: readonly string[];
   readonly requestCount: number;
   /** Requests that failed since somebody opened the web UI. */
@@ -226,7 +237,7 @@ export interface ClientsEvent {
   /** The connections to all brokers. */
   readonly clients: readonly ClientSummary[];
   readonly applications: readonly ApplicationSummary[];
-  /** The brokers that do not tell their clients. */
+  /** The brokers that did not respond with their clients. */
   readonly silentBrokers: readonly number[];
   /** The number of connections that are not listed, because there are too many. */
   readonly more: number;
@@ -235,7 +246,9 @@ export interface ClientsEvent {
 /** A JSON value. */
 export type Json = null | boolean | number | string | readonly Json[] | { readonly [name: string]: Json };
 
-/** A request of a client with its response, decoded. Records are shown by their size, and long lists and texts are cut. */
+/**
+ * A decoded request with its response. Records are replaced by their size, and long lists and strings are truncated.
+ */
 export interface WireRequest {
   readonly number: number;
   readonly timeMs: number;
@@ -253,8 +266,8 @@ export interface WireRequest {
 }
 
 /**
- * Event `requests` of GET /_/clients/CONNECTION-ID/live: at first those that are remembered. GET /_/clients/CONNECTION-ID/export
- * downloads them as NDJSON. Both take `?node=` for a connection to another broker.
+ * Event `requests` of GET /_/clients/CONNECTION-ID/live, starting with the buffered requests. GET
+ * /_/clients/CONNECTION-ID/export downloads them as NDJSON. Both take `?node=` for a connection to another broker.
  */
 export interface RequestsEvent {
   readonly isFirst: boolean;
@@ -288,7 +301,7 @@ export interface TopicSummary {
 
 /** Event `topics` of GET /_/topics/live: at first all topics in one or more events, later the changed ones. */
 export interface TopicsEvent {
-  /** True in the first event: the browser forgets the topics that it knew before. */
+  /** True in the first event: the browser clears its list of topics. */
   readonly isFirst: boolean;
   readonly topics: readonly TopicSummary[];
   readonly removed: readonly string[];
@@ -300,9 +313,9 @@ export interface TopicConfig {
   readonly name: string;
   readonly value: string | null;
   readonly defaultValue: string | null;
-  /** True when the topic has a value of its own. */
+  /** True when the topic overrides the default. */
   readonly isSet: boolean;
-  /** The value with a unit for people, e.g. `7 days`; null when the value says it all. */
+  /** The human-readable value, e.g. `7 days`; null when the raw value is clear. */
   readonly readable: string | null;
   readonly documentation: string;
 }
@@ -329,7 +342,7 @@ export interface TopicDetail extends TopicSummary {
   readonly partitions: readonly TopicPartitionDetail[];
   /** Empty when the user may not read them. */
   readonly configs: readonly TopicConfig[];
-  /** Sentences that say when retention and compaction act next. */
+  /** Messages that say when retention and compaction run next. */
   readonly cleanup: readonly string[];
   /** The permissions that the user of `ottla ui` lacks on the topic. */
   readonly missingPermissions: readonly Permission[];
@@ -344,8 +357,9 @@ export interface NewTopic {
   readonly configs: Readonly<Record<string, string>>;
 }
 
-// GET /_/topics answers with the names of all topics.
-// PUT /_/topics/TOPIC/configs with { NAME: VALUE or null for the default }; POST /_/topics/TOPIC/partitions with { count };
+// GET /_/topics returns the names of all topics.
+// PUT /_/topics/TOPIC/configs with { NAME: VALUE or null for the default }; POST /_/topics/TOPIC/partitions with {
+// count };
 // POST /_/topics/TOPIC/empty deletes all records; DELETE /_/topics/TOPIC.
 
 // ---- Cluster ----
@@ -369,9 +383,12 @@ export interface ClusterNode {
   readonly page: string | null;
 }
 
-/** Event `cluster` of GET /_/cluster/live; also the answer to GET /_/cluster/at?offset=N (the metadata at an earlier moment). */
+/**
+ * Event `cluster` of GET /_/cluster/live; also the response to GET /_/cluster/at?offset=N (the metadata at an earlier
+ * offset).
+ */
 export interface ClusterView {
-  /** The offset of the last metadata record that is included; null when the web UI is not inside. */
+  /** The offset of the last metadata record that is included; null when the web UI is not embedded in a broker. */
   readonly offset: number | null;
   readonly timeMs: number | null;
   readonly activeController: number;
@@ -391,7 +408,7 @@ export interface ClusterView {
   }[];
 }
 
-/** A change of the metadata in words, e.g. `broker 2 leads orders-0 (before: broker 1)`. */
+/** The description of a metadata change, e.g. `broker 2 leads orders-0 (before: broker 1)`. */
 export interface ClusterEvent {
   readonly offset: number;
   readonly timeMs: number;
@@ -399,19 +416,21 @@ export interface ClusterEvent {
   readonly text: string;
 }
 
-/** Event `history` of GET /_/cluster/live: at first the newest changes, later the new ones. Only when the web UI is inside. */
+/** Event `history` of GET /_/cluster/live: first the recent changes, then the new ones. Embedded web UI only. */
 export interface ClusterHistory {
-  /** True in the first event: the browser forgets the changes that it knew before. */
+  /** True in the first event: the browser clears its list of changes. */
   readonly isFirst: boolean;
-  /** The time of the oldest change that could be listed; null when the list goes back to the birth of the cluster. */
+  /** The time of the oldest change that could be listed; null when the list goes back to the cluster's creation. */
   readonly sinceMs: number | null;
   /** Oldest first. */
   readonly events: readonly ClusterEvent[];
 }
 
-/** POST /_/cluster/nodes/ID; answers when it is done. */
+/**
+ * POST /_/cluster/nodes/ID; responds when the action has completed. `cut` isolates the node with a network partition.
+ */
 export interface NodeCommand {
   readonly action: 'kill' | 'stop' | 'start' | 'pause' | 'resume' | 'cut' | 'heal';
 }
 
-// The screen Schemas uses the registry's own routes: /subjects, /schemas, /config, /compatibility.
+// The Schemas screen uses the schema registry's REST API: /subjects, /schemas, /config, /compatibility.

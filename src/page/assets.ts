@@ -8,7 +8,10 @@ import { type AccessRule, asksForJson, type Mount } from '../http/mount.ts';
 
 const SCRIPT = 'text/javascript; charset=utf-8';
 
-/** A page of an earlier release loads these scripts. An empty one makes it ask for a reload, while 404 would make it retry. */
+/**
+ * A tab opened with an earlier release loads these scripts. An empty one makes it ask for a reload, while 404 would
+ * make it retry.
+ */
 const FORMER_SCRIPTS = ['cluster', 'curves', 'flow', 'clients', 'groups', 'schemas', 'topics', 'log-bars'];
 
 const CONTENT_TYPES: Readonly<Record<string, string>> = {
@@ -17,7 +20,7 @@ const CONTENT_TYPES: Readonly<Record<string, string>> = {
   ...Object.fromEntries(FORMER_SCRIPTS.map((name) => [`/${name}.js`, SCRIPT])),
 };
 
-/** The first parts of the addresses that people see. The registry has other ones, such as /schemas. */
+/** The first path segments of the screens. The schema registry uses others, such as /schemas. */
 const SCREENS: ReadonlySet<string> = new Set([
   '',
   'flow',
@@ -47,7 +50,7 @@ interface Hashes {
 
 const assets = new Map<string, Asset>();
 
-// The build writes the files to dist/page. The source files of this module are in src/page.
+// The assets are next to the bundle, or in the build output when this runs from source.
 function directory(): string {
   const here = dirname(fileURLToPath(import.meta.url));
   const beside = join(here, 'page');
@@ -60,7 +63,7 @@ function load(name: string): Asset {
   const content = readFileSync(join(directory(), `${name}.gz`));
   const { sources, version }: Hashes = JSON.parse(readFileSync(join(directory(), 'hashes.json'), 'utf8'));
   const etag = `"${version}"`;
-  // A browser that has the file takes the policy from the answer that says so.
+  // A browser with a cached file takes the policy from the 304 response.
   const policy = name.endsWith('.html') ? { 'Content-Security-Policy': pagePolicy(sources) } : {};
   const asset = { content, headers: { ETag: etag, 'Cache-Control': 'no-cache', Vary: 'Accept-Encoding', ...policy } };
   assets.set(name, asset);
@@ -85,7 +88,7 @@ export function pageFiles(access: AccessRule, onServed: () => void): Mount {
   return { owns, access, handler: { answer } };
 }
 
-/** All screens have the same HTML file, which reads the address itself. */
+/** All screens share one HTML file, which routes on the client. */
 function fileNameOf({ path }: RequestHead): string {
   return SCREENS.has(path.split('/')[1] ?? '') ? '/index.html' : path;
 }

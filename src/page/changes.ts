@@ -1,4 +1,4 @@
-/** Connects the routes that change something with the operations. */
+/** Runs admin operations for the web UI's mutating routes, and maps their errors to HTTP responses. */
 import { KafkaError } from '../base/kafka-error.ts';
 import type { KafkaClient } from '../client/index.ts';
 import { type Answer, HttpError } from '../http/answer.ts';
@@ -31,7 +31,7 @@ async function failureOf(client: KafkaClient, error: KafkaError): Promise<Failur
   return { error: remedy === undefined ? text : `${text}; ${remedy}`, outcome: 'refused' };
 }
 
-/** The report of a change of one item. Throws its failure. */
+/** The result of a single-item change. Throws its failure. `delay` is the message of a propagation timeout. */
 export function onlyReport(
   reports: readonly Report[],
 ): Pick<Report, 'outcome'> & { readonly delay?: string | undefined } {
@@ -40,7 +40,10 @@ export function onlyReport(
   return { outcome: 'done', delay: delay?.message };
 }
 
-/** Runs a change or its preview, and answers with its result. A failure says whether something may have changed. */
+/**
+ * Runs a change or its preview, and responds with the result. An error response says whether something may have
+ * changed.
+ */
 export async function answerOfChange(
   { terminal }: PageContext,
   opening: Promise<KafkaClient>,

@@ -11,15 +11,15 @@ export interface PageContext extends ControlContext {
   readonly logger: Logger;
   /** The address that users see and that clients connect to. */
   readonly bootstrapServers: string;
-  /** The command and the connection options for the command lines that the page offers. */
+  /** The command and the connection options for the command lines that the web UI suggests. */
   readonly terminal: CommandPrefix;
   /** The name of the instance or profile; undefined when there is none. */
   name(): string | undefined;
-  /** A client that all parts share, for admin calls. It is created with the first call and closed with the web UI. */
+  /** The shared admin client. It is created on first use and closed with the web UI. */
   admin(): Promise<KafkaClient>;
-  /** A client for reading records. A quota can pause its connections for a long time. */
+  /** A separate client for fetching records, because a quota can throttle its connections for a long time. */
   reader(): Promise<KafkaClient>;
-  /** The permissions of these clients. Those of a broker may do everything. */
+  /** The permissions of these clients. Inside a broker they are unrestricted. */
   allowed(): Promise<Allowed>;
   /** A client for changes that the active controller makes. Throws HttpError when no controller leads the cluster. */
   controller(): Promise<KafkaClient>;
@@ -33,10 +33,10 @@ export interface PageContext extends ControlContext {
   onClose(run: () => void): void;
 }
 
-/** A part of the web UI: it makes its routes from the context. Nothing may run before the first request to one of them. */
+/** Creates the routes of one web UI feature. It must start no work before the first request to one of them. */
 export type PagePart = (context: PageContext) => readonly Route[];
 
-/** False when the broker knows no active controller. Another Kafka is assumed to have one. */
+/** False when the broker knows no active controller. An external cluster is assumed to have one. */
 export function hasController({ broker }: PageContext): boolean {
   return broker === undefined || broker.activeController() !== undefined;
 }

@@ -15,16 +15,16 @@ import { accountSource, observerOf } from './group-status.ts';
 import { otherPages } from './hello.ts';
 
 const MIN_AGE_MS = 5000;
-/** The part of the processor's time that diagnoses may take. In large clusters they come less often. */
+/** The fraction of CPU time that diagnoses may use. In large clusters they run less often. */
 const MAX_LOAD = 0.02;
-/** An older diagnosis would tell of problems that are over, and not of new ones. */
+/** An older diagnosis would report resolved problems and miss new ones. */
 const MAX_AGE_MS = 20_000;
-/** A frozen broker must not hold up the diagnosis for longer than it does already. */
+/** Limits the extra delay that a frozen broker adds to the diagnosis. */
 const OTHER_BROKER_MS = 4000;
 /** `ottla doctor` passes on the user's timeout for probing the advertised addresses. */
 const MAX_PROBE_MS = 30_000;
 
-/** The screen Doctor, and the findings about one group. */
+/** The routes of the Doctor screen, and of the findings about one group. */
 export const doctor: PagePart = (context) => {
   const diagnoses = Diagnoses.of(context);
   return [
@@ -72,7 +72,7 @@ async function withOtherBrokers(own: Promise<Diagnosis>, context: PageContext): 
 
 const shared = new WeakMap<PageContext, Diagnoses>();
 
-/** Keeps the last diagnosis for a while, because every open page asks for it. */
+/** Caches the last diagnosis, because every open tab polls for it. */
 export class Diagnoses {
   readonly #context: PageContext;
   readonly #addresses: AddressCheck | undefined;
@@ -105,7 +105,7 @@ export class Diagnoses {
     return this.#doctor;
   }
 
-  /** @param isNew true when a person asks who does not look again soon */
+  /** @param bypassCache true for a one-off request, such as from `ottla doctor` */
   diagnosis(isNew: boolean, probeMs = PROBE_TIMEOUT_MS): Promise<Diagnosis> {
     const isRunning = this.#staleMs === Number.POSITIVE_INFINITY;
     const isStale = !isRunning && (isNew || this.#context.clock.monotonicMs() > this.#staleMs);
@@ -125,7 +125,7 @@ export class Diagnoses {
         return { findings: [...findings, ...skipped], checked, verdicts: [...facts.statuses.values()] };
       };
       const diagnosis = await (this.#addresses?.diagnose(examine, { timeoutMs: probeMs }) ?? examine());
-      // A diagnosis mostly waits while a broker does not answer. That is no load.
+      // CPU time, not wall time: waiting for an unresponsive broker is no load.
       const { user, system } = process.cpuUsage(start);
       const restMs = (user + system) / 1000 / MAX_LOAD;
       this.#staleMs = clock.monotonicMs() + Math.min(MAX_AGE_MS, Math.max(MIN_AGE_MS, restMs));

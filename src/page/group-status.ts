@@ -11,7 +11,7 @@ const QUESTION_MS = 1000;
 
 const observers = new WeakMap<PageContext, GroupObserver>();
 
-/** The accounts of this broker and of the others in its cluster; none when the web UI shows another Kafka. */
+/** Fetches the diagnostics of this broker and of the others in its cluster; none for an external cluster. */
 export function accountSource({ broker, own, httpOf }: PageContext): AccountSource {
   return async (question) => {
     if (broker === undefined || own === undefined) return [];
@@ -23,7 +23,7 @@ export function accountSource({ broker, own, httpOf }: PageContext): AccountSour
   };
 }
 
-/** All screens share one observer, so that they give the same verdict on another Kafka, too. */
+/** All screens share one observer, so that they agree on a group's status, also for an external cluster. */
 export function observerOf(context: PageContext): GroupObserver {
   const observer =
     observers.get(context) ??
@@ -32,7 +32,7 @@ export function observerOf(context: PageContext): GroupObserver {
   return observer;
 }
 
-/** The options for a live screen, which must not wait long for a broker that does not answer. */
+/** The options for a live screen, which must not wait long for an unresponsive broker. */
 export function liveOptions(states: readonly TopicState[]): AccountOptions {
   const topics = new Map(states.map(({ name, topicId: id, partitions }) => [name, { name, id, partitions }]));
   return { timeoutMs: QUESTION_MS, topics, logs: logsOf(states), isCounted: true };
@@ -49,8 +49,8 @@ export async function accountedPartitions(
 }
 
 /**
- * The accounts of groups and their verdicts.
- * @param states were read after the groups, so that a leader must rarely be asked for a newer log end
+ * The consumption and the status of groups.
+ * @param states read after the groups, so that a newer log end offset rarely has to be fetched
  */
 export async function observe(
   context: PageContext,

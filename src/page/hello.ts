@@ -40,7 +40,7 @@ async function describeUs(context: PageContext): Promise<Hello> {
   };
 }
 
-/** True when the schema registry of another Kafka keeps its schemas there. */
+/** True when an external cluster has a schema registry's `_schemas` topic. */
 async function hasSchemasTopic(context: PageContext): Promise<boolean> {
   const topics = await listTopics(await context.admin(), { listInternal: true });
   return topics.some(({ name }) => name === '_schemas');
@@ -58,7 +58,7 @@ export function otherPages({ broker, clusterDirectory }: PageContext): Hello['ot
 
 function firstCommands({ bootstrapServers, terminal }: PageContext): string[] {
   const { command } = terminal;
-  // The tools find a broker at the usual port by themselves.
+  // The CLI finds a broker on the default port by itself.
   const isFound = /:9092$/.test(bootstrapServers) && terminal.options?.length === 0;
   const server = isFound ? '' : ` ${connectOptions(terminal)}`;
   return [

@@ -16,7 +16,7 @@ import { topics } from './topics/topics.ts';
 
 const PARTS: readonly PagePart[] = [clients, cluster, charts, doctor, flow, hello, groups, records, topics];
 
-/** The data of the web UI, below `/_/`. Its files for the browser are in `assets.ts`. */
+/** The web UI's HTTP API, below `/_/`. Its static files are in `assets.ts`. */
 export function pageData(context: PageContext): Mount {
   return {
     owns: ({ path }) => isPrivatePath(path),
@@ -30,7 +30,7 @@ export function pageData(context: PageContext): Mount {
   };
 }
 
-/** Adds the event `faults` to each live route, for the mark on every screen. One more route has only this event. */
+/** Adds the event `faults` to each live route, for the badge on every screen. One more route has only this event. */
 function withFaults(context: PageContext, routes: readonly Route[]): Route[] {
   const { own } = context;
   const loop = own && liveEvent(context, 'faults', () => own.operations.faults());

@@ -5,24 +5,24 @@ import type { EventStream } from '../http/answer.ts';
 import type { PageContext } from './context.ts';
 
 const UPDATE_MS = 1000;
-/** The part of the time that updates may take. In large clusters they come less often. */
+/** The fraction of time that updates may take. In large clusters they run less often. */
 const MAX_LOAD = 0.1;
-/** An update that takes seconds has mostly waited for a broker. The screen must not stand still for ten times as long. */
+/** An update that takes seconds has mostly waited for a broker. The screen must not freeze for ten times as long. */
 const MAX_PAUSE_MS = 4000;
 
-/** Repeats an update while browsers look. */
+/** Runs an update periodically while browsers are subscribed to its server-sent events. */
 export class LiveLoop {
   readonly streams = new Set<EventStream>();
   readonly #context: PageContext;
   readonly #update: () => Promise<void>;
   #timer: Timer | undefined;
   #isUpdating = false;
-  /** True when a browser came during an update. */
+  /** True when a browser subscribed during an update. */
   #hasNewcomer = false;
   /** True while updates fail. */
   #isFailing = false;
 
-  /** @param update sends the news to `streams`. After an error the next update comes anyway. */
+  /** @param update sends the changes to `streams`. The loop continues after an error. */
   constructor(context: PageContext, update: () => Promise<void>) {
     this.#context = context;
     this.#update = update;

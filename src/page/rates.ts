@@ -2,13 +2,13 @@ import { partitionName } from '../client/index.ts';
 import type { Backlog } from '../inspect/backlog.ts';
 import type { RecordCounter } from '../inspect/record-counter.ts';
 
-/** Measures how fast sums grow, such as the records of a topic or those that a group has committed. */
+/** Measures the rates of counters, such as the records of a topic or those that a group has committed. */
 export class Rates {
   readonly #averageMs: number | undefined;
   readonly #samples = new Map<string, { readonly atMs: number; readonly sum: number }[]>();
   readonly #passed = new Map<string, { readonly offsets: ReadonlyMap<string, number>; readonly sum: number }>();
 
-  /** @param averageMs a rate is the average of this time; by default of the time since the last sample */
+  /** @param windowMs the averaging window; by default the time since the last sample */
   constructor(averageMs?: number) {
     this.#averageMs = averageMs;
   }
@@ -18,7 +18,7 @@ export class Rates {
     const averageMs = this.#averageMs;
     const known = this.#samples.get(name) ?? [];
     const samples = averageMs === undefined ? known.slice(-1) : known.filter((old) => atMs - old.atMs <= averageMs);
-    // The sum has begun again.
+    // The counter was reset.
     if (sum < (samples.at(-1)?.sum ?? 0)) samples.length = 0;
     const [first] = samples;
     this.#samples.set(name, [...samples, { atMs, sum }]);
@@ -27,7 +27,10 @@ export class Rates {
     return rate < 10 ? Math.round(rate * 10) / 10 : Math.round(rate);
   }
 
-  /** Like {@link of}, for the records that offsets have passed: the ends of a topic, or the commits of a group. */
+  /**
+   * Like {@link sample}, for the records that offsets have advanced over: the log ends of a topic, or the commits of a
+   * group.
+   */
   ofOffsets(name: string, places: readonly Omit<Backlog, 'endOffset'>[], counter: RecordCounter, atMs: number): number {
     const before = this.#passed.get(name);
     const offsets = new Map<string, number>();
@@ -46,7 +49,7 @@ export class Rates {
     return (this.#samples.get(name)?.length ?? 0) > 1;
   }
 
-  /** Forgets all other names. */
+  /** Removes all other counters. */
   keepOnly(names: ReadonlySet<string>): void {
     for (const known of [this.#samples, this.#passed])
       for (const name of known.keys()) if (!names.has(name)) known.delete(name);

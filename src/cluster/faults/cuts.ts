@@ -7,7 +7,9 @@ import type { NodeProcess } from '../processes/node-process.ts';
 const POLL_MS = 15;
 const CONFIRM_TIMEOUT_MS = 5000;
 
-/** The cuts in the network between a cluster's nodes. Each node reads from a file which nodes it is cut off from. */
+/**
+ * The network partitions between a cluster's nodes. Each node reads its blocked peers from a file (key `cutOffFrom`).
+ */
 export class Cuts {
   readonly #layout: ClusterLayout;
   readonly #fileSystem: FileSystem;
@@ -22,21 +24,21 @@ export class Cuts {
   }
 
   /**
-   * Cuts the traffic between the groups of nodes in both directions. Earlier partitions of the named nodes are replaced. Resolves
-   * when every running node has confirmed its cuts.
+   * Blocks the traffic between the groups of nodes in both directions. Earlier partitions of the named nodes are
+   * replaced. Resolves when every running node has confirmed it.
    */
   cut(groups: readonly (readonly number[])[]): Promise<void> {
     const othersOf = (group: readonly number[]): number[] => groups.flat().filter((id) => !group.includes(id));
     return this.set(new Map(groups.flatMap((group) => group.map((id) => [id, othersOf(group)]))));
   }
 
-  /** Gives nodes the lists of the nodes that they are cut off from. Resolves when every running one has confirmed its list. */
+  /** Sets the blocked peers of nodes. Resolves when every running one has confirmed its list. */
   async set(cuts: ReadonlyMap<number, readonly number[]>): Promise<void> {
     for (const [id, others] of cuts) this.#write(id, others);
     await this.#waitForConfirmation([...cuts.keys()]);
   }
 
-  /** Removes all cuts. Resolves when every running node has confirmed it. */
+  /** Removes all network partitions. Resolves when every running node has confirmed it. */
   async heal(ids: readonly number[]): Promise<void> {
     for (const id of ids) if (this.#fileSystem.exists(this.#layout.faultsPath(id))) this.#write(id, []);
     await this.#waitForConfirmation(ids);
@@ -46,7 +48,6 @@ export class Cuts {
     this.#fileSystem.writeFileAtomically(this.#layout.faultsPath(id), JSON.stringify({ cutOffFrom }));
   }
 
-  /** Returns the nodes that a node is cut off from. */
   of(id: number): readonly number[] {
     const path = this.#layout.faultsPath(id);
     if (!this.#fileSystem.exists(path)) return [];
@@ -54,7 +55,7 @@ export class Cuts {
     return Array.isArray(value.cutOffFrom) ? value.cutOffFrom.filter((other) => typeof other === 'number') : [];
   }
 
-  // A node confirms its cuts: it copies the file to `.applied`. A stopped or paused node does so when it runs again.
+  // A node confirms by copying the file to `.applied`. A stopped or paused node does so when it runs again.
   async #waitForConfirmation(ids: readonly number[]): Promise<void> {
     const isConfirmed = (id: number): boolean => {
       const path = this.#layout.faultsPath(id);

@@ -2,14 +2,14 @@ import { appendFileSync } from 'node:fs';
 import { OWNER_ONLY } from '../../base/system/files/safe-removal.ts';
 import { ClusterError, type ClusterLayout, type NodeSpec } from '../layout.ts';
 
-/** A checked rule of `--fault`. */
+/** A validated rule of `--fault`. */
 export interface FirstRule {
   readonly node?: number | undefined;
 }
 
 /**
- * Puts rules into the file that the brokers share (`broker/faults/rule-book.ts`). Rules do not outlive a stop of the whole
- * cluster. Throws ClusterError for a rule that names a node that is no broker.
+ * Appends rules to the fault rules file that the brokers share. Rules do not outlive a stop of the whole cluster.
+ * Throws ClusterError for a rule that names a node that is not a broker.
  */
 export function writeFirstRules(
   { fileSystem, faultRulesPath }: ClusterLayout,

@@ -4,8 +4,8 @@ import type { Cluster } from '../cluster.ts';
 import type { NodeSpec } from '../layout.ts';
 
 /**
- * Nodes that cannot take part now, each with the reason: a user paused them, or cut them off from the majority of the
- * controllers. Launchers do not wait for these nodes.
+ * The unavailable nodes, each with the reason: it is paused, or a network partition has cut it off from the majority of
+ * the controllers. Launchers do not wait for these nodes.
  */
 export function unavailableNodes(cluster: Cluster): Map<number, 'paused' | 'cut off'> {
   const { nodes } = cluster;
@@ -39,7 +39,7 @@ export function reachableBrokers(cluster: Cluster): NodeSpec[] {
   );
 }
 
-/** Describes which nodes are paused or cut off, and the commands that bring them back; undefined when there are none. */
+/** Describes which nodes are paused or isolated, and the commands that recover them; undefined when there are none. */
 export function recoveryAdvice(cluster: Cluster): string | undefined {
   const unavailable = unavailableNodes(cluster);
   if (unavailable.size === 0) return undefined;

@@ -41,7 +41,7 @@ export function commandName(
     if (hasPackage(directory, launcher) && existsSync(command)) return relative(cwd, command);
   }
   const isInClone = isSameFile(join(cwd, 'bin', 'ottla'), launcher);
-  // Windows cannot run a script by its first line.
+  // Windows does not support shebang lines.
   if (sep === '\\') return isInClone ? 'node bin/ottla' : `node "${launcher}"`;
   return isInClone ? 'bin/ottla' : shellWord(launcher);
 }

@@ -33,7 +33,7 @@ interface LaunchOptions {
   readonly log: number;
   /** The whole content of stdin. */
   readonly input?: string;
-  /** True when the node stops with this process, for whatever reason that ends: its stdin ends then. */
+  /** True when the node must stop however this process exits. The node detects that as EOF on its stdin. */
   readonly endsWithUs?: boolean;
 }
 
@@ -54,7 +54,7 @@ export class Launch<Ready = unknown, Code = string> {
   readonly #logStart: number;
   /** The events up to the first `ready` or `failed`. */
   readonly #events: StartEvent<Ready, Code>[] = [];
-  /** The way in which the process has ended, as a predicate; undefined while it runs, and after {@link disconnect}. */
+  /** How the process exited, as a message fragment; undefined while it runs, and after {@link disconnect}. */
   ending: string | undefined;
 
   constructor({ command, args, env, cwd, logPath, log, input, endsWithUs = false }: LaunchOptions) {
@@ -86,7 +86,7 @@ export class Launch<Ready = unknown, Code = string> {
     return this.#events.filter((event): event is Extract<typeof event, { type: Type }> => event.type === type);
   }
 
-  /** Undefined until the node serves clients. */
+  /** The payload of the ready event; undefined until the node serves clients. */
   get announcement(): Ready | undefined {
     return this.eventsOf('ready')[0]?.announcement;
   }
@@ -100,12 +100,12 @@ export class Launch<Ready = unknown, Code = string> {
     return this.#child.exitCode ?? undefined;
   }
 
-  /** The {@link ending} with all output of the process, because only that has the runtime's report of a crash. */
+  /** The {@link exitDescription} with all output of the process, because only that has the runtime's crash report. */
   crashReport(): string {
     return `${this.ending}\n${readFrom(this.logPath, this.#logStart)}`.trim();
   }
 
-  /** Ends the connection, which would keep this process alive. The node keeps running. */
+  /** Closes the IPC channel, which would keep this process alive. The node keeps running. */
   disconnect(): void {
     if (this.#child.connected) this.#child.disconnect();
   }

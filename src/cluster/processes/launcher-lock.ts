@@ -10,9 +10,9 @@ import { ClusterError } from '../layout.ts';
 const POLL_MS = 20;
 
 /**
- * Waits until no other launcher starts a cluster or a broker in the same directory, and returns the function that ends the lock. The
- * lock file lies outside the directory, because the directory may be removed meanwhile. The lock of a killed launcher is ignored. Throws
- * ClusterError when `isCancelled` returns true while it waits.
+ * Waits until no other launcher is starting a cluster or a broker in the same directory, and returns the function that
+ * releases the lock. The lock file is outside the directory, which may be removed meanwhile. The lock of a killed
+ * launcher is ignored. Throws ClusterError when `isCancelled` returns true while it waits.
  */
 export async function takeLauncherLock(
   directory: string,
@@ -36,7 +36,7 @@ export async function takeLauncherLock(
   };
 }
 
-/** Runs `act` with the lock of {@link takeLauncherLock}. */
+/** Runs `action` with the lock of {@link takeLauncherLock}. */
 export async function withLauncherLock<T>(
   directory: string,
   clock: Clock,
@@ -68,7 +68,7 @@ function isAbandoned(path: string): boolean {
     const text = readFileSync(path, 'utf8');
     const { pid, startedAt } = parseObject(text) ?? {};
     if (typeof pid === 'number' && typeof startedAt === 'string' && isSameProcess({ pid, startedAt })) return false;
-    // The owner may have ended in the usual way meanwhile, and the file is then the lock of the next launcher.
+    // The owner may have exited normally meanwhile, and the file is then the lock of the next launcher.
     return readFileSync(path, 'utf8') === text;
   } catch (error) {
     // The lock was released just now, or it is another user's. The next attempt finds out.

@@ -1,4 +1,4 @@
-/** Tells a working node from a process that is merely alive. */
+/** Distinguishes a responsive node from a process that is merely alive. */
 
 import { connect } from 'node:net';
 import type { Clock } from '../../base/clock.ts';

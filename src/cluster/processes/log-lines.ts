@@ -1,4 +1,4 @@
-/** The lines of a node's log, as people read them. */
+/** Makes the lines of a node's log human-readable. */
 
 import { parseObject } from '../../base/json-object.ts';
 import { safeLine } from '../../base/text/escape.ts';
@@ -8,7 +8,7 @@ export function isReadyEvent(line: string): boolean {
   return line.startsWith('{"event":"ready"');
 }
 
-/** Turns the ready event into a sentence. Other lines stay as they are. */
+/** Formats the ready event as text. Other lines stay as they are. */
 export function readableLine(line: string): string {
   const event = isReadyEvent(line) ? parseObject(line) : undefined;
   if (event === undefined) return line;

@@ -42,7 +42,7 @@ function aboutOf(topic: string | undefined, group: string | undefined, client = 
   return { ...(topic !== undefined && { topic }), ...(group !== undefined && { group }), ...(client && { client }) };
 }
 
-/** All brokers of a cluster report a fault with the same sentence, so it is shown once. */
+/** All brokers of a cluster report a fault with the same message, so it is shown once. */
 function* faultFindings({ inside, prefix }: Facts): Generator<Draft> {
   for (const fault of inside?.faults() ?? []) {
     const { id, description, hits, isActive, topic, group, clientId, node } = fault;

@@ -37,7 +37,7 @@ function about([first, ...others]: readonly Partition[], [node, ...otherNodes]: 
   };
 }
 
-/** True for a broker that is fenced, does not answer, or is not registered. */
+/** True for a broker that is fenced, unresponsive or not registered. */
 export function isDown({ nodes, silent }: ClusterFacts, id: number): boolean {
   return nodes.get(id)?.isFenced !== false || silent.has(id);
 }
@@ -200,7 +200,7 @@ export const CLUSTER_RULES: readonly Rule[] = [
     healthy: 'all controllers follow',
     *find({ cluster, inside }) {
       const { voterCount = 0, lagging = [] } = cluster.quorum ?? {};
-      // A new leader has no lag for a voter before its first fetch. A node that answers as a broker will fetch soon.
+      // A new leader has no lag for a voter before its first fetch. A node that responds as a broker will fetch soon.
       const isRunning = (id: number) => !isDown(cluster, id) || cluster.fenced?.has(id);
       const missing = lagging.filter(({ id, lagMs }) => lagMs !== undefined || !isRunning(id));
       const inSync = voterCount - missing.length;

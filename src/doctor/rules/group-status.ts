@@ -36,7 +36,7 @@ export const GROUP_STATUS_RULES: readonly Rule[] = [
     healthy: null,
     findInGroup({ groupId, state }, facts) {
       const status = facts.statuses.get(groupId);
-      // Each group that has an unknown status is named. `streams-not-ready` names those that are not ready.
+      // Every group with an unknown status gets a finding. `streams-not-ready` covers those in state NotReady.
       const isUnnamed = status?.kind === 'unknown' && status.rule === null && state !== 'NotReady';
       const findings = statusFindings(isUnnamed ? { ...status, rule: 'group-unclear' } : status, facts.nowMs);
       const node = status && awaitedBroker(status, facts);

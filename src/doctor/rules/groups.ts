@@ -59,13 +59,13 @@ function withoutConsumer(group: GroupFacts, { cluster }: Facts): GroupPartitionF
     );
 }
 
-/** True when a partition in `Facts.logs` has records from an offset on. */
+/** True when a partition in `RuleContext.logs` has records at or after an offset. */
 export function hasRecords({ topic, partition }: TopicPartition, fromOffset: number | null, { logs }: Facts): boolean {
   const log = logs.get(partitionName(topic, partition));
   return log !== undefined && log.endOffset > Math.max(log.startOffset, fromOffset ?? 0);
 }
 
-/** The topics whose offsets show whether a suspicion about a group matters. */
+/** The topics whose log offsets the rules `topic-misspelled` and `different-subscriptions` need. */
 export function topicsToLookInto(group: GroupFacts, similarTopic: Facts['similarTopic']): string[] {
   const meant = lookalikes(group, similarTopic).map(({ similar }) => similar);
   return distinctSubscribers(group).length > 1 ? [...meant, ...subscriptions(group)] : meant;
@@ -103,7 +103,7 @@ export const GROUP_RULES: readonly Rule[] = [
       for (const { topic, similar } of lookalikes(group, facts.similarTopic)) {
         const partitions = facts.cluster.topics.get(similar)?.partitions ?? [];
         if (!partitions.some((_, partition) => hasRecords({ topic: similar, partition }, null, facts))) continue;
-        // Two topics that somebody has created on purpose may have any names.
+        // Similar names are less suspicious when both topics were created explicitly.
         const accident = [topic, similar].find((name) => facts.inside?.isAutoCreated(name));
         yield {
           severity: accident === undefined ? 'note' : 'warning',

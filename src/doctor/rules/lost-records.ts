@@ -72,7 +72,7 @@ export const LOST_RECORD_RULES: readonly Rule[] = [
           rule: 'records-truncated',
           severity: 'warning',
           about: { topic, ...(losses.length === 1 && { partition }) },
-          // Several brokers report the same sentence, which is shown once.
+          // Several brokers report the same message, which is shown once.
           sentence: `${listed(losses, (it) => `${topic}-${it.partition}`)} ${description}. ${DATA_LOSS_ADVICE[kind]}`,
           evidence: [],
           ...describeTopic(prefix, topic),

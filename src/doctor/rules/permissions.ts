@@ -21,13 +21,18 @@ export const SERIALIZER_ADVICE = 'A serializer that registers its schema also ne
 /** These tools choose another group at each start. */
 const RANDOM_GROUP = /^(console-consumer-|perf-consumer-)\d+$/;
 
-/** The operation that a rejected request shows its client to need; undefined when producers and consumers both send it. */
+/**
+ * The ACL operation that the client needs, inferred from its rejected request; undefined when producers and consumers
+ * both send it.
+ */
 function roleOf({ subject: { request = '', denied } }: ClientProblem): 'READ' | 'WRITE' | undefined {
   if (denied?.resourceType === 'TRANSACTIONAL_ID' || PRODUCER_REQUESTS.includes(request)) return 'WRITE';
   return denied?.resourceType === 'GROUP' || CONSUMER_REQUESTS.includes(request) ? 'READ' : undefined;
 }
 
-/** The ACL for an authorization failure, with a sentence that explains it; undefined when another failure has the same fix. */
+/**
+ * The ACL for an authorization failure, with a hint that explains it; undefined when another failure has the same fix.
+ */
 export function aclFor(problem: ClientProblem, denied: Denied, all: readonly ClientProblem[]) {
   const { clientId, subject } = problem;
   const own = all.filter((it) => it.clientId === clientId && it.subject.denied?.principal === denied.principal);

@@ -1,4 +1,4 @@
-/** The findings that come from the account of a group's records. */
+/** The rules about records that a group has missed: deleted before it consumed them, skipped, or dropped. */
 
 import { count, counted, plural } from '../../base/text/counts.ts';
 import { byTopic } from '../../client/admin/by-topic.ts';
@@ -48,12 +48,15 @@ function placesText(missed: readonly MissedRecords[]): string {
   );
 }
 
-/** True when the next start of a consumer finds its records deleted. It loses nothing if it has got them before. */
+/**
+ * True when the committed offset is below the log start offset, and the group never received some of the deleted
+ * records.
+ */
 function isBeforeStart({ committed, log, account }: GroupPartitionFacts): boolean {
   return committed !== null && log !== undefined && committed < log.startOffset && (account?.pendingLoss ?? 0) > 0;
 }
 
-/** Committed offsets where no record is any more, or not yet. */
+/** Committed offsets below the log start offset or beyond the log end offset. */
 export const OFFSET_RULE: Rule = rule({
   names: ['offset-out-of-range'],
   needs: ['groups'],
@@ -105,7 +108,7 @@ function isTakenOver(topic: string, oldId: string, evidence: readonly GroupEvide
 }
 
 export const PASSED_RECORD_RULES: readonly Rule[] = [
-  // Records that were deleted before the group got them, and that it has gone past.
+  // Records that were deleted before the group received them, and that it has since moved past.
   rule({
     names: ['records-deleted-unread'],
     needs: ['groups', 'history'],
@@ -146,8 +149,8 @@ export const PASSED_RECORD_RULES: readonly Rule[] = [
       }
     },
   }),
-  // Many programs skip records on purpose, so this is a note, unless a recreated topic is the cause.
-  // The offsets of a seed are the state that a test has asked for.
+  // Many applications skip records on purpose, so this is a note, unless a recreated topic is the cause. Offsets set by
+  // a seed are intentional and not reported.
   rule({
     names: ['records-skipped'],
     needs: ['groups', 'history'],

@@ -1,4 +1,4 @@
-/** One finding for each damage that a broker has found in its files. */
+/** One finding for each corruption or data loss that a broker has detected in its log files. */
 import {
   METADATA_TOPIC,
   OFFSETS_TOPIC,
@@ -78,7 +78,10 @@ export const STORAGE_RULE = rule({
   },
 });
 
-/** A known end means that no replica had the records. */
+/**
+ * True when truncated records will be fetched from the leader again. A defined `nextOffset` means that no replica had
+ * them.
+ */
 function isRefetched({ kind, isReplicated, nextOffset }: StorageDamage): boolean {
   return kind === 'truncated' && isReplicated && nextOffset === undefined;
 }
@@ -135,7 +138,7 @@ function effectOf(damage: StorageDamage): string {
   return `${effect}${undecidedOffset === undefined ? '' : ` ${undecided}`}${repair}`;
 }
 
-/** It also deletes intact records, so it is not offered as a command to paste. */
+/** DeleteRecords also deletes intact records, so this is a hint and not a suggested command. */
 function deletionAdvice(damage: StorageDamage): string[] {
   const { topic, partition, nextOffset: offset, log } = damage;
   if (!blocksConsumers(damage) || isHarmless(damage) || !log?.config.cleanupPolicy.includes('delete')) return [];

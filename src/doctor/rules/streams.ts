@@ -5,7 +5,7 @@ import { suggest } from '../../inspect/suggestion.ts';
 import { type CommandPrefix, commandLine, listed, nameText, subcommandLine } from '../../inspect/words.ts';
 import { type Draft, type Rule, rule } from '../rule.ts';
 
-/** The advice about a missing internal topic. A topic that is created by hand gets the wrong number of partitions. */
+/** The hint for a missing internal topic. A manually created one gets the wrong number of partitions. */
 export const INTERNAL_TOPIC_ADVICE =
   'If it is an internal topic of Kafka Streams, do not create it by hand: the application creates it when it starts.';
 

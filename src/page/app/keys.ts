@@ -1,14 +1,14 @@
 import { signal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 
-/** A key of the keyboard, or two in a row (`g t`), with what it does. */
+/** A keyboard shortcut: one key, or a sequence of two (`g t`). */
 export interface KeyBinding {
   readonly keys: string;
   readonly does: string;
   readonly run: () => void;
 }
 
-/** All keys that work at the moment. The newest ones go first. */
+/** The active shortcuts, most recently registered first. */
 export const bindings = signal<readonly KeyBinding[]>([]);
 
 /** The time between the two keys of `g t`. */
@@ -16,7 +16,7 @@ const PAIR_MS = 1500;
 let firstKey = '';
 let firstKeyMs = 0;
 
-/** Makes keys work while the component is shown. The help that `?` opens lists them. */
+/** Registers shortcuts while the component is mounted. The `?` help dialog lists them. */
 export function useKeys(own: readonly KeyBinding[]): void {
   const latest = useRef(own);
   latest.current = own;

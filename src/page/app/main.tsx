@@ -90,7 +90,7 @@ function App({ hello }: { readonly hello: Hello }): JSX.Element {
   ]);
   const Screen = present?.component as ComponentType<{ readonly hello: Hello }>;
   useEffect(() => {
-    // The id of a connection says nothing to a person.
+    // A connection id is meaningless in the title.
     const names = present?.path === 'clients' ? [] : parts.value.slice(1).filter((part) => part !== '');
     const instance = (hello.name ?? hello.bootstrapServers) + (hello.readOnlyProfile === null ? '' : ' (read-only)');
     document.title = [...names.reverse(), present?.title, instance, 'ottla'].join(' · ');
@@ -128,7 +128,7 @@ function App({ hello }: { readonly hello: Hello }): JSX.Element {
 
 async function start(): Promise<void> {
   if (screenPath(parts.value) === 'records') askEarlyForRecords(query.value.get('q') ?? '');
-  // `ottla ui` needs some seconds to notice that its Kafka does not answer.
+  // `ottla ui` needs a few seconds to detect that its cluster is unreachable.
   const slow = setTimeout(() => render(<p class="empty faint">Connecting to the broker…</p>, document.body), SLOW_MS);
   for (;;) {
     try {
@@ -151,7 +151,7 @@ async function start(): Promise<void> {
   }
 }
 
-// With a user and a password in the address, browsers refuse fetch and pushState. They remember the login without them.
+// With credentials in the URL, browsers reject fetch and pushState. They cache the credentials, so reload without them.
 const opened = new URL(document.URL);
 if (opened.username === '' && opened.password === '') void start();
 else location.replace(opened.origin + opened.pathname + opened.search);

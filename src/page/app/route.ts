@@ -1,6 +1,6 @@
 import { computed, signal } from '@preact/signals';
 
-/** The address of the page: everything that a person looks at is in it, so that links, reload and the back button work. */
+/** All view state is in the URL, so that links, reload and the back button work. */
 const address = signal(new URL(location.href));
 
 /** The decoded parts of the path: `/topics/orders/0/12` is `['topics', 'orders', '0', '12']`. */
@@ -15,12 +15,12 @@ function decoded(part: string): string {
   }
 }
 
-/** Makes an address from parts of a path: `to('topics', 'orders')`. */
+/** Builds a URL path from segments: `pathTo('topics', 'orders')`. */
 export function to(...names: readonly (string | number)[]): string {
   return `/${names.map((name) => encodeURIComponent(name)).join('/')}`;
 }
 
-/** Goes to another address of the page. With `replace`, the back button skips the present one. */
+/** Navigates within the web UI. With `replace`, the current history entry is replaced. */
 export function go(href: string, replace = false): void {
   const next = new URL(href, location.href);
   if (next.href === location.href) return;
@@ -30,7 +30,7 @@ export function go(href: string, replace = false): void {
   if (!replace) scrollTo(0, 0);
 }
 
-/** Sets a parameter of the present address; an empty value removes it. */
+/** Sets a query parameter of the current URL; an empty value removes it. */
 export function setQuery(name: string, value: string): void {
   const next = new URL(location.href);
   if (value === '') next.searchParams.delete(name);
@@ -38,7 +38,7 @@ export function setQuery(name: string, value: string): void {
   go(next.href, true);
 }
 
-/** Makes ordinary links change the address without a new page. */
+/** Makes same-origin links navigate without a page load. */
 export function followLinks(): void {
   addEventListener('popstate', () => {
     address.value = new URL(location.href);

@@ -6,10 +6,10 @@ import { Faults } from './screens/faults.tsx';
 import { Records } from './screens/records/records.tsx';
 
 export interface Screen {
-  /** The first part of the address. */
+  /** The first segment of the URL path. */
   readonly path: string;
   readonly title: string;
-  /** The key after `g` that leads there. */
+  /** The key after `g` in its shortcut. */
   readonly key: string;
   readonly component: ComponentType<{ readonly hello: Hello }>;
   readonly isShown: (hello: Hello) => boolean;
@@ -40,7 +40,7 @@ export const SCREENS: readonly Screen[] = [
   { path: 'doctor', title: 'Doctor', key: 'd', component: Doctor, isShown: () => true },
 ];
 
-/** The path of the screen for an address. Records have the address /topics/TOPIC/PARTITION/OFFSET, and are also the start page. */
+/** The screen for a URL path. The Records screen handles /topics/TOPIC/PARTITION/OFFSET and the root. */
 export function screenPath([first = '', ...others]: readonly string[]): string {
   return first === '' || (first === 'topics' && others.length === 3) ? 'records' : first;
 }

@@ -7,19 +7,18 @@ const RETRY_MS = 2000;
 /** The events that any stream can have. */
 const COMMON_EVENTS = ['error', 'lost', 'back', 'faults'];
 
-/** The faults of the broker or cluster; undefined at first. Every live address tells them. */
+/** The fault injection rules; undefined at first. Every event stream sends them. */
 export const faults = signal<readonly FaultState[] | undefined>(undefined);
-/** The live addresses that the page listens to. */
 export const livePaths = signal<readonly string[]>([]);
 
-/** The pages of the other brokers of the cluster. They help when the broker of this page is gone. */
+/** The web UIs of the other brokers, offered when this broker is unreachable. */
 export const otherPages = signal<Hello['otherPages']>([]);
 /** The reason why all changes are disabled; undefined unless the profile is read-only. It is set before the first screen is drawn. */
 export const readOnlyReason = signal<string | undefined>(undefined);
 /** The reason why fault injection and forced actions are disabled; undefined when the broker allows them. */
 export const noControlReason = signal<string | undefined>(undefined);
 
-/** Sends a request to the server of the page. Throws an Error with the server's own text, and the status as its cause. */
+/** Calls the web UI's server. Throws an Error with the server's message, and the HTTP status as its cause. */
 export async function request<T>(method: 'GET' | 'POST' | 'PUT' | 'DELETE', path: string, body?: unknown): Promise<T> {
   let response: Response;
   try {
@@ -35,7 +34,7 @@ export async function request<T>(method: 'GET' | 'POST' | 'PUT' | 'DELETE', path
   throw new Error(errorText(text) ?? `HTTP status ${response.status}`, { cause: response.status });
 }
 
-/** The error text in an answer of the page or of the schema registry. */
+/** The error message in a response from the web UI's server or the schema registry. */
 function errorText(text: string): string | undefined {
   try {
     const answer = JSON.parse(text) as Partial<Failure & { message: string }>;
@@ -45,10 +44,10 @@ function errorText(text: string): string | undefined {
   }
 }
 
-/** `connecting` only before the first event. `lost`: the broker is gone, and the page tries to reach it again. */
+/** `connecting` only before the first event. `lost`: the broker is unreachable, and the browser is reconnecting. */
 export type Connection = 'connecting' | 'open' | 'lost';
 
-/** A stream that was opened before its screen is drawn, with the events that have come since. */
+/** A stream that was opened before its screen is rendered, with the events buffered since. */
 let early:
   | { readonly path: string; readonly source: EventSource; readonly events: Event[]; readonly keeping: AbortController }
   | undefined;
@@ -80,9 +79,9 @@ function openStream(path: string): { readonly source: EventSource; readonly even
 type Handlers<E> = { readonly [K in keyof E]?: (data: E[K]) => void };
 
 /**
- * Listens to a live address of the server while the component is shown and the tab is visible. A stream that starts again
- * begins with complete data, so handlers of first events replace what they know.
- * @param path the address; null = listen to nothing
+ * Subscribes to server-sent events while the component is mounted and the tab is visible. A reconnected stream starts
+ * with the complete data, so handlers of first events replace their state.
+ * @param path null = no subscription
  */
 export function useLive<E>(path: string | null, handlers: Handlers<E>): ReadonlySignal<Connection> {
   const connection = useSignal<Connection>('connecting');
@@ -94,7 +93,7 @@ export function useLive<E>(path: string | null, handlers: Handlers<E>): Readonly
     if (path === null) return undefined;
     let source: EventSource | undefined;
     const receive = (event: Event): void => {
-      // The server of `ottla ui` is there when its Kafka is not, and sends `lost`.
+      // The `ottla ui` server stays up when its cluster is unreachable, and sends `lost`.
       if (!(event instanceof MessageEvent) || event.type === 'lost') {
         connection.value = 'lost';
         clearTimeout(retry);
@@ -136,7 +135,7 @@ export function useLive<E>(path: string | null, handlers: Handlers<E>): Readonly
   return connection;
 }
 
-/** The latest event of a live address that sends one kind of event; undefined before the first. */
+/** The latest event of one name on an event stream; undefined before the first. */
 export function useLatest<T>(
   path: string,
   event: string,
@@ -151,20 +150,19 @@ export function useLatest<T>(
 }
 
 export interface AnswerOptions<T> {
-  /** Loads the answer when one GET request is not enough. The path then only tells when there is something else to load. */
+  /** Replaces the default GET request. The path is then only the key that triggers a reload. */
   readonly load?: () => Promise<T>;
-  /** Asks again after this time. */
+  /** The polling interval. */
   readonly everyMs?: number;
-  /** Asks after this time. When the path changes before, the old one is never asked. */
+  /** Delays the request. It is cancelled if the path changes in the meantime. */
   readonly afterMs?: number;
-  /** Keeps the answer of the path before until the next one is there. */
+  /** Keeps the previous path's value until the new one has loaded. */
   readonly keepsLast?: boolean;
 }
 
 /**
- * The answer of an address. After a failure it is asked again until it answers, so that every screen goes on by itself. The last
- * answer stays meanwhile.
- * @param path the address; null = ask nothing
+ * Fetches a path. Failures are retried until one attempt succeeds, and the last value is kept meanwhile.
+ * @param path null = fetch nothing
  */
 export function useAnswer<T>(
   path: string | null,

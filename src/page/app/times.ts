@@ -16,7 +16,7 @@ function dateAndClock(date: Date): string {
   return `${date.getFullYear()}-${padded(date.getMonth() + 1)}-${padded(date.getDate())} ${clock(date)}`;
 }
 
-/** The time of today, else also the date. */
+/** The time of day, with the date when it is 24 hours or more from now. */
 export function time(ms: number, nowMs = Date.now()): string {
   if (ms < 0) return '';
   const date = new Date(ms);

@@ -1,11 +1,11 @@
-/** The answer to GET /_/curves/topics/TOPIC and /_/curves/groups/GROUP. */
+/** The response to GET /_/curves/topics/TOPIC and /_/curves/groups/GROUP. */
 export interface ChartData {
   /** Empty when nothing is known. */
   readonly timesMs: readonly number[];
   /** A value for each time; null = unknown. Records and bytes are per second. */
   readonly values: Readonly<Partial<Record<SeriesName, readonly (number | null)[]>>>;
   readonly marks: readonly Marker[];
-  /** Sentences that say what is missing. */
+  /** Messages about missing data. */
   readonly notes: readonly string[];
 }
 

@@ -13,7 +13,7 @@ import type { ChartData, Marker } from './api.ts';
 import { allParts, ownPart, type Part, type Question } from './parts.ts';
 import { ESTIMATE_NOTE, WatchedCharts } from './watched.ts';
 
-/** The limit of topics and of groups in one question. */
+/** The limit of topics and of groups in one query. */
 const MAX_NAMES = 100;
 
 const nothing = (note: string): ChartData => ({ timesMs: [], values: {}, marks: [], notes: [note] });
@@ -79,7 +79,10 @@ function markersOf(parts: readonly Part[], { steps, topics }: Question): Marker[
     .sort((a, b) => a.timeMs - b.timeMs);
 }
 
-/** A note when brokers may have forgotten rebalances. Those that started together have missed none. */
+/**
+ * A note when a stopped or restarted broker may have lost rebalance events. Brokers that started together have lost
+ * none.
+ */
 function lostRebalances(broker: BrokerView, parts: readonly Part[], steps: Steps): string[] {
   const sinceMs = Math.max(steps[0] * STEP_MS, (parts[0]?.startMs ?? 0) + STEP_MS);
   const ids = [...broker.metadata.brokers.keys()].filter(
@@ -199,7 +202,7 @@ async function lagChart(context: PageContext, broker: BrokerView, groupId: strin
     return { topic, partition, logs, pasts: pasts.get(`${topic} ${partition}`) ?? [], present, hasCommit };
   });
   let isEstimate = false;
-  // The last point is the present.
+  // The last point is the current lag.
   const lag = Array.from({ length: STEP_COUNT + 2 }, (_, index): number | null => {
     const step = steps[0] + index;
     let sum = 0;

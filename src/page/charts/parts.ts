@@ -1,29 +1,32 @@
-/** Collects the last 15 minutes from all brokers of the cluster. */
+/** Collects the metrics of the last 15 minutes from all brokers of the cluster. */
 import type { BrokerView, RecentLogs, RecentPositions, RecentTopic, Steps } from '../../broker/broker-view.ts';
 import { sendRequest } from '../../http/client.ts';
 import type { PageContext } from '../context.ts';
 import type { Marker } from './api.ts';
 
-/** A frozen broker must not hold up the answers of the others. */
+/** A frozen broker must not delay the responses of the others. */
 const PATIENCE_MS = 1500;
 
 export interface Question {
   readonly steps: Steps;
   readonly topics: readonly string[];
   readonly groupIds: readonly string[];
-  /** True for the offsets of the topics and the positions of the first group, false for the sums of the first topic. */
+  /**
+   * True for the log offsets of the topics and the positions of the first group; false for the traffic counters of the
+   * first topic.
+   */
   readonly isForLag: boolean;
 }
 
-/** The answer of one broker. */
+/** The response of one broker. */
 export interface Part {
   readonly nodeId: number;
-  /** The time at which the broker started. It knows nothing earlier. */
+  /** The time at which the broker started. It has no earlier history. */
   readonly startMs: number;
-  /** One list for each topic of the question. */
+  /** One list for each topic of the query. */
   readonly leaderChanges: readonly ReturnType<BrokerView['recent']['leaderChanges']>[];
   readonly sums: RecentTopic | null;
-  /** One entry for each topic of the question. */
+  /** One entry for each topic of the query. */
   readonly logs: readonly RecentLogs[];
   readonly positions: readonly RecentPositions[];
   readonly rebalances: readonly Marker[];
@@ -49,7 +52,7 @@ export function ownPart(broker: BrokerView, { steps, topics, groupIds, isForLag 
   };
 }
 
-/** The answers of the brokers that answer. The broker that has run longest comes first. */
+/** The histories of the brokers that respond, longest uptime first. */
 export async function allParts(context: PageContext, broker: BrokerView, question: Question): Promise<Part[]> {
   const body = Buffer.from(JSON.stringify(question));
   const call = { method: 'POST', path: '/_/curves/part', body, timeoutMs: PATIENCE_MS };

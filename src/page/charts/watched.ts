@@ -1,4 +1,4 @@
-/** The charts of `ottla ui`. Another Kafka does not tell its past, so its offsets are read again and again. */
+/** The charts of `ottla ui`. An external cluster has no metrics history, so its offsets are polled. */
 import type { Timer } from '../../base/clock.ts';
 import { messageOf } from '../../base/errors.ts';
 import { STEP_COUNT, STEP_MS } from '../../base/recent-values.ts';
@@ -11,7 +11,7 @@ import { counterOf } from '../record-counts.ts';
 import { readTopicStates, type TopicState } from '../topics/topic-state.ts';
 import type { ChartData, Marker } from './api.ts';
 
-/** The limit of topics and groups that are watched together. The one that was shown longest ago makes room. */
+/** The limit of topics and groups that are sampled at once. The least recently used one is evicted. */
 const MAX_WATCHES = 20;
 const KEPT_MS = STEP_COUNT * STEP_MS;
 
@@ -20,7 +20,6 @@ export const ESTIMATE_NOTE =
 
 type Kind = 'topic' | 'group';
 
-/** A topic or group at one moment. */
 interface Sight {
   /** The records that a topic has gained per second, or the lag of a group; null = unknown. */
   readonly value: number | null;
@@ -41,7 +40,7 @@ const NOTES: Readonly<Record<Kind, string>> = {
   group: 'Sampled from offsets since this group was first opened. Failovers are not available.',
 };
 
-/** Returns the function that looks at a topic. It compares the ends with those of its call before. */
+/** Returns a function that samples a topic. The rate comes from the end offsets of its previous call. */
 function topicSights(context: PageContext, topic: string): () => Promise<Sight> {
   let last: { readonly state: TopicState; readonly timeMs: number } | undefined;
   return async () => {
@@ -74,7 +73,7 @@ async function seeGroup(context: PageContext, groupId: string): Promise<Sight> {
   };
 }
 
-/** One topic or group. It is read every five seconds, until nobody has asked for 15 minutes. */
+/** Polls one topic or group every five seconds, until its chart has not been requested for 15 minutes. */
 class Watch {
   askedMs: number;
   readonly #context: PageContext;
@@ -145,10 +144,10 @@ class Watch {
   }
 }
 
-/** Watches the topics and groups whose charts were asked for. */
+/** Samples the topics and groups whose charts were requested. */
 export class WatchedCharts {
   readonly #context: PageContext;
-  /** The one that was asked for longest ago comes first. */
+  /** Least recently used first. */
   readonly #watches = new Map<string, Watch>();
 
   constructor(context: PageContext) {

@@ -1,6 +1,9 @@
 import type { ChartData, SeriesName } from './api.ts';
 
-/** Fills the gaps of charts from an earlier answer. A broker that dies takes its past with it, but an open screen has seen it. */
+/**
+ * Fills the gaps in charts from the previous response. A broker that dies loses its history, but an open tab still has
+ * it.
+ */
 export function withEarlier(charts: ChartData, earlier: ChartData | undefined): ChartData {
   if (earlier === undefined) return charts;
   const { timesMs, marks } = charts;

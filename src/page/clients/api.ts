@@ -1,12 +1,12 @@
-/** The data of the screen Clients that concern applications and other brokers. `../api.ts` has the rest. */
+/** The API types of the Clients screen for applications and for broker-to-broker calls. `../api.ts` has the rest. */
 import type { ClientSummary, WireRequest } from '../api.ts';
 
-/** The connections of one program, with those of its other instances. applications.ts has the rule. */
+/** The connections of all instances of one application. applications.ts does the grouping. */
 export interface ApplicationSummary {
   /** The same id as in the flow. */
   readonly id: string;
   readonly name: string;
-  /** `broker`: the other brokers of the cluster. `page`: the parts of ottla that watch or control it. */
+  /** `broker`: the other brokers of the cluster. `page`: ottla's web UI and internal tools. */
   readonly kind: ClientSummary['kind'];
   /** The scripts or programs of its processes, as far as they are known. */
   readonly programs: readonly string[];
@@ -14,12 +14,14 @@ export interface ApplicationSummary {
   readonly connections: readonly {
     readonly nodeId: number;
     readonly connectionId: string;
-    /** The instance that has the connection, in words: its process, else its host. */
+    /** The label of the instance that has the connection: its process, else its host. */
     readonly instance: string;
   }[];
 }
 
-/** GET /_/clients/CONNECTION-ID/requests?from=NUMBER. The broker decodes the requests for some seconds after each question. */
+/**
+ * GET /_/clients/CONNECTION-ID/requests?from=NUMBER. The broker decodes the requests for some seconds after each call.
+ */
 export interface RequestsAnswer {
   /** null: the connection is closed. */
   readonly client: ClientSummary | null;
@@ -28,7 +30,7 @@ export interface RequestsAnswer {
   readonly skippedCount: number;
 }
 
-/** The work of a connection with one topic. */
+/** A connection's produce or fetch activity on one topic. */
 export interface TopicUse {
   readonly topic: string;
   readonly recordsPerSecond: number;
@@ -41,11 +43,11 @@ export interface TopicUse {
 export interface TopicRead extends TopicUse {
   readonly partitions: readonly {
     readonly partition: number;
-    /** The records from the offset that the client has last asked for. */
+    /** The records after the client's last fetch offset. */
     readonly lag: number;
     /** Set when `lag` may include offsets without a record, because they were not read. */
     readonly isLagEstimate?: true | undefined;
-    /** The time for which it has asked for the same offset while records waited. */
+    /** How long it has fetched from the same offset despite lag. */
     readonly stalledMs: number;
     readonly idleMs: number;
   }[];
@@ -58,7 +60,7 @@ export interface SeenConnection {
   readonly isClosed: boolean;
   /** `key` is the same on all brokers of a machine. null when the process is not known. */
   readonly process: { readonly key: string; readonly program: string; readonly pid?: number } | null;
-  /** The groups for which it works: as a member, or by committing their offsets. */
+  /** The groups that it is a member of, or commits offsets for. */
   readonly groups: readonly string[];
   /** The group for which it has committed without being a member. A tool that resets offsets does that, too. */
   readonly committedGroup: string | null;

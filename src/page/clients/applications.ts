@@ -1,10 +1,11 @@
 /**
- * Folds connections into applications.
+ * Groups connections into applications.
  *
- * A client id is a name unless a library made it up. One process is one application, but different names in it stay apart unless they
- * differ only in their role, or only one of them consumes and does not produce. If the process is unknown (another machine or user, a
- * container, Windows), connections with the same host, user and library are joined by name, group or transactional id. Members of a
- * group, and programs with the same name, user and topics, are instances of one application.
+ * A client id counts as a name unless it is a library default. One process is one application, but different names in
+ * it stay apart unless they differ only in their role, or only one of them consumes and does not produce. If the
+ * process is unknown (another machine or user, a container, Windows), connections with the same host, user and library
+ * are merged by name, group or transactional id. Members of a group, and processes with the same name, user and topics,
+ * are instances of one application.
  */
 import { getOrInsert, groupBy } from '../../base/get-or-insert.ts';
 import type { SeenConnection } from './api.ts';
@@ -19,9 +20,9 @@ export interface KnownMember {
   readonly partitions: ReadonlySet<string>;
 }
 
-/** A connection with the facts that decide about its application. */
+/** A connection with the application name from its client id. */
 export interface Client extends SeenConnection {
-  /** Empty when nobody has chosen one. */
+  /** Empty for a default client id. */
   readonly name: string;
 }
 
@@ -44,12 +45,12 @@ const readsOf = (part: Part): string[] => distinct(part.flatMap(({ reads }) => r
 export const programsOf = (part: Part): string[] => distinct(part.map(({ process }) => process?.program ?? ''));
 const keyOf = (...facts: unknown[]): string => JSON.stringify(facts);
 
-/** The process of a client, or else the facts that its process has in common with few others. */
+/** Identifies the client's process or, when that is unknown, approximates it by host, user and library. */
 function placeOf({ process, host, summary }: Client): string {
   return process?.key ?? keyOf(host, summary.user, summary.software);
 }
 
-/** Joins the parts that share a key, also through other parts. */
+/** Merges the sets that share a key, transitively (union-find). */
 function joinBy(parts: readonly Part[], keysOf: (part: Part) => readonly string[]): Part[] {
   const parents = parts.map((_, i) => i);
   const rootOf = (start: number): number => {
@@ -71,7 +72,7 @@ function sortInto(parts: readonly Part[], keyOfPart: (part: Part, i: number) => 
   return [...found.values()];
 }
 
-/** The keys that a connection shares only with connections of the same program. */
+/** The keys that a connection shares only with connections of the same application instance. */
 function keysOfClient(client: Client): string[] {
   const { name, process, groups, transactionalId, summary } = client;
   const place = placeOf(client);
@@ -79,13 +80,13 @@ function keysOfClient(client: Client): string[] {
   if (transactionalId !== null) keys.push(keyOf('transaction', place, transactionalId));
   if (name !== '' || process !== null) return [...keys, keyOf('name', place, name)];
   if (keys.length > 0) return keys;
-  // Any program on the host may have this client id, so readers and writers stay apart.
+  // Any process on the host may have this client id, so consumers and producers stay apart.
   return [keyOf('work', place, summary.clientId, readsOf([client]), writesOf([client]))];
 }
 
 /**
- * Adds the group for which a connection works. Most consumers talk to their coordinator on another connection. When no such
- * connection is seen, as after the death of the coordinator, the client ids of the members must do.
+ * Infers the group of each connection. Most consumers use a separate connection for their coordinator. When none is
+ * visible, as after a coordinator failure, the members' client ids are matched instead.
  */
 function withGroups(
   connections: readonly SeenConnection[],
@@ -111,13 +112,13 @@ function withGroups(
         read.some(({ partition }) => partitions.has(`${topic} ${partition}`)),
       );
     });
-    // With several groups, it is not known for which one this connection reads. Each of them has its edge anyway.
+    // With several candidates, the group is ambiguous. Each of them gets its edge in the flow graph anyway.
     const [first] = distinct(fitting.map(({ groupId }) => groupId));
     return first === undefined ? client : { ...client, groups: [first] };
   });
 }
 
-/** Joins parts of one place that have different names, unless one of them reads what another one writes. */
+/** Merges differently named sets of one origin, unless one of them consumes what another produces. */
 function joinUnlessPipeline(parts: readonly Part[], topicsOf: (part: Part) => string[]): readonly Part[] {
   const readers = new Map<string, Part[]>();
   for (const part of parts) for (const topic of topicsOf(part)) getOrInsert(readers, topic, () => []).push(part);
@@ -139,7 +140,7 @@ function nameOf(part: Part): string {
   return groups.length === 1 ? (groups[0] ?? '') : fallback;
 }
 
-/** Joins the parts of each process or host that have different names and still are one program. */
+/** Merges the sets of each process or host that have different names but are one application. */
 function joinNames(parts: readonly Part[], topicsOf: (part: Part) => string[]): Part[] {
   const stemKey = (part: Part, i: number): string => {
     const named = part.find(({ name }) => name !== '');
@@ -154,7 +155,9 @@ function joinNames(parts: readonly Part[], topicsOf: (part: Part) => string[]): 
   });
 }
 
-/** Joins each part that has ended with a running one that has its client id and writes its topics: an earlier run of it. */
+/**
+ * Merges each closed set into a running one with its client id that produces to its topics, as an earlier run of it.
+ */
 function joinEarlierRuns(parts: readonly Part[]): Part[] {
   const idsOf = (part: Part): string[] => distinct(part.map(({ name, summary }) => name || summary.clientId));
   const hasEnded = (part: Part): boolean => part.every(({ isClosed }) => isClosed);

@@ -3,16 +3,16 @@ import { codecName } from '../../records/compression.ts';
 import * as batch from '../../records/record-batch.ts';
 
 /**
- * Describes a field with bytes: `3 records, gzip, 120 bytes`. Records are counted by the heads of their batches; nothing is
+ * Describes a bytes field: `3 records, gzip, 120 bytes`. Records are counted from the batch headers; nothing is
  * decompressed.
- * @param parts the bytes of the field in order. A batch is never in two of them.
+ * @param chunks the bytes of the field in order. A batch never spans two of them.
  */
 export function bytesText(parts: readonly Buffer[]): string {
   const size = `${parts.reduce((sum, { length }) => sum + length, 0)} bytes`;
   const codecs = new Set<string>();
   let count = 0;
   for (const bytes of parts) {
-    // A fetch may end with a cut batch.
+    // A fetch may end with a partial batch.
     for (let at = 0; isBatch(bytes, at); at += batch.batchSizeBytes(bytes, at)) {
       count += batch.recordCount(bytes, at);
       codecs.add(codecName(batch.codecId(bytes, at)));
@@ -22,7 +22,7 @@ export function bytesText(parts: readonly Buffer[]): string {
   return count === 0 ? size : [counted(count, 'record', String), ...codecs, size].join(', ');
 }
 
-/** True when a whole batch begins at a place. */
+/** True when a complete batch begins at a position. */
 export function isBatch(bytes: Buffer, at: number): boolean {
   if (bytes.length - at < batch.BATCH_HEADER_SIZE || batch.magic(bytes, at) !== batch.CURRENT_MAGIC) return false;
   const sizeBytes = batch.batchSizeBytes(bytes, at);

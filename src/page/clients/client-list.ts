@@ -5,7 +5,7 @@ import { programsOf } from './applications.ts';
 import { firstOf } from './client-summaries.ts';
 import type { Findings } from './survey.ts';
 
-/** A screen with more connections helps nobody. */
+/** The limit of connections that the screen lists. */
 const MAX_CLIENTS = 500;
 const OWN_NAMES = { broker: 'brokers', page: 'ottla web UI and tools' } as const;
 

@@ -23,7 +23,7 @@ export function kindOf({ clientId, listener }: ConnectionView): ClientSummary['k
   return classifyClient(clientId) === 'internal' ? 'page' : 'client';
 }
 
-/** @param tap knows the errors, and the groups that the client has named without being a member */
+/** @param tap supplies the errors, and the groups in the client's requests of which it is not a member */
 export function summaryOf(
   broker: BrokerView,
   info: ConnectionView,

@@ -11,10 +11,12 @@ import { askForRequests, followAtOtherBroker, Lease } from './other-broker.ts';
 import { Survey } from './survey.ts';
 import type { Wiretap } from './wiretap.ts';
 
-/** New requests are sent this often. */
 const REQUESTS_MS = 250;
 
-/** The screen Clients: the applications of the cluster, and the requests of one connection. Another Kafka does not tell them. */
+/**
+ * The routes of the Clients screen: the applications, and the requests of one connection. Not available for external
+ * clusters.
+ */
 export const clients: PagePart = (context) => {
   const { broker } = context;
   if (broker === undefined) return [];
@@ -33,7 +35,7 @@ const idOf = ({ params }: RouteRequest): string => params['connection'] ?? '';
 class ClientsScreen {
   readonly #context: PageContext;
   readonly #broker: BrokerView;
-  /** The connections that the pages of other brokers watch, by their ids. */
+  /** The connections that the web UIs of other brokers watch, by id. */
   readonly #watched = new Map<string, { readonly info: ConnectionView; readonly lease: Lease }>();
   #errorLease: Lease | undefined;
   #list: LiveLoop | undefined;
@@ -43,7 +45,7 @@ class ClientsScreen {
     this.#broker = broker;
   }
 
-  // The tap needs the schemas of all requests, so it is loaded with the first look.
+  // The tap needs the schemas of all requests, so it is loaded on first use.
   async #tap(): Promise<Wiretap> {
     const { Wiretap } = await import('./wiretap.ts');
     const survey = Survey.of(this.#context);
@@ -165,7 +167,7 @@ function followClient(
   let isFirst = true;
   const sendNews = (): void => {
     const requests = traffic.requests.filter(({ number }) => number >= nextNumber);
-    // Requests between two looks can be more than are remembered.
+    // More requests may arrive between two polls than the buffer holds.
     const forgotten = Math.max(0, (requests[0]?.number ?? nextNumber) - nextNumber);
     const skipped = traffic.skippedCount - skippedBefore + forgotten;
     if (requests.length > 0 || skipped > 0 || isFirst) {

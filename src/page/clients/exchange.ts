@@ -25,7 +25,7 @@ export class Exchange {
   readonly #request: Json;
   readonly #topicNameOf: TopicNames;
 
-  /** Decodes a request. The frame is not kept. Bytes that are no request are described in words. */
+  /** Decodes a request. The frame is not kept. One that cannot be decoded is replaced by an error text. */
   constructor(frame: Buffer, topicNameOf: TopicNames) {
     this.#topicNameOf = topicNameOf;
     this.#sizeBytes = frame.length;

@@ -1,16 +1,18 @@
 import type { Clock } from '../../base/clock.ts';
 import { within } from '../../base/waiting/deadline.ts';
 
-/** A live screen waits this long for a new answer. `LiveLoop` would make a longer wait into a pause of ten times the length. */
+/**
+ * How long a live screen waits for a fresh value. `LiveLoop` would turn a longer wait into a pause ten times as long.
+ */
 const PATIENCE_MS = 90;
-/** The patience while there is no answer, or only one from an earlier visit. */
+/** The wait when there is no value, or only a stale one. */
 const FIRST_PATIENCE_MS = 1500;
 const STALE_MS = 30_000;
-/** After a slow answer the next question waits, so that a large cluster is asked less often. */
+/** A slow load delays the next one, so that a large cluster is queried less often. */
 const PAUSE_FACTOR = 4;
 const MAX_PAUSE_MS = 4000;
 
-/** The latest answer to a question that other nodes may answer late or never. */
+/** Caches the result of a query to which other nodes may respond late or never (stale-while-revalidate). */
 export class Latest<T> {
   readonly #clock: Clock;
   readonly #read: () => Promise<T>;
@@ -18,7 +20,7 @@ export class Latest<T> {
   #question: Promise<void> | undefined;
   #answeredMs = Number.NEGATIVE_INFINITY;
   #pauseMs = 0;
-  /** The reason why the last question has failed; undefined after an answer. */
+  /** The error of the last load; undefined after a success. */
   error: unknown;
 
   constructor(clock: Clock, read: () => Promise<T>) {
@@ -26,13 +28,16 @@ export class Latest<T> {
     this.#read = read;
   }
 
-  /** Asks again and waits a moment. Gives the answer before when the new one is late, and undefined when there is none. */
+  /**
+   * Starts a refresh and waits briefly. Returns the previous value when the refresh is slow, or undefined when there is
+   * none.
+   */
   async get(patienceMs = PATIENCE_MS): Promise<T | undefined> {
     await this.#ask(patienceMs);
     return this.#value;
   }
 
-  /** Waits for a first answer when somebody begins to watch. */
+  /** Waits for an initial value when a viewer connects. */
   async prepare(): Promise<void> {
     if (this.#clock.monotonicMs() - this.#answeredMs < STALE_MS) return;
     this.#value = undefined;

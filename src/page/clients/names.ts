@@ -10,7 +10,7 @@ const STREAMS_ID =
 const CONNECT_ID = /^connector-(?:producer|consumer|adminclient|dlq-producer|dlq-adminclient)-(.+)-\d+$/s;
 const ROLE = /(?<=.)[-_.](?:producer|consumer|admin|reader|writer)(?:[-_.]?\d+)?$|^(?:producer|consumer)[-_.](?=\D)/i;
 
-/** The name in a client id; empty when the library has made the id up. */
+/** The application name in a client id; empty for a library's default id. */
 export function chosenName(clientId: string, software: string): string {
   if (DEFAULT_ID.test(clientId)) return '';
   const name = STREAMS_ID.exec(clientId)?.[1] ?? CONNECT_ID.exec(clientId)?.[1];
@@ -23,12 +23,12 @@ export function withoutRole(name: string): string {
 }
 
 const INTERPRETER = /^(?:node|nodejs|bun|deno|python[\d.]*|pypy[\d.]*|ruby|php|perl|dotnet)$/i;
-/** The options of interpreters whose value is the program's text. */
+/** The interpreter options that take inline code. */
 const INLINE_CODE = /^(?:-e|-c|-p|--eval|--print|-)$/;
 const OPTION_WITH_VALUE = /^(?:-r|--require|--import|--loader|-cp|-classpath|--class-path|--module-path|--add-\w+)$/;
 const SCRIPT = /^[\w.@+-]+\.(?:[cm]?[jt]s|py|rb|php|pl|dll|jar|java)$|^(?:ottla|kafka-[a-z0-9-]+)$/;
 const MAIN_CLASS = /^(?:[a-z]\w*\.)*([A-Z]\w*)$/;
-/** These carry the connections of other programs. */
+/** Proxies and port forwarders, which carry the connections of other processes. */
 const FORWARDER =
   /^(?:docker-proxy|com\.docker\..*|vpnkit.*|rootless.*|slirp4netns|pasta.*|gvproxy|qemu.*|limactl|OrbStack.*|sshd?\b.*|socat|ncat|kubectl|stunnel\d*|toxiproxy.*|haproxy|nginx.*|envoy)$/;
 

@@ -1,4 +1,6 @@
-/** Passes the requests of a connection to another broker on to the browser, which may not be able to reach that broker. */
+/**
+ * Relays the request log of a connection on another broker to the browser, which may not be able to reach that broker.
+ */
 import type { Clock, Timer } from '../../base/clock.ts';
 import { type EventStream, HttpError } from '../../http/answer.ts';
 import { getJson } from '../../http/client.ts';
@@ -9,7 +11,7 @@ import type { RequestsAnswer } from './api.ts';
 const ASK_MS = 500;
 const TIMEOUT_MS = 3000;
 
-/** Throws HttpError when the broker does not answer. */
+/** Throws HttpError when the broker does not respond. */
 export async function askForRequests(
   context: PageContext,
   nodeId: number,
@@ -47,10 +49,10 @@ export function followAtOtherBroker(context: PageContext, nodeId: number, id: st
   void ask();
 }
 
-/** The page of another broker asks about once a second. */
+/** The web UI of another broker polls about once a second. */
 const LEASE_MS = 10_000;
 
-/** Keeps something going while questions come, and ends it some seconds after the last one. */
+/** Keeps an activity running until LEASE_MS after the last renewal. */
 export class Lease {
   readonly #clock: Clock;
   readonly #start: () => () => void;

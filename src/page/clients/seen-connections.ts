@@ -13,34 +13,37 @@ import { programOf } from './names.ts';
 import type { Wiretap } from './wiretap.ts';
 
 const AVERAGE_MS = 5000;
-/** A closed connection is shown for this long after its last work. */
+/** A closed connection is shown for this long after its last activity. */
 const REMEMBERED_MS = 15 * 60_000;
 const MAX_CLOSED = 1000;
 const MAX_GROUPS = 20;
-/** A consumer leaves a partition out of its fetches while it has records of it. After this time, it has given it up. */
+/**
+ * A consumer omits a partition from its fetches while it has buffered records for it. After this long it counts as
+ * unassigned.
+ */
 const GIVEN_UP_MS = 30_000;
 
-/** The place of a reader in a partition. The times are monotonic. */
+/** A consumer's position in a partition. The times are monotonic. */
 interface Position {
   offset: number;
   fetchedMs: number;
-  /** The last look at which it had moved or nothing waited. */
+  /** The last poll at which it had advanced or had no lag. */
   movedMs: number;
 }
 
-/** The facts about a connection that only several looks give. */
+/** The state of a connection that is accumulated across polls. */
 interface Memory {
   /** Undefined until it is looked up. */
   process: SeenConnection['process'] | undefined;
   readonly groups: Set<string>;
   readonly reads: Map<string, { recordCount: number; readonly positions: Map<number, Position> }>;
-  /** The last look at which it was open. */
+  /** The last poll at which it was open. */
   openMs: number;
 }
 
 type RateOf = (name: string, sum: number) => Pick<TopicUse, 'recordsPerSecond' | 'isRateUnknown'>;
 
-/** Describes the connections of this broker. It works only when it is asked, and compares with the look before. */
+/** Describes the connections of this broker. It works only when polled, and derives rates from the previous poll. */
 export class SeenConnections {
   readonly #context: PageContext;
   readonly #broker: BrokerView;
@@ -61,7 +64,7 @@ export class SeenConnections {
   async look(tap: Wiretap | undefined): Promise<SeenConnection[]> {
     const present = this.#broker.connections().filter(isKafkaClient);
     for (const info of [...present, ...this.#broker.recentWriters()]) getOrInsert(this.#memories, info, newMemory);
-    // A look must not overtake the one that has begun to find the process of a connection.
+    // Lookups are serialized, so that a poll waits for a process lookup that an earlier poll has started.
     this.#lookUp = this.#lookUp.then(() => this.#findProcesses(present));
     await this.#lookUp;
     const logs = this.#fetchedLogs(present);
@@ -71,7 +74,7 @@ export class SeenConnections {
     const measuredSince = new Map<string, number>();
     const wasWatched = nowMs - this.#lookedMs < AVERAGE_MS;
     const rateOf: RateOf = (name, sum) => {
-      // All of a new sum has come since the last look.
+      // A new counter was 0 at the last poll.
       if (!this.#measuredSince.has(name) && wasWatched) this.#rates.of(name, 0, this.#lookedMs);
       const sinceMs = wasWatched ? (this.#measuredSince.get(name) ?? this.#lookedMs) : nowMs;
       measuredSince.set(name, sinceMs);
@@ -110,7 +113,7 @@ export class SeenConnections {
     return seen;
   }
 
-  /** The present offsets of the logs that applications read here, by `topic-partition`. */
+  /** The current offsets of the local logs that applications fetch from, by `topic-partition`. */
   #fetchedLogs(connections: readonly ConnectionView[]): Map<string, CountedLog> {
     const logs = new Map<string, CountedLog>();
     const add = (topic: string, partition: number): void => {
@@ -167,7 +170,7 @@ export class SeenConnections {
     for (const { topicName = '', partition, fetchOffset } of info.fetched) {
       const log = logs.get(partitionName(topicName, partition));
       if (log === undefined) continue;
-      // Later offsets are not counted yet. They belong to the next look.
+      // Later offsets are counted in the next poll.
       const offset = Math.min(fetchOffset, log.endOffset);
       const read = getOrInsert(reads, topicName, () => ({ recordCount: 0, positions: new Map<number, Position>() }));
       const position = getOrInsert(read.positions, partition, () => ({ offset, fetchedMs, movedMs: nowMs }));

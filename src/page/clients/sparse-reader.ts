@@ -10,7 +10,7 @@ const MIN_RECORDS_BYTES = 2048;
  * reader skips them. A field with such records is decoded as an empty buffer, and `partsOf` has its real bytes.
  */
 export class SparseReader extends Reader {
-  /** The places of skipped chunks in the rest of the bytes, in order. */
+  /** The positions of the skipped chunks within the remaining bytes, in order. */
   readonly #gaps: { readonly at: number; readonly records: Buffer }[] = [];
   readonly #parts = new Map<Buffer, readonly Buffer[]>();
 

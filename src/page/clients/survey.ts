@@ -10,30 +10,31 @@ import type { Wiretap } from './wiretap.ts';
 
 const PEER_TIMEOUT_MS = 3000;
 
-/** One look at the whole cluster. */
+/** The clients and groups of the whole cluster at one point in time. */
 export interface Findings {
   readonly connections: readonly SeenConnection[];
   /** Without the connections of brokers and of ottla itself. */
   readonly applications: readonly Application[];
-  /** Undefined until the coordinators have answered. */
+  /** Undefined until the coordinators have responded. */
   readonly backlogs: Backlogs | undefined;
-  /** The reason why `backlogs` is missing or old. */
+  /** The reason why `lagSnapshot` is missing or stale. */
   readonly error: unknown;
-  /** The brokers that do not tell their clients. */
   readonly silentBrokers: readonly number[];
 }
 
 const surveys = new WeakMap<PageContext, Survey>();
 
-/** Gathers the connections of all brokers and the groups, for the screens Flow and Clients. It works only when it is asked. */
+/** Collects the connections of all brokers and the groups on demand, for the Flow and Clients screens. */
 export class Survey {
   readonly #context: PageContext;
   readonly #own: SeenConnections | undefined;
   readonly #brokers = new Map<number, Latest<readonly SeenConnection[] | null>>();
   readonly #backlogs: Latest<Backlogs>;
-  /** Knows the errors of this broker's clients. */
+  /** Tracks the errors of this broker's clients. */
   tap: Wiretap | undefined;
-  /** The number of browsers for which all brokers look for errors. */
+  /**
+   * The number of browsers that show client errors. While there is one, all brokers scan their responses for errors.
+   */
   errorViewerCount = 0;
 
   static of(context: PageContext): Survey {
@@ -54,7 +55,7 @@ export class Survey {
     return (await this.#own?.look(this.tap)) ?? [];
   }
 
-  /** Gets first answers, so that a new browser sees no half picture. */
+  /** Waits for the initial data, so that a new browser does not get a partial view. */
   async prepare(): Promise<void> {
     await Promise.all([this.#backlogs, ...this.#sources().values()].map((source) => source.prepare()));
   }

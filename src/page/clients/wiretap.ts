@@ -4,14 +4,17 @@ import type { TopicNames } from '../../protocol/response-errors.ts';
 import type { WireRequest } from '../api.ts';
 import { Exchange } from './exchange.ts';
 
-/** The newest requests of a watched connection are remembered. */
+/** For each watched connection. */
 const MAX_REMEMBERED = 300;
 const MAX_GROUPS = 20;
 const PERIOD_MS = 100;
 /** The time for decoding in each period: for the clients that somebody watches, and for all others together. */
 const WATCHED_MS = 5;
 const OTHERS_MS = 2;
-/** These are decoded in each period whatever they cost, so that one slow moment does not hide the requests of a quiet client. */
+/**
+ * This many are decoded in each period regardless of the budget, so that one stall does not hide the requests of a
+ * quiet client.
+ */
 const MIN_REQUESTS = 5;
 
 /** Limits the time for decoding. With more requests, a part of them is only counted. */
@@ -54,12 +57,12 @@ export class ConnectionTraffic {
   watcherCount = 0;
 }
 
-/** Decodes the requests of clients while somebody looks at them. */
+/** Decodes the requests and responses of clients while the web UI shows them. */
 export class Wiretap {
   readonly #clock: Clock;
   readonly #broker: Pick<BrokerView, 'observeRequests'>;
   readonly #topicNameOf: TopicNames;
-  /** Stays when the last viewer goes, so that a person can change between list and client. */
+  /** Outlives the last viewer, so that the user can switch between the list and a client. */
   readonly #traffic = new WeakMap<ConnectionView, ConnectionTraffic>();
   #viewerCount = 0;
   #stop = (): void => {};
@@ -83,7 +86,7 @@ export class Wiretap {
     };
   }
 
-  /** Remembers the requests of a connection until the returned function is called. */
+  /** Buffers the requests of a connection until the returned function is called. */
   watch(connection: ConnectionView): () => void {
     const traffic = this.trafficOf(connection);
     traffic.watcherCount++;

@@ -9,8 +9,8 @@ import { changedPartition, type PartitionRegistration } from '../../metadata/par
 import type { ClusterEvent } from '../api.ts';
 
 /**
- * A change in words: `broker 2 leads`, `orders-0`, ` (before: broker 1)`. The subject stands apart, so that one sentence can tell
- * the same change of many partitions.
+ * The description of a change: `broker 2 leads`, `orders-0`, ` (before: broker 1)`. The subject is separate, so that
+ * one message can cover the same change of many partitions.
  */
 export interface Change {
   readonly kind: ClusterEvent['kind'];

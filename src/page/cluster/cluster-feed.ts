@@ -12,7 +12,6 @@ export class ClusterFeed {
   readonly #context: PageContext;
   readonly #history: MetadataHistory | undefined;
   readonly #loop: LiveLoop;
-  /** The browsers that have the history. */
   readonly #informed = new WeakSet<EventStream>();
   #view: ClusterView | undefined;
   #shown = '';
@@ -50,7 +49,7 @@ export class ClusterFeed {
 
   async #updateView(): Promise<void> {
     const view = await withProcesses(await this.#readView(), this.#context);
-    // An idle cluster writes records without content all the time.
+    // An idle cluster keeps writing NoOpRecords, so the offset and the time are ignored.
     const shown = JSON.stringify({ ...view, offset: 0, timeMs: 0 });
     if (shown === this.#shown) return;
     this.#shown = shown;

@@ -29,7 +29,7 @@ function bestOf(candidates: Candidate[]): Candidate[] {
   return candidates.sort((a, b) => a.rank - b.rank || a.shown.partition - b.shown.partition).slice(0, MAX_PARTITIONS);
 }
 
-/** Counts replicas and chooses the partitions to show, while all partitions pass by. */
+/** Counts replicas and selects the partitions to show, in one pass. */
 class PartitionSummary {
   readonly #counts = new Map<number, { led: number; followed: number; outOfSync: number }>();
   #candidates: Candidate[] = [];
@@ -86,7 +86,7 @@ class PartitionSummary {
   }
 }
 
-/** The cluster as its metadata describe it. */
+/** Builds the view from a metadata image. */
 export async function viewOfImage(
   image: MetadataReader,
   moment: Moment,
@@ -117,7 +117,7 @@ export async function viewOfImage(
   return summary.view(moment, image.topicCount, [...nodes.values()]);
 }
 
-/** The cluster as any Kafka describes it. */
+/** Builds the view with admin requests, which work against any Kafka cluster. */
 export async function viewOfKafka(client: KafkaClient, allowed: Allowed): Promise<ClusterView> {
   const [cluster, quorum, topics] = await Promise.all([
     withFencedBrokers(client),

@@ -4,7 +4,7 @@ import { ClusterFeed } from './cluster-feed.ts';
 import { MetadataHistory } from './history.ts';
 import { commandNode } from './node-commands.ts';
 
-/** The screen Cluster: its state and changes, live and at earlier moments, and faults for its nodes. */
+/** The routes of the Cluster screen: live and historical metadata, and fault injection for nodes. */
 export const cluster: PagePart = (context) => {
   const { broker, clock } = context;
   const history =

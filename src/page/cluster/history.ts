@@ -18,16 +18,16 @@ const MAX_RECORDS = 200_000;
 /** The state of the running log that tells which records may be read. */
 type QuorumState = Pick<QuorumStatus, 'highWatermark' | 'logStartOffset' | 'leader'>;
 
-/** Reads what happened to the metadata from the log of this node, and the metadata as they were at an earlier moment. */
+/** Replays this node's metadata log, to list its changes and to rebuild the metadata as of an earlier offset. */
 export class MetadataHistory {
   readonly #quorum: () => QuorumState;
   readonly #clock: Clock;
   readonly #files: MetadataFiles;
   /** The controllers by their epochs, as far as they were read. A snapshot does not have them. */
   readonly #controllers = new Map<number, number>();
-  /** The replay at the end of the log, while somebody looks. */
+  /** The replay that tails the log while there are subscribers. */
   #present: Replay | undefined;
-  /** The last answer of {@link at}. The next one waits for it, so that there is one more image at most. */
+  /** Serializes the calls of {@link at}, so that at most one extra image is in memory. */
   #past: Promise<unknown> = Promise.resolve();
   #events: ClusterEvent[] = [];
   /** See {@link ClusterHistory.sinceMs}. */
@@ -45,7 +45,7 @@ export class MetadataHistory {
     return this.#events;
   }
 
-  /** Forgets everything, when nobody looks any more. */
+  /** Called when the last subscriber leaves. */
   clear(): void {
     this.#present = undefined;
     this.#events = [];
@@ -59,7 +59,7 @@ export class MetadataHistory {
       this.#present ??= await this.#startForList(endOffset);
       await this.#present.advance(endOffset, new EventWriter(fresh, (election) => this.#elected(election)));
     } catch (error) {
-      // The files of the past can be deleted while they are read. The next call starts again.
+      // Old segments and snapshots can be deleted while they are read. The next call starts again.
       this.clear();
       throw error;
     }

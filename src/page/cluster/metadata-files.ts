@@ -46,7 +46,7 @@ export class MetadataFiles {
   }
 }
 
-/** Reads a file of record batches from its start to its end, in parts. */
+/** Reads a file of record batches sequentially, in chunks. */
 export class BatchFile {
   readonly path: string;
   readonly #fileSystem: FileSystem;
@@ -60,7 +60,7 @@ export class BatchFile {
     this.path = path;
   }
 
-  /** Forgets the bytes that were read ahead. They can change later when they were not committed. */
+  /** Uncommitted bytes can still be truncated and overwritten, so they must not stay buffered. */
   forgetAhead(): void {
     this.#part = Buffer.alloc(0);
   }

@@ -10,7 +10,7 @@ type Action = NodeCommand['action'];
 
 const ACTIONS: readonly Action[] = ['kill', 'stop', 'start', 'pause', 'resume', 'cut', 'heal'];
 
-/** Adds the state of the processes and the addresses of the pages to the nodes. */
+/** Adds the process state and the web UI URL to each node. */
 export async function withProcesses(view: ClusterView, context: PageContext): Promise<ClusterView> {
   const cluster = findCluster(context);
   if (cluster === undefined) return view;
@@ -21,10 +21,10 @@ export async function withProcesses(view: ClusterView, context: PageContext): Pr
     const spec = cluster.nodes.find(({ id }) => id === node.id);
     if (spec === undefined) nodes.push(node);
     else {
-      // Some systems must run another program to find out if a process lives. This one does.
+      // A liveness check spawns a process on some systems, so it is skipped for this node itself.
       const state = node.id === context.broker?.node.nodeId ? 'running' : cluster.process(node.id).state();
       const process = { state, cutOffFrom: cluster.cutOffFrom(node.id) };
-      // The metadata learn later that a node has stopped.
+      // The metadata lags behind when a node stops.
       const isActiveController = node.isActiveController && state === 'running';
       nodes.push({
         ...node,
@@ -39,7 +39,7 @@ export async function withProcesses(view: ClusterView, context: PageContext): Pr
   return { ...view, nodes, activeController: hasStopped ? -1 : view.activeController };
 }
 
-/** Kills, stops, starts, pauses, resumes, cuts off or reconnects a node. */
+/** Kills, stops, starts, pauses, resumes, isolates or reconnects a node. */
 export async function commandNode(context: PageContext, request: RouteRequest): Promise<void> {
   const control = nodesFromInside(context, request);
   if (control === undefined) {

@@ -21,7 +21,7 @@ export interface ReplayedBatch {
   readonly timeMs: number;
 }
 
-/** Hears of each record before it is applied. */
+/** Notified of each record before it is applied. */
 export interface ReplayListener {
   record(record: MetadataRecord, before: MetadataImage): void;
   elected(election: ControllerElection): void;
@@ -32,8 +32,8 @@ export interface ReplayListener {
 const RECORDS_AT_ONCE = 200;
 
 /**
- * The metadata of the cluster as it was after a certain record. It reads the log again into an image of its own, in short
- * slices, and can go forward from there. A call must end before the next one begins.
+ * Replays the metadata log into a private image, yielding to the event loop regularly. It can only move forward. Calls
+ * must not overlap.
  */
 export class Replay {
   readonly #files: MetadataFiles;

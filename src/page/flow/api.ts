@@ -1,4 +1,4 @@
-/** The data of the screen Flow. Server and browser share these types. */
+/** The API types of the Flow screen, shared by server and browser. */
 import type { Status } from '../../inspect/status/kinds.ts';
 
 export interface FlowTopic {
@@ -24,7 +24,7 @@ export interface FlowApplication {
   readonly programs: readonly string[];
   /** The processes or the members of its group, whichever are more. 0: it does not run. */
   readonly instanceCount: number;
-  /** True when the screen Clients has it. */
+  /** True when it has an open connection, and so is on the Clients screen. */
   readonly isConnected: boolean;
   /** The ids of the faults that name its client id, user or group. */
   readonly faults: readonly number[];
@@ -34,20 +34,20 @@ export interface FlowEdge {
   readonly kind: 'write' | 'read';
   readonly application: string;
   readonly topic: string;
-  /** null for a write, and for a reader without a group. */
+  /** null for a producer, and for a consumer without a group. */
   readonly group: string | null;
   readonly recordsPerSecond: number;
   /** Set while the rate is 0, but was measured too briefly to call the client idle. */
   readonly isRateUnknown?: true | undefined;
-  /** null for a write, and when the position of the reader is not known. */
+  /** null for a producer, and when the consumer's position is unknown. */
   readonly lag: number | null;
   /** Set when `lag` may include offsets without a record, because they were not read. */
   readonly isLagEstimate?: true | undefined;
-  /** The reason why waiting records are not read: the label of the verdict; null when nothing is stuck. */
+  /** The status label that explains why the consumer makes no progress; null when it is not stuck. */
   readonly stuck: string | null;
-  /** The verdict on its group. A verdict about the group's other topics is left out. */
+  /** The status of its group, unless that concerns only the group's other topics. */
   readonly verdict?: Pick<Status, 'kind' | 'severity' | 'label' | 'sentence' | 'lagMs'> | undefined;
-  /** Set for a write whose open transaction holds a group back. */
+  /** Set for a producer whose open transaction blocks a read_committed group. */
   readonly holdsReaders?: true | undefined;
   /** The ids of the faults that can hit its requests. */
   readonly faults: readonly number[];
@@ -60,8 +60,8 @@ export interface FlowEvent {
   readonly edges: readonly FlowEdge[];
   /** The active faults that do more than count. */
   readonly faults: readonly { readonly id: number; readonly description: string }[];
-  /** The brokers that do not tell their clients. */
+  /** The brokers that did not respond with their clients. */
   readonly silentBrokers: readonly number[];
-  /** True when topics and groups could not be read, so that they are from an earlier moment. */
+  /** True when topics and groups could not be refreshed, and so are stale. */
   readonly isOutdated: boolean;
 }

@@ -1,4 +1,4 @@
-/** Finds the parts of the flow that faults can hit. */
+/** Finds the edges and applications of the flow graph that fault injection rules match. */
 import { actionsOf } from '../../protocol/fault-actions.ts';
 import type { FaultState } from '../api.ts';
 import type { Client } from '../clients/applications.ts';

@@ -10,7 +10,7 @@ import type { FlowApplication, FlowEdge, FlowEvent } from './api.ts';
 import { faultsOfApplication, faultsOfEdge, hurts } from './fault-marks.ts';
 import type { Backlogs, GroupRead, WatchedGroup } from './group-watch.ts';
 
-/** A reader without a group has no verdict. It is stuck when it has asked for nothing new for this long. */
+/** A consumer without a group has no status. It is stuck when its fetch offset has not advanced for this long. */
 const STUCK_MS = 10_000;
 const MAX_NAMES = 20;
 const STATE_TOPIC = /^(.+)-(?:changelog|repartition|subscription-(?:registration|response)(?:-\d+)?-topic)$/;
@@ -188,7 +188,7 @@ function graphOf(
   return { topics, applications, edges, faults: faults.map(({ id, description }) => ({ id, description })) };
 }
 
-/** The screen Flow: who writes to which topic, and who reads it. */
+/** The routes of the Flow screen: the producers and consumers of each topic. */
 export const flow: PagePart = (context) => {
   let loop: LiveLoop | undefined;
   const handle = async (): Promise<Answer> => {

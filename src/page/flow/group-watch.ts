@@ -14,16 +14,15 @@ import { counterOf } from '../record-counts.ts';
 import { readTopicStates, summaryOf } from '../topics/topic-state.ts';
 
 const AVERAGE_MS = 5000;
-/** The speed of a group is the average of its commits of this time. */
+/** The rate of a group is averaged over its commits in this window. */
 const COMMITS_MS = 10_000;
 
-/** The work of a group with one topic. */
 export interface GroupRead {
   readonly topic: string;
-  /** null when it is not known where the group goes on. */
+  /** null when the group's position is unknown. */
   readonly lag: number | null;
   readonly isLagEstimate: boolean;
-  /** The committed records; null unless the group was seen to commit twice, and is not overdue. */
+  /** The commit rate; null until two commits were observed, and when the next one is overdue. */
   readonly recordsPerSecond: number | null;
   /** False while there is no rate, and the group was watched too briefly to have committed twice. */
   readonly isRateKnown: boolean;
@@ -37,7 +36,7 @@ export interface WatchedGroup {
   readonly reads: readonly GroupRead[];
 }
 
-/** The part of the flow that every Kafka tells. */
+/** The flow data that any Kafka cluster provides. */
 export interface Backlogs {
   readonly topics: readonly TopicSummary[];
   readonly groups: readonly WatchedGroup[];
@@ -46,7 +45,7 @@ export interface Backlogs {
 /** The commits of a group in one topic, as far as they were seen. The times are monotonic. */
 export class Progress {
   readonly #positions = new Map<number, number | null>();
-  /** The looks at which the offsets had changed, with the records up to then. */
+  /** The samples at which the offsets had advanced, with the cumulative record count. */
   #commits: { readonly atMs: number; readonly recordCount: number }[] = [];
   #lastLookMs = Number.NEGATIVE_INFINITY;
   #watchedSinceMs = 0;
@@ -96,7 +95,7 @@ export class Progress {
   }
 }
 
-/** Reads topics and groups, and compares them with the looks before. */
+/** Reads topics and groups, and derives rates from the previous samples. */
 export class GroupWatch {
   readonly #context: PageContext;
   readonly #rates = new Rates(AVERAGE_MS);

@@ -25,12 +25,12 @@ const GROUP_PERMISSIONS = [
   ['Delete', 'DELETE'],
 ] as const;
 const MAX_DRAWN_TOPICS = 3;
-/** The doctor also asks brokers that may not answer. The screen waits this long for it. */
+/** The doctor may query unresponsive brokers. The screen waits only this long for it. */
 const FINDINGS_PATIENCE_MS = 500;
 
 type FindingsOf = (facts: GroupFacts) => Promise<GroupDetail['findings']>;
 
-/** Asks the doctor about a group as the screen shows it. A late answer counts only while state and members are the same. */
+/** Runs the doctor on a group. A late result is used only while the state and the member count are unchanged. */
 export function groupDoctor(context: PageContext, groupId: string): FindingsOf {
   let present: GroupFacts | undefined;
   const latest = new Latest(context.clock, async () => {
@@ -42,7 +42,7 @@ export function groupDoctor(context: PageContext, groupId: string): FindingsOf {
     present = facts;
     const { examined, findings = [] } = (await latest.get(FINDINGS_PATIENCE_MS)) ?? {};
     const isSame = examined?.state === facts.state && examined.members.length === facts.members.length;
-    // The screen has the verdict of this very moment.
+    // The screen computes a more recent status itself.
     return isSame ? findings.filter(({ rule }) => !STATUS_RULE_NAMES.has(rule)) : [];
   };
 }
@@ -103,7 +103,10 @@ export async function readGroup(
   };
 }
 
-/** The offsets from the group's place to the end, with markers and gaps. A share group's broker counts for it. */
+/**
+ * The offsets from the group's position to the log end, including markers and gaps. For a share group, the broker's lag
+ * caps it.
+ */
 function offsetLagOf({ partitions }: GroupFacts): number {
   const lags = partitions.map(({ log, account, unfinishedCount = Number.POSITIVE_INFINITY }) =>
     log === undefined ? 0 : Math.min(unfinishedCount, Math.max(0, log.endOffset - (account?.next ?? log.endOffset))),
@@ -111,7 +114,7 @@ function offsetLagOf({ partitions }: GroupFacts): number {
   return lags.reduce((sum, lag) => sum + lag, 0);
 }
 
-/** The reason why a streams group cannot run; null when it can. No API of Kafka tells it to anybody but the members. */
+/** The reason why a streams group cannot run; null when it can. The Kafka protocol exposes it only to the members. */
 function notReadyReason(
   broker: BrokerView | undefined,
   { groupId, state, missingSourceTopics: missing = [] }: GroupFacts,

@@ -7,17 +7,17 @@ import type { RecordCounter } from '../../inspect/record-counter.ts';
 import type { GroupSummary } from '../api.ts';
 import type { Rates } from '../rates.ts';
 
-/** A coordinator that does not answer must not stop the screen. */
+/** An unresponsive coordinator must not block the screen. */
 const OPTIONS = { timeoutMs: 5000 };
 
-/** Asks the coordinators about all groups, or about one of them and the user's permissions on it. */
+/** Describes all groups, or one group together with the user's authorized operations on it. */
 export async function readGroups(client: KafkaClient, groupId?: string): Promise<GroupFacts[]> {
   const { groups } = await listGroups(client, OPTIONS);
   const listings = groups.filter((group) => groupId === undefined || group.groupId === groupId);
   return readListedGroups(client, listings, { ...OPTIONS, includeAuthorizedOperations: groupId !== undefined });
 }
 
-/** @param group has its account */
+/** @param group with its lag already computed */
 export function summaryOf(
   group: GroupFacts,
   rates: Rates,

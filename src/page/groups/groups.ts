@@ -17,10 +17,10 @@ import { groupDoctor, readGroup } from './group-detail.ts';
 import { readGroups, summaryOf } from './group-summary.ts';
 import { changesOf, planOfBody, withRecords } from './offset-reset.ts';
 
-/** Consumers commit every few seconds, so the speed of a group is an average of this time. */
+/** Consumers commit every few seconds, so the rate of a group is averaged over this window. */
 const AVERAGE_MS = 10_000;
 
-/** The screen Groups: a live list, a live view of one group with its events, new offsets, and the end of a group. */
+/** The routes of the Groups screen: the live list, one group with its events, offset resets and deletion. */
 export const groups: PagePart = (context) => {
   const logs = new ClusterLogs(context);
   const decoding = new Decoding(() => context.decoder());
@@ -69,7 +69,7 @@ export const groups: PagePart = (context) => {
   ];
 };
 
-/** Adds the number of the records that each change passes over. */
+/** Adds the number of records that each change skips or replays. */
 async function withCounts(context: PageContext, changes: readonly OffsetChange[]): Promise<OffsetChange[]> {
   const logs = logsOf(await readTopicStates(context, [...new Set(changes.map(({ topic }) => topic))]));
   return changes.map((change) => {
@@ -104,7 +104,7 @@ function followGroup(context: PageContext, groupId: string, stream: EventStream)
   /** The number of the last event that the browser has got; undefined before the first message. */
   let lastNumber: number | undefined;
   liveEvent(context, 'group', async () => {
-    // Only the coordinator remembers the events of a group.
+    // Only the coordinator has the events of a group.
     const events = context.broker?.groupEvents(groupId, lastNumber ?? -1);
     if (events !== undefined && (events.length > 0 || lastNumber === undefined)) {
       const news: TimelineEvent = { isFirst: lastNumber === undefined, events };

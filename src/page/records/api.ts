@@ -1,4 +1,4 @@
-/** The data of the screen Records; see ../api.ts. */
+/** The API types of the Records screen; see ../api.ts. */
 
 import type { ExactInt64 } from '../../base/java/exact-int64.ts';
 
@@ -24,15 +24,15 @@ export interface RecordSummary {
 /** `unknown`: the web UI has not found the end of the transaction, or cannot read the partition. */
 export type TransactionState = 'open' | 'committed' | 'aborted' | 'unknown';
 
-/** POST /_/records/transactions with { records: a list of these } answers with their present {@link TransactionState}s. */
+/** POST /_/records/transactions with { records: a list of these } returns their current {@link TransactionState}s. */
 export interface TransactionalRecord extends RecordPlace {
   readonly producerId: ExactInt64;
 }
 
-/** GET /_/records/TOPIC/PARTITION/OFFSET/transaction; the answer is null for a record without a transaction. */
+/** GET /_/records/TOPIC/PARTITION/OFFSET/transaction; null for a non-transactional record. */
 export interface RecordTransaction {
   readonly state: TransactionState;
-  /** Only an open transaction has one, when its coordinator answers. */
+  /** Known only for an open transaction whose coordinator responds. */
   readonly transactionalId: string | null;
 }
 
@@ -97,7 +97,7 @@ export interface Content {
   readonly text: string | null;
   /** The first bytes as base64, for the hexadecimal view. */
   readonly base64: string;
-  /** True when `text` or `base64` is shorter than the content. */
+  /** True when `text` or `base64` is truncated. */
   readonly isCut: boolean;
   readonly schema: { readonly id: number; readonly subject: string | null; readonly version: number | null } | null;
   /** The full name of a Protobuf message. */
@@ -129,15 +129,15 @@ export interface RecordDetail {
     readonly isTransactional: boolean;
     readonly leaderEpoch: number;
   };
-  /** The client that wrote the record; null when it is unknown, with the reason in `writerUnknown`. */
+  /** The producer of the record; null when it is unknown, with the reason in `writerUnknown`. */
   readonly writer: Writer | null;
   readonly writerUnknown: string | null;
-  /** The leader of the partition, when the writer is unknown and the leader is another broker. */
+  /** The leader of the partition, when the producer is unknown and the leader is another broker. */
   readonly writerKnownBy?: number;
   /** The neighbours in the partition; null at its ends. */
   readonly previousOffset: number | null;
   readonly nextOffset: number | null;
-  /** A line for a terminal that writes the same record with kafka-console-producer. */
+  /** A shell command that produces the same record. */
   readonly command: string;
 }
 
@@ -151,7 +151,10 @@ interface Writer {
   readonly connectionId: string | null;
 }
 
-/** GET /_/records/TOPIC/PARTITION/OFFSET/readers answers with a list of these: the groups that have committed offsets in the topic. */
+/**
+ * GET /_/records/TOPIC/PARTITION/OFFSET/readers returns a list of these: the groups that have committed offsets in the
+ * topic.
+ */
 export interface RecordGroup {
   readonly groupId: string;
   /** null when the group has committed no offset in this partition. */
@@ -161,7 +164,7 @@ export interface RecordGroup {
   readonly behind: number;
 }
 
-/** POST /_/records; answers with the {@link RecordPlace} of the new record. */
+/** POST /_/records; returns the {@link RecordLocation} of the new record. */
 export interface NewRecord {
   readonly topic: string;
   /** null = by key. */

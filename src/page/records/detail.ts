@@ -88,7 +88,7 @@ async function offsetBefore(log: ReadableLog, offset: number): Promise<number | 
   return null;
 }
 
-/** The facts that any Kafka knows about a record. */
+/** The details of a record that are available from any Kafka cluster. */
 export async function describeRecord(
   log: ReadableLog,
   { record, bytes, batchAt }: FoundRecord,
@@ -169,7 +169,7 @@ export async function groupsOf(
   return readers.sort((a, b) => (a.groupId < b.groupId ? -1 : 1));
 }
 
-/** A line for a terminal that writes the same record again. */
+/** A shell command that produces the same record again. */
 export function commandFor(record: ReadRecord, command: string, connectOptions: string): string {
   const { topic, key, value, headers } = record;
   const parts = [key, value, ...headers.flatMap((header) => [Buffer.from(header.key), header.value])];

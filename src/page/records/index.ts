@@ -25,7 +25,7 @@ import { presentStates, transactionStates } from './transaction-states.ts';
 const RATE_AVERAGE_MS = 5000;
 const COORDINATORS_TIMEOUT_MS = 1000;
 
-/** The screen Records: new records as they arrive, search, single records, sending and export. */
+/** The routes of the Records screen: live tail, search, single records, produce and export. */
 export const records: PagePart = (context) => new RecordRoutes(context).routes;
 
 class RecordRoutes {
@@ -68,7 +68,7 @@ class RecordRoutes {
     });
   }
 
-  /** Reads the query of a stream. A browser cannot read the error answer of a stream, so an error is sent as an event. */
+  /** Parses the query of a stream. EventSource cannot read an error response, so an error is sent as an event. */
   async #withQuery(
     { query }: RouteRequest,
     open: (parsed: Query, text: string) => Answer | Promise<Answer>,

@@ -11,9 +11,9 @@ import type { Decoding } from './schema-decoding.ts';
 
 /** The number of existing records that a tab gets at first. */
 const HISTORY_RECORDS = 50;
-/** The time to look for them. A search finds those that need longer. */
+/** The time budget for finding them. A follow-up search finds the rest. */
 const HISTORY_MS = 150;
-/** The largest number of records in one event. More than a person can see in that time. */
+/** The limit of records in one event; more would scroll by too fast to read. */
 const MAX_RECORDS = 60;
 /** The time to read new records for one query. Reading from other brokers is mostly waiting, which costs nothing. */
 const READING_MS = 4;
@@ -24,7 +24,7 @@ const BUSY_DELAY_MS = 1000;
 /** The delay while offsets cost a request. */
 const REMOTE_DELAY_MS = 250;
 const MAX_DELAY_MS = 2000;
-/** The web UI rests for this many times as long as it worked, so that the broker keeps its speed. */
+/** The pause between polls, as a multiple of a poll's duration, so that the broker is not slowed down. */
 const REST_FACTOR = 40;
 const STATUS_MS = 1000;
 
@@ -48,7 +48,7 @@ export interface LiveOptions {
   readonly decoding: Decoding;
   /** Counts the records of all topics. Its rate is that since the call before. */
   totals(): Promise<Omit<LiveStatus, 'unreadableTopics'>>;
-  /** Keeps the rest of a scan, so that a search can continue it. Returns its cursor; null when nothing is left. */
+  /** Saves an unfinished scan, so that a search can resume it. Returns its cursor; null when it is finished. */
   keep(scan: NewestFirst): string | null;
 }
 
@@ -56,7 +56,7 @@ export interface LiveOptions {
 export class LiveRecords {
   readonly #options: LiveOptions;
   readonly #subscriptions = new Map<string, Subscription>();
-  /** The end of each log at the last look. */
+  /** The end offset of each log at the last poll. */
   #ends = new WeakMap<ReadableLog, number>();
   #timer: Timer | undefined;
   #started: Promise<void> | undefined;
@@ -84,7 +84,7 @@ export class LiveRecords {
     this.#started ??= this.#start();
     await this.#started;
     const startMs = clock.monotonicMs();
-    // Later records come with the next look.
+    // Later records come with the next poll.
     const ranges = await rangesOf(query, await logs.refresh(true), (log) => this.#ends.get(log) ?? log.startOffset);
     const scan = new NewestFirst(ranges, { query, decoding });
     const records = await scan.next(HISTORY_RECORDS, slices, () => clock.monotonicMs() - startMs > HISTORY_MS);
@@ -111,7 +111,6 @@ export class LiveRecords {
     if (this.#started !== undefined) this.#timer = this.#options.clock.schedule(delayMs, () => void this.#look(), true);
   }
 
-  /** Looks for new records and sends them. */
   async #look(): Promise<void> {
     const { clock, logs } = this.#options;
     const startMs = clock.monotonicMs();
@@ -124,7 +123,7 @@ export class LiveRecords {
       }
       if (startMs - this.#statusMs >= STATUS_MS) void this.#sendStatus(startMs);
     } catch (error) {
-      // The cluster cannot be reached. The next look tries again, and the status then tells that it is back.
+      // The cluster is unreachable. The next poll retries, and its status event signals the recovery.
       if (isRetriable(error)) this.#tellAll('lost', {});
       minDelayMs = MAX_DELAY_MS;
     }
@@ -136,7 +135,7 @@ export class LiveRecords {
     const grown: LogRange[] = [];
     for (const log of logs) {
       const end = log.endOffset;
-      // A log that is new had no records at the last look.
+      // A new log had no records at the last poll.
       const from = this.#ends.get(log) ?? log.startOffset;
       if (end === from) continue;
       this.#ends.set(log, end);
@@ -171,7 +170,7 @@ export class LiveRecords {
     this.#isCounting = true;
     this.#statusMs = nowMs;
     const { totals, logs } = this.#options;
-    // The next look tells when the cluster is gone.
+    // The next poll reports an unreachable cluster.
     const counted = await totals().catch(() => undefined);
     this.#isCounting = false;
     if (counted) this.#tellAll('status', { ...counted, unreadableTopics: logs.unreadableTopics } satisfies LiveStatus);

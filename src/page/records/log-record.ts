@@ -10,7 +10,7 @@ const PREVIEW_BYTES = 240;
 const PREVIEW_HEX_BYTES = 24;
 const NO_HEADERS: readonly RecordHeader[] = [];
 
-/** A record that was read from a log. Its texts are made when somebody needs them. */
+/** A record that was read from a log. Its key and value are converted to text lazily. */
 export class LogRecord implements QueriedRecord {
   readonly topic: string;
   readonly partition: number;
@@ -97,7 +97,7 @@ function preview(
   return { text, format: /^ ?[{[]/.test(text) ? 'json' : 'text' };
 }
 
-/** The first bytes of a text, without a character that is cut in the middle. */
+/** Truncates at a character boundary. */
 export function wholeCharacters(bytes: Buffer, maxBytes: number): Buffer {
   if (bytes.length <= maxBytes) return bytes;
   let end = maxBytes;
@@ -105,7 +105,7 @@ export function wholeCharacters(bytes: Buffer, maxBytes: number): Buffer {
   return bytes.subarray(0, end);
 }
 
-/** True for UTF-8 without control characters, except blanks and line ends. */
+/** True for UTF-8 without control characters, except tabs and line ends. */
 export function isText(bytes: Buffer): boolean {
   for (const byte of bytes) if (byte < 32 && byte !== 9 && byte !== 10 && byte !== 13) return false;
   return isUtf8(bytes);

@@ -32,7 +32,7 @@ export interface ReadableLog {
   transactionStates?(records: readonly ProducedAt[]): Map<number, TransactionState>;
 }
 
-/** A partition with a replica in this process. It is read from the web UI cache, without a request. */
+/** A partition with a replica in this process. It is read from the page cache, without a request. */
 class LocalLog implements ReadableLog {
   readonly topic: string;
   readonly partition: number;
@@ -84,7 +84,7 @@ class LocalLog implements ReadableLog {
 
 const FETCH_TIMEOUT_MS = 10_000;
 const FETCH_ATTEMPTS = 3;
-/** The time between two looks at the topics and the starts of their logs on other brokers. */
+/** The refresh interval for the topic list and the log start offsets of remote partitions. */
 const TOPICS_AGE_MS = 3000;
 
 const timeoutMs = ({ config }: KafkaClient): number => Math.min(FETCH_TIMEOUT_MS, config.defaultApiTimeoutMs);
@@ -118,7 +118,7 @@ class RemoteLog implements ReadableLog {
     const limits = { partitionMaxBytes: maxBytes, maxWaitMs: 0, timeoutMs: FETCH_TIMEOUT_MS };
     const target = { topic, partition, topicId, fetchOffset: offset };
     let found: ReplicaRecords | undefined;
-    // Over a quota, the broker answers without the partition and pauses the connection.
+    // Over a quota, the broker responds without the partition and throttles the connection.
     for (let attempt = 0; found === undefined && attempt < FETCH_ATTEMPTS; attempt++) {
       const pauseMs = this.#reader.network.ready(leader)?.throttleDelayMs ?? 0;
       if (pauseMs > 0) await this.#reader.sleep(pauseMs);
@@ -224,7 +224,7 @@ export class ClusterLogs {
       timeoutMs: timeoutMs(client),
     });
     const errors = [...results.values()].filter(isRetriable);
-    // Some partitions may have no leader. When no partition of another Kafka has one, the Kafka is gone.
+    // Some partitions may have no leader. When all partitions of an external cluster fail, it is unreachable.
     if (errors.length === results.size && this.#context.broker === undefined) throw errors[0];
     for (const [name, result] of results) {
       const log = this.#remote.get(name);

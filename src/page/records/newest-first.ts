@@ -8,7 +8,7 @@ import type { ReadableLog } from './logs.ts';
 import type { Decoding } from './schema-decoding.ts';
 import { summariesOf } from './transaction-states.ts';
 
-/** A part of a log, from an offset to the one before `end`. */
+/** An offset range of a log; `end` is exclusive. */
 export interface LogRange {
   readonly log: ReadableLog;
   readonly from: number;
@@ -19,7 +19,9 @@ export interface LogRange {
 
 /** The number of matching records that one step keeps. What is older is read again when it is needed. */
 const MAX_KEPT = 100;
-/** These steps are taken even when the time is over. On a busy machine it can pass before anything was read. */
+/**
+ * These steps run even when the time budget is used up, which on a busy machine can happen before anything was read.
+ */
 const MIN_STEPS = 4;
 const FIRST_STEP = 50;
 const MAX_STEP = 200_000;
@@ -31,7 +33,7 @@ const MAX_BATCH_BYTES = 32 * 1024 * 1024;
 const PROBES_AT_ONCE = 50;
 const RECORDS_A_CLOCK_READING = 32;
 
-/** The unread end of a partition. */
+/** The progress of the backward scan of one partition. */
 class Tail {
   readonly log: ReadableLog;
   readonly from: number;
@@ -86,7 +88,7 @@ export class NewestFirst {
   readonly total: number;
   readonly #options: ScanOptions;
   readonly #cursor = new RecordCursor();
-  /** A heap: each element is at least as new as the two at twice its index + 1 and + 2. So the newest is the first. */
+  /** A max-heap by `newestMs`. */
   readonly #tails: Tail[];
   #scanned = 0;
   #hasTimes = false;
@@ -140,7 +142,6 @@ export class NewestFirst {
     this.#sink(0);
   }
 
-  /** Moves an element down to its place in the heap. */
   #sink(from: number): void {
     const tails = this.#tails;
     const tail = tails[from];
@@ -242,7 +243,7 @@ export class NewestFirst {
       }
       if (batch.isTransactional(bytes, start)) record.transactionalProducerId = batch.exactProducerId(bytes, start);
       kept.push(record);
-      // One more than needed tells that older ones were dropped.
+      // The extra record signals that older ones were dropped.
       if (kept.length > 4 * MAX_KEPT) kept.splice(0, kept.length - MAX_KEPT - 1);
     }
   }

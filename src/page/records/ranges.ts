@@ -3,12 +3,12 @@ import type { Query } from '../../inspect/search/query.ts';
 import type { ReadableLog } from './logs.ts';
 import type { LogRange } from './newest-first.ts';
 
-/** True when a partition may have records that a query asks for. Internal topics must be asked for by name. */
+/** True when a partition may have records that match a query. Internal topics must be named explicitly. */
 export function isAskedFor(query: Query, log: ReadableLog): boolean {
   return (query.hasInternalTopics || !isInternalTopic(log.topic)) && query.covers(log) !== false;
 }
 
-/** The parts of the logs that a query has to read. `endOf` limits them; the default is their present end. */
+/** The offset ranges that a query has to scan. `endOf` limits them; the default is the current log end. */
 export async function rangesOf(
   query: Query,
   logs: readonly ReadableLog[],
@@ -23,7 +23,7 @@ export async function rangesOf(
       end: Math.min(endOf(log), offset === undefined ? Number.POSITIVE_INFINITY : offset + 1),
     }))
     .filter(({ from, end }) => from < end);
-  // Negative times have other meanings in a request for offsets.
+  // Negative timestamps have special meanings in ListOffsets.
   if (afterMs <= 0) return ranges;
   return Promise.all(
     ranges.map(async ({ log, from, end }) => ({

@@ -4,7 +4,7 @@ import { lengthOfName, type Part, schemaHeaderIn } from '../../registry/serde/sc
 import { SourceFailure } from '../../registry/sources/source.ts';
 import type { ContentFormat } from '../api.ts';
 
-/** A key or value that names a schema, which the registry has not given. */
+/** A key or value that references a schema which could not be fetched from the registry. */
 interface WithoutSchema {
   readonly json: undefined;
   readonly error: string;

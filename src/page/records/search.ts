@@ -8,10 +8,9 @@ import type { NewestFirst } from './newest-first.ts';
 /** A search pauses when it has found this many records. */
 const RECORDS_A_SEARCH = 100;
 const PROGRESS_MS = 200;
-/** The number of searches that can be continued. */
 const MAX_KEPT = 16;
 
-/** Searches that have stopped and can go on, by cursor. The oldest ones are forgotten. */
+/** Searches that can be resumed, by cursor. The oldest ones are evicted. */
 export class KeptSearches {
   readonly #random: Random;
   readonly #scans = new Map<string, NewestFirst>();
@@ -20,7 +19,7 @@ export class KeptSearches {
     this.#random = random;
   }
 
-  /** Keeps a search and returns its cursor; null when there is nothing more to search. */
+  /** Returns the cursor of the saved search; null when there is nothing more to search. */
   keep(scan: NewestFirst): string | null {
     if (scan.isFinished) return null;
     const cursor = randomUuid(this.#random);
@@ -30,7 +29,7 @@ export class KeptSearches {
     return cursor;
   }
 
-  /** Returns the search of a cursor. Each cursor can be used once, because the search goes on. */
+  /** Each cursor can be used once, because resuming advances the search. */
   take(cursor: string): NewestFirst {
     const scan = this.#scans.get(cursor);
     if (scan === undefined) throw new HttpError(410, 'this search is too old to go on; search again');

@@ -14,7 +14,7 @@ import type { RecordPlace } from '../api.ts';
 import type { PageContext } from '../context.ts';
 import type { LogRecord } from './log-record.ts';
 
-/** Waiting for longer than this helps nobody who looks at a dialog, unless the user's settings ask for it. */
+/** Short timeouts, because the user waits in a dialog. The user's client properties override them. */
 const TIME_LIMITS: ReadonlyMap<string, string> = new Map([
   ['max.block.ms', '5000'],
   ['request.timeout.ms', '8000'],
@@ -26,7 +26,6 @@ const MAX_PARTITION = 0x7fffffff;
 const MAX_SCHEMA_ID = 0x7fffffff;
 const PARTS = ['key', 'value'] as const;
 
-/** A record to send, as the browser describes it, with the record that it was made from. */
 export interface RecordToSend {
   readonly topic: string;
   readonly record: ProducerRecord;
@@ -86,7 +85,7 @@ export async function readNewRecord(body: JsonObject, sources: RecordSources): P
       if (isReplaced && isInherited) record.headers = record.headers.filter((one) => one.key !== schemaHeader(part));
       continue;
     }
-    // The schema is named in the header or in front of the bytes, never in both.
+    // The schema id is in the header or in the payload prefix, never in both.
     const { name, payload } = (await decoderOf(part)).apart(named, header);
     record[part] = payload;
     record.headers = withSchemaHeader(record.headers, part, name);
@@ -139,7 +138,7 @@ function bytesOf(name: string, content: unknown, unchanged: Buffer | null | unde
   throw wrong(name, 'null, { "text" }, { "base64" }, or { "isUnchanged": true } with an original record', content);
 }
 
-/** Sends one record and returns its place. Throws KafkaError when the broker refuses it. */
+/** Produces one record and returns its location. Throws KafkaError when the broker rejects it. */
 export function sendRecord(context: PageContext, toSend: RecordToSend): Promise<RecordPlace> {
   return send(context, toSend).catch(async (error: unknown) => Promise.reject(await withCause(error)));
 }
@@ -173,7 +172,7 @@ function placeOf(result: BatchResult | undefined): RecordPlace {
   return { topic: result.topic, partition: result.partition, offset: result.baseOffset };
 }
 
-/** A producer would create a topic that does not exist, so that a typing error makes a new topic. */
+/** Without this check, the producer would auto-create a topic after a typo. */
 async function checkTopic(context: PageContext, topic: string, partition: number): Promise<void> {
   const client = await context.admin();
   const { topics } = await client.fetchMetadata([topic], context.clock.nowMs() + TOPIC_TIMEOUT_MS);

@@ -13,7 +13,7 @@ import type { ProducedAt, ReadableLog } from './logs.ts';
 /** The search for markers on another broker ends after this many reads. */
 const MAX_READS = 8;
 const READ_BYTES = 512 * 1024;
-/** The number of records in one question. A live list has no more. */
+/** The limit of records in one request. A live list has no more. */
 const MAX_RECORDS = 2000;
 
 /** The states of the transactions of records in one log, by offset. A state that was not found is left out. */
@@ -56,7 +56,7 @@ async function findMarkers(log: ReadableLog, records: readonly ProducedAt[]): Pr
   return states;
 }
 
-/** The lines of a list for records of one log. */
+/** The summaries of records of one log, with their transaction states. */
 export async function summariesOf(log: ReadableLog, records: readonly LogRecord[]): Promise<RecordSummary[]> {
   const transactional = records.flatMap(({ offset, transactionalProducerId: producerId }) =>
     producerId === undefined ? [] : [{ offset, producerId }],
@@ -65,7 +65,7 @@ export async function summariesOf(log: ReadableLog, records: readonly LogRecord[
   return records.map((record) => record.summary(states.get(record.offset)));
 }
 
-/** Answers the question of a browser about records that it lists as open. The states have the order of the records. */
+/** The current states of the records that a browser lists as open, in request order. */
 export async function presentStates(
   logs: readonly ReadableLog[],
   asked: unknown,

@@ -1,7 +1,7 @@
-/** The answer to GET /_/topics/retention. It lacks the topics whose configs cannot be read. */
+/** The response to GET /_/topics/retention. It lacks the topics whose configs cannot be read. */
 export type TopicRetentions = readonly (readonly [topic: string, retention: string])[];
 
-/** The answer to GET /_/topics/TOPIC/positions. */
+/** The response to GET /_/topics/TOPIC/positions. */
 export interface TopicPositions {
   readonly partitions: readonly {
     readonly partition: number;

@@ -3,7 +3,7 @@ import { sizeText } from '../../base/text/sizes.ts';
 
 const MINUTE_MS = 60_000;
 
-/** The facts that decide when records are deleted or compacted. */
+/** The inputs that decide when records are deleted or compacted. */
 export interface CleanupFacts {
   /** The value of a config of the topic. */
   readonly config: (name: string) => string;
@@ -17,7 +17,7 @@ export interface CleanupFacts {
   readonly nowMs: number;
 }
 
-/** Sentences that say when retention and compaction act next. */
+/** Messages that say when retention and compaction run next. */
 export function cleanupSentences(facts: CleanupFacts): string[] {
   const policies = facts
     .config('cleanup.policy')
@@ -47,7 +47,7 @@ function retentionSentences({ config, recordCount, oldestMs, largestBytes, nowMs
   return sentences;
 }
 
-/** An age without seconds, so that the sentence changes rarely. */
+/** An age without seconds, so that the message changes rarely. */
 function ageText(ageMs: number): string {
   return ageMs < MINUTE_MS ? 'less than a minute' : durationText(Math.floor(ageMs / MINUTE_MS) * MINUTE_MS, 'readable');
 }

@@ -7,7 +7,7 @@ import type { TopicPositions } from './api.ts';
 import { readTopicStates, type TopicState } from './topic-state.ts';
 
 const MAX_GROUPS = 6;
-/** A coordinator that does not answer must not stop the picture. */
+/** An unresponsive coordinator must not block the screen. */
 const OPTIONS = { timeoutMs: 2000 };
 
 /** The partitions of a topic with the positions of the first groups. */
@@ -28,14 +28,14 @@ export async function readPositions(
   );
 }
 
-/** @param groups have their accounts */
+/** @param groups with their lag already computed */
 export function positionsOf(
   topic: string,
   states: readonly TopicState[],
   groups: readonly GroupFacts[],
 ): TopicPositions {
   const partitions = states.find(({ name }) => name === topic)?.partitions ?? [];
-  // An account may have the leader's log end, which is newer than a follower's.
+  // A group's data may have the leader's log end offset, which is newer than a follower's.
   const ends = new Map<number, number>();
   for (const entry of groups.flatMap((group) => group.partitions))
     if (entry.topic === topic && entry.log !== undefined) ends.set(entry.partition, entry.log.endOffset);

@@ -96,7 +96,7 @@ function topicConfig({ name, value, source, synonyms, documentation }: ConfigEnt
 
 const MAX_LONG = '9223372036854775807';
 
-/** A value with a unit for people, e.g. `7 days` for 604800000 in `retention.ms`; null when the value says it all. */
+/** The human-readable value, e.g. `7 days` for 604800000 in `retention.ms`; null when the raw value is clear. */
 function readableValue(name: string, value: string | null): string | null {
   if (value === null || !/^[1-9]\d*$/.test(value))
     return value === '-1' && /\.(?:ms|bytes)$/.test(name) ? 'no limit' : null;

@@ -16,7 +16,10 @@ interface Viewer {
   last?: TopicsEvent;
 }
 
-/** Keeps the summaries of all topics up to date while browsers look at them, and sends each browser only the changed ones. */
+/**
+ * Keeps the summaries of all topics up to date while browsers are subscribed, and sends each browser only the changed
+ * ones.
+ */
 export class TopicFeed {
   readonly #context: PageContext;
   readonly #topicGroups: TopicGroups;
@@ -59,7 +62,10 @@ export class TopicFeed {
     return topics;
   }
 
-  /** Sends changed topics in several events, each in a turn of its own. A slow browser gets the rest with the next update. */
+  /**
+   * Sends changed topics in several events, one per event loop iteration. A slow browser gets the rest with the next
+   * update.
+   */
   #send(viewer: Viewer): void {
     const topics = this.#topics;
     if (topics === undefined || viewer.stream.isClosed) return;

@@ -6,10 +6,10 @@ import { readGroups } from '../groups/group-summary.ts';
 /** The names of the groups that read a topic, by topic. */
 export type GroupsByTopic = ReadonlyMap<string, readonly string[]>;
 
-/** The answer is used for this long, because every group must be asked for it. */
+/** A refresh is expensive, because it describes every group. */
 const FRESH_MS = 4000;
 
-/** Knows the groups that read each topic. */
+/** Caches the groups that consume each topic. */
 export class TopicGroups {
   readonly #context: PageContext;
   #latest: GroupsByTopic = new Map();
@@ -20,7 +20,7 @@ export class TopicGroups {
     this.#context = context;
   }
 
-  /** The groups; the first call waits for the answer. */
+  /** Only the first call waits for a refresh. */
   async known(): Promise<GroupsByTopic> {
     const { present } = this;
     if (this.#askedMs !== Number.NEGATIVE_INFINITY) return present;
@@ -28,7 +28,7 @@ export class TopicGroups {
     return this.#latest;
   }
 
-  /** The groups as far as they are known, without waiting. Starts a question to all coordinators when the answer is old. */
+  /** The cached groups, without waiting. Starts a background refresh when they are stale. */
   get present(): GroupsByTopic {
     const nowMs = this.#context.clock.monotonicMs();
     if (this.#question === undefined && nowMs - this.#askedMs > FRESH_MS) {
@@ -49,7 +49,7 @@ export class TopicGroups {
       for (const groupIds of topicGroups.values()) groupIds.sort();
       this.#latest = topicGroups;
     } catch {
-      // A coordinator moves or no broker answers; the next question comes soon.
+      // A coordinator is moving or no broker responds; the next refresh retries.
     }
   }
 }

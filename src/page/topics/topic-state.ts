@@ -15,9 +15,9 @@ import type { PageContext } from '../context.ts';
 import type { Rates } from '../rates.ts';
 import { counterOf, followLogs } from '../record-counts.ts';
 
-/** The state of a partition, which its leader completes. */
+/** The state of a partition. The offsets of a remote one are filled in from its leader. */
 type PartitionState = { -readonly [K in keyof TopicPartitionDetail]: TopicPartitionDetail[K] } & {
-  /** False when no replica has told the offsets. They are then 0. */
+  /** False when no replica has reported the offsets. They are then 0. */
   hasOffsets: boolean;
 };
 
@@ -31,7 +31,7 @@ export interface TopicState {
   isEstimate: boolean;
 }
 
-/** Reads the state of all topics, or of some. Afterwards the web UI's counter knows their records. */
+/** Reads the state of all topics, or of some, and updates the shared record counter. */
 export async function readTopicStates(context: PageContext, names?: readonly string[]): Promise<TopicState[]> {
   const topics = await readOffsets(context, names);
   const logs = topics.flatMap(({ name: topic, topicId, partitions }) =>

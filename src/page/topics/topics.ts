@@ -25,12 +25,12 @@ async function readRetentions(context: PageContext): Promise<TopicRetentions> {
   );
 }
 
-/** The screen Topics: a live list, a live view of one topic, and all changes. */
+/** The routes of the Topics screen: the live list, one topic, and all changes. */
 export const topics: PagePart = (context) => {
   const topicGroups = new TopicGroups(context);
   const feed = new TopicFeed(context, topicGroups);
   const nameOf = ({ params }: RouteRequest): string => params['topic'] ?? '';
-  /** A route that changes something and answers when it is done. */
+  /** A route that applies a change and responds when it has completed. */
   const change = (
     method: Route['method'],
     path: string,

@@ -3,18 +3,18 @@ import type { ComposeService } from '../project/service.ts';
 import { hasPlainNames, isLikeBitnami, propertiesOf, resolvedVariables } from './image-variables.ts';
 import { MountedFiles } from './mounted-files.ts';
 
-/** The places from which the images take a mounted server.properties. */
+/** The paths from which the images read a mounted server.properties. */
 const PROPERTIES_FILES = [
   '/mnt/shared/config/server.properties',
   '/bitnami/kafka/config/server.properties',
   '/opt/bitnami/kafka/config/server.properties',
 ];
-/** The place in wurstmeister's image; apache/kafka writes its own file there. */
+/** The path in wurstmeister's image; apache/kafka writes its own file there. */
 const IN_KAFKA_HOME = '/opt/kafka/config/server.properties';
 /** Confluent's images have this file, but start with another one. */
 const IN_ETC = '/etc/kafka/server.properties';
 const NAMED_FILE = /kafka-server-start\S*\s+(?:-daemon\s+)?["']?(\/[^\s"']+\.(?:properties|conf|cfg))/;
-/** The properties that give a node its place in a cluster. */
+/** The properties that define a node's id, roles and quorum. */
 const QUORUM_PROPERTY = /^(?:node\.id|broker\.id|process\.roles|controller\.quorum\..*|zookeeper\.connect)$/;
 
 function protects(properties: ReadonlyMap<string, string>): boolean {
@@ -32,17 +32,17 @@ export class Container {
   readonly properties: ReadonlyMap<string, string>;
   /** The variable, option or mounted file that sets each property. */
   readonly origins = new Map<string, string>();
-  /** True for bitnami's image and its copies. */
+  /** True for bitnami's image and its derivatives. */
   readonly isBitnami: boolean;
-  /** True when a mounted server.properties counts. */
+  /** True when a mounted server.properties is applied. */
   readonly hasMountedProperties: boolean;
-  /** Sentences about the settings, each with the name of the service. */
+  /** Each is prefixed with the name of the service. */
   readonly warnings = new Set<string>();
   readonly #variables: ReadonlyMap<string, string>;
 
   /**
-   * Throws ClusterError when a file of settings is missing or unreadable. `hasQuorumOfVariables` is true for a broker whose data
-   * was made without the ids and roles of a mounted file.
+   * Throws ClusterError when a config file is missing or unreadable. `ignoresMountedQuorum` is true for a broker whose
+   * data was formatted without the ids and roles of a mounted file.
    */
   constructor(service: ComposeService, fileSystem: FileSystem, hasQuorumOfVariables = false) {
     this.service = service;
@@ -89,7 +89,7 @@ export class Container {
         service.command.length === 0 &&
         hasPlainNames(service) &&
         (path === IN_ETC || (path === IN_KAFKA_HOME && !service.image.includes('wurstmeister')));
-      // A file that protects the broker must count, or the broker would be open.
+      // A file that enables security is always applied, or the broker would be unsecured.
       if (isUnused && !protects(mounted)) continue;
       if (path.startsWith('/bitnami') && hasVariables)
         this.warn(`ottla applies the variables, but the image would read only the mounted ${path}`);

@@ -49,7 +49,7 @@ export function hasPlainNames({ image }: ComposeService): boolean {
   return PLAIN_NAME_IMAGE.test(image);
 }
 
-/** True for bitnami's image and its copies, which have variables and defaults of their own. */
+/** True for bitnami's image and its derivatives, which have variables and defaults of their own. */
 export function isLikeBitnami(service: ComposeService): boolean {
   return isBitnamiImage(service) || Object.keys(service.environment).some((name) => name.startsWith('KAFKA_CFG_'));
 }
@@ -77,7 +77,7 @@ export function resolvedVariables(service: ComposeService, files: MountedFiles |
 function secretIn(files: MountedFiles, variable: string, path: string): string {
   try {
     const text = withoutLineEnds(files.require(variable, path));
-    // The image would go on with its public password.
+    // The image would fall back to its well-known default password.
     if (text === '' && /_CLIENT_/.test(variable)) throw new CannotHonour(`its ${variable} ${path} is empty`);
     return text;
   } catch (error) {
@@ -85,7 +85,6 @@ function secretIn(files: MountedFiles, variable: string, path: string): string {
   }
 }
 
-/** Removes the line ends at the end of a file with a password. */
 export function withoutLineEnds(text: string): string {
   let end = text.length;
   while (text[end - 1] === '\n' || text[end - 1] === '\r') end--;
@@ -125,7 +124,7 @@ export function propertiesOf(
     const [, name, value = ''] = /^([\w.-]+)=(.*)$/s.exec(setting.replaceAll(/["']/g, '')) ?? [];
     if (name !== undefined) set(name, value.replaceAll(/\$\{?(\w+)\}?/g, variable));
   }
-  // Without a shell, a word is a whole setting, also with spaces and quotes.
+  // In exec form, an argument is a complete setting, even with spaces and quotes.
   for (const [i, word] of words.entries()) {
     const [, name, value = ''] = (words[i - 1] === '--override' && /^([\w.-]+)=([^$]*)$/.exec(word)) || [];
     if (name !== undefined) set(name, value);

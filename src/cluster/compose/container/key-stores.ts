@@ -10,10 +10,10 @@ const BITNAMI_CERTS = ['/bitnami/kafka/config', '/opt/bitnami/kafka/config', '/o
   (directory) => `${directory}/certs`,
 );
 
-/** The `ssl.*` properties of a listener, with paths of this machine. Throws CannotHonour. */
+/** The `ssl.*` properties of a listener, with host paths. Throws UnsupportedSecurityError. */
 export function tlsSettings(container: Container, listener: ClientListener): Map<string, string> {
   const common = new Map([...bitnamiDefaults(container), ...container.properties, ...secretsOfImage(container)]);
-  // Kafka asks the clients of a SASL_SSL listener for a certificate only when this listener says so.
+  // For SASL_SSL, Kafka honours `ssl.client.auth` only with the listener prefix.
   if (listener.securityProtocol === 'SASL_SSL') common.delete('ssl.client.auth');
   const clientAuth = container.variable(`KAFKA_TLS_${listener.name}_CLIENT_AUTH`);
   if (clientAuth !== undefined) common.set('ssl.client.auth', clientAuth);

@@ -22,11 +22,11 @@ const OF_OWN_LOGIN = /sasl\.(?:login\.|client\.|mechanism|kerberos\.|oauthbearer
 export interface Logins {
   /** The properties of the listener, without their prefix. */
   readonly settings: ReadonlyMap<string, string>;
-  /** A sentence for each mechanism that is left out. */
+  /** The reason for each mechanism that is skipped. */
   readonly leftOut: readonly string[];
 }
 
-/** Throws CannotHonour when no mechanism is left. */
+/** Throws UnsupportedSecurityError when no mechanism is usable. */
 export function loginSettings(container: Container, listener: ClientListener): Logins {
   const all = new Map([...container.properties, ...container.ofListener(listener.name)]);
   const listed = all.get('sasl.enabled.mechanisms') ?? (container.isBitnami ? BITNAMI_MECHANISMS : 'PLAIN');
@@ -98,7 +98,7 @@ function jaasModules(container: Container, listener: ClientListener): readonly L
   // Some containers write the file in their command.
   const [written] = /\bKafkaServer\s*\{.*?\}\s*;/s.exec(container.service.command.join(' ')) ?? [];
   const paths = (path === undefined ? BITNAMI_JAAS_FILES : [path]).flatMap(placesOf);
-  // Bitnami's image writes the file itself at its usual place.
+  // Bitnami's image generates the file itself at its default path.
   const isNeeded = path !== undefined && !(container.isBitnami && BITNAMI_JAAS_FILES.includes(path));
   const text =
     container.files.read('JAAS file', ...paths) ??

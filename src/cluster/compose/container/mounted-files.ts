@@ -1,4 +1,4 @@
-/** The files of this machine that a container would see. */
+/** The host files that a container would see through its mounts. */
 import { isAbsolute, posix } from 'node:path';
 import type { FileSystem } from '../../../base/system/files/file-system.ts';
 import { decodeText, readUserFile, TextError } from '../../../base/text/decode.ts';
@@ -8,7 +8,7 @@ import { pathHere } from '../document/mounts.ts';
 import { MAX_FILE_BYTES } from '../document/reading.ts';
 import type { ComposeService } from '../project/service.ts';
 
-/** A part of a file's security that ottla cannot provide. The message is the reason. */
+/** A security setting of a compose file that ottla cannot provide. The message is the reason. */
 export class CannotHonour extends Error {}
 
 /** Mounts of settings and secrets. Docker would mount an empty directory for a missing one. */
@@ -16,8 +16,8 @@ const SETTINGS_FILE = /\/(?:server\.properties|[^/]*jaas[^/]*\.conf(?:ig)?)$/;
 const SETTINGS_DIRECTORY = /^(?:\/mnt\/shared\/config|(?:\/opt)?\/bitnami\/kafka\/conf(?:ig)?)$/;
 
 /**
- * The methods take paths in the container. A file that is mounted but missing or unreadable throws ClusterError, which stops
- * the start. `what` names the file in the message.
+ * The methods take container paths. A file that is mounted but missing or unreadable throws ClusterError, which stops
+ * the start. `label` names the file in the message.
  */
 export class MountedFiles {
   readonly #service: ComposeService;
@@ -60,7 +60,9 @@ export class MountedFiles {
     return this.#decoded('config file', [path], (bytes, name) => decodeProperties(bytes, name, { warn }));
   }
 
-  /** The text of a file that must be there. Throws CannotHonour when it is not on this machine, such as one in a volume. */
+  /**
+   * The text of a required file. Throws UnsupportedSecurityError when it is not on the host, such as one in a volume.
+   */
   require(what: string, ...paths: readonly string[]): string {
     const text = this.read(what, ...paths);
     if (text === undefined) throw this.#notFound(what, paths);
@@ -79,7 +81,7 @@ export class MountedFiles {
     return found.here;
   }
 
-  /** The text of a script; undefined for a directory, a program and a file that is not there. */
+  /** The text of a script; undefined for a directory, a binary and a missing file. */
   script(path: string): string | undefined {
     try {
       return this.read('script', path)?.replaceAll('\r\n', '\n');

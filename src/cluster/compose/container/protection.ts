@@ -29,11 +29,11 @@ export function isProtected({ securityProtocol }: Pick<ClientListener, 'security
 
 export interface Protection {
   readonly properties: Readonly<Record<string, string>>;
-  /** A sentence for each SASL mechanism that is left out. */
+  /** The reason for each SASL mechanism that is skipped. */
   readonly leftOut: readonly string[];
 }
 
-/** The properties of a listener that is served under `servedName`. Throws CannotHonour. */
+/** The security properties of a listener that is served under `servedName`. Throws UnsupportedSecurityError. */
 export function protectionOf(container: Container, listener: ClientListener, servedName: string): Protection {
   const { securityProtocol } = listener;
   if (!isProtected(listener)) return { properties: {}, leftOut: [] };

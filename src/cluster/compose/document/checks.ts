@@ -1,11 +1,11 @@
-/** Compares the content of compose files with the schema, and notes what Docker rejects. */
+/** Validates compose files against the schema, and reports what Docker rejects. */
 import { similarName } from '../../../base/text/closest.ts';
 import { excerpt, type Reading } from './reading.ts';
 import { PROJECT, SERVICE, type Shape } from './schema.ts';
 import type { Layer, Path } from './yaml-file.ts';
 import { isMap, mapOf, type YamlMap } from './yaml-values.ts';
 
-/** The keys of a service that shape a broker, or that decide if it runs. */
+/** The keys of a service that configure a broker, or decide whether it runs. An error in one of them is fatal. */
 const DECISIVE =
   /^(?:image|environment|env_file|ports|volumes|volumes_from|command|entrypoint|secrets|configs|extends|profiles|network_mode|scale)$/;
 /** The keys within these that do the same. */
@@ -24,7 +24,10 @@ export function isFirstFormat(content: YamlMap): boolean {
   return entries.length > 0 && entries.every(isService);
 }
 
-/** Notes unknown keys and wrong types. Empty and missing values are left to {@link checkMerged}, because another file may have them. */
+/**
+ * Reports unknown keys and wrong types. Empty and missing values are left to {@link checkMerged}, because another file
+ * may have them.
+ */
 export function checkLayer({ path, content, anchored }: Layer, reading: Reading): void {
   new Check(path, reading, anchored, false).value(content, PROJECT, []);
   if (typeof content['version'] === 'string')
@@ -92,7 +95,7 @@ class Check {
   }
 
   #wrongType(value: unknown, shape: Shape, path: Path): void {
-    // ottla reads a number as a text, and one item as a list of one.
+    // ottla coerces a number to a string, and a single item to a list.
     const isScalar = typeof value !== 'object';
     const isUnderstood =
       value === null ||
@@ -110,7 +113,8 @@ class Check {
     const text = JSON.stringify([key, value]);
     let isGrave: boolean;
     if (path.length === 0) {
-      // A block that is there for its anchor loses nothing. Another one may be a service or a setting with the wrong indentation.
+      // A block that only defines an anchor is harmless. Any other may be a service or a setting with the wrong
+      // indentation.
       isGrave =
         !this.#anchored.has(key) &&
         (meant === 'include' || (typeof value === 'object' && /kafka/i.test(text)) || SETTING.test(key));

@@ -13,7 +13,7 @@ import { dotEnvIn, withEnvFiles } from './variables.ts';
 import { type Layer, type Path, readLayers } from './yaml-file.ts';
 import { isMap, itemsOf, mapOf, newMap, textOf, variablesOf, type YamlMap } from './yaml-values.ts';
 
-/** The context in which a file is read. Its relative paths start at `folder`. */
+/** The scope in which a file is read. Its relative paths start at `directory`. */
 export interface Source {
   readonly folder: string;
   readonly home: string | undefined;
@@ -27,7 +27,7 @@ interface Services {
   readonly path: string;
   readonly source: Source;
   readonly byName: YamlMap;
-  /** The places of `!reset` and `!override` within each service. */
+  /** The key paths of `!reset` and `!override` within each service. */
   readonly replaced: ReadonlyMap<string, readonly Path[]>;
 }
 
@@ -42,7 +42,7 @@ export function documentText(document: Readonly<YamlMap>): string {
 
 /** Merges compose files as `docker compose` does: variables, `extends` and `include` are resolved, and paths become absolute. */
 export class DocumentReader {
-  /** The lines that Docker rejects in the files with variables of included projects. */
+  /** The lines that Docker rejects in the env files of included projects. */
   readonly badLines: BadLine[] = [];
   /** The last `name` of an included file. It does not name the project. */
   includedName: string | undefined;

@@ -29,9 +29,9 @@ const ESCAPES: Readonly<Record<string, string>> = {
 };
 
 /**
- * Adds the variables of a file to `found`, as `docker compose` reads them. An unquoted value ends at ` #`. Variables are replaced,
- * except in single quotes. A quoted value may have several lines. A name without a value gets its value from `lookup`. Throws
- * ClusterError when the file cannot be read.
+ * Adds the variables of a file to `variables`, as `docker compose` reads them. An unquoted value ends at ` #`.
+ * Variables are interpolated, except in single quotes. A quoted value may span lines. A name without a value gets its
+ * value from `lookup`. Throws ClusterError when the file cannot be read.
  */
 export function readEnvFile(path: string, found: Map<string, string>, options: EnvFileOptions): BadLine[] {
   const { reading, service } = options;
@@ -68,7 +68,8 @@ class EnvFileParser {
   }
 
   parse(): BadLine[] {
-    // The start of a statement whose quotes closed in this line. A bad rest of the line spoils this statement, too.
+    // The start of a statement whose quotes closed in this line. An invalid rest of the line invalidates that
+    // statement, too.
     let before: number | undefined;
     while (this.#at < this.#text.length) {
       const [skipped, comment] = this.#read(BLANKS_AND_COMMENT);

@@ -3,7 +3,7 @@ import { mountOf } from './mounts.ts';
 import type { Path } from './yaml-file.ts';
 import { isMap, itemsOf, mapOf, namesOf, newMap, textOf, type YamlMap } from './yaml-values.ts';
 
-/** These places are given with `*` for the name of a service, network or volume. */
+/** These key paths have `*` for the name of a service, network or volume. */
 const REPLACED = /^services\.\*\.(?:command|entrypoint|healthcheck\.test|ulimits\.\w+)$/;
 /** Maps and lists of `NAME=value`; both forms merge into a list. */
 const PAIRS =
@@ -11,7 +11,7 @@ const PAIRS =
 const ONE_OR_LIST = /^services\.\*\.(?:dns|dns_search|env_file|label_file|tmpfs)$/;
 const NAMES = /^services\.\*\.(?:depends_on|networks|models)$/;
 
-/** Merges `above` into `below`, which is changed and takes over parts of `above`. */
+/** Merges `override` into `base`, which is mutated and may then share values with `override`. */
 export function mergeInto(below: YamlMap, above: YamlMap, path: Path = []): YamlMap {
   for (const key in above) below[key] = key in below ? merge(below[key], above[key], [...path, key]) : above[key];
   return below;
@@ -52,7 +52,7 @@ function buildOf(value: unknown): YamlMap {
   return isMap(value) ? value : newMap([['context', value]]);
 }
 
-/** Removes the value at a place. Docker removes nothing from a list; the result is false when the place lies in one. */
+/** Removes the value at a key path. Docker removes nothing from a list; returns false when the path leads into one. */
 export function removeAt(map: YamlMap, path: Path): boolean {
   const parent = path.slice(0, -1).reduce<unknown>((value, key) => (isMap(value) ? value[key] : value), map);
   if (isMap(parent)) delete parent[path.at(-1) ?? ''];

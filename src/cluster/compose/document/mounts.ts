@@ -60,7 +60,7 @@ export function withAbsoluteSource(volume: unknown, directory: string, home: str
   return { type: 'bind', source: absolute, target, ...(mode.split(',').includes('ro') ? { read_only: true } : {}) };
 }
 
-/** The path on this machine of a path in a container; undefined when no directory or file is mounted there. */
+/** The host path of a container path; undefined when no directory or file is mounted there. */
 export function pathHere({ mounts }: { readonly mounts: readonly Mount[] }, inContainer: string): string | undefined {
   const path = posix.normalize(inContainer);
   const [mount] = mounts

@@ -13,7 +13,7 @@ export interface PublishedPort {
 export interface ReadPorts {
   /** Only those for TCP. */
   readonly ports: readonly PublishedPort[];
-  /** The reason why Docker rejects the entry. With `isGrave`, ottla cannot tell its ports either. */
+  /** The reason why Docker rejects the entry. With `isFatal`, ottla cannot determine its ports either. */
   readonly problem?: { readonly text: string; readonly isGrave: boolean };
 }
 

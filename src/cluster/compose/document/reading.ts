@@ -1,4 +1,7 @@
-/** The state of one reading of a project: its files, its problems, and the limits that docs/reference/limits.md states. */
+/**
+ * The state of parsing one compose project: its files, its problems, and the limits that docs/reference/limits.md
+ * states.
+ */
 import type { FileSystem } from '../../../base/system/files/file-system.ts';
 import { count } from '../../../base/text/counts.ts';
 import { type DecodedText, decodeTextWithEncoding, readUserFile, TextError } from '../../../base/text/decode.ts';
@@ -14,13 +17,13 @@ export interface Problem {
   readonly text: string;
   /** The service that has the problem; undefined for one of the whole project. */
   readonly service?: string | undefined;
-  /** True when going on would change the service. The start fails if ottla runs this service. */
+  /** True when ignoring the problem would change the service. The start fails if ottla runs this service. */
   readonly isGrave?: boolean;
   /** True when the problem does not count while the profiles of the service are not active. */
   readonly needsActiveService?: boolean;
 }
 
-/** Shortens a text of the user for a message, and puts it in quotes. */
+/** Truncates and quotes user input for a message. */
 export function excerpt(text: string): string {
   return JSON.stringify(text.length > 80 ? `${text.slice(0, 80)}...` : text);
 }

@@ -8,10 +8,10 @@ export type Scalar = string | number | boolean | null;
 const INTEGER = /^([-+]?)(0x[\da-f]+|0o?[0-7]+|0b[01]+|[1-9]\d*|0)$/i;
 const FLOAT = /^[-+]?(?:\.\d+|\d+(?:\.\d*)?)(?:e[-+]?\d+)?$/i;
 const TIMESTAMP = /^(\d{4})-(\d\d?)-(\d\d?)(?:([Tt]| +)(\d\d?):(\d\d?):(\d\d?)(?:[.,](\d+))?(Z|[-+]\d\d:\d\d)?)?$/;
-/** Longer texts are no numbers to Docker in practice, and would take long to convert. */
+/** Longer scalars are not numbers to Docker in practice, and would be slow to convert. */
 const MAX_NUMBER_LENGTH = 400;
 
-/** A number stays a text when JavaScript would print it in another way than Go. */
+/** A number stays a string when JavaScript would print it differently from Go. */
 export function plainScalar(text: string): Scalar {
   if (/^(?:~|null|Null|NULL|)$/.test(text)) return null;
   if (/^(?:true|True|TRUE)$/.test(text)) return true;

@@ -1,6 +1,6 @@
 /** The keys and types that the Compose Specification allows. Keys that begin with `x-` are allowed in every closed map. */
 
-/** The forms that a value may have; it must have one of them. */
+/** The types that a value may have; it must have one of them. */
 export interface Shape {
   readonly text?: true;
   /** The only texts that are allowed. */

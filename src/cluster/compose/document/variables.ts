@@ -41,7 +41,7 @@ export function projectVariables({ env, envFiles, cwd, folders }: VariableSource
   const shell: Variables = { lookup: lookupIn(env), badLines: [] };
   const listed = (env['COMPOSE_ENV_FILES'] ?? '').split(',').flatMap((path) => (path === '' ? [] : resolve(cwd, path)));
   const named = envFiles.length > 0 ? envFiles : listed;
-  // Node reads the file of an --env-file itself, wherever the option stands, and so empties a pipe.
+  // Node itself reads the file of an --env-file, wherever the option appears, and so drains a pipe.
   const pipe = envFiles.find((path) => PIPE.test(path) && reading.text(path).text === '');
   if (pipe !== undefined)
     throw new ClusterError(
@@ -55,7 +55,10 @@ export function projectVariables({ env, envFiles, cwd, folders }: VariableSource
   );
 }
 
-/** Notes the lines that Docker rejects. A line is grave when the files use a variable that it may have been meant to set. */
+/**
+ * Reports the lines that Docker rejects. A line is fatal when the files use a variable that it may have been meant to
+ * set.
+ */
 export function noteBadLines(badLines: readonly BadLine[], reading: Reading): void {
   for (const { text, words } of badLines)
     reading.note({

@@ -15,7 +15,7 @@ export type Path = readonly string[];
 export interface Layer {
   readonly path: string;
   readonly content: YamlMap;
-  /** The places where it removes (`!reset`) or replaces (`!override`) the content below it. */
+  /** The key paths where it removes (`!reset`) or replaces (`!override`) the content of earlier layers. */
   readonly replaced: readonly Path[];
   /** The top-level keys whose values have an anchor. */
   readonly anchored: ReadonlySet<string>;

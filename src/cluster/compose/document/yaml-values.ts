@@ -1,6 +1,5 @@
 export type YamlMap = Record<string, unknown>;
 
-/** True when a value from YAML is a map. */
 export function isMap(value: unknown): value is YamlMap {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
@@ -32,7 +31,7 @@ export function namesOf(value: unknown): string[] {
   return isMap(value) ? Object.keys(value) : itemsOf(value).map(textOf);
 }
 
-/** Reads a switch, which is a text when it comes from a variable or is written as in YAML 1.1. */
+/** Reads a boolean, which is a string when it comes from a variable or is written as in YAML 1.1. */
 export function isOn(value: unknown, otherwise = false): boolean {
   return value === undefined || value === null ? otherwise : /^(?:true|y|yes|on)$/i.test(textOf(value));
 }

@@ -18,7 +18,7 @@ export interface ContainerSurroundings {
   readonly warnings: string[];
 }
 
-/** The listener that tells its clients `host.docker.internal`. */
+/** The listener that advertises `host.docker.internal`. */
 function listenerOfFile(member: Member | undefined): ClientListener | undefined {
   return member?.ports.listeners.find(({ advertisedHost = '' }) => CONTAINER_HOSTS.includes(advertisedHost));
 }
@@ -28,7 +28,10 @@ function portOfFile(member: Member | undefined): number | undefined {
   return member?.ports.published.get(listenerOfFile(member)?.name ?? '') || undefined;
 }
 
-/** `ottla compose exec` runs on this machine, so only the file's own listener for containers may lead to their port. */
+/**
+ * `ottla compose exec` runs on the host, so only the compose file's own listener for containers may map to the
+ * container port.
+ */
 function withHostPorts(
   address: ServiceAddress,
   { port = 0, containerPort }: NodeSpec,
@@ -43,14 +46,14 @@ function withHostPorts(
 }
 
 /**
- * Makes a listener for `host.docker.internal` the one for containers, provided that each broker has it and another one for this
- * machine. Returns undefined otherwise.
+ * Uses a listener that advertises `host.docker.internal` as the one for containers, provided that the broker has
+ * another one for the host. Returns undefined otherwise.
  */
 function withListenerOfFile(node: NodeSpec, port: number | undefined): NodeSpec | undefined {
   const { extraPorts = [], listeners } = node;
   if (port === undefined || extraPorts.length === 0 || ![node.port, ...extraPorts].includes(port)) return undefined;
   if (port !== node.port) return { ...node, containerPort: port };
-  // The first listener is for this machine, so the two change places.
+  // The first listener must be the one for the host, so the two are swapped.
   const [first = 0, ...rest] = extraPorts;
   const swapped = listeners && { listeners: [...listeners.slice(0, 2).reverse(), ...listeners.slice(2)] };
   return { ...node, port: first, extraPorts: [port, ...rest], ...swapped, containerPort: port };

@@ -13,7 +13,7 @@ export interface ClientListener {
   readonly advertisedPort: number | undefined;
   readonly securityProtocol: string;
   readonly advertisedHost?: string | undefined;
-  /** The address for other services of the file; undefined for a listener that serves this machine. */
+  /** The advertised address on the compose network; undefined for a listener that serves the host. */
   readonly addressInFile: string | undefined;
 }
 
@@ -29,7 +29,7 @@ export interface ServicePorts {
   readonly controllerPorts: readonly number[];
 }
 
-/** Throws ClusterError for a listener that cannot be read, when an open one might take its place. */
+/** Throws ClusterError for a listener that cannot be parsed, when an unsecured one might replace it. */
 export function portsOf(container: Container): ServicePorts {
   const { service, properties } = container;
   const controllers = (properties.get('controller.listener.names') ?? 'CONTROLLER')
@@ -56,8 +56,8 @@ export function portsOf(container: Container): ServicePorts {
 const THIS_MACHINE = /^(?:localhost|127\.0\.0\.1|\[?::1\]?|host\.docker\.internal)$/;
 
 /**
- * Adds the ports that a proxy in front of the broker publishes: a listener tells clients such a port. ottla runs no proxy, so
- * the broker listens there itself. `take` reserves a port, or returns false when it is in use.
+ * Adds the advertised ports that a proxy in front of the broker publishes. ottla runs no proxy, so the broker listens
+ * there itself. `tryReserve` returns false when a port is in use.
  */
 export async function withProxiedPorts(
   ports: ServicePorts,

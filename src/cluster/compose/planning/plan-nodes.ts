@@ -101,7 +101,10 @@ export async function planCluster<F extends FormerCluster>(
   };
 }
 
-/** The protection of the traffic between the nodes. Throws ClusterError when nodes of another file would not fit it. */
+/**
+ * The security of inter-node traffic. Throws ClusterError when it conflicts with that of nodes from another compose
+ * file.
+ */
 function securityOf(
   isSecured: boolean,
   former: ClusterSpec | undefined,

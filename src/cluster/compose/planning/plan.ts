@@ -31,7 +31,7 @@ export interface ServiceAddress {
   readonly hostNames: readonly string[];
   /** The ports on this machine by container port; the key `0` stands for all other ports. */
   readonly ports: Readonly<Record<string, number>>;
-  /** The advertised addresses that other services of the file use. */
+  /** The advertised addresses on the compose network. */
   readonly inFile: readonly string[];
   /** The container ports of the listeners that are open here; undefined in the data of the first releases. */
   readonly servedPorts?: readonly number[];
@@ -75,17 +75,17 @@ export interface ComposePlan<F extends FormerCluster = FormerCluster> {
   readonly grants: readonly WantedGrant[];
   /** The names of the services whose variables and commands were searched for grants. */
   readonly grantors: readonly string[];
-  /** Texts about listeners that stay closed or lack something, and about commands that are not carried out. */
+  /** Messages about listeners that are disabled or incomplete, and about skipped commands. */
   readonly warnings: readonly string[];
   /** The names of the services that are not run. */
   readonly notRun: readonly string[];
-  /** Texts about services that are not run and settings without effect. */
+  /** Messages about services that are not run and settings without effect. */
   readonly remarks: readonly string[];
 }
 
 export interface PlanContext<F extends FormerCluster> {
   readonly random: Random;
-  /** The project's present clusters. Existing nodes keep their node ids and directory ids. */
+  /** The project's existing clusters. Their nodes keep their node ids and directory ids. */
   readonly former: readonly F[];
   /** The ports on which services of the file already run. */
   readonly heldPorts: ReadonlySet<number>;
@@ -94,7 +94,6 @@ export interface PlanContext<F extends FormerCluster> {
   readonly warnOfFile?: (text: string) => void;
   /** True after `--containers`; undefined to keep what the clusters had. */
   readonly hasContainers?: boolean | undefined;
-  /** Tells whether a host name leads to this machine's loopback address. */
   readonly isThisMachine: (host: string) => Promise<boolean>;
 }
 
@@ -136,8 +135,9 @@ async function membersOf(
 }
 
 /**
- * Plans the clusters for the Kafka services of a compose file. Nothing is changed yet. Throws ClusterError when a published
- * port is in use, when the controllers differ from the earlier ones, or when a broker would not be the one that the file means.
+ * Plans the clusters for the Kafka services of a compose file. Nothing is changed yet. Throws ClusterError when a
+ * published port is in use, when the controllers differ from the earlier ones, or when a broker cannot be configured as
+ * the file specifies.
  */
 export async function planCompose<F extends FormerCluster>(
   file: ComposeFile,

@@ -26,8 +26,8 @@ class Union {
 const hostOf = (address: string): string => address.trim().replace(/^.*@/, '').replace(/:\d.*/, '');
 
 /**
- * Groups brokers into clusters. Brokers of one cluster have the same quorum of controllers, or the same ZooKeeper and the same
- * directory in it. A broker that names neither is a cluster of its own, unless its roles show that it needs other nodes.
+ * Groups brokers into clusters. Brokers of one cluster have the same controller quorum, or the same ZooKeeper and
+ * chroot. A broker that names neither is a cluster of its own, unless its roles show that it needs other nodes.
  */
 export function clustersOf(
   brokers: readonly ComposeService[],
@@ -88,7 +88,7 @@ export function publishedZooKeeper(
 function keysOf(broker: ComposeService, properties: ReadonlyMap<string, string>): string[] {
   const { hosts, directory } = zooKeeperOf(broker, properties);
   if (hosts !== '') {
-    // Brokers with different directories in one ZooKeeper belong to different clusters.
+    // Brokers with different chroots in one ZooKeeper belong to different clusters.
     return directory === '' || directory === '/'
       ? hosts.split(',').map((host) => `zk ${hostOf(host)}`)
       : [`zk ${hosts}${directory}`];

@@ -17,7 +17,7 @@ export interface SortedServices {
   readonly remarks: readonly string[];
 }
 
-/** Sorts the services of a file. `resultsOf` finds the topics and configs that a service's command makes. */
+/** `effectsOf` finds the topics and configs that a service's command creates. */
 export function sortServices(
   file: ComposeFile,
   resultsOf: (service: ComposeService) => CommandResults,

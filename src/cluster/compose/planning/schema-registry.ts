@@ -14,11 +14,14 @@ const LEVEL_VARIABLES = [
 ];
 const TOPIC_VARIABLES = ['SCHEMA_REGISTRY_KAFKASTORE_TOPIC', 'KARAPACE_TOPIC_NAME'];
 const TOPIC = '_schemas';
-/** The variables with which a registry asks its own clients for authentication or for TLS. */
+/** The variables that enable authentication or TLS for a registry's own clients. */
 const PROTECTING_VARIABLE =
   /^(?:SCHEMA_REGISTRY_(?:AUTHENTICATION_|SSL_|OAUTH|.*EXTENSION_CLASS|REST_SERVLET_INIT)|KARAPACE_(?:REGISTRY_AUTHFILE|SERVER_TLS_|SASL_OAUTHBEARER_))/;
 
-/** True when a registry is open in the file, and everybody can change its topic through an open listener of the broker anyway. */
+/**
+ * True when the compose file leaves a registry unsecured, and anyone can write its topic through a PLAINTEXT listener
+ * anyway.
+ */
 function staysOpen({ environment }: ComposeService, { listeners = [], overrides = {} }: NodeSpec): boolean {
   const isProtected =
     /https:/i.test(environment['SCHEMA_REGISTRY_LISTENERS'] ?? '') ||
@@ -29,7 +32,6 @@ function staysOpen({ environment }: ComposeService, { listeners = [], overrides 
   return !isProtected && hasOpenListener && !overrides['authorizer.class.name'];
 }
 
-/** The level of compatibility that a registry's variables ask for. */
 export function wantedLevel({ environment }: ComposeService): string | undefined {
   return LEVEL_VARIABLES.map((name) => environment[name]).find((level) => level !== undefined && level !== '');
 }
@@ -52,8 +54,8 @@ export function clusterOfRegistry<C>(
 }
 
 /**
- * Lets brokers serve the schema registries of a file, each on the port that its service publishes. Several registries of one
- * cluster go to different brokers if possible, so that one of them answers while another broker is down.
+ * Assigns the schema registries of a file to brokers, each on the port that its service publishes. Several registries
+ * of one cluster go to different brokers if possible, so that one stays available while a broker is down.
  */
 export async function placeRegistries<F extends FormerCluster>(
   registries: readonly ComposeService[],

@@ -23,9 +23,10 @@ function listenerNamed({ ports }: Member, name: string): ClientListener | undefi
 }
 
 /**
- * Chooses the listeners that every broker of a cluster gets: the published ones, or a single one when none is published. All
- * brokers need the same listeners, because a client finds the other brokers through the listener that it uses. Open listeners
- * come first. A listener whose protection cannot be provided stays closed. Throws ClusterError when none is left.
+ * Chooses the listeners that every broker of a cluster gets: the published ones, or a single one when none is
+ * published. All brokers need the same listeners, because a client finds the other brokers through the listener that it
+ * uses. PLAINTEXT listeners come first. A listener whose security cannot be provided is disabled. Throws ClusterError
+ * when none is left.
  */
 export async function serveListeners(
   brokers: readonly Member[],
@@ -69,13 +70,15 @@ export async function serveListeners(
   const unpublished = new Set(
     brokers.flatMap(({ ports }) => ports.listeners.filter(isProtected).map(({ name }) => name)),
   );
-  // Apps that used such a listener inside the compose network now find only an open one.
+  // Applications that used such a listener inside the compose network now find only a PLAINTEXT one.
   if (unpublished.size > 0 && !chosen.some(([, listener]) => isProtected(listener)))
     closed.push(`${[...unpublished].join(', ')} stays closed, because the file publishes no port for it`);
   return { ofMembers, remarks: [...closed.map((sentence) => `${services}: ${sentence}`), ...remarks] };
 }
 
-/** The names of the listeners to serve. Each has a model for brokers that lack it; a protected model is preferred. */
+/**
+ * The names of the listeners to serve, each with a template for brokers that lack it. A secured template is preferred.
+ */
 function chooseListeners(brokers: readonly Member[]): (readonly [string, ClientListener])[] {
   const all = brokers.flatMap(({ ports }) => ports.listeners);
   const published = new Set(brokers.flatMap(({ ports }) => [...ports.published.keys()]));

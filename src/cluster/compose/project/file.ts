@@ -44,7 +44,7 @@ export interface ProjectOptions {
   readonly cwd?: string;
   /** True when the files were not named with -f. The `.env` in `cwd` then counts, too. */
   readonly areFound?: boolean;
-  /** The {@link Reading} to continue, when the search for the files has begun one. */
+  /** The {@link ParseContext} to continue with, when file discovery has already created one. */
   readonly reading?: Reading;
 }
 
@@ -61,8 +61,8 @@ export function normalProjectName(name: string): string {
 }
 
 /**
- * Reads compose files; later files override earlier ones. Relative paths start at the first file's directory. Throws ClusterError
- * with the file and the wrong place when they cannot be read at all.
+ * Reads compose files; later files override earlier ones. Relative paths start at the first file's directory. Throws
+ * ClusterError with the file and the location of the error when they cannot be parsed.
  */
 export function readComposeFile(
   paths: readonly string[],

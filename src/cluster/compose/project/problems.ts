@@ -1,4 +1,4 @@
-/** Finds the problems between the parts of a project, and decides which problems stop it. */
+/** Checks the cross-references of a compose project, and decides which problems are fatal. */
 import { similarName } from '../../../base/text/closest.ts';
 import { ClusterError } from '../../layout.ts';
 import { kindOf } from '../container/images.ts';
@@ -16,7 +16,7 @@ export function isActive({ profiles }: ComposeService, activeProfiles: readonly 
   return profiles.length === 0 || activeProfiles.some((profile) => profile === '*' || profiles.includes(profile));
 }
 
-/** Notes references to undefined services, volumes and networks, and keys that exclude each other. */
+/** Reports references to undefined services, volumes and networks, and mutually exclusive keys. */
 export function checkReferences(
   { services, document, activeProfiles }: Pick<ComposeFile, 'services' | 'document' | 'activeProfiles'>,
   reading: Reading,
@@ -92,7 +92,7 @@ function shortened(texts: readonly string[]): string[] {
   return unique.length > MAX_SHOWN ? [...unique.slice(0, MAX_SHOWN), `and ${unique.length - MAX_SHOWN} more`] : unique;
 }
 
-/** Problems of a file that stop it. Each has a line of the message. */
+/** The fatal problems of a compose file, one per line of the message. */
 export class ComposeError extends ClusterError {
   readonly lines: readonly string[];
 

@@ -59,7 +59,10 @@ export class ServiceReader {
     this.#reading = reading;
   }
 
-  /** Notes the problems of the service. Throws ClusterError only beyond a limit, or for a variable that must be set. */
+  /**
+   * Reports the problems of the service to the context. Throws ClusterError only beyond a limit, or for a variable that
+   * must be set.
+   */
   read(): ComposeService {
     const service = this.#service;
     const command = [...wordsOf(service['entrypoint']), ...wordsOf(service['command'])];

@@ -1,4 +1,4 @@
-/** The commands whose output scripts use to build lists of topics. */
+/** Emulates the commands whose output scripts use to build lists of topics. */
 import { UNKNOWN, withEscapes } from './words.ts';
 
 /** Returns the output of a command; `input` is the text that it would read. */

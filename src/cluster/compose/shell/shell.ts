@@ -87,7 +87,7 @@ class ShellReader implements Scope {
     return this.#runAll(parseScript(script), new Lines(UNKNOWN));
   }
 
-  /** Runs a command whose words are complete. Returns its output. */
+  /** Runs a command whose words are expanded. Returns its output. */
   run(words: readonly string[], input: Lines): string {
     const [name = '', ...args] = words;
     if (name === '' || ++this.#commandCount > MAX_COMMANDS) return '';

@@ -3,7 +3,7 @@
  * an error: unexpected tokens are skipped.
  */
 
-/** The input that a script gives to a command. */
+/** An input redirection. */
 export interface Input {
   /** `<<< word`, a here-document with or without variables, `< file`, or `< <(script)`. */
   readonly kind: 'word' | 'document' | 'literal' | 'file' | 'script';
@@ -30,7 +30,10 @@ function endOf(text: string, from: number, closing: string): number | undefined 
   return undefined;
 }
 
-/** Returns the position after the character, the quoted text or the `$(...)` at `at`. A quote without an end is a character. */
+/**
+ * Returns the position after the character, the quoted text or the `$(...)` at `position`. An unterminated quote is a
+ * character.
+ */
 export function skip(text: string, at: number): number {
   const first = text.charAt(at);
   const pair = text.slice(at, at + 2);

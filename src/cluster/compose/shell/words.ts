@@ -32,7 +32,7 @@ function unescaped(text: string): string {
   return text.replaceAll(/\\([$`"\\\n])/g, (_, character: string) => (character === '\n' ? '' : character));
 }
 
-/** The words that one written word becomes: values outside of quotes are split. */
+/** Field splitting: collects the words that one source word expands to. Unquoted values are split. */
 class Fields {
   readonly #separator: RegExp;
   readonly #fields: string[] = [];

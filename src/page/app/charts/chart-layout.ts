@@ -1,4 +1,4 @@
-/** Keeps charts readable: a spike must not flatten them, and many marks must not cover them. */
+/** Keeps charts readable: a spike must not flatten them, and markers must not cover them. */
 import type { Marker } from '../../charts/api.ts';
 
 type Line = ArrayLike<number | null | undefined>;
@@ -7,10 +7,10 @@ type Line = ArrayLike<number | null | undefined>;
 const SPIKE_SHARE = 0.1;
 /** A spike is this many times as high as all other values. */
 const SPIKE_FACTOR = 4;
-/** With fewer values, nothing is usual yet. */
+/** Fewer values are not enough to detect spikes. */
 const MIN_VALUES = 6;
 
-/** The highest value that the axis shows. Spikes are cut, but not the present values. */
+/** The maximum of the y axis. Spikes are clipped, but never the latest values. */
 export function highestShown(lines: readonly Line[]): number {
   const values = lines.flatMap((line) => Array.from(line, (value) => value ?? 0)).filter((value) => value > 0);
   values.sort((a, b) => b - a);
@@ -28,7 +28,7 @@ export function minutesShown(historyMs: number): number {
   return Math.min(MAX_MINUTES, Math.max(MIN_MINUTES, Math.ceil(historyMs / 60_000)));
 }
 
-/** Marks of one kind that follow each other closely. */
+/** Markers of one kind that are close in time. */
 export interface MarkerRun {
   readonly kind: Marker['kind'];
   readonly fromMs: number;
@@ -36,7 +36,7 @@ export interface MarkerRun {
   count: number;
 }
 
-/** Joins the marks that are at most `gapMs` apart. Failovers come first, because they are rarer and matter more. */
+/** Merges markers that are at most `gapMs` apart. Failovers come first, because they are rarer and matter more. */
 export function runsOf(marks: readonly Marker[], gapMs: number): MarkerRun[] {
   const runs: MarkerRun[] = [];
   for (const kind of ['failover', 'rebalance'] as const) {

@@ -44,7 +44,7 @@ const KINDS: readonly ChartKind[] = [
 const UPDATE_MS = 2500;
 const HEIGHT_PX = 160;
 const MAX_LISTED_MARKS = 30;
-/** Marks that are closer than this become one band. */
+/** Markers that are closer than this are merged into one band. */
 const BAND_PX = 14;
 /** The points that a key moves the readout by. */
 const KEY_STEPS: Readonly<Record<string, number>> = {
@@ -58,14 +58,14 @@ const KEY_STEPS: Readonly<Record<string, number>> = {
   End: Number.POSITIVE_INFINITY,
 };
 
-/** The charts at an address, with their marks. */
+/** The charts whose data is at an API path, with their rebalance and failover markers. */
 export function ChartsPanel(props: {
   readonly path: string;
   /** The lag that the rest of the screen shows. The chart ends with it. */
   readonly presentLag?: number | null;
 }): JSX.Element {
   const { path, presentLag = null } = props;
-  // `useAnswer` keeps one `load` for each path, and so this variable.
+  // `useFetch` keeps the first `load` closure for each path, so this variable survives re-renders.
   let seen: ChartData | undefined;
   const load = async (): Promise<ChartData> => {
     seen = withEarlier(await request<ChartData>('GET', path), seen);
@@ -127,7 +127,7 @@ function summaryOf(values: readonly (number | null)[], kind: ChartKind): string 
   return valueText(values.at(-1), kind) + (peak > 0 ? `, peak ${valueText(peak, kind)}` : '');
 }
 
-/** The index of the first point that is drawn: nothing is known or marked before it. */
+/** The index of the first point that is drawn: there are no values or markers before it. */
 function firstShown({ timesMs, values, marks }: ChartData): number {
   const lines = Object.values(values);
   const markMs = marks[0]?.timeMs ?? Number.POSITIVE_INFINITY;
@@ -147,7 +147,7 @@ function nearest(timesMs: readonly number[], timeMs: number): number {
   return distances.indexOf(Math.min(...distances));
 }
 
-/** One point in words, with the marks at its time. */
+/** The text for one data point, with the markers at its time. */
 function readoutOf(chart: ChartKind, { timesMs, values, marks }: ChartData, at: number): string {
   const numbers = chart.lines.map(([name, label]) => `${label} ${valueText(values[name]?.[at], chart)}`);
   const [fromMs = 0, toMs = Number.POSITIVE_INFINITY] = [
@@ -202,7 +202,7 @@ function Chart({ kind, charts }: { readonly kind: ChartKind; readonly charts: Ch
   );
 }
 
-/** Lies over a chart, and tells the point that the pointer or the arrow keys have chosen. */
+/** An overlay that shows the values at the point selected with the pointer or the arrow keys. */
 function Readout(props: {
   readonly kind: ChartKind;
   readonly charts: ChartData;
@@ -255,7 +255,7 @@ function lonePoints({ data }: uPlot, seriesIndex: number): number[] {
   return line.flatMap((value, at) => (value != null && line[at - 1] == null && line[at + 1] == null ? at : []));
 }
 
-/** Returns a function that writes a text at the first of some places where it touches no earlier text. */
+/** Returns a function that draws a label at the first candidate position where it overlaps no earlier label. */
 function labeller({ ctx }: uPlot, y: number): (text: string, ...lefts: ((width: number) => number)[]) => void {
   const taken: (readonly [number, number])[] = [];
   ctx.textAlign = 'left';
@@ -270,7 +270,7 @@ function labeller({ ctx }: uPlot, y: number): (text: string, ...lefts: ((width: 
   };
 }
 
-/** A single mark is a line, and many are a light band with their number. */
+/** A single marker is drawn as a line, and a group of them as a light band with their count. */
 function drawMarkers(chart: uPlot, marks: readonly Marker[]): void {
   const { ctx, bbox } = chart;
   const xOf = (timeMs: number): number =>
@@ -297,7 +297,7 @@ function drawMarkers(chart: uPlot, marks: readonly Marker[]): void {
   }
 }
 
-/** Writes the height beside each spike that leaves the chart, the highest first. */
+/** Labels each clipped spike with its value, the highest first. */
 function drawSpikes(chart: uPlot, format: ChartKind['format']): void {
   const [timesMs, ...lines] = chart.data;
   const top = chart.scales['y']?.max ?? Number.POSITIVE_INFINITY;
@@ -314,7 +314,7 @@ function drawSpikes(chart: uPlot, format: ChartKind['format']): void {
 }
 
 function optionsOf({ lines, format }: ChartKind, element: HTMLElement, latest: () => ChartData): uPlot.Options {
-  // A canvas cannot use variables of styles, so the element has the colours in properties.
+  // A canvas cannot use CSS variables, so the colours are read from the element's computed style.
   const colour = (name: 'color' | 'outlineColor' | 'borderTopColor') => (): string => getComputedStyle(element)[name];
   const axis = {
     stroke: colour('color'),

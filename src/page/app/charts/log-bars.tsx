@@ -101,7 +101,7 @@ function positionText(position: Group['positions'][number] | undefined, { endOff
   return lagText;
 }
 
-/** The members that have a partition. They light up when they change. */
+/** The members that are assigned a partition, highlighted when they change. */
 function Assignee({ names, isBehind }: { readonly names: string; readonly isBehind: boolean }): JSX.Element {
   const first = useRef<string | undefined>(names);
   if (names !== first.current) first.current = undefined;

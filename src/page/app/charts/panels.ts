@@ -1,4 +1,4 @@
-/** The pictures of topics and groups. Their modules run when a screen first shows them. */
+/** The chart panels of topics and groups, loaded lazily. */
 import { later } from '../parts/later.tsx';
 
 export const LogBars = later(async () => (await import('./log-bars.tsx')).LogBars);

@@ -6,7 +6,7 @@ import { to } from '../route.ts';
 import { type Connection, otherPages } from '../server.ts';
 import { ago } from '../times.ts';
 
-/** A text with a button that copies it, e.g. a command for a terminal. */
+/** A button that copies a text to the clipboard. */
 export function Copy({ text, label = 'Copy' }: { readonly text: string; readonly label?: string }): JSX.Element {
   const isCopied = useSignal(false);
   const copy = async (): Promise<void> => {
@@ -23,7 +23,6 @@ export function Copy({ text, label = 'Copy' }: { readonly text: string; readonly
   );
 }
 
-/** A command for a terminal. */
 export function Command({ text }: { readonly text: string }): JSX.Element {
   return (
     <div class="command">
@@ -33,7 +32,7 @@ export function Command({ text }: { readonly text: string }): JSX.Element {
   );
 }
 
-/** A dialog of the browser, which keeps the focus and closes with Escape. */
+/** A native modal dialog, which traps the focus and closes with Escape. */
 export function Dialog(props: {
   readonly title: string;
   readonly onClose: () => void;
@@ -43,7 +42,7 @@ export function Dialog(props: {
   // Before the next frame, so that fast typing arrives in the field.
   useLayoutEffect(() => {
     element.current?.showModal();
-    // A person wants to type, not to close the dialog.
+    // Focus the first field instead of the Close button.
     const field = element.current?.querySelector<HTMLInputElement>('input, select, textarea');
     field?.focus();
     if (field instanceof HTMLInputElement) field.select();
@@ -61,7 +60,7 @@ export function Dialog(props: {
   );
 }
 
-/** The text field above a list. The key `/` leads there. */
+/** The search field above a list. The `/` shortcut focuses it. */
 export function Search(props: {
   readonly label: string;
   readonly value: string;
@@ -86,7 +85,7 @@ export function Search(props: {
   );
 }
 
-/** The present time, as long as the page shows an age. */
+/** The current time, updated while any `TimeAgo` is mounted. */
 const now = signal(Date.now());
 let ageCount = 0;
 let timer = 0;
@@ -106,7 +105,7 @@ export function Ago({ ms }: { readonly ms: number }): JSX.Element {
   return <>{ago(ms, now.value)}</>;
 }
 
-/** Tells that the broker is gone. The last known data stays on the screen. */
+/** Shown while the broker is unreachable. The last known data stays on the screen. */
 export function Lost({ connection }: { readonly connection: Connection }): JSX.Element | null {
   if (connection !== 'lost') return null;
   return (
@@ -121,12 +120,11 @@ export function Lost({ connection }: { readonly connection: Connection }): JSX.E
   );
 }
 
-/** Stands in the place of data that have not arrived yet. */
 export function Loading(): JSX.Element {
   return <p class="empty faint">Loading…</p>;
 }
 
-/** Stands in the place of an empty list when ACLs may hide its items. */
+/** The placeholder for an empty list when ACLs may hide its items. */
 export function NoneVisible({ what }: { readonly what: 'topics' | 'groups' }): JSX.Element {
   return (
     <div class="empty">
@@ -136,7 +134,7 @@ export function NoneVisible({ what }: { readonly what: 'topics' | 'groups' }): J
   );
 }
 
-/** Stands in the place of a topic, group or client that does not exist, and leads back to their list. */
+/** The placeholder for a topic, group or client that does not exist, with a link back to the list. */
 export function Missing(props: Readonly<Record<'title' | 'reason' | 'screen', string>>): JSX.Element {
   return (
     <div class="empty">
@@ -164,7 +162,7 @@ export function Links({
   ));
 }
 
-/** The reason why something could not be loaded. `useAnswer` tries again meanwhile. */
+/** The reason why something could not be loaded. `useFetch` keeps retrying. */
 export function Failed({ problem }: { readonly problem: string }): JSX.Element {
   return (
     <p class="lost" role="status">
@@ -173,14 +171,14 @@ export function Failed({ problem }: { readonly problem: string }): JSX.Element {
   );
 }
 
-/** Names another broker, with a link to the present screen in its web UI if its address is known. */
+/** Names another broker, with a link to the current screen in its web UI if its URL is known. */
 export function BrokerLink({ nodeId }: { readonly nodeId: number }): JSX.Element {
   const page = otherPages.value.find((other) => other.nodeId === nodeId);
   const name = `broker ${nodeId}`;
   return page === undefined ? <span>{name}</span> : <a href={page.url + location.pathname + location.search}>{name}</a>;
 }
 
-/** Findings of the doctor: a sentence, its evidence, links to the things that it is about, and the command that fixes it. */
+/** The doctor's findings, each with its message, evidence, links to its subjects and suggested command. */
 export function Findings({ findings }: { readonly findings: readonly Finding[] }): JSX.Element {
   return (
     <ul class="findings">
@@ -201,7 +199,7 @@ export function Findings({ findings }: { readonly findings: readonly Finding[] }
   );
 }
 
-/** Links to the topic, the group, the client and the node of a finding, except to the present screen. */
+/** Links to the topic, the group, the client and the node of a finding, except to the current screen. */
 function Subjects({ about }: { readonly about: Finding['about'] }): JSX.Element {
   const { topic, group, client, node } = about;
   const links = [

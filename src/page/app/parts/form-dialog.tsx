@@ -3,10 +3,7 @@ import type { ComponentChildren, JSX } from 'preact';
 import { Dialog } from './basics.tsx';
 import { into, useAction } from './hooks.ts';
 
-/**
- * A dialog with fields and a button that does something on the server. It closes when that is done; an error stays in the
- * dialog with the fields.
- */
+/** A form in a dialog. It closes when the submit succeeds, and stays open with the error when it fails. */
 export function FormDialog(props: {
   readonly title: string;
   /** The text of the button. */

@@ -1,8 +1,8 @@
-/** The state that many screens keep in the same way. */
+/** State hooks that many screens share. */
 import { type Signal, useSignal } from '@preact/signals';
 import { messageOf } from '../../../base/errors.ts';
 
-/** The open one of a component's dialogs. `opener` makes the handler for a button or a key. */
+/** Tracks which of a component's dialogs is open. `opener` creates the handler for a button or a shortcut. */
 export function useDialog<Name extends string>() {
   const name = useSignal<Name | undefined>(undefined);
   const opener = (next: Name | undefined) => (): void => {
@@ -11,7 +11,7 @@ export function useDialog<Name extends string>() {
   return { name: name.value, opener, close: opener(undefined) };
 }
 
-/** Runs an action that asks the server. `problem` is the text of its error, until the next action starts. */
+/** Runs a server action. `errorMessage` is kept until the next action starts. */
 export function useAction() {
   const problem = useSignal('');
   const isBusy = useSignal(false);
@@ -28,7 +28,7 @@ export function useAction() {
   return { run, problem: problem.value, isBusy: isBusy.value };
 }
 
-/** Keeps the value of a field in a signal. */
+/** An input handler that stores the field's value in a signal. */
 export function into(signal: Signal<string>) {
   return ({ currentTarget }: { readonly currentTarget: { readonly value: string } }): void => {
     signal.value = currentTarget.value;

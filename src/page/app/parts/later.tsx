@@ -3,7 +3,7 @@ import type { ComponentType, JSX } from 'preact';
 import { useLayoutEffect } from 'preact/hooks';
 import { messageOf } from '../../../base/errors.ts';
 
-/** A component whose modules run when it is first shown. If one of them throws, the rest of the page still works. */
+/** A component that is loaded on its first render. If loading fails, the rest of the web UI still works. */
 export function later<Props extends object>(load: () => Promise<ComponentType<Props>>): ComponentType<Props> {
   const loaded = signal<ComponentType<Props> | undefined>(undefined);
   const start = async (): Promise<void> => {

@@ -8,7 +8,7 @@ export interface ListProps<T> {
   readonly label: string;
   readonly items: readonly T[];
   readonly keyOf: (item: T) => string;
-  /** The address that a row leads to. */
+  /** The URL that a row links to. */
   readonly hrefOf: (item: T) => string;
   /** The cells of a row. */
   readonly row: (item: T) => ComponentChildren;
@@ -19,7 +19,7 @@ export interface ListProps<T> {
   readonly empty?: ComponentChildren;
   /** The key of the item that is open beside the list. */
   readonly current?: string | undefined;
-  /** Called when a person scrolls or selects a row: new items must then not move the list. */
+  /** Reports whether the list is scrolled away from the top. New items must then not move it. */
   readonly onReading?: (isReading: boolean) => void;
   readonly onEnd?: () => void;
 }
@@ -30,8 +30,8 @@ const ROW_PX = 34;
 const MARGIN_ROWS = 12;
 
 /**
- * A list of links of which only the visible rows exist, so that a hundred thousand items cost nothing. The keys j and k move
- * the selection, Enter opens the selected row.
+ * A virtualized list of links: only the visible rows are rendered. The keys j and k move the selection, and Enter opens
+ * the selected row.
  */
 export function List<T>({
   label,
@@ -66,7 +66,7 @@ export function List<T>({
     if (element.scrollTop + element.clientHeight > element.scrollHeight - 10 * rowPx.value) onEnd?.();
   };
   useLayoutEffect(() => {
-    // The observer also tells the first size. Measuring here would lay out the page before it has asked for its data.
+    // The observer also reports the initial size. Measuring here would force a layout before the data is requested.
     const observer = new ResizeObserver(measure);
     if (box.current !== null) observer.observe(box.current);
     return () => observer.disconnect();

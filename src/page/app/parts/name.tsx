@@ -1,10 +1,13 @@
 import type { JSX } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 
-/** The end of a cut name gets this share of the room, because versions and suffixes such as `.dlq` are there. */
+/**
+ * The suffix of a truncated name gets this fraction of the width, because versions and suffixes such as `.dlq` are
+ * there.
+ */
 const END_SHARE = 0.55;
 
-/** Gives a name that does not fit the end that app.css shows after its start. */
+/** Sets `data-end` on an overflowing name: the suffix that app.css shows after the ellipsis. */
 function setEnd(name: Element): void {
   const text = name.firstElementChild;
   if (text === null || text.scrollWidth <= name.clientWidth) name.removeAttribute('data-end');
@@ -23,8 +26,8 @@ const observer = new ResizeObserver((entries) => {
 });
 
 /**
- * A name on one line. If it does not fit, it is cut in the middle, so that names which differ at their start or end look different.
- * The text itself stays whole for screen readers, copying and the browser's search.
+ * A name on one line. If it does not fit, it is truncated in the middle, so that names which differ at their start or
+ * end look different. The full text stays in the DOM for screen readers, copying and search.
  */
 export function Name({ text }: { readonly text: string }): JSX.Element {
   const ref = useRef<HTMLSpanElement>(null);
@@ -46,7 +49,10 @@ const WIDEST_DIALOG_PX = 560;
 const AROUND_PICKER_PX = 140;
 const CHARACTER_PX = 8;
 
-/** The options of a picker. Browsers cut them at the end, so long ones are cut in the middle here, unless two would then look the same. */
+/**
+ * The options of a select. Browsers truncate them at the end, so long ones are truncated in the middle here, unless two
+ * would then look the same.
+ */
 export function NameOptions({
   names,
 }: {

@@ -1,4 +1,4 @@
-/** Controls whose state is a parameter of the address, so that links and the back button keep it. */
+/** Controls whose state is a URL query parameter, so that links and the back button keep it. */
 import type { JSX } from 'preact';
 import { query, setQuery } from '../route.ts';
 import { Search } from './basics.tsx';

@@ -2,7 +2,7 @@ import { useSignal } from '@preact/signals';
 import type { ComponentChildren, JSX } from 'preact';
 import { count } from '../../../base/text/counts.ts';
 
-/** The name of a column, and how its cells look. `wide` ones are left out on narrow screens; `false` is no column. */
+/** The name of a column and its CSS class. `wide` ones are hidden on narrow screens; `false` omits the column. */
 type Column = string | readonly [name: string, look: 'number' | 'wide' | 'number wide'] | false;
 
 export function TableHead({ columns }: { readonly columns: readonly Column[] }): JSX.Element {

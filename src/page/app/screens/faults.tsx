@@ -35,14 +35,14 @@ const ACTIONS: Record<FaultAction | 'count', string> = {
 const TEXT_FIELDS = ['api', 'topic', 'group', 'transactionalId', 'clientId', 'user', 'error', 'when'];
 const NUMBER_FIELDS = ['partition', 'node', 'skip', 'times', 'chance', 'seed'];
 
-/** Shows a person's own change without waiting for the next event. */
+/** Reloads the faults, so that the user's own change appears before the next event. */
 async function load(): Promise<void> {
   faults.value = (await request<{ faults: FaultState[] }>('GET', PATH)).faults;
 }
 
 /**
- * The mark in the bar of every screen while a fault is active. It opens a stream only on screens that have none, because a browser
- * has just six connections for all its windows.
+ * The badge in the header while a fault is active. It opens an event stream only on screens that have none, because a
+ * browser allows just six connections per host across all tabs.
  */
 export function FaultMark(): JSX.Element | null {
   const hasOtherStream = livePaths.value.some((path) => path !== MARK_PATH);

@@ -24,7 +24,7 @@ export function clientName({ clientId, address }: ClientSummary): string {
   return clientId === '' ? `unnamed client at ${address}` : clientId;
 }
 
-/** The library of a client with its version; empty when the client does not tell it. */
+/** The client software name and version; empty when the client does not report them. */
 export function libraryText({ software, softwareVersion }: ClientSummary): string {
   return software === 'unknown' ? '' : `${software} ${softwareVersion}`;
 }
@@ -35,7 +35,7 @@ export function Client({ connectionId }: { readonly connectionId: string }): JSX
   const isClosed = useSignal(false);
   const requests = useSignal<readonly WireRequest[]>([]);
   const skipped = useSignal(0);
-  /** The requests that stay on the screen while a person reads; undefined = always the newest. */
+  /** The requests shown while paused; undefined = live. */
   const held = useSignal<readonly WireRequest[] | undefined>(undefined);
   const hold = (): void => {
     held.value ??= requests.value;
@@ -49,7 +49,7 @@ export function Client({ connectionId }: { readonly connectionId: string }): JSX
       client.value = event ?? client.value;
     },
     requests: (event) => {
-      // After a break, the server may have started to count again.
+      // After a reconnect, the server may have restarted its numbering.
       const known = event.isFirst ? [] : requests.value;
       requests.value = [...known, ...event.requests].slice(-MAX_KEPT);
       skipped.value = event.isFirst ? event.skipped : skipped.value + event.skipped;

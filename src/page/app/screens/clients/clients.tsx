@@ -82,7 +82,7 @@ function namesIn(
   return [...new Set(clients.flatMap(of))].filter((name) => name !== '').sort();
 }
 
-/** The row of an application. The address says which one is open. */
+/** The row of an application. The URL says which one is expanded. */
 function Application(props: {
   readonly application: ApplicationSummary;
   readonly clients: readonly (ClientSummary & { readonly instance: string })[];

@@ -13,7 +13,7 @@ import { Replicas } from './replicas.tsx';
 
 const MAX_EVENTS = 500;
 
-/** The nodes, who leads what, and all changes: now, or at the moment that the address names. */
+/** The nodes, partition leaders and metadata changes: live, or as of the metadata offset in the URL. */
 export function Cluster({ hello }: { readonly hello: Hello }): JSX.Element {
   const present = useSignal<ClusterView | undefined>(undefined);
   const history = useSignal<ClusterHistory | undefined>(undefined);
@@ -27,7 +27,7 @@ export function Cluster({ hello }: { readonly hello: Hello }): JSX.Element {
     },
   });
   const at = query.value.get('at');
-  // While the slider moves, only its last place is asked for.
+  // Debounced, so that only the slider's final position is fetched.
   const past = useAnswer<ClusterView>(at === null ? null : `/_/cluster/at?offset=${encodeURIComponent(at)}`, {
     afterMs: 80,
     keepsLast: true,
@@ -53,7 +53,7 @@ export function Cluster({ hello }: { readonly hello: Hello }): JSX.Element {
   );
 }
 
-/** True when a node cannot reach a majority; then it learns nothing new. */
+/** True when a node cannot reach a majority, so that its metadata is stale. */
 function cutOffFromMost(process: ClusterNode['process'], nodeCount: number): boolean {
   return process !== null && process.cutOffFrom.length >= nodeCount / 2;
 }
@@ -90,7 +90,7 @@ function Summary({ view, hello }: { readonly view: ClusterView; readonly hello: 
   );
 }
 
-/** The slider that leads to earlier moments. Each change is one step. */
+/** Selects an earlier metadata offset. Each change is one step. */
 function Moment({ events, at }: { readonly events: readonly ClusterEvent[]; readonly at: string | null }): JSX.Element {
   const offsets = [...new Set(events.map(({ offset }) => offset))];
   const before = at === null ? offsets.length : offsets.filter((offset) => offset <= Number(at)).length - 1;
@@ -147,7 +147,7 @@ function Partitions({ view }: { readonly view: ClusterView }): JSX.Element {
   );
 }
 
-/** All changes in words, newest first. Each leads to the cluster as it was then. */
+/** The metadata changes, newest first. Each links to the cluster state at that offset. */
 function Changes({ history, at }: { readonly history: ClusterHistory; readonly at: string | null }): JSX.Element {
   const { events, sinceMs } = history;
   return (

@@ -1,6 +1,8 @@
 import type { ClusterNode, NodeCommand } from '../../../api.ts';
 
-/** The actions after which a controller does not take part, each with the button that ends that. */
+/**
+ * The actions that make a controller unavailable, each with the button that undoes it. `cut` is a network partition.
+ */
 const UNDO_BUTTONS: Partial<Record<NodeCommand['action'], string>> = {
   kill: 'Start',
   stop: 'Start',
@@ -24,7 +26,9 @@ export function disabledReason(
     : undefined;
 }
 
-/** Says what happens when an action takes away the majority of the controllers, and how to end it. Undefined when it does not. */
+/**
+ * The warning for an action that would lose the controller quorum, with how to recover. Undefined for other actions.
+ */
 export function majorityWarning(
   nodes: readonly ClusterNode[],
   id: number,

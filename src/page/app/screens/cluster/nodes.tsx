@@ -31,7 +31,7 @@ const EXPLANATIONS: Readonly<Record<NodeAction, string>> = {
   heal: 'Remove all network partitions',
 };
 
-/** The actions after which the page of the node does not answer. */
+/** The actions after which the node's web UI stops responding. */
 const ENDS_PAGE: ReadonlySet<NodeAction> = new Set(['kill', 'stop', 'pause']);
 
 const send = (id: number, action: NodeAction) => request<void>('POST', `/_/cluster/nodes/${id}`, { action });
@@ -154,13 +154,13 @@ function rolesOf({ isBroker, isController, isActiveController }: ClusterNode): s
 interface PendingAction {
   readonly id: number;
   readonly action: NodeAction;
-  /** True when the node serves this page. */
+  /** True when the action stops the node that serves this web UI. */
   readonly endsPage: boolean;
-  /** The effect on the controllers, in words. */
+  /** The warning about losing the controller quorum. */
   readonly warning: string | undefined;
 }
 
-/** Says that the page goes with its node, or that the cluster loses its controller, before that happens. */
+/** Asks for confirmation before an action stops this web UI's node or loses the controller quorum. */
 function Confirmation(
   props: PendingAction & {
     readonly nodes: readonly ClusterNode[];
@@ -204,7 +204,7 @@ function PageLinks({ nodes, hello }: { readonly nodes: readonly ClusterNode[]; r
   );
 }
 
-/** Leads to the pages of the other nodes, when the node that served this page is gone. */
+/** Links to the web UIs of the other nodes while this one's node is unreachable. */
 export function OtherPages({
   nodes,
   hello,

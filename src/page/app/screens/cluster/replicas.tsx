@@ -8,12 +8,12 @@ import './replicas.css';
 
 type Partition = ClusterView['partitions'][number];
 
-/** The partitions that are drawn of one topic. Unhealthy ones come first. */
+/** Unhealthy partitions come first, so they are within this limit. */
 const MAX_OF_TOPIC = 32;
 
 const nameOf = ({ topic, partition }: Partition): string => `${topic} ${partition}`;
 
-/** The partitions whose leader is another one than when the screen first showed them. */
+/** The partitions whose leader has changed since they were first rendered. */
 function useMoved(partitions: readonly Partition[]): ReadonlySet<Partition> {
   const first = useRef(new Map<string, number>());
   const hasMoved = (entry: Partition): boolean =>

@@ -1,4 +1,6 @@
-/** Decides what the picture shows: it searches, folds what is alike, and divides the rest into parts that are not connected. */
+/**
+ * Builds the flow graph: applies the search, collapses similar boxes, and splits the result into connected subgraphs.
+ */
 import { getOrInsert } from '../../../../base/get-or-insert.ts';
 import { counted } from '../../../../base/text/counts.ts';
 import type { FlowApplication, FlowEdge, FlowEvent, FlowTopic } from '../../../flow/api.ts';
@@ -6,7 +8,7 @@ import type { FlowApplication, FlowEdge, FlowEvent, FlowTopic } from '../../../f
 /** This many topics or applications with the same neighbours become one box. */
 const MIN_FOLDED = 4;
 
-/** A topic, an application, or several of one kind that are folded. */
+/** A graph node: a topic, an application, or several of one kind collapsed together. */
 export interface Box {
   readonly id: string;
   readonly topics: readonly FlowTopic[];
@@ -31,13 +33,13 @@ export interface View {
   /** The search text in lower case. */
   readonly text: string;
   readonly withInternal: boolean;
-  /** The ids of the folded boxes that a person has opened. */
+  /** The ids of the collapsed boxes that the user has expanded. */
   readonly opened: readonly string[];
 }
 
 export interface Drawing {
   readonly parts: readonly Part[];
-  /** The topics that nobody writes or reads. */
+  /** The topics without producers or consumers. */
   readonly unused: readonly FlowTopic[];
 }
 
@@ -60,7 +62,7 @@ export function hasProblem({ topics, applications }: Box): boolean {
   );
 }
 
-/** The id of the box of each application. Disconnected ones that look the same share a box, unless they both read and write. */
+/** The box id of each application. Identical disconnected ones share a box, unless they both produce and consume. */
 function boxIdsOf({ applications, edges }: FlowEvent): Map<string, string> {
   const kinds = new Map<string, Set<FlowEdge['kind']>>();
   for (const { application, kind } of edges) getOrInsert(kinds, application, () => new Set()).add(kind);
@@ -92,7 +94,7 @@ function neighboursBy(arrows: readonly Arrow[], ...ways: readonly ('down' | 'up'
   return found;
 }
 
-/** The ids that can be reached from some, the nearest first. */
+/** The reachable ids in breadth-first order. */
 function reach(starts: readonly string[], neighbours: Neighbours): Set<string> {
   const reached = new Set(starts);
   for (const id of reached) for (const next of neighbours.get(id) ?? []) reached.add(next);
@@ -106,7 +108,7 @@ function only(ids: ReadonlySet<string>, { boxes, arrows }: Part): Part {
   };
 }
 
-/** The facts that decide how a box looks. */
+/** The flags that decide how a box is styled. */
 function stateOf({ topics, applications }: Box): boolean[] {
   return [
     applications.some(({ instanceCount }) => instanceCount > 0),
@@ -115,7 +117,7 @@ function stateOf({ topics, applications }: Box): boolean[] {
   ];
 }
 
-/** Folds the boxes of one kind that have the same neighbours and the same state. */
+/** Collapses the boxes of one kind that have the same neighbours and the same state. */
 function fold({ boxes, arrows }: Part, kind: 'topics' | 'applications', opened: readonly string[]): Part {
   const marks = new Map<string, Set<string>>();
   for (const { from, to, edges } of arrows) {
@@ -193,7 +195,7 @@ export function drawingOf(flow: FlowEvent, { text, withInternal, opened }: View)
   };
 }
 
-/** The boxes of a large part that are nearest to the matches of the search and to problems. */
+/** Trims a large subgraph to the boxes nearest to search matches and problems. */
 export function nearest(part: Part, boxCount: number): Part {
   if (part.boxes.length <= boxCount) return part;
   const starts = [
@@ -204,7 +206,7 @@ export function nearest(part: Part, boxCount: number): Part {
   const neighbours = neighboursBy(part.arrows, 'down', 'up');
   const reached = reach(starts.length > 0 ? starts : [part.boxes[0]?.id ?? ''], neighbours);
   const near = new Set([...reached].slice(0, boxCount));
-  // Without a box that many of them share, they would seem to have no writer or reader.
+  // Keep hubs, or their neighbours would seem to have no producer or consumer.
   const isHub = (id: string): boolean =>
     (neighbours.get(id) ?? []).filter((other) => near.has(other)).length >= MIN_FOLDED;
   return only(new Set([...near, ...[...reached].slice(boxCount).filter(isHub).slice(0, MIN_FOLDED)]), part);

@@ -8,7 +8,7 @@ import { applicationHref, edgesHref, problemOf } from './labels.ts';
 
 const FIRST_ROWS = 200;
 
-/** The picture as text: one row for each edge, those with problems first. */
+/** The flow graph as a table: one row for each edge, those with problems first. */
 export function EdgeTable({
   flow,
   edges,

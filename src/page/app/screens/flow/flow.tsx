@@ -17,12 +17,12 @@ import { ArrowTips, Picture } from './picture.tsx';
 
 const FIRST_PARTS = 12;
 const FIRST_UNUSED = 12;
-/** With more parts, those with problems come first, because the others would push them out of sight. */
+/** With more subgraphs, those with problems come first, so that they are visible without scrolling. */
 const PARTS_IN_SIGHT = 4;
-/** The width of the room is rounded to this, so that a scroll bar causes no new layout. */
+/** The container width is rounded to this, so that a scroll bar causes no new layout. */
 const WIDTH_STEP = 24;
 
-/** A live picture of who writes to which topic, and who reads it. */
+/** A live graph of the producers and consumers of each topic. */
 export function Flow({ hello }: { readonly hello: Hello }): JSX.Element {
   const { latest: flow, connection } = useLatest<FlowEvent | null>('/_/flow/live', 'flow');
   const isTable = query.value.has('table');
@@ -89,7 +89,7 @@ function Content({
   );
 }
 
-/** One line that names the problem. Its height is fixed, so that the picture stays where it is. */
+/** One line that names the problem. Its height is fixed, so that the graph does not shift. */
 function Status({ flow }: { readonly flow: FlowEvent }): JSX.Element {
   const isStopped = ({ verdict }: FlowEvent['edges'][number]): number => Number(verdict?.kind === 'stopped');
   const stuck = flow.edges
@@ -161,7 +161,7 @@ function Pictures({ parts }: { readonly parts: readonly Part[] }): JSX.Element {
     Number(boxes.some(hasProblem) || arrows.some(({ edges }) => edges.some(isUnhealthy)));
   const ordered = parts.length > PARTS_IN_SIGHT ? [...parts].sort((a, b) => problemsIn(b) - problemsIn(a)) : parts;
   const { shown, more } = useFirst(ordered, FIRST_PARTS, 'flows');
-  // A part keeps its elements, and so the focus, while boxes join it.
+  // Stable keys let a subgraph keep its elements, and so the focus, when boxes are added.
   const keys = useRef(new Map<string, string>());
   const taken = new Set<string>();
   const keyed = shown.map((part) => {

@@ -1,4 +1,4 @@
-/** The texts and the addresses of boxes and arrows. */
+/** The labels and link targets of the flow graph's boxes and arrows. */
 import { count, counted } from '../../../../base/text/counts.ts';
 import type { FlowApplication, FlowEdge, FlowTopic } from '../../../flow/api.ts';
 import { to } from '../../route.ts';
@@ -9,7 +9,7 @@ const STATUS_LABELS: Readonly<Record<string, string>> = { standing: 'stalled', h
 
 const sum = <T>(items: readonly T[], of: (item: T) => number): number => items.reduce((all, it) => all + of(it), 0);
 
-/** `9,999`, `12k`, `3.4M`: a label has little room. */
+/** `9,999`, `12k`, `3.4M` */
 function short(value: number): string {
   if (value < 10_000) return count(value < 10 ? value : Math.round(value));
   return value < 999_500 ? `${Math.round(value / 1000)}k` : `${count(value / 1e6)}M`;
@@ -71,7 +71,7 @@ const isMeasuring = (edges: readonly FlowEdge[]): boolean =>
   rateOf(edges) === 0 && edges.some(({ isRateUnknown }) => isRateUnknown);
 const rateText = (edges: readonly FlowEdge[]): string => (isMeasuring(edges) ? '…' : `${short(rateOf(edges))}/s`);
 
-/** A group that is only known by its commits may well be reading between two of them, so it is not called idle. */
+/** A group that is only known by its commits may be consuming between two of them, so it is not labelled idle. */
 function rateLines(edges: readonly FlowEdge[]): string[] {
   if (rateOf(edges) > 0) return [rateText(edges)];
   if (edges.every(({ group, lag }) => group !== null && lag === null)) return ['unknown'];

@@ -1,4 +1,7 @@
-/** Places the boxes and arrows of one part. Only names and connections count, so changing numbers move nothing. */
+/**
+ * Lays out the boxes and arrows of one subgraph. Only names and edges affect the layout, so changing numbers move
+ * nothing.
+ */
 import { type EdgeLabel, Graph, type GraphLabel, layout, type NodeLabel, type Point } from '@dagrejs/dagre';
 import type { Box, Part } from './drawing.ts';
 import { isFolded, titleOf } from './labels.ts';
@@ -9,10 +12,10 @@ const MIN_BOX_WIDTH = 112;
 const MAX_BOX_WIDTH = 260;
 const TITLE_FONT = '600 14px system-ui, sans-serif';
 const LABEL = { width: 70, height: 32, labelpos: 'c' } as const;
-/** The room for the lines before and after a label. A long chain gets the tight one before it turns downwards. */
+/** The space before and after a label. A long chain tries TIGHT_GAP before it switches to a vertical layout. */
 const GAP = 44;
 const TIGHT_GAP = 20;
-/** A picture that would have to shrink more runs from top to bottom, or scrolls. */
+/** A graph that would have to shrink more is laid out vertically, or scrolls. */
 const MIN_SCALE = 0.8;
 
 export interface Layout {
@@ -42,7 +45,7 @@ function curve(points: readonly Point[], direction: Direction): string {
   return steps.join('');
 }
 
-/** The point on the side of a box that faces another point. An arrow against the flow gets a place beside the middle. */
+/** The point on the side of a box that faces another point. A back edge is offset from the middle. */
 function sideOf({ x = 0, y = 0, width }: NodeLabel, other: Point, direction: Direction, isBack: boolean): Point {
   if (direction === 'LR') {
     return { x: x + (Math.sign(other.x - x) * width) / 2, y: y + (isBack ? Math.sign(other.y - y) * 12 : 0) };
@@ -55,7 +58,7 @@ const pen = document.createElement('canvas').getContext('2d');
 function widthOf(box: Box): number {
   if (pen === null) return MAX_BOX_WIDTH;
   pen.font = TITLE_FONT;
-  // A folded box has a plus before its title, and a name below it.
+  // A collapsed box has a plus before its title, and a name below it.
   const width = Math.ceil(pen.measureText(titleOf(box)).width) + (isFolded(box) ? 76 : 28);
   return Math.min(MAX_BOX_WIDTH, Math.max(MIN_BOX_WIDTH, width));
 }
@@ -63,7 +66,7 @@ function widthOf(box: Box): number {
 function place({ boxes, arrows }: Part, direction: Direction, ranksep = GAP): Omit<Layout, 'scale'> {
   const graph = new Graph<GraphLabel, NodeLabel, EdgeLabel>();
   graph.setGraph({ rankdir: direction, nodesep: 14, edgesep: 8, ranksep, marginx: 4, marginy: 4 });
-  // Users' names are no safe keys for dagre, which keeps nodes in plain objects.
+  // User-chosen names are unsafe as keys for dagre, which keeps nodes in plain objects.
   const keys = new Map(boxes.map(({ id }, i) => [id, `n${i}`]));
   const keyOf = (id: string): string => keys.get(id) ?? '';
   for (const box of boxes) {
@@ -94,12 +97,12 @@ function place({ boxes, arrows }: Part, direction: Direction, ranksep = GAP): Om
   return { width, height, isDown: direction === 'TB', boxes: new Map(placed), arrows: new Map(lines) };
 }
 
-/** A text that changes exactly when a part needs a new layout. */
+/** A memoization key that changes exactly when a subgraph needs a new layout. */
 export function shapeOf({ boxes, arrows }: Part): string {
   return JSON.stringify([boxes.map((box) => [box.id, titleOf(box)]), arrows.map(({ id }) => id).sort()]);
 }
 
-/** Places a part from left to right. A tall one gets wider gaps if there is room, because steep lines run into each other. */
+/** Lays out from left to right. A tall subgraph gets wider gaps if there is space, because steep lines overlap. */
 function placeAcross(part: Part, roomWidth: number): Omit<Layout, 'scale'> {
   const usual = place(part, 'LR');
   if (usual.width * MIN_SCALE > roomWidth) return place(part, 'LR', TIGHT_GAP);

@@ -18,7 +18,7 @@ import {
 } from './labels.ts';
 import { type Layout, layOut, shapeOf } from './layout.ts';
 
-/** A part with more boxes shows only this many at first. */
+/** A larger subgraph shows only this many boxes at first. */
 const FIRST_BOXES = 40;
 const LOOKS = ['idle', 'busy', 'fault', 'stuck'] as const;
 
@@ -28,7 +28,7 @@ function lookOf({ edges }: Arrow): (typeof LOOKS)[number] {
   return rateOf(edges) > 0 ? 'busy' : 'idle';
 }
 
-/** The tips of all arrows of the screen. */
+/** The SVG marker definitions that all arrows share. */
 export function ArrowTips(): JSX.Element {
   return (
     <svg class="unseen" aria-hidden="true">
@@ -109,7 +109,7 @@ function BoxView(props: {
       </button>
     );
   }
-  // A writer that has ended leads to its records.
+  // A disconnected producer links to its records.
   const written = recordsHref(arrows.find(({ from }) => from === box.id)?.edges[0]?.topic ?? '');
   const href = application === undefined ? to('topics', title) : (applicationHref(application) ?? written);
   return (
@@ -144,7 +144,7 @@ function Label(props: { readonly arrow: Arrow; readonly part: Part; readonly lay
   );
 }
 
-/** One connected part of the flow. Its boxes and labels are links, in the order of the flow. */
+/** One connected subgraph. Its boxes and labels are links, whose tab order follows the flow. */
 export function Picture({ part: whole, roomWidth }: { readonly part: Part; readonly roomWidth: number }): JSX.Element {
   const isWhole = useSignal(false);
   const pointed = useSignal<string | undefined>(undefined);

@@ -8,7 +8,7 @@ import { NameOptions } from '../../parts/name.tsx';
 import { to } from '../../route.ts';
 import { noControlReason, request } from '../../server.ts';
 
-/** The buttons that disturb the members of a group, to see how they cope. */
+/** The buttons that force a rebalance or a session expiry, to test how consumers recover. */
 export function ForceButtons({ group }: { readonly group: GroupDetail }): JSX.Element {
   const { groupId, members } = group;
   const dialog = useDialog<'rebalance' | 'expire'>();

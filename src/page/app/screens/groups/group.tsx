@@ -32,7 +32,6 @@ const FIRST_PARTITIONS = 50;
 const MAX_MEMBERS = 100;
 const MAX_EVENTS = 2000;
 
-/** True for groups with other requests than consumers. */
 function isOther({ type }: GroupSummary): boolean {
   return type === 'Share' || type === 'Streams';
 }
@@ -41,13 +40,13 @@ export function statusOf({ verdict, state }: GroupSummary): { readonly text: str
   return { text: verdict?.label ?? stateWord(state), isProblem: verdict !== null && verdict.severity !== 'note' };
 }
 
-/** The lag for a table or a figure; undefined for a group that consumes nothing. */
+/** The formatted lag; undefined for a group that consumes nothing. */
 export function lagText({ lag, isLagPartial, isLagEstimate }: GroupSummary): string | undefined {
   if (lag === null) return isLagPartial ? 'unknown' : undefined;
   return `${isLagPartial ? '≥ ' : ''}${about(isLagEstimate)}${count(lag)}`;
 }
 
-/** One group: the reason why it does not advance, its partitions and members, and what happened to it. */
+/** One group: its status and findings, its partitions and members, and its timeline. */
 export function Group({ groupId, hello }: { readonly groupId: string; readonly hello: Hello }): JSX.Element {
   const group = useSignal<GroupDetail | null | undefined>(undefined);
   const events = useSignal<readonly GroupEvent[]>([]);

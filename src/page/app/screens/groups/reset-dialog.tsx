@@ -9,7 +9,6 @@ import { TableHead } from '../../parts/table.tsx';
 import { to } from '../../route.ts';
 import { request, useAnswer } from '../../server.ts';
 
-/** The time after the last key before the preview is asked for. */
 const TYPING_MS = 250;
 const FIRST_CHANGES = 20;
 
@@ -23,7 +22,7 @@ const KINDS: readonly (readonly [Kind, string])[] = [
   ['shift', 'Shift by'],
 ];
 
-/** The place that the fields describe; undefined while a value is missing. */
+/** The reset target from the form fields; undefined while a value is missing. */
 function placeOf(kind: Kind, value: string): OffsetReset['to'] | undefined {
   if (kind === 'earliest' || kind === 'latest') return { kind };
   const number = kind === 'time' ? new Date(value).getTime() : Number(value);
@@ -51,7 +50,7 @@ export function ResetDialog({
     partition: partition.value === '' ? null : Number(partition.value),
     to: place,
   };
-  // After an error the preview is asked for again, because members may have stopped.
+  // A failed preview is retried, because the members may have stopped.
   const { value: changes, problem } = useAnswer(reset === undefined ? null : JSON.stringify(reset), {
     load: () => request<OffsetChange[]>('POST', `${path}/preview`, reset),
     afterMs: TYPING_MS,
@@ -123,7 +122,7 @@ export function ResetDialog({
   );
 }
 
-/** The number of records that a change leads over, in one direction. */
+/** The number of records that the changes skip (sign 1) or replay (sign -1). */
 function passed(changes: readonly OffsetChange[], sign: 1 | -1): number {
   const moved = changes.filter(({ from, to: offset }) => sign * (offset - (from ?? offset)) > 0);
   return moved.reduce((sum, { recordCount = 0 }) => sum + recordCount, 0);

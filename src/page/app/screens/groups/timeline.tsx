@@ -8,7 +8,7 @@ import { Name } from '../../parts/name.tsx';
 import { useFirst } from '../../parts/table.tsx';
 import { exactTime, time } from '../../times.ts';
 
-/** Events that follow each other faster belong to one moment, such as a rebalance. */
+/** Events less than this far apart form one burst, such as a rebalance. Each burst is a column. */
 const MOMENT_MS = 1000;
 const MAX_MOMENTS = 40;
 const MAX_LANES = 30;
@@ -19,7 +19,7 @@ interface Moment {
   readonly events: GroupEvent[];
 }
 
-/** The life of one member, from its first to its last event. */
+/** The row of one member, from its first to its last event. */
 interface Lane {
   readonly memberId: string;
   clientId: string | null;
@@ -45,7 +45,7 @@ function lanesOf(events: readonly GroupEvent[]): Lane[] {
     if (memberId === null) continue;
     let lane = lanes.get(memberId);
     if (lane === undefined) {
-      // The events before the first known one may be forgotten.
+      // The member's join event may have been evicted.
       lane = { memberId, clientId, firstNumber: kind === 'joined' ? number : -1, lastNumber: Number.MAX_SAFE_INTEGER };
       lanes.set(memberId, lane);
     }
@@ -55,7 +55,7 @@ function lanesOf(events: readonly GroupEvent[]): Lane[] {
   return [...lanes.values()].slice(-MAX_LANES);
 }
 
-/** A few words for an event in a narrow cell. */
+/** A short label for a table cell. */
 function shortText({ kind, partitions }: GroupEvent): string {
   switch (kind) {
     case 'joined':
@@ -78,7 +78,7 @@ function shortText({ kind, partitions }: GroupEvent): string {
   }
 }
 
-/** The events of a group in a table with a lane for each member, and as a list of sentences. */
+/** The events of a group, as a table with a lane for each member and as a list. */
 export function Timeline({ events }: { readonly events: readonly GroupEvent[] }): JSX.Element {
   const box = useRef<HTMLElement>(null);
   const chosen = useSignal<number | undefined>(undefined);

@@ -10,9 +10,9 @@ import { query, setQuery, to } from '../../route.ts';
 
 /** Members that are shown at first, and with each click on "more". */
 const MEMBERS = 100;
-/** The members of a value up to this length are unfolded. */
+/** The members of a value up to this length are expanded initially. */
 const SHORT_TEXT = 1500;
-/** The characters that a folded value shows. */
+/** The characters that a collapsed value shows. */
 const PREVIEW_LENGTH = 80;
 /** A hostile value has thousands of levels. */
 const MAX_LEVELS = 8;
@@ -23,11 +23,11 @@ const VIEW_LABELS: Readonly<Record<string, string>> = { tree: 'Tree', text: 'Raw
 interface TreeProps {
   readonly name?: string | number;
   readonly text: string;
-  /** The number of levels that are unfolded at first. */
+  /** The number of levels that are expanded initially. */
   readonly levels: number;
 }
 
-/** A value of JSON text that folds. Numbers keep their digits, because the text is never parsed. */
+/** A collapsible JSON value. Numbers keep their precision, because the text is never parsed. */
 function Tree({ name, text, levels }: TreeProps): JSX.Element {
   const limit = useSignal(MEMBERS);
   const isUnfolded = useSignal(levels > 0);
@@ -40,7 +40,7 @@ function Tree({ name, text, levels }: TreeProps): JSX.Element {
       </div>
     );
   }
-  // A folded value is not looked into.
+  // A collapsed value is not scanned.
   const members: JsonMember[] = [];
   let hasMore = false;
   if (isUnfolded.value) {
@@ -105,7 +105,7 @@ function hexLines(base64: string): string {
   return lines.join('\n');
 }
 
-/** The views that a content has, the best one first. */
+/** The available views, the default first. */
 function viewsOf({ text, format }: Content): readonly string[] {
   if (text === null) return ['bytes'];
   return format === 'text' ? ['text', 'bytes'] : ['tree', 'text', 'bytes'];

@@ -27,7 +27,7 @@ interface RecordDetailsProps {
   readonly topic: string;
   readonly partition: string;
   readonly offset: string;
-  /** The search of the list, to keep it in addresses. */
+  /** The list's query string, which links preserve. */
   readonly search: string;
 }
 

@@ -8,10 +8,9 @@ import { into, useAction } from '../../parts/hooks.ts';
 import { go, to } from '../../route.ts';
 import { request, useAnswer } from '../../server.ts';
 
-/** The time after the last key before the schemas of a topic are looked up. */
 const TYPING_MS = 150;
 
-/** A content in the form. Unchanged contents are not sent: the server copies their bytes. */
+/** A key, value or header value in the form. An unchanged one is not sent: the server copies the original bytes. */
 interface Draft {
   readonly text: string;
   readonly isNull: boolean;
@@ -24,7 +23,7 @@ interface Draft {
 
 type Schema = NonNullable<Content['schema']> & { readonly schemaType?: string };
 
-/** The newest schemas of a topic, by the usual names of their subjects. */
+/** The latest schemas of a topic, by TopicNameStrategy. */
 interface TopicSchemas {
   readonly topic: string;
   readonly key: Schema | undefined;
@@ -86,7 +85,6 @@ function isFilled({ name, value, originalIndex }: HeaderDraft): boolean {
   return name !== '' || value.text !== '' || originalIndex !== undefined;
 }
 
-/** True when a person can edit the content as text. */
 function isEditable(content: Content | null | undefined): boolean {
   return content == null || (content.text !== null && content.problem === null && !content.isCut);
 }
@@ -117,7 +115,6 @@ type Fields = ReturnType<typeof fieldsOf>;
 /** A new record that was not sent. It is still there when the form opens again. */
 let unsent: Fields | undefined;
 
-/** The fields of the form. */
 function useFields({ topic, isTopicChosen, original }: RecordFormProps): Fields {
   return useMemo(() => {
     if (original !== null) return fieldsOf(topic, original);
@@ -140,7 +137,7 @@ function recordOf(fields: Fields, original: RecordDetail | null, newest: TopicSc
   };
 }
 
-/** Writes a record: a new one, or a changed copy. */
+/** Produces a record: a new one, or an edited copy. */
 export function RecordForm(props: RecordFormProps): JSX.Element {
   const { original, onClose } = props;
   const fields = useFields(props);
@@ -153,7 +150,7 @@ export function RecordForm(props: RecordFormProps): JSX.Element {
     event.preventDefault();
     if (isBusy) return;
     void run(async () => {
-      // A person can be faster than the answer for the topic. When there is none, the form says so.
+      // The user may submit before the schemas have loaded. When loading has failed, the form already shows that.
       const isKnown = schemas.value?.topic === name || schemas.problem !== undefined;
       const newest = isKnown ? schemas.value : await schemasOf(name);
       const written = await request<RecordPlace>('POST', '/_/records', recordOf(fields, original, newest));

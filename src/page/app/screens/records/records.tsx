@@ -14,7 +14,6 @@ import { RecordForm } from './form.tsx';
 import { Rows } from './rows.tsx';
 import { type RecordList, useRecords } from './state.ts';
 
-/** The time after the last key before a search starts. */
 const TYPING_MS = 250;
 const MAX_NAMED_TOPICS = 3;
 const EXAMPLES = [
@@ -26,7 +25,7 @@ const EXAMPLES = [
   '/id-[0-9]+/',
 ];
 
-/** The present search as a part of an address, so that links keep it. */
+/** The current search as a URL query string, so that links keep it. */
 function searchPart(): string {
   const text = query.value.get('q') ?? '';
   return text === '' ? '' : `?q=${encodeURIComponent(text)}`;
@@ -91,7 +90,8 @@ function SearchLine({ text, problem }: { readonly text: string; readonly problem
   const typed = useSignal(text);
   const timer = useRef(0);
   const searched = useRef(text);
-  // The text also changes with links and the back button. Its own search must not take back the keys that came since.
+  // The text also changes through links and the back button. This field's own search must not overwrite newer
+  // keystrokes.
   useEffect(() => {
     if (text !== searched.current) typed.value = text;
     searched.current = text;
@@ -114,7 +114,7 @@ function SearchLine({ text, problem }: { readonly text: string; readonly problem
   );
 }
 
-/** Tells how much there is and how fast it grows, and leads back to the newest records. */
+/** Shows the record count and rate, and the button that jumps to the newest records. */
 function StatusLine(props: {
   readonly list: RecordList;
   readonly isFiltered: boolean;
@@ -174,7 +174,7 @@ interface EmptyProps {
   readonly text: string;
 }
 
-/** Teaches the first commands on a new broker, and how to search when nothing was found. */
+/** Shows getting-started commands on a new broker, and search examples when nothing was found. */
 function Empty({ hello, list, text }: EmptyProps): JSX.Element | null {
   const { status, progress, isSearching, problem } = list;
   if (text !== '') {

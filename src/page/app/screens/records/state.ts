@@ -15,15 +15,13 @@ import { type Connection, openEarly, request, useAnswer, useLive } from '../../s
 
 /** The number of records in a live list. Older ones are still found by a search. */
 const MAX_LIVE = 2000;
-/** The number of records in a list that grows while a person scrolls. */
+/** The maximum length of a list that grows by scrolling. */
 const MAX_LISTED = 50_000;
-/** A search goes on by itself until it has found this many records. */
+/** A search continues automatically until it has found this many records. */
 const ENOUGH = 50;
-/** The time for which a new record is marked. */
 const MARKED_MS = 1200;
-/** More records at once are not marked: the whole list would flicker. */
+/** Larger batches are not highlighted: the whole list would flicker. */
 const MAX_MARKED = 10;
-/** The time between two questions about the open transactions in the list. */
 const TRANSACTIONS_MS = 1000;
 
 interface LiveEvents {
@@ -42,13 +40,13 @@ export function keyOf({ topic, partition, offset }: RecordPlace): string {
 export class RecordList {
   /** Newest first. */
   readonly records = signal<readonly RecordSummary[]>([]);
-  /** The number of records that arrived while a person was reading. */
+  /** The number of records that arrived while the list was paused. */
   readonly waiting = signal(0);
   /** The number of records that arrived too fast to be listed. */
   readonly skipped = signal(0);
   readonly status = signal<LiveStatus | undefined>(undefined);
   readonly problem = signal<string | undefined>(undefined);
-  /** The times of the query as the server has understood them, and its warnings. */
+  /** The query's time bounds as the server parsed them, and its warnings. */
   readonly remarks = signal<readonly string[]>([]);
   /** The state of the search for older records; undefined before the first one. */
   readonly progress = signal<SearchProgress | undefined>(undefined);
@@ -59,7 +57,7 @@ export class RecordList {
   /** The query of the listed records. */
   #listedQuery: string | undefined;
   #held: readonly RecordSummary[] = [];
-  /** The start of a new list, when the stream began again while a person was reading. */
+  /** The initial records of a stream that reconnected while the list was paused. */
   #heldHistory: RecordsHistory | undefined;
   #search: EventSource | undefined;
   /** True after {@link listAll}. */
@@ -100,7 +98,6 @@ export class RecordList {
     return this.#arrived.value.has(keyOf(record));
   }
 
-  /** Lists the records that waited. */
   showWaiting(): void {
     const newer = this.#held;
     if (this.#heldHistory !== undefined) {
@@ -115,7 +112,6 @@ export class RecordList {
     this.#add(newer);
   }
 
-  /** Called when a person has finished reading. */
   goOn(): void {
     if (!this.#isComplete && this.waiting.value > 0) this.showWaiting();
   }
@@ -133,7 +129,7 @@ export class RecordList {
     this.#startSearch(null);
   }
 
-  /** Asks whether the open transactions of listed records have ended. */
+  /** Checks whether the open transactions of listed records have ended. */
   async refreshTransactions(): Promise<void> {
     const open = this.records.value
       .flatMap(({ topic, partition, offset, transaction }): TransactionalRecord[] =>
@@ -222,12 +218,12 @@ export class RecordList {
 
 const livePath = (query: string): string => `/_/records/live?q=${encodeURIComponent(query)}`;
 
-/** Asks for the records of the first screen before that is drawn. */
+/** Opens the record stream before the first render. */
 export function askEarlyForRecords(query: string): void {
   openEarly(livePath(query), Object.keys(new RecordList().handlers));
 }
 
-/** Keeps a list up to date with the records that match a query. While a person reads, new records wait. */
+/** Keeps a list up to date with the records that match a query. While paused, new records are buffered. */
 export function useRecords(
   query: string,
   isReading: boolean,

@@ -1,12 +1,11 @@
 import { jsonTokens } from '../../../../base/text/json-reader.ts';
 
-/** A line of a difference between two texts. */
 export interface DiffLine {
   readonly kind: 'same' | 'added' | 'removed';
   readonly text: string;
 }
 
-/** Texts with more lines are shown without a difference. */
+/** Texts with more lines are shown without a diff. */
 const MAX_LINES = 2000;
 
 /**
@@ -39,7 +38,7 @@ export function differenceOf(before: string, after: string): readonly DiffLine[]
   const old = before.split('\n');
   const now = after.split('\n');
   if (old.length > MAX_LINES || now.length > MAX_LINES) return now.map((text) => ({ kind: 'same', text }));
-  // common[i][j] is the length of the longest common part of the lines from i and from j on.
+  // common[i][j] is the length of the longest common subsequence of the lines from i and from j on.
   const common = Array.from({ length: old.length + 1 }, () => new Uint16Array(now.length + 1));
   const lengthAt = (i: number, j: number): number => common[i]?.[j] ?? 0;
   for (let i = old.length - 1; i >= 0; i--) {
@@ -62,7 +61,7 @@ export function differenceOf(before: string, after: string): readonly DiffLine[]
   return lines;
 }
 
-/** The reasons why the registry refuses a schema, as sentences. Confluent's API has no field for them, only a text with details. */
+/** Extracts why the registry rejected a schema. Confluent's API has the reasons only inside the error message. */
 export function reasonsIn(text: string): readonly string[] {
   const [details = ''] = (text.split(', details: [')[1] ?? text).split(/, \{(?:oldSchema|validateFields)/);
   const problems = details.split('{errorType:').slice(1);

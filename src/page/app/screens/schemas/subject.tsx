@@ -12,7 +12,7 @@ import { readOnlyReason, request, useAnswer } from '../../server.ts';
 import { differenceOf, indented, reasonsIn } from './schema-text.ts';
 
 const MAX_VERSIONS = 50;
-/** The levels of compatibility, with their meaning for a person who changes a schema. */
+/** The compatibility levels with their descriptions. */
 const LEVELS: Readonly<Record<string, string>> = {
   BACKWARD: 'A new schema can read data of the previous version.',
   BACKWARD_TRANSITIVE: 'A new schema can read data of all earlier versions.',
@@ -43,7 +43,7 @@ export function useTopics(): readonly string[] {
   return useAnswer<readonly string[]>('/_/topics').value ?? [];
 }
 
-/** The topic whose records use a subject by the usual naming; undefined when there is none. */
+/** The topic of a subject by TopicNameStrategy; undefined when there is none. */
 export function topicOf(subject: string, topics: readonly string[]): string | undefined {
   const name = /^(.+)-(?:key|value)$/.exec(subject)?.[1];
   return topics.find((topic) => topic === name);
@@ -56,7 +56,7 @@ async function versionsAt(path: string): Promise<readonly SchemaVersion[]> {
   );
 }
 
-/** One subject: its versions, the difference to an earlier one, its rules, and a form for the next version. */
+/** One subject: its versions, the diff to the previous one, its compatibility level, and a form for a new version. */
 export function Subject({ name, canChange }: { readonly name: string; readonly canChange: boolean }): JSX.Element {
   const changes = useSignal(0);
   const dialog = useDialog<'version' | 'delete'>();
@@ -148,7 +148,7 @@ async function levelAt(path: string): Promise<string> {
   return (await request<{ compatibilityLevel?: string }>('GET', path)).compatibilityLevel ?? '';
 }
 
-/** The level of compatibility: one of the subject's own, or the one for all subjects. */
+/** The compatibility level: the subject's override, or the global default. */
 function Rule({ path }: { readonly path: string }): JSX.Element | null {
   const changes = useSignal(0);
   const { run, problem } = useAction();

@@ -25,7 +25,7 @@ export function Topics({ hello }: { readonly hello: Hello }): JSX.Element {
   return name === '' ? <TopicList hello={hello} /> : <Topic key={name} name={name} isInside={hello.isInside} />;
 }
 
-/** The orders of the list. The key is the value of `sort` in the address. */
+/** The sort keys, by the value of the `sort` query parameter. */
 const ORDERS: Readonly<Record<string, (topic: TopicSummary) => number>> = {
   partitions: ({ partitionCount }) => partitionCount,
   records: ({ recordCount }) => recordCount,
