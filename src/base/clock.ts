@@ -21,12 +21,12 @@ export interface Timer {
  * cluster can run on simulated time.
  */
 export interface Clock {
-  /** Wall-clock time in milliseconds since 1970, a whole number. */
+  /** Wall-clock time in milliseconds since 1970, an integer. */
   nowMs(): number;
   /** Time that never goes back, in milliseconds with fractions. Use it only for durations. */
   monotonicMs(): number;
   /**
-   * Calls `run` once after `delayMs` (0 = on the next turn of the event loop). A background timer does not keep the
+   * Calls `run` once after `delayMs` (0 = in the next event loop iteration). A background timer does not keep the
    * process alive, because its work can wait until the next start.
    */
   schedule(delayMs: number, run: () => void, isBackground?: boolean): Timer;
@@ -60,7 +60,7 @@ class SystemTimer implements Timer {
   }
 }
 
-// Node turns a timer of 0 ms into one of 1 ms. After a slow turn such a timer runs before new input is read.
+// Node rounds a timer of 0 ms up to 1 ms. After a slow event loop iteration such a timer runs before new input is read.
 class NextTurn implements Timer {
   readonly #handle: NodeJS.Immediate;
   readonly #alarm: NodeJS.Timeout | undefined;
@@ -70,7 +70,7 @@ class NextTurn implements Timer {
       this.#handle = setImmediate(run);
       return;
     }
-    // Node does not wake up for an immediate that does not keep it alive. The alarm repeats, because it can ring before Node sleeps.
+    // Node does not wake up for an unref'd immediate. The wakeup timer repeats, because it can fire before Node sleeps.
     const alarm: NodeJS.Timeout = setTimeout(() => alarm.refresh(), 1).unref();
     this.#alarm = alarm;
     this.#handle = setImmediate(() => {

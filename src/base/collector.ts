@@ -1,4 +1,4 @@
-/** Collects `count` answers by their index and passes them to `done` when the last one arrives. */
+/** Collects `count` results by their index and passes them to `done` when the last one arrives. */
 export function collector<T>(count: number, done: (answers: T[]) => void): (index: number, answer: T) => void {
   const answers: T[] = new Array(count);
   let missingCount = count;
@@ -10,7 +10,7 @@ export function collector<T>(count: number, done: (answers: T[]) => void): (inde
   };
 }
 
-/** Starts `work` for all items at once, and passes the answers to `done` in the order of the items. */
+/** Starts `work` for all items at once, and passes the results to `done` in the order of the items. */
 export function collectEach<I, T>(
   items: readonly I[],
   work: (item: I, answer: (result: NoInfer<T>) => void) => void,

@@ -14,7 +14,7 @@ export function isInternalTopic(topic: string): boolean {
   return topic.startsWith('__') || topic === SCHEMAS_TOPIC;
 }
 
-/** Orders a list for people: the user's topics come before internal ones. The names may be those of partitions. */
+/** Sorts a list for display: the user's topics come before internal ones. The names may be those of partitions. */
 export function internalLast<T>(items: readonly T[], nameOf: (item: T) => string): T[] {
   const rankOf = (item: T): number => Number(INTERNAL_TOPICS.has(nameOf(item).replace(/-\d+$/, '')));
   return [...items].sort((a, b) => rankOf(a) - rankOf(b));

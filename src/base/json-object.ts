@@ -1,4 +1,4 @@
-/** An object from JSON text of others: any field may be missing or have another type. */
+/** An object parsed from untrusted JSON: any field may be missing or have another type. */
 export type JsonObject = Readonly<Record<string, unknown>>;
 
 export function isObject(value: unknown): value is JsonObject {

@@ -1,4 +1,4 @@
-/** A part that is built when it is first used. */
+/** A value that is built on first use. */
 export class Lazy<T extends object> {
   readonly #build: () => T;
   readonly #waiting: ((value: T) => void)[] = [];
@@ -8,7 +8,6 @@ export class Lazy<T extends object> {
     this.#build = build;
   }
 
-  /** Returns the part, and builds it at the first call. */
   get(): T {
     if (this.#value !== undefined) return this.#value;
     const value = this.#build();
@@ -17,12 +16,12 @@ export class Lazy<T extends object> {
     return value;
   }
 
-  /** The part; undefined while nobody has used it. */
+  /** The value, without building it. */
   get ifBuilt(): T | undefined {
     return this.#value;
   }
 
-  /** Calls `act` with the part: now, or before its first user gets it. */
+  /** Calls `callback` with the value: now if it is built, else before the first `get` returns. */
   whenBuilt(act: (value: T) => void): void {
     if (this.#value === undefined) this.#waiting.push(act);
     else act(this.#value);

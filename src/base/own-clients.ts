@@ -1,6 +1,6 @@
 /** The client ids of ottla's own clients, and the classification of all client ids. */
 
-/** The client id of the test calls. */
+/** The client id of the test API. */
 export const CONTROL_CLIENT_ID = 'ottla-test-suite';
 
 /** The client id with which the web UI consumes. */
@@ -19,7 +19,10 @@ export const PROBE_ID = 'ottla-probe';
 /** The User-Agent of ottla's HTTP requests to a broker. They cannot know beforehand whether the broker serves HTTP. */
 export const USER_AGENT = 'ottla';
 
-/** A config that is only described when it is asked for by name. It tells a tool that HTTP does no harm at this broker's port. */
+/**
+ * A config that DescribeConfigs returns only when it is requested by name. It tells a tool that it is safe to send HTTP
+ * to this broker's port.
+ */
 export const HTTP_SIGN = 'ottla.serves.http';
 
 /**

@@ -5,7 +5,7 @@ import { type Uuid, uuidFromBytes } from './uuid.ts';
 export interface Random {
   /** A number in [0, 1). */
   float(): number;
-  /** A whole number in [0, bound). */
+  /** An integer in [0, bound). */
   int(bound: number): number;
   /** `count` random bytes. */
   bytes(count: number): Buffer;

@@ -1,23 +1,23 @@
-/** The time between two points of a curve. Step number n begins at n * STEP_MS of the wall clock, on all brokers. */
+/** The interval between two points of a time series. Step n begins at wall-clock time n * STEP_MS, on all brokers. */
 export const STEP_MS = 5000;
-/** The steps that are remembered: 15 minutes. */
+/** The number of retained steps: 15 minutes. */
 export const STEP_COUNT = 180;
 
 const MAX_NOTES = 200_000;
-/** Steps are joined up to this number when room is needed. */
+/** At most this many steps are merged to free capacity. */
 const MAX_JOINED_STEPS = 12;
 
 export function stepOf(timeMs: number): number {
   return Math.floor(timeMs / STEP_MS);
 }
 
-/** An object whose numbers change over time. */
+/** An object whose numeric values are sampled over time. */
 export interface Noted {
   /** The step of its last change. Belongs to {@link RecentValues}. */
   notedStep: number;
 }
 
-/** The objects that changed in one or more steps, and their numbers before that. */
+/** The objects that changed in one or more steps, and their values before that. */
 interface Span<T> {
   readonly firstStep: number;
   lastStep: number;
@@ -25,30 +25,30 @@ interface Span<T> {
   readonly values: number[];
 }
 
-/** The values of one number at the beginnings of steps. The list ends with the step of its last change. */
+/** The values of one metric at the start of each step. The list ends with the step of its last change. */
 export type Past = readonly number[];
 
 /**
- * Remembers the numbers of objects for 15 minutes, without a timer. An object takes one note for each step in which it changes, and
- * none while it rests. With more than `maxNotes` notes, old steps are joined, and then the oldest are forgotten.
+ * Keeps 15 minutes of history for the metrics of objects, without a timer. An object is sampled once for each step in
+ * which it changes, and not while it is idle. Above `maxSamples` samples, old steps are merged, and then the oldest are
+ * evicted.
  */
 export class RecentValues<T extends Noted> {
   readonly #valuesOf: (owner: T) => readonly number[];
   readonly #maxNotes: number;
   /** Oldest first. */
   readonly #spans: Span<T>[] = [];
-  /** The number of notes in memory. */
   noteCount = 0;
-  /** The notes before this step were forgotten to make room. */
+  /** The samples before this step were evicted. */
   firstKnownStep = 0;
 
-  /** @param valuesOf returns the present numbers of an object, always equally many */
+  /** @param valuesOf returns the current values of an object, always the same number of them */
   constructor(valuesOf: (owner: T) => readonly number[], maxNotes = MAX_NOTES) {
     this.#valuesOf = valuesOf;
     this.#maxNotes = maxNotes;
   }
 
-  /** Must be called before the numbers of an object change. */
+  /** Must be called before the values of an object change. */
   beforeChange(owner: T, timeMs: number): void {
     const step = stepOf(timeMs);
     if (step !== owner.notedStep) this.#note(owner, step);
@@ -81,7 +81,9 @@ export class RecentValues<T extends Noted> {
     this.firstKnownStep = oldest.lastStep + 1;
   }
 
-  /** Joins the two neighbours that cover the shortest time, but not the newest span. False when that makes no room. */
+  /**
+   * Merges the two adjacent buckets that cover the shortest time, except the newest. False when that frees no samples.
+   */
   #join(): boolean {
     const spans = this.#spans;
     const lengths = spans.slice(1, -1).map(({ lastStep }, i) => lastStep - (spans[i]?.firstStep ?? 0) + 1);
@@ -104,12 +106,12 @@ export class RecentValues<T extends Noted> {
   }
 
   /**
-   * The past of each number of the wanted objects, from `firstStep` to `lastStep`. Objects that have not changed since `firstStep`
-   * are left out. Within joined steps, a number changes evenly.
+   * The time series of each metric of the selected objects, from `firstStep` to `lastStep`. Objects that have not
+   * changed since `firstStep` are omitted. Values within merged steps are interpolated linearly.
    */
   read(firstStep: number, lastStep: number, isWanted: (owner: T) => boolean): Map<T, Past[]> {
     const found = new Map<T, { readonly pasts: number[][]; after: readonly number[] }>();
-    // Backwards, because the numbers after a span are those before the next one.
+    // Backwards, because the values after a bucket are those before the next one.
     for (const span of this.#spans.filter((candidate) => candidate.lastStep >= firstStep).reverse()) {
       const width = span.values.length / span.owners.length;
       const stepCount = span.lastStep - span.firstStep + 1;

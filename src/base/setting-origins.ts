@@ -1,6 +1,6 @@
 /**
- * Connects a message about settings with the places that set them. The code that checks a setting marks its error with the setting's
- * name, and the code that has read the files, variables and options adds the origins. No message is parsed.
+ * Adds the origin of a setting to messages about it. The code that validates a setting tags its error with the
+ * setting's name, and the code that has read the files, variables and options adds the origins. No message is parsed.
  */
 import { causesOf } from './errors.ts';
 
@@ -21,7 +21,7 @@ export function settingsIn(error: unknown): string[] {
   return causesOf(error).flatMap((cause) => SUBJECTS.get(cause) ?? []);
 }
 
-/** Runs `read`. Whatever it throws is about these settings. */
+/** Runs `read`, and tags whatever it throws with these settings. */
 export function readingSettings<T>(names: readonly string[], read: () => T): T {
   try {
     return read();

@@ -38,7 +38,7 @@ export interface Call<T> {
   /** Kafka's name of the call; part of the text of a timeout. */
   readonly name: string;
   readonly node: NodeChoice;
-  /** Time limit for all attempts together, in ms. */
+  /** The timeout for all attempts together. */
   readonly timeoutMs?: number | undefined;
   /** The subject of the call, for the cause of a timeout. */
   readonly subject?: WaitSubject;
@@ -126,8 +126,9 @@ export class KafkaClient {
   }
 
   /**
-   * A client with the same settings and its own connections, for requests that only the active controller can answer. A broker
-   * keeps such a request while no controller leads, and answers nothing else on the same connection.
+   * A client with the same settings and its own connections, for requests that only the active controller can serve. A
+   * broker holds such a request while there is no active controller, which blocks all later requests on the same
+   * connection.
    */
   get forController(): KafkaClient {
     this.#forController ??= new KafkaClient(this.config, this.#bootstrap, this.environment);
@@ -135,20 +136,23 @@ export class KafkaClient {
     return this.#forController;
   }
 
-  /** A client that logs nothing and has its own connections, for questions that must not wait behind fetches. It closes with this one. */
+  /**
+   * A client that logs nothing and has its own connections, for requests that must not queue behind fetches. It closes
+   * with this one.
+   */
   get apart(): KafkaClient {
     this.#apart ??= this.another();
     if (this.#isClosed) this.#apart.close();
     return this.#apart;
   }
 
-  /** A new client with the same settings that tells nobody about its work. The caller closes it. */
+  /** A new client with the same settings, without logging or the `onClient` hook. The caller closes it. */
   another(bootstrap = this.#bootstrap): KafkaClient {
     const environment = { ...this.environment, logger: silentLogger, onClient: undefined };
     return new KafkaClient(this.config, bootstrap, environment);
   }
 
-  /** The brokers that the cluster has named, and the bootstrap addresses. */
+  /** The brokers in the metadata, and the bootstrap addresses. */
   get knownNodes(): readonly Node[] {
     return [...this.metadata.brokers.values(), ...this.#bootstrap];
   }
@@ -207,7 +211,10 @@ export class KafkaClient {
     }
   }
 
-  /** True when the brokers' addresses lead to another cluster or nowhere, but a bootstrap address may serve the call. */
+  /**
+   * True when the advertised addresses are unreachable or belong to another cluster, but a bootstrap address may serve
+   * the call.
+   */
   #hasDetour(choice: NodeChoice, error: unknown): boolean {
     const isUsable = (node: Node): boolean => !this.network.isForeign(node);
     return (
@@ -261,7 +268,7 @@ export class KafkaClient {
         waitMs = this.network.backoffMs(node);
         if (waitMs === 0) {
           const connection = await this.#tryConnect(node, deadline(), wait, choice);
-          // The connection holds the request back until the pause is over.
+          // The connection delays the request until the throttle time has passed.
           if (connection !== undefined && connection.throttleDelayMs <= Math.max(0, limitMs - clock.nowMs()))
             return connection;
           waitMs = connection?.throttleDelayMs ?? (choice === 'any' ? 0 : this.network.backoffMs(node));
@@ -274,7 +281,7 @@ export class KafkaClient {
     }
   }
 
-  /** Throws when no broker is known and every bootstrap address leads to something else. Waiting would not help then. */
+  /** Throws when no broker is known and every bootstrap address has failed fatally. */
   #checkPeers(isOver: boolean): void {
     if (this.metadata.isReady || this.#isClosed) return;
     const errors = this.#bootstrap.map((node) => this.network.hopelessness(node, isOver));
@@ -434,7 +441,7 @@ function subjectOf(choice: NodeChoice): WaitSubject {
   return typeof choice === 'number' ? { node: choice } : {};
 }
 
-/** The text of Kafka's Admin client for a call whose time is over. */
+/** The message of Kafka's Admin client for a call that timed out. */
 export function callText(name: string, deadlineMs: number, tries: number, nowMs: number, nextMs: number): string {
   const call = `Call(callName=${name}, deadlineMs=${deadlineMs}, tries=${tries}, nextAllowedTryMs=${nextMs})`;
   return `${call} timed out at ${nowMs} after ${tries} attempt(s)`;

@@ -8,7 +8,7 @@ interface ConfigDefinition {
   readonly max?: number;
   readonly oneOf?: readonly string[];
   readonly ignoreCase?: boolean;
-  /** True for a setting that is checked as in Kafka, and then has no effect on this client. */
+  /** True for a setting that is validated as in Kafka, but has no effect on this client. */
   readonly isOnlyChecked?: true;
 }
 

@@ -15,14 +15,14 @@ export interface NodeNews {
   readonly host: string;
   readonly port: number;
   readonly isTls: boolean;
-  /** True for an address from the client's settings, false for one that a broker has named. */
+  /** True for an address from the client's settings, false for an advertised one. */
   readonly isBootstrap: boolean;
-  /** An attempt has started; the node has accepted the connection; it answers requests; the attempt has failed. */
+  /** An attempt has started; the node has accepted the connection; it responds to requests; the attempt has failed. */
   readonly state: 'connecting' | 'accepted' | 'serving' | 'failed';
   readonly error?: KafkaError | undefined;
   /** The time that an attempt may take, with `connecting`. */
   readonly setupTimeoutMs?: number;
-  /** True when the node has answered the handshake like a broker, and failed afterwards. */
+  /** True when the node completed the handshake like a broker, and failed afterwards. */
   readonly isBroker?: boolean;
 }
 
@@ -46,7 +46,7 @@ export type LogEvent =
   | 'partition-denied'
   | 'denied';
 
-/** Receives the log lines of Kafka's clients. It may also receive connection events, to describe them in its own words. */
+/** Receives the log lines of Kafka's clients. It may also receive connection events, to format its own messages. */
 export interface ClientLogger extends Logger {
   warn(message: string, event?: LogEvent): void;
   error(message: string, cause?: unknown, event?: LogEvent): void;
@@ -57,7 +57,7 @@ export interface ClientLogger extends Logger {
   readonly closed?: () => void;
 }
 
-/** The number of a cluster's controllers, and of those that can take part. */
+/** The number of a cluster's controllers, and of those that are available. */
 export interface ControllerCount {
   readonly all: number;
   readonly present: number;
@@ -71,9 +71,12 @@ export interface ClientEnvironment {
   readonly random: Random;
   /** Receives the log lines of Kafka's clients, without time and level. */
   readonly logger: ClientLogger;
-  /** True for the client of one of Kafka's tools. Its timeouts have the texts of Kafka's clients, which name no cause. */
+  /**
+   * True for the client of one of Kafka's tools. Its timeouts have the messages of Kafka's clients, which name no
+   * cause.
+   */
   readonly hasKafkaTexts?: boolean;
-  /** The cluster that the client shares with others. By default its own first answer fixes one. */
+  /** Pins the cluster id across clients. By default the client's own first response pins it. */
   readonly guard?: ClusterGuard | undefined;
   /** Sees each new client, to watch its waits. */
   readonly onClient?: ((client: KafkaClient) => void) | undefined;
@@ -93,7 +96,10 @@ export interface ClientEnvironment {
   readonly isInBackground?: boolean | undefined;
   /** True when a connection receives all responses in the same memory. Their bytes are then only valid in a request's callback. */
   readonly reusesMemory?: boolean;
-  /** The memory for responses. A fetcher gives it back after their records, whose bytes are then only valid while they are visited. */
+  /**
+   * The pool of response buffers. A fetcher releases each after delivery, so record bytes are only valid while they are
+   * visited.
+   */
   readonly pool?: BufferPool;
   /** Set when the client is a part of a broker. It then needs no security settings of its own. */
   readonly host?: HostBroker;
@@ -104,7 +110,7 @@ interface HostBroker {
   readonly nodeId: number;
   /** Connects to this broker, which also stands for the bootstrap address. */
   connect(): Duplex;
-  /** The protection of this broker's connections to the others. */
+  /** The security settings of this broker's inter-broker connections. */
   readonly route: NodeRoute;
 }
 

@@ -23,7 +23,7 @@ export interface KeyedCall<K, V> {
   readonly subjectOf: (key: K) => WaitSubject;
   /** The broker of a key, when an earlier response has named it. A key is looked up if that broker turns out to be wrong. */
   readonly knownPlace?: ((key: K) => number | undefined) | undefined;
-  /** Finds the brokers of keys. It tells `onRefusal` about an error after which it leaves a key out. */
+  /** Finds the brokers of keys. It calls `onLookupError` for each key that it omits because of an error. */
   readonly lookup: (
     keys: ReadonlyMap<string, K>,
     connection: Connection,
@@ -61,7 +61,7 @@ class KeyedRun<K, V> {
   readonly #places = new Map<string, number>();
   /** The last retriable error of a key. */
   readonly #lastErrors = new Map<string, unknown>();
-  /** The last answer to a key, and the last failure of its connection. */
+  /** The last error response for a key, and the last failure of its connection. */
   readonly #setbacks = new Map<string, Wait>();
   /** The broker that each key was given to last. */
   readonly #lastPlaces = new Map<string, number>();
@@ -171,7 +171,7 @@ class KeyedRun<K, V> {
     }
   }
 
-  // Fails the keys when the call's time is over, and else looks for their brokers again.
+  // Fails the keys when the call has timed out; otherwise their brokers are looked up again.
   async #assignOrFail(
     choice: 'any' | number,
     callName: string,

@@ -1,4 +1,7 @@
-/** Joins the time limits that a part of ottla prefers with the user's settings, so that the client rejects no pair of them. */
+/**
+ * Merges the default timeouts of an ottla component with the user's settings, so that the combination passes the
+ * client's validation.
+ */
 
 type Entries = Iterable<readonly [string, string]>;
 
@@ -20,7 +23,7 @@ type Time = keyof typeof KAFKA_MS;
 export const THROTTLED_TIMEOUT_SETTING = 'ottla.throttled.timeout.ms';
 
 const INT_MAX = 0x7fffffff;
-/** The time for the answer to a fetch, after the broker has waited for records. */
+/** The time allowed for a Fetch response on top of `fetch.max.wait.ms`. */
 const FETCH_ANSWER_MS = 5000;
 const IN_FLIGHT = 'max.in.flight.requests.per.connection';
 /** The most that an idempotent producer allows. */
@@ -28,9 +31,9 @@ const MAX_IN_FLIGHT = 5;
 const HEARTBEATS_A_SESSION = 3;
 
 /**
- * Returns `settings` with `defaults` for the names that it lacks. A default time that would collide with one of the user's gives way
- * to it, in both directions. The times of a producer are fitted when `defaults` has `delivery.timeout.ms`, and those of a consumer
- * when it has `fetch.max.wait.ms`.
+ * Returns `settings` with `defaults` for the names that it lacks. A default timeout that conflicts with one of the
+ * user's is raised or lowered. Producer timeouts are adjusted when `defaults` has `delivery.timeout.ms`, and consumer
+ * timeouts when it has `fetch.max.wait.ms`.
  */
 export function withOwnDefaults(defaults: Entries, settings: Entries): Map<string, string> {
   const [own, given] = [new Map(defaults), new Map(settings)];

@@ -1,7 +1,6 @@
 /**
- * A read-only client. Its connections ask here before they send a request.
- *
- * The list names the APIs that only read, so a new API is rejected until it is added.
+ * Enforces read-only profiles: connections check each request here before they send it.
+ * The APIs are on an allowlist, so a new API is rejected until it is added.
  */
 
 import type { RequestGate } from '../network/connection.ts';
@@ -15,7 +14,7 @@ import { FIRST_VERSION_WITH_AUTO_TOPIC_CREATION } from './metadata.ts';
 export const READ_ONLY_SETTING = 'ottla.read.only';
 
 /**
- * The APIs that change nothing. All others are rejected, also with `validateOnly`, because only the broker would keep that promise.
+ * The APIs that change nothing. All others are rejected, even with `validateOnly`, because that relies on the broker.
  * Metadata and Fetch depend on their fields. FindCoordinator can create an internal topic, which `lookups.ts` prevents.
  */
 export const READING_APIS: ReadonlySet<string> = new Set<keyof typeof ApiKey>([
@@ -58,7 +57,10 @@ interface Body {
   readonly replicaState?: { readonly replicaId?: number };
 }
 
-/** The change that a request would make, as it continues "ottla does not"; undefined when it only reads. */
+/**
+ * Describes the change that a request would make, to follow "ottla does not" in a message; undefined when it only
+ * reads.
+ */
 export function changeBy(apiName: string, version: number, body: Body): string | undefined {
   if (apiName === 'Metadata') {
     // Older versions have no field for it, and always create.
@@ -87,7 +89,7 @@ export function profileIn(value: string | undefined): string | undefined {
 
 type Listener = Pick<ClientEnvironment, 'onRefusal'>;
 
-/** @param change continues the words "ottla does not" */
+/** @param change the text after "ottla does not" in the message */
 export function readOnlyError(profile: string, change: string, { onRefusal }: Listener = {}): ClientError {
   const text = `the profile ${JSON.stringify(profile)} is read-only, so ottla does not ${change}`;
   const exception = 'org.apache.kafka.common.errors.PolicyViolationException';
@@ -96,7 +98,7 @@ export function readOnlyError(profile: string, change: string, { onRefusal }: Li
   return error;
 }
 
-/** Throws for read-only settings. Work that is bound to be rejected calls it first, so that it neither waits nor asks a person. */
+/** Operations that are bound to be rejected call this first, so that they neither wait nor prompt the user. */
 export function refuseIfReadOnly(properties: ReadonlyMap<string, string>, change: string, listener?: Listener): void {
   const profile = profileIn(properties.get(READ_ONLY_SETTING));
   if (profile !== undefined) throw readOnlyError(profile, change, listener);

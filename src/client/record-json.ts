@@ -38,7 +38,7 @@ export interface RecordFromJson {
   readonly valueNotes?: PartNotes | undefined;
 }
 
-/** The facts that a line has about a key or value, for encoding it with a schema. */
+/** The metadata that a JSON line has about a key or value, for encoding it with a schema. */
 export interface PartNotes {
   readonly form: 'string' | 'base64' | 'json';
   readonly schemaId?: number | undefined;
@@ -48,7 +48,7 @@ export interface PartNotes {
   readonly type?: string | undefined;
   /** The name of the Protobuf message. */
   readonly message?: string | undefined;
-  /** The payload that was read, with the name of its schema in front. It outlasts an edit of the key or value. */
+  /** The payload as it was consumed, including its schema prefix. It is unaffected by an edit of the key or value. */
   readonly original?: Buffer | undefined;
   /** The JSON text of `decodedKey` or `decodedValue`. */
   readonly decoded?: string | undefined;
@@ -99,7 +99,7 @@ const FIELDS_OF = {
   value: { encoding: 'valueEncoding', schema: 'valueSchema', decoded: 'decodedValue' },
 } as const;
 
-/** The fields of an object. A wrong spelling of one that is `used` would lose data; those that are `ignored` only describe. */
+/** The fields of an object. Misspelling a `used` one would lose data; the `ignored` ones are informational. */
 interface Fields {
   readonly used: readonly string[];
   readonly ignored: readonly string[];
@@ -125,9 +125,9 @@ type Members = ReadonlyMap<string, string>;
 type OnUnknownField = (name: string) => void;
 
 /**
- * Reads the JSON of {@link recordToJson}, and also JSON that people write by hand. Only `value` is required, headers may be an
- * object, and a value may be any JSON, which is then sent as it is written, without blanks. Throws RecordFormatError, also for a
- * field that is nearly a known one. Other unknown fields are reported and passed over.
+ * Parses the JSON of {@link recordToJson}, and hand-written JSON. Only `value` is required, headers may be an object,
+ * and a value may be any JSON, which is sent as written, without whitespace. Throws RecordFormatError, also for a
+ * likely misspelling of a known field. Other unknown fields are reported and skipped.
  * @param readTime converts a timestamp that is a string; without it, such a timestamp is rejected
  */
 export function recordFromJson(
@@ -190,7 +190,7 @@ function meantField(name: string, { used }: Fields): string | undefined {
   const plain = plainName(name);
   const letters = (word: string): string => [...word.toLowerCase()].sort().join('');
   return (
-    // The facts about a schema may stand beside those of other programs, such as `name` or `format`.
+    // A schema object may also have fields of other tools, such as `name` or `format`.
     (used === SCHEMA.used ? undefined : sameName(name, used)) ??
     used.find((known) => known.length === plain.length && letters(known) === letters(plain)) ??
     similarName(plain, used)
@@ -265,7 +265,7 @@ export function plainBytes(name: string, text: string): Buffer | null {
   return content === null ? null : Buffer.from(text.includes('\\u') ? wellFormed(name, content) : content);
 }
 
-/** Node would write U+FFFD for half a character. */
+/** Node would write U+FFFD for a lone surrogate. */
 function wellFormed(name: string, text: string): string {
   if (text.isWellFormed()) return text;
   throw new RecordFormatError(`"${name}" has half a surrogate pair, which UTF-8 cannot hold`);

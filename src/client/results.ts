@@ -15,7 +15,7 @@ export function allSucceeded<K, V>(results: Results<K, V>): Map<K, V> {
   return succeeded(results);
 }
 
-/** The result of a call that not every Kafka answers, or not to every user; undefined after a KafkaError. */
+/** The result of a call that may be unsupported or unauthorized; undefined after a KafkaError. */
 export async function ifAnswered<T>(call: Promise<T>): Promise<T | undefined> {
   const result = await resultOf(call);
   return result instanceof KafkaError ? undefined : result;

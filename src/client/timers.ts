@@ -6,7 +6,7 @@ const ENDED: Timer = { cancel() {} };
 /** The timers of one client. They end when it is closed, so that it stops working and does not keep the process alive. */
 export class ClientTimers {
   readonly #clock: Clock;
-  /** Functions that each end one timer. */
+  /** One abort function for each pending timer. */
   readonly #endings = new Set<() => void>();
   #isClosed = false;
 
@@ -53,7 +53,7 @@ export class ClientTimers {
   }
 }
 
-/** A pause that can be ended early. Its timer ends with it. */
+/** A sleep that can be woken early, which cancels its timer. */
 export class Pause {
   readonly #clock: Clock;
   #wake: (() => void) | undefined;

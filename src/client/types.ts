@@ -12,7 +12,7 @@ export type Result<T> = T | KafkaError;
 /** Results per item, in the order of the request. */
 export type Results<K, T> = Map<K, Result<T>>;
 
-/** Time limit for a call with all its attempts, in ms; default `default.api.timeout.ms` (60 000). */
+/** The timeout of a call including all retries; default `default.api.timeout.ms` (60 000). */
 export interface CallOptions {
   readonly timeoutMs?: number | undefined;
 }

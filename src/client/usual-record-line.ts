@@ -11,10 +11,10 @@ const FIRST_NOT_ASCII = 0x80;
 const MAX_DIGITS = 15;
 /** Longer lines gain nothing here. */
 const MAX_LINE_BYTES = 64 * 1024;
-/** Stands in place of a length. */
+/** Returned instead of a length. */
 const MISTAKE = -2;
 
-/** The usual fields, in the order of `recordToJson`. */
+/** The supported fields, in the order of `recordToJson`. */
 const FIELDS = ['topic', 'partition', 'offset', 'timestamp', 'timestampType', 'headers', 'key', 'value'] as const;
 const NAMES = FIELDS.map((field) => nameOf(Buffer.from(`"${field}":`)));
 const VALUE_BIT = 1 << FIELDS.indexOf('value');
@@ -27,7 +27,7 @@ const LIST_BEGIN = Buffer.from('[');
 const LIST_END = Buffer.from(']');
 const NO_HEADERS: readonly RecordHeader[] = [];
 
-/** The byte that a backslash and a letter stand for; 0 for `\u` and for mistakes. */
+/** The byte for each single-letter escape; 0 for `\u` and for invalid escapes. */
 const ESCAPED = new Uint8Array(256);
 for (const letter of '"\\/bfnrt') ESCAPED[letter.charCodeAt(0)] = String(JSON.parse(`"\\${letter}"`)).charCodeAt(0);
 
@@ -43,9 +43,10 @@ function nameOf(bytes: Buffer): Name {
 }
 
 /**
- * A shortcut for `recordFromJson`: it matches the bytes of a line against the usual form of a record, and makes no objects or
- * strings. It declines every other line, so all errors and warnings come from `recordFromJson`. It follows no nesting; a key or value
- * that is more than a simple string is left to the reader of JSON. The fields describe the last line that matched.
+ * A fast path for `recordFromJson`: it matches the bytes of a line against the common shape of a record, without
+ * allocating objects or strings. It declines every other line, so all errors and warnings come from `recordFromJson`.
+ * It does not parse nested JSON; a key or value that is not a simple string is left to JsonReader. The fields describe
+ * the last line that matched.
  */
 export class UsualRecordLine implements KeyAndValue {
   /** Holds the key and the value, without their escapes. */
@@ -169,7 +170,7 @@ export class UsualRecordLine implements KeyAndValue {
     return this.#skips(LIST_END);
   }
 
-  /** Copies a key or value to `bytes`. Returns its length, -1 for null, or MISTAKE. */
+  /** Copies a key or value to `bytes`. Returns its length, -1 for null, or NO_MATCH. */
   #copyContent(): number {
     const start = this.#filled;
     if (this.#copyString()) return this.#filled - start;
@@ -183,7 +184,7 @@ export class UsualRecordLine implements KeyAndValue {
     return content.length;
   }
 
-  /** Copies a string to `bytes`. Returns false, and stays where it is, unless the string has only the escapes of one letter. */
+  /** Copies a string to `bytes`. Returns false without advancing, unless the string has only single-letter escapes. */
   #copyString(): boolean {
     const source = this.#source;
     const end = this.#end;
@@ -211,7 +212,7 @@ export class UsualRecordLine implements KeyAndValue {
     return false;
   }
 
-  /** Returns -1, and stays where it is, unless digits without a leading zero follow. */
+  /** Returns -1 without advancing, unless digits without a leading zero follow. */
   #wholeNumber(): number {
     const source = this.#source;
     const start = this.#at;
@@ -239,7 +240,7 @@ export class UsualRecordLine implements KeyAndValue {
     return true;
   }
 
-  /** Goes to a position, and past the blanks there. */
+  /** Moves to a position and skips the spaces there. */
   #moveTo(position: number): void {
     let at = position;
     while (at < this.#end && this.#source[at] === BLANK) at++;

@@ -1,4 +1,7 @@
-/** Keeps track of the work that a client has not finished, and of the last answer to it. `inspect/cause.ts` explains a wait with that. */
+/**
+ * Tracks what each pending operation of a client is waiting for, and its last error, so that delays and timeouts can be
+ * explained.
+ */
 import { KafkaError } from '../base/kafka-error.ts';
 import { safeLine } from '../base/text/escape.ts';
 import { isRetriable, PeerError, timeoutError } from '../network/errors.ts';
@@ -6,34 +9,34 @@ import type { KafkaClient } from './client.ts';
 import { obstacleOf } from './connections/obstacles.ts';
 import { partitionName } from './types.ts';
 
-/** The part of the cluster that some work needs. */
+/** The part of the cluster that an operation depends on. */
 export interface WaitSubject {
-  /** The one broker that must answer. */
+  /** The one broker that must respond. */
   readonly node?: number | undefined;
-  /** The brokers that the work has found to be missing. */
+  /** The brokers that the operation has found to be missing. */
   readonly brokers?: readonly number[];
-  /** True when the work waits until `node` has taken up a change. */
+  /** True when the operation waits until `node` has applied a change. */
   readonly awaitsChange?: boolean;
   readonly topic?: string | undefined;
   readonly partition?: number | undefined;
-  /** The topics of work that needs several, of which some may not exist yet. */
+  /** The topics of an operation that needs several, of which some may not exist yet. */
   readonly topics?: readonly string[];
   /** True when records are written. */
   readonly isWrite?: boolean;
-  /** True for work that may take long in a healthy cluster. */
+  /** True for an operation that may take long in a healthy cluster. */
   readonly isLongWork?: boolean;
-  /** The group or the transactional id whose coordinator must answer. */
+  /** The group or the transactional id whose coordinator must respond. */
   readonly coordinated?: { readonly kind: 'group' | 'transactional id'; readonly id: string };
 }
 
-/** Work that waits, or that has waited until it failed. */
+/** The state of an operation that is waiting for the cluster, or that waited until it failed. */
 export class Wait {
   readonly subject: WaitSubject;
-  /** The wall time at which the work began, or last got on. */
+  /** The wall-clock time at which the operation began, or last made progress. */
   readonly sinceMs: number;
-  /** The last error that a broker has answered with. */
+  /** The last error response from a broker. */
   refusal: KafkaError | undefined;
-  /** The last failure of a connection, unless a broker has answered since. */
+  /** The last connection failure, unless a broker has responded since. */
   loss: KafkaError | undefined;
 
   constructor(subject: WaitSubject, sinceMs: number) {
@@ -41,7 +44,6 @@ export class Wait {
     this.sinceMs = sinceMs;
   }
 
-  /** Keeps the failure of an attempt. */
   note(error: unknown): this {
     if (!(error instanceof KafkaError)) return this;
     const inner = ENDS.get(error)?.wait;
@@ -52,11 +54,11 @@ export class Wait {
   #keep(error: KafkaError | undefined): void {
     if (error === undefined) return;
     if (error.errorName !== 'NETWORK_EXCEPTION') [this.refusal, this.loss] = [error, undefined];
-    // The last attempt often has only a moment left, so its silence says less than the answer before it.
+    // The last attempt often has very little time left, so its timeout is less informative than the response before it.
     else if (!(error instanceof PeerError && error.kind === 'silent' && this.refusal !== undefined)) this.loss = error;
   }
 
-  /** The subject for a sentence, such as `orders-0`; undefined when the work is for the whole cluster. */
+  /** The subject for a message, such as `orders-0`; undefined when the operation is for the whole cluster. */
   get subjectText(): string | undefined {
     const { topic, partition, coordinated } = this.subject;
     if (coordinated !== undefined) return safeLine(`the ${coordinated.kind} ${coordinated.id}`);
@@ -64,7 +66,7 @@ export class Wait {
     return safeLine(partition === undefined ? `the topic ${topic}` : partitionName(topic, partition));
   }
 
-  /** The last thing that happened to the work, as a clause. */
+  /** Describes the last error or state of the operation, for use in a message. */
   get lastNews(): string {
     const { refusal, loss, subjectText } = this;
     const about = subjectText === undefined ? '' : ` for ${subjectText}`;
@@ -79,7 +81,6 @@ function clauseOf({ message }: Error): string {
   return safeLine(message.replace(/\.$/, ''));
 }
 
-/** A wait that has failed. */
 export interface EndedWait {
   readonly client: KafkaClient;
   readonly wait: Wait;
@@ -89,7 +90,7 @@ export interface EndedWait {
 
 const ENDS = new WeakMap<Error, EndedWait>();
 
-/** The wait that has ended with this error, or with one of its causes. */
+/** The wait that failed with this error, or with one of its causes. */
 export function endedWaitOf(error: unknown): EndedWait | undefined {
   return error instanceof Error ? (ENDS.get(error) ?? endedWaitOf(error.cause)) : undefined;
 }
@@ -107,13 +108,13 @@ export class Waits {
     this.#client = client;
   }
 
-  /** Adds a function that tells the present wait of some work. Returns the function that removes it. */
+  /** Registers a function that returns the current wait of an operation. Returns the function that removes it. */
   add(source: () => Wait | undefined): () => void {
     this.#sources.add(source);
     return () => this.#sources.delete(source);
   }
 
-  /** Runs work that makes attempts until one succeeds. The work notes its failures in the wait. */
+  /** Tracks an operation that retries. The operation records its failures in the wait. */
   async during<T>(subject: WaitSubject, work: (wait: Wait) => Promise<T>): Promise<T> {
     const wait = new Wait(subject, this.#client.environment.clock.nowMs());
     const end = this.add(() => wait);
@@ -131,23 +132,23 @@ export class Waits {
     const waits = [...this.#sources].flatMap((source) => source() ?? []);
     const longest = longestOf(waits);
     if (longest === undefined || longest.refusal !== undefined) return longest;
-    // Work that waits for a lookup has no answer of its own.
+    // An operation that waits for a lookup has no response of its own.
     const { refusal } = waits.find((it) => it.refusal !== undefined && it.subjectText === longest.subjectText) ?? {};
     return new Wait(longest.subject, longest.sinceMs).note(refusal).note(longest.loss);
   }
 
-  /** Marks an error as the end of a wait, for {@link endedWaitOf}. */
+  /** Associates an error with the wait that it ended, for {@link failedWaitOf}. */
   ended<E>(wait: Wait, error: E): E {
     if (error instanceof Error) ENDS.set(error, { client: this.#client, wait, error });
-    // Kafka's tools print no cause, and a view goes on without the broker.
+    // Warn here, because Kafka's tools print no cause, and read-only commands continue without the broker.
     const obstacle = obstacleOf(this.#client, wait);
     if (obstacle !== undefined) this.#client.environment.guard?.warn(`${obstacle.text}. ${obstacle.hint}`);
     return error;
   }
 
   /**
-   * The error for a wait whose time is over; every timeout of the client is made here. It names the last news of the wait. Only the
-   * client of one of Kafka's tools gets the text of Kafka's clients.
+   * Creates the error for a wait that timed out; every timeout of the client is created here. The message has the
+   * wait's last status. Only the client of one of Kafka's tools gets the message of Kafka's clients.
    */
   timeout(wait: Wait, kafkaText: string, cause?: unknown): KafkaError {
     return this.ended(

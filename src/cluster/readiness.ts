@@ -14,14 +14,15 @@ import { livenessOf } from './processes/liveness.ts';
 
 const START_TIMEOUT_MS = 60_000;
 const POLL_MS = 15;
-/** The proof that a node still runs reads several files. */
+/** Checking that a node is still running reads several files. */
 const END_CHECK_MS = 50;
 const EVENT_POLL_MS = 1;
 
 /**
- * Waits until all the nodes answer and all the brokers are unfenced. Throws ClusterError when a node has ended (with its
+ * Waits until all nodes respond and all brokers are unfenced. Throws ClusterError when a node has exited (with its
  * reason), when `isCancelled` returns true, or after a minute.
- * @param launches the nodes that were started just now, by id; questions would only slow them down before they say that they are ready
+ * @param launches the nodes that were just started, by id; they are not probed before their ready event, which would
+ *   only slow them down
  */
 export async function waitUntilReady(
   cluster: Cluster,
@@ -47,7 +48,7 @@ export async function waitUntilReady(
       nextCheckMs = nowMs + END_CHECK_MS;
     }
     if (isDone) return true;
-    // An answer may take seconds. The loop goes on meanwhile, so that it notices a node that ends.
+    // A probe may take seconds. It is not awaited, so that the loop still detects a node that exits.
     if (starting.length === 0 && nowMs >= nextQuestionMs) {
       nextQuestionMs = Number.POSITIVE_INFINITY;
       void unreadyNodes(cluster, ids).then((found) => {
@@ -111,7 +112,10 @@ export async function waitForMetadata(cluster: Cluster): Promise<void> {
   }
 }
 
-/** The offset of the last metadata record that a node has applied, which is its epoch of features; -1 when it does not answer. */
+/**
+ * The offset of the last metadata record that a node has applied (its finalized features epoch); -1 when it does not
+ * respond.
+ */
 async function metadataOffset(cluster: Cluster, node: NodeSpec): Promise<number> {
   const client = await clientOf(cluster, node);
   const features = await ifAnswered(describeFeatures(client)).finally(() => client.close());
@@ -141,7 +145,7 @@ export async function unreadyNodes(cluster: Cluster, ids: readonly number[]): Pr
   return ids.filter((_, i) => answers[i] === false);
 }
 
-// The cluster id is compared, because a node of another cluster may answer on the port.
+// The cluster id is compared, because a node of another cluster may be listening on the port.
 async function isReady(cluster: Cluster, node: NodeSpec, brokerIds: readonly number[]): Promise<boolean> {
   const client = await clientOf(cluster, node);
   try {

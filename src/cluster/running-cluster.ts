@@ -29,7 +29,7 @@ export interface ClusterTopic {
   readonly configs?: Readonly<Record<string, string>>;
 }
 
-/** The choices of a launch that the cluster's directory does not remember. Most have the names of the start options. */
+/** Launch options that are not persisted in the cluster's directory. Most have the names of the start options. */
 interface LaunchOptions {
   readonly dataDir?: string;
   readonly ephemeral?: boolean;
@@ -79,7 +79,7 @@ export async function launchCluster(
   try {
     cluster = await openOrCreate(dataDir, { port: 0, ...plan, isForTests: true }, environment);
   } catch (error) {
-    // A directory of the user's keeps its files: they were there before.
+    // A user-supplied directory is not deleted: its files were there before.
     if (options.dataDir === undefined) nodeFileSystem.removeDirectory(dataDir);
     throw error;
   }
@@ -205,8 +205,8 @@ class OwnedCluster extends ClusterNodes implements LaunchedCluster {
     else await this.cluster.stop();
   }
 
-  // An exit handler cannot wait. Nodes with kept data notice the end of this process and stop; a frozen one cannot, so it is
-  // killed.
+  // An exit handler cannot wait. Persistent nodes detect the exit of this process and stop; a paused one cannot, so it
+  // is killed.
   #killNow(): void {
     for (const { id } of this.cluster.nodes) {
       const node = this.cluster.process(id);

@@ -17,10 +17,10 @@ import type { NodeState } from './processes/node-process.ts';
 
 /** The wait for an active controller: a quorum takes this long to notice a lost leader and to elect another. */
 const PATIENCE_MS = 5000;
-/** The time that the other brokers get for their answers after the first good one. */
+/** The extra time that the other brokers get to respond after the first successful response. */
 const GRACE_MS = 1000;
 
-/** The problem of a status when the brokers keep the question for the quorum, as they do while they know no leader. */
+/** The status `problem` when DescribeQuorum times out: brokers hold the request while they know no quorum leader. */
 export const NO_ANSWER = 'there was no response in time';
 
 /** A node as `ottla cluster status` shows it. */
@@ -28,9 +28,9 @@ export interface NodeStatus {
   readonly node: NodeSpec;
   readonly state: NodeState;
   readonly pid: number | undefined;
-  /** True when the cluster considers the broker dead; undefined when no broker answered, or the node is no broker. */
+  /** Undefined when no broker responded, or the node is not a broker. */
   readonly isFenced: boolean | undefined;
-  /** Set when the broker has told that one of its disks cannot store records. */
+  /** Set when the broker reports a full or failed log directory. */
   readonly diskTrouble?: 'full' | 'failed' | undefined;
   readonly isActiveController: boolean;
   readonly partitionsLed: number;
@@ -39,6 +39,7 @@ export interface NodeStatus {
   readonly partitionsOutOfSync: number;
   /** The number of metadata records that the node lacks; undefined when the leader does not report it. */
   readonly metadataLag: number | undefined;
+  /** The nodes from which a network partition separates this one. */
   readonly cutOffFrom: readonly number[];
 }
 
@@ -53,9 +54,9 @@ export interface ClusterStatus {
   /** The partitions that have a leader and a replica out of sync, as in Kafka's metric. */
   readonly underReplicated: number;
   readonly withoutLeader: number;
-  /** The reason why some values are unknown; set when no broker that knows an active controller answered. */
+  /** Why some values are unknown; set when no broker that knows an active controller responded. */
   readonly problem: string | undefined;
-  /** Running brokers that did not answer, or that know no active controller or only a former one. */
+  /** Running brokers that did not respond, or that know no active controller or only a former one. */
   readonly unaware: readonly number[];
 }
 
@@ -65,7 +66,7 @@ interface ReplicaCounts {
   outOfSync: number;
 }
 
-/** One broker's answer about the quorum and the unfenced brokers. */
+/** One broker's view of the quorum and the unfenced brokers. */
 interface Answer {
   readonly node: NodeSpec;
   readonly unfenced: ReadonlySet<number> | undefined;
@@ -89,7 +90,10 @@ async function askNode(client: KafkaClient, node: NodeSpec): Promise<Answer> {
   }
 }
 
-/** Asks all nodes at the same time. After the first answer that names an active controller, the others get GRACE_MS more. */
+/**
+ * Queries all nodes in parallel. After the first response that names an active controller, the others get GRACE_MS
+ * more.
+ */
 async function askAll(cluster: Cluster, nodes: readonly NodeSpec[], patienceMs: number): Promise<Answer[]> {
   const answers = nodes.map((node): Answer => ({ node, unfenced: undefined, quorum: undefined, problem: 'no answer' }));
   const clients: KafkaClient[] = [];
@@ -110,7 +114,7 @@ async function askAll(cluster: Cluster, nodes: readonly NodeSpec[], patienceMs: 
   });
   grace?.cancel();
   for (const client of clients) client.close();
-  // A copy, because late answers are still written into the original array.
+  // A copy, because late responses are still written into the original array.
   return [...answers];
 }
 
@@ -120,8 +124,8 @@ function problemOf(error: unknown): string {
 }
 
 /**
- * Sorts the answers with the newest knowledge first. A broker that is cut off knows only the past: no active controller, or the
- * previous one, which may not know yet that it was replaced.
+ * Sorts the most recent view first. An isolated broker has a stale view: no active controller, or the previous one,
+ * which may not know yet that it was replaced.
  */
 function byKnowledge(a: Answer, b: Answer): number {
   return (
@@ -172,8 +176,8 @@ async function askBrokers(cluster: Cluster, alive: readonly NodeSpec[], patience
 }
 
 /**
- * Describes the cluster from its processes and from its brokers' answers. A node that is down causes no error. When no broker
- * knows an active controller, it waits for one up to `patienceMs`, because an election takes time.
+ * Describes the cluster from its processes and its brokers' responses. A node that is down causes no error. When no
+ * broker knows an active controller, waits up to `timeoutMs` for an election.
  */
 export async function clusterStatus(cluster: Cluster, patienceMs = PATIENCE_MS): Promise<ClusterStatus> {
   const alive = cluster.nodes.filter(

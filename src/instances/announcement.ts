@@ -20,7 +20,10 @@ export interface ReadyEvent {
   readonly otherOptions?: readonly string[];
 }
 
-/** All that a start prints, as plain data without passwords. The launcher of `--detach` prints it for the broker. */
+/**
+ * Everything that is printed at startup, as plain data without passwords. With `--detach`, the launcher prints it for
+ * the broker.
+ */
 export interface Announcement {
   readonly ready: ReadyEvent;
   readonly clientAccess?: ClientAccess | undefined;
@@ -28,6 +31,6 @@ export interface Announcement {
   readonly details?: string;
   readonly securityProtocol?: string;
   readonly wrongAddress?: string | undefined;
-  /** The owner of a broker with topics needs no first commands. */
+  /** True omits the getting-started commands. */
   readonly hasTopics?: boolean;
 }

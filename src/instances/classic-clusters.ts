@@ -1,6 +1,7 @@
 /**
- * Classic clusters: a controller that `zookeeper-server-start` runs in ZooKeeper's place, and the brokers that have joined it. Their
- * cluster id has a fixed prefix, so meta.properties alone tells their data directories from those of standalone brokers.
+ * Classic clusters: a controller that `zookeeper-server-start` runs instead of ZooKeeper, and the brokers that have
+ * joined it. Their cluster id has a fixed prefix, so meta.properties alone distinguishes their data directories from
+ * those of standalone brokers.
  */
 import { type Random, randomUuid } from '../base/random.ts';
 import { groupBy } from '../client/admin/by-topic.ts';

@@ -1,4 +1,4 @@
-/** The ready lines of a broker or a cluster that `--user` or `--tls` protects. They never have a password. */
+/** The startup output of a broker or cluster secured with `--user` or `--tls`. It never contains a password. */
 import { setVariableLine, shellWord } from '../base/system/shell-word.ts';
 import type { Access } from '../security/setup/client-settings.ts';
 import { CLIENT_MECHANISM, clientFilesIn } from '../security/setup/client-settings.ts';
@@ -11,7 +11,7 @@ export interface ClientAccess extends Access {
   readonly acls: boolean;
 }
 
-/** One line about the protection. */
+/** A one-line summary of the security settings. */
 export function protectionText({ users, tls, acls, caFile }: ClientAccess): string {
   const names = users.map(({ name }, i) => (acls && i === 0 ? `${name} (super user)` : name));
   return [

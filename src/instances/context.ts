@@ -8,7 +8,7 @@ import type { StartFlags, StartOptions } from '../node/options/table.ts';
 import { clusterCommand } from './cluster-command.ts';
 import { readRecords, recordedSpelling } from './instance-records.ts';
 import { checkNotReserved } from './ports.ts';
-/** What the lifecycle needs of its caller. It prints nothing and asks nothing by itself. */
+/** The dependencies of the instance lifecycle code, which never prints or prompts by itself. */
 export interface LifecycleContext {
   readonly env: NodeJS.ProcessEnv;
   readonly cwd: string;

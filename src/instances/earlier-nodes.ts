@@ -50,7 +50,7 @@ export function earlierNodes(
   });
 }
 
-/** The fields of a node's entry, as far as the description of its cluster has them; undefined for a single broker. */
+/** The fields of a node's entry that its cluster.json provides; undefined for a single broker. */
 export function fieldsFromCluster({ dataDir }: EarlierNode) {
   const directory = dirname(dirname(dataDir));
   return attempt(() => {
@@ -69,7 +69,10 @@ export function fieldsFromCluster({ dataDir }: EarlierNode) {
   });
 }
 
-/** The fields of a single broker's entry. Nothing on the disk tells its address, so it gets no role: it can only be listed and stopped. */
+/**
+ * The fields of a single broker's entry. Its address is not on disk, so it gets no role: it can only be listed and
+ * stopped.
+ */
 export function fieldsFromDataDir({ dataDir }: EarlierNode) {
   const text = attempt(() => readFileSync(join(dataDir, 'meta.properties'), 'latin1')) ?? '';
   const [, clusterId] = /^cluster\.id=(\S+)/m.exec(text) ?? [];

@@ -3,7 +3,7 @@ import { safeLine } from '../base/text/escape.ts';
 interface Details {
   /** The next step, in complete sentences. */
   readonly hint?: string | undefined;
-  /** `refused` when nothing has changed. */
+  /** `refused` when the call was rejected before it changed anything. */
   readonly outcome?: 'refused';
   readonly exitCode?: number;
 }

@@ -46,8 +46,8 @@ export function checkNewName(
 }
 
 /**
- * A name and a directory belong together while the data exists. Only a name that ottla has made up, such as `shop-3f2a`, gives way to
- * one of the user's. Throws InstanceError.
+ * A name is bound to its directory while the data exists. Only a generated name, such as `shop-3f2a`, can be replaced
+ * by a user-chosen one. Throws InstanceError.
  * @param directory a real path; undefined for a temporary directory
  */
 export function checkDirectory(

@@ -69,7 +69,7 @@ function readRecord(file: string): InstanceRecord | undefined {
 const jsonFiles = (env: NodeJS.ProcessEnv): string[] =>
   entriesOf(defaultDirectory('instances', env)).filter((file) => file.endsWith('.json'));
 
-/** The files of the records that are cut off or otherwise unreadable. */
+/** The record files that are truncated or otherwise unreadable. */
 export function damagedRecords(env: NodeJS.ProcessEnv): string[] {
   return jsonFiles(env).filter((file) => readRecord(file) === undefined && existsSync(file));
 }
@@ -79,14 +79,14 @@ export function recordPath(directory: string, env: NodeJS.ProcessEnv): string | 
   return parent && join(parent, `${digestOf(directory).slice(0, 16)}.json`);
 }
 
-/** Every record with its file. 0.5.0 wrote one for each spelling of a directory; the one of the last start comes first. */
+/** Every record with its file, most recently started first. 0.5.0 wrote one for each path to the same directory. */
 function recordFiles(env: NodeJS.ProcessEnv): { file: string; record: InstanceRecord }[] {
   return jsonFiles(env)
     .flatMap((file) => [readRecord(file) ?? []].flat().map((record) => ({ file, record })))
     .sort((a, b) => (b.record.node?.startedAtMs ?? 0) - (a.record.node?.startedAtMs ?? 0));
 }
 
-/** The cluster id in meta.properties; undefined when that file is missing or cut off. */
+/** The cluster id in meta.properties; undefined when that file is missing or truncated. */
 export function clusterIdIn(dataDir: string): string | undefined {
   const meta = metaPropertiesIn(dataDir);
   // A broker that used ZooKeeper may have written no id.
@@ -127,8 +127,8 @@ function inodeOf(directory: string): string | undefined {
 }
 
 /**
- * The real path of a directory, in the spelling of its record. A bind mount gives a directory a second real path, and so does a
- * disk that ignores letter case on Linux.
+ * The real path of a directory, as its record has it. A bind mount gives a directory a second real path, and so does a
+ * case-insensitive file system on Linux.
  */
 export function recordedSpelling(path: string, records: readonly InstanceRecord[]): string {
   const real = realDirectory(path);

@@ -30,7 +30,7 @@ export interface LocalInstance {
 }
 
 export interface InstanceNode extends Pick<LocalInstance, 'clusterId' | 'isMissing' | 'commandConfig' | 'url'> {
-  /** Undefined when no file tells it. */
+  /** Undefined when no file records it. */
   readonly id: number | undefined;
   /** Its own instance name, or its service in a compose project. */
   readonly name: string | undefined;
@@ -42,11 +42,14 @@ export interface InstanceNode extends Pick<LocalInstance, 'clusterId' | 'isMissi
   /** The address for `commandConfig`, when that is another one. */
   readonly internalAddress?: string | undefined;
   readonly ports: readonly number[];
-  /** The key of its record: the real path of its first data directory, or of its cluster's. Releases before 0.3.0 may tell none. */
+  /**
+   * The key of its record: the real path of its first data directory, or of its cluster's. May be empty for releases
+   * before 0.3.0.
+   */
   readonly directory: string;
   readonly dataDirs: readonly string[];
   readonly logPath: string | undefined;
-  /** The entry of its process. A node with its own options also has that of its last process. */
+  /** The registry entry of its process. A stopped node with its own options keeps that of its last process. */
   readonly entry: RunningNode | undefined;
   /** The start options of a node that has its own. */
   readonly lastStart?: LastStart | undefined;
@@ -58,6 +61,7 @@ export interface InstanceNode extends Pick<LocalInstance, 'clusterId' | 'isMissi
 export interface ClusterOptions {
   /** Undefined when both are lost. */
   readonly spec?: ClusterSpec | undefined;
+  /** Metadata about the compose project, such as its service names. */
   readonly composeNotes?: JsonObject | undefined;
   readonly allowControl?: boolean | undefined;
 }

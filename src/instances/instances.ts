@@ -21,7 +21,7 @@ import { clusterNodesIn, nodeIn } from './nodes.ts';
 import { profileNames } from './profile-directory.ts';
 import { clusterDirectoryOf, type RunningNode, startedNodes, stillRuns } from './running-nodes.ts';
 
-/** Directories with these names are told apart by the directory above them. */
+/** Generic directory names. The instance is named after the parent directory instead. */
 const COMMON_DIRECTORY = /^(?:\..*|data|kafka|ottla|broker|cluster|logs|(?:kafka|ottla)[-_](?:data|logs))$/i;
 
 function asName(text: string): string {
@@ -82,7 +82,7 @@ function brokers(
       // A broker writes its record before it is ready, and its entry afterwards.
       const isRunning = node !== undefined && stillRuns(node);
       if (node === undefined || (node.isEphemeral && !isRunning)) return [];
-      // A link on the way to the directory may lead elsewhere by now.
+      // A symlink in the path may point elsewhere by now.
       const isMoved = recordedSpelling(node.dataDir ?? '', records) !== directory;
       return nodeIn(directory, isMoved ? { ...node, dataDirs: [directory] } : node, isRunning, record);
     }),
@@ -148,7 +148,7 @@ function clusters(
 }
 
 /**
- * Lists them by name. It reads only a few small files for each, and never throws. The brokers of tests are not among them.
+ * Lists the instances by name, except the brokers of tests. Reads only a few small files for each, and never throws.
  * @param newClusters the directories of clusters that may have no record yet
  */
 export function localInstances(env: NodeJS.ProcessEnv, newClusters: readonly string[] = []): LocalInstance[] {

@@ -1,4 +1,7 @@
-/** Compares the addresses in `zookeeper.connect` and in the quorum's properties, which have many spellings for this machine. */
+/**
+ * Compares the addresses in `zookeeper.connect` and in the quorum's properties, which can name the local host in many
+ * ways.
+ */
 import type { Clock } from '../base/clock.ts';
 import { within } from '../base/waiting/deadline.ts';
 import { resolveHost } from '../client/connections/bootstrap.ts';
@@ -20,7 +23,7 @@ export function addressOf(text: string, defaultPort = 0): Address {
   return { host: (bracketed ?? host).toLowerCase(), port: Number(port) };
 }
 
-/** True when a name leads to this machine. A lookup that takes too long counts as failed. */
+/** A DNS lookup that times out counts as failed. */
 export async function resolvesToThisMachine(name: string, clock: Clock): Promise<boolean> {
   const addresses = await within(
     clock,
@@ -34,7 +37,7 @@ export function hostAndPort(host: string, port: number | string): string {
   return `${host.includes(':') ? `[${host}]` : host}:${port}`;
 }
 
-/** One spelling for each address. */
+/** The canonical form of an address. */
 export function keyOf({ host, port }: Address): string {
   return hostAndPort(isThisMachine(host) ? 'localhost' : host, port);
 }

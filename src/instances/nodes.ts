@@ -54,7 +54,7 @@ export function nodeIn(path: string, entry?: RunningNode, isRunning = false, rec
   };
 }
 
-/** The options in a cluster's files. The record stands in for a file that is missing or cut off. */
+/** The options in a cluster's files. Falls back to the record for a file that is missing or truncated. */
 function optionsIn(layout: ClusterLayout, record: InstanceRecord | undefined): ClusterOptions {
   const spec = attempt(() => layout.readSpec()) ?? record?.clusterOptions?.spec;
   const copy = spec?.clusterId === record?.clusterOptions?.spec?.clusterId ? record?.clusterOptions : undefined;

@@ -1,4 +1,4 @@
-/** The ports of local nodes. Every start names their holder in the same way. */
+/** Port conflicts between local nodes. Every start command reports the owner of a port in the same way. */
 import { safeLine } from '../base/text/escape.ts';
 import { PortError } from '../cluster/layout.ts';
 import { isZooKeeperNode } from './classic-clusters.ts';
@@ -17,8 +17,9 @@ function describe({ cluster, name, pid, directory, isMissing }: InstanceNode): s
 }
 
 /**
- * Names the local instance that listens on a port, and its stop command; undefined when the port is another program's.
- * @param alternative the other advice, which continues "or"
+ * An error that names the local instance that listens on a port, and its stop command; undefined for an unrelated
+ * process.
+ * @param alternative a second hint, appended after "or"
  */
 export function heldPortError(
   port: number,
@@ -36,7 +37,10 @@ export function heldPortError(
   return new InstanceError('PORT_IN_USE', `port ${port} is in use by ${holder}`, { hint });
 }
 
-/** Throws an error again, and adds the holder to a PortError. A node keeps its port while other nodes of its cluster run. */
+/**
+ * Rethrows an error, and adds the port's owner to a PortError. A node keeps its port while other nodes of its cluster
+ * run.
+ */
 export function throwWithHolder(error: unknown, hasFixedPorts: boolean, env: NodeJS.ProcessEnv): never {
   if (!(error instanceof PortError)) throw error;
   const { port, message, remedy } = error;
@@ -63,8 +67,10 @@ function reservingNodes(env: NodeJS.ProcessEnv): { instance: LocalInstance; node
 }
 
 /**
- * Throws InstanceError for the port of a stopped node whose cluster runs. That cluster's clients would write to the wrong broker.
- * @param own the real directory of what starts. A node that joins a cluster has its id, and may replace one of its nodes.
+ * Throws InstanceError for the port of a stopped node whose cluster is running. That cluster's clients would write to
+ * the wrong broker.
+ * @param claimant the real directory of the starting instance. A node that joins a cluster has its id, and may replace
+ *   one of its nodes.
  */
 export function checkNotReserved(
   ports: readonly number[],

@@ -19,14 +19,17 @@ export function rememberedProfilePath(directory: string): string {
   return join(directory, 'current');
 }
 
-/** The name of that profile. Throws TextError when it cannot be read, because the command would else use another Kafka. */
+/**
+ * The name of that profile. Throws TextError when it cannot be read, because the command would otherwise use another
+ * cluster.
+ */
 export function rememberedProfile(env: NodeJS.ProcessEnv): string | undefined {
   const directory = profileDirectory(env);
   const path = directory && rememberedProfilePath(directory);
   return path && existsSync(path) ? readTextFile(path).trim() || undefined : undefined;
 }
 
-/** The profile or instance of OTTLA_PROFILE, else the remembered one. Throws TextError. */
+/** The profile or instance of OTTLA_PROFILE, else the saved one. Throws TextError. */
 export function selectedProfile(env: NodeJS.ProcessEnv): string | undefined {
   return env['OTTLA_PROFILE'] || rememberedProfile(env);
 }

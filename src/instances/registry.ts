@@ -1,4 +1,4 @@
-/** Keeps the records of `instance-records.ts` in step with the brokers and clusters that exist. */
+/** Keeps the instance records in sync with the brokers and clusters that exist. */
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { systemClock } from '../base/clock.ts';
@@ -53,7 +53,7 @@ export function forget({ name, directory, node }: InstanceRecord, env: NodeJS.Pr
     if (isOwnLog(path, env) && !used.includes(path)) removeLog(path);
 }
 
-/** Frees a name of the records whose data is missing. */
+/** Removes the records with this name whose data is missing, so that the name can be reused. */
 export function forgetMissing(name: string, env: NodeJS.ProcessEnv): void {
   for (const record of readRecords(env))
     if (record.name === name && !hasData(record)) attempt(() => forget(record, env));
@@ -79,7 +79,10 @@ function hasEntry({ scope, pid }: RunningNode, env: NodeJS.ProcessEnv): boolean 
   return scope !== undefined && existsSync(join(defaultDirectory('run', env) ?? '', scope, `${pid}.json`));
 }
 
-/** Forgets the ephemeral brokers that were killed. All other instances stay until they are purged. Never throws. */
+/**
+ * Removes the records of ephemeral brokers that were killed. All other instances stay until they are purged. Never
+ * throws.
+ */
 export function forgetEphemeral(env: NodeJS.ProcessEnv): void {
   removeAbandonedScopes(env, systemClock.nowMs());
   const ephemeral = readRecords(env).filter(({ node }) => node?.isEphemeral);
@@ -90,7 +93,10 @@ export function forgetEphemeral(env: NodeJS.ProcessEnv): void {
   for (const record of ephemeral) if (record.node && !runs(record.node)) attempt(() => forget(record, env));
 }
 
-/** The variables of a running node of an earlier release, which did not record them. Only Linux tells them. */
+/**
+ * The environment variables of a running node of an earlier release, which did not record them. Only available on
+ * Linux.
+ */
 function variablesOf(nodes: readonly InstanceNode[]): Record<string, string> | undefined {
   const env = nodes.map(({ pid }) => pid && environmentOf(pid)).find(Boolean);
   return env ? brokerVariablesIn(env) : undefined;
@@ -108,13 +114,15 @@ function syncBroker(node: InstanceNode, record: InstanceRecord | undefined, env:
   return writeRecord({ ...record, start: { ...lastStart, environment } }, env);
 }
 
-/** True for a JSON file that is missing, zeroed or cut off. A user's edit with a syntax error must not be overwritten. */
+/**
+ * True for a JSON file that is missing, zeroed or truncated. A user's edit with a syntax error must not be overwritten.
+ */
 function isLost(file: string): boolean {
   const text = attempt(() => readTextFile(file)) ?? '';
   return parseObject(text) === undefined && !/\n\}\s*$/.test(text);
 }
 
-/** Copies the options of a cluster to its record, and back to a file that is missing or cut off. */
+/** Copies the options of a cluster to its record, and back to a file that is missing or truncated. */
 function syncCluster(
   instance: LocalInstance,
   cluster: LocalCluster,

@@ -50,7 +50,7 @@ export interface RunningNode extends ProcessIdentity {
   readonly startedAtMs: number;
   /** The node's first data directory. */
   readonly dataDir?: string;
-  /** The place of the client.properties that ottla writes for `--user` and `--tls`. The file may be missing. */
+  /** The path of the client.properties that ottla writes for `--user` and `--tls`. The file may be missing. */
   readonly commandConfig?: string | undefined;
   /** The address that this file is for, when it is not `bootstrapServers`: a compose project has a listener for ottla alone. */
   readonly internalAddress?: string | undefined;
@@ -111,7 +111,7 @@ export function isNodeEntry(entry: Partial<RunningNode> | null | undefined): ent
 function objectsIn<T>(directory: string | undefined): [path: string, content: Partial<T>][] {
   if (directory === undefined) return [];
   const names = (attempt(() => readdirSync(directory)) ?? []).filter((name) => name.endsWith('.json'));
-  // A file may have been removed just now, or cut off by a full disk.
+  // A file may have just been removed, or truncated by a full disk.
   const read = (path: string): Partial<T> => attempt(() => JSON.parse(readFileSync(path, 'utf8'))) ?? {};
   return names.slice(0, MAX_FILES).map((name) => [join(directory, name), read(join(directory, name))]);
 }
@@ -137,7 +137,7 @@ function isVisible({ scope = processScope(), network }: RunningNode): boolean {
   return scope === processScope() && network === networkNamespace();
 }
 
-/** Tells whether a node runs; undefined when that can neither be proven nor ruled out. */
+/** Whether a node is running; undefined when that cannot be determined. */
 function isRunning(node: RunningNode, env: NodeJS.ProcessEnv): boolean | undefined {
   // Outside Linux, another host name means a renamed machine, or one that shares the home directory.
   if (node.network === '' && (node.host ?? hostname()) !== hostname())
@@ -154,15 +154,18 @@ function isRunning(node: RunningNode, env: NodeJS.ProcessEnv): boolean | undefin
 }
 
 /**
- * True when the process of a running node may get a signal. An entry may be older than the last boot, after which both the id and
- * the start in ticks can occur again. So the command line must fit too, where the system tells it.
+ * True when it is safe to signal the process of a running node. An entry may predate the last boot, after which both
+ * the pid and the start time in ticks can recur. So the command line must match too, where the OS exposes it.
  */
 export function isBrokerProcess(node: RunningNode): boolean {
   const found = findProcess(node);
   return found !== undefined && / serve(?: |$)|server-start/.test(found.commandLine ?? ' serve');
 }
 
-/** True when the node in an instance's record is proven to run. A record outlasts its process, and may be of another machine. */
+/**
+ * True when the node in an instance's record is verified to be running. A record outlives its process, and may be from
+ * another machine.
+ */
 export function stillRuns(node: RunningNode): boolean {
   return isVisible(node) && isIdInUse(node.pid) && holdsLock(node.pid, join(node.dataDir ?? '', '.lock'));
 }
@@ -212,7 +215,7 @@ function entryOfEarlier(node: EarlierNode): RunningNode | [] {
     : { ...node, ...fields, startedAtMs: 0, scope: processScope(), network: networkNamespace() };
 }
 
-/** The nodes of this data home that are proven to run on this machine. The entries of ended ones are removed. Never throws. */
+/** The nodes of this data home that are verified to be running on this machine. Removes stale entries. Never throws. */
 export function startedNodes(env: NodeJS.ProcessEnv): RunningNode[] {
   const nodes: RunningNode[] = [];
   const isNew = (node: RunningNode): boolean =>
@@ -274,7 +277,7 @@ export function registerNode(env: NodeJS.ProcessEnv, node: NodeFields): () => vo
     attempt(() => writeRuntimeState(env, (directory) => writeEntry(directory, entry))),
     attempt(() => (isPrivateDirectory(temporary) ? writeEntry(temporary, entry) : undefined)),
   ];
-  // Only the ids are checked here, because a proof may need another program, and that would slow the start down.
+  // Only the pids are checked here, because full verification may spawn a process and slow down startup.
   for (const [path, { pid, host = entry.host }] of visibleEntries(env))
     if (host === entry.host && !isIdInUse(pid)) attempt(() => rmSync(path, { force: true }));
   return () => {

@@ -1,4 +1,4 @@
-/** Marks a cluster on this machine that is loading the seed of its start. Its brokers answer already, but it is not ready. */
+/** Marks a local cluster that is loading its startup seed. Its brokers already respond, but it is not ready. */
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -26,14 +26,14 @@ const MAX_RESPONSE_BYTES = 256 * 1024 * 1024;
 export type Body<F extends Fields> = InputFields<F> | ((version: number) => InputFields<F>);
 
 export interface SendOptions extends VersionBounds {
-  /** The time limit for the response. After it the connection is closed, as in Kafka's clients. */
+  /** The request timeout. After it the connection is closed, as in Kafka's clients. */
   readonly timeoutMs: number;
 }
 
 /** Returns the error for a request that must not be sent. */
 export type RequestGate = (apiName: string, version: number, body: object) => KafkaError | undefined;
 
-/** Examines a node by its first response. */
+/** Verifies a node by its first response. */
 export interface PeerCheck {
   /** Sees each request until then, and may send its own before it. Returns true when the request must wait for that response. */
   holds(apiName: string, version: number, body: object): boolean;
@@ -71,7 +71,7 @@ export interface ConnectionOptions {
   /** Opens the stream and passes its bytes to `receive`. The connection then owns the stream. */
   readonly open: (receive: (chunk: Buffer) => void) => Duplex;
   readonly maxResponseBytes?: number;
-  /** Allocates memory for responses that arrive in several pieces; see {@link FrameSplitter}. */
+  /** Allocates memory for responses that span several chunks; see {@link FrameSplitter}. */
   readonly allocate?: (sizeBytes: number) => Buffer;
   /** True to give every response its memory from `allocate`. */
   readonly copiesAll?: boolean;
@@ -85,7 +85,7 @@ export class Connection {
   /** The node at the other end. A bootstrap connection gets the real node when it is known. */
   node: Node;
   readonly clientId: string;
-  /** The API versions of the node; empty until it has answered ApiVersions. */
+  /** The API versions of the node; empty until its ApiVersions response. */
   versions: NodeVersions = NO_VERSIONS;
   /** True after the first response that follows the handshake. */
   hasServed = false;
@@ -96,7 +96,7 @@ export class Connection {
   /** Sees each decoded response, with the body of its request or the function that has made that. */
   onResponse: ((apiName: string, request: object, response: object) => void) | undefined;
   onThrottle: ((apiName: string, throttleTimeMs: number) => void) | undefined;
-  /** A request does not outlast its timeout for a longer pause than this. */
+  /** A longer throttle time than this does not extend a request's timeout. */
   maxThrottleMs = Number.POSITIVE_INFINITY;
   /** Sees each request before it is encoded. */
   gate: RequestGate | undefined;
@@ -112,13 +112,13 @@ export class Connection {
   #usedMs = 0;
   #closedBy: KafkaError | undefined;
   #closeController: AbortController | undefined;
-  /** Set when the SASL session has an end. */
+  /** Set when the SASL session has a limited lifetime. */
   #renewal: { readonly fromMs: number; readonly logIn: () => Promise<void> } | undefined;
   /** Set while the connection reauthenticates. */
   #held: HeldRequest[] | undefined;
   /** Set while requests wait for {@link peerCheck}. */
   #unchecked: HeldRequest[] | undefined;
-  /** The monotonic time at which the last pause for a quota ends. */
+  /** The monotonic time at which the last throttle ends. */
   #throttledUntilMs = Number.NEGATIVE_INFINITY;
   /** Set while the stream holds new requests back. */
   #throttleTimer: Timer | undefined;
@@ -143,7 +143,6 @@ export class Connection {
     return this.#inFlight.length - this.#firstInFlight + (this.#held?.length ?? 0) + (this.#unchecked?.length ?? 0);
   }
 
-  /** The time for which the connection has had no work. */
   get idleMs(): number {
     return this.inFlightCount > 0 ? 0 : this.#environment.clock.monotonicMs() - this.#usedMs;
   }
@@ -160,7 +159,7 @@ export class Connection {
     this.#renewal = { fromMs, logIn };
   }
 
-  /** The rest of the pause that the node has asked for because of a quota; 0 when there is none. */
+  /** The remaining throttle time; 0 when the client is not throttled. */
   get throttleDelayMs(): number {
     return Math.max(0, this.#throttledUntilMs - this.#environment.clock.monotonicMs());
   }
@@ -240,7 +239,7 @@ export class Connection {
     return this.#environment.softwareName;
   }
 
-  // The node reads no request during the pause that a response names (KIP-219).
+  // The node mutes the connection for the throttle time of a response (KIP-219).
   #throttle(apiName: string, response: object): void {
     const throttleTimeMs = 'throttleTimeMs' in response ? response.throttleTimeMs : 0;
     if (typeof throttleTimeMs !== 'number' || throttleTimeMs <= 0 || !this.isOpen) return;
@@ -403,7 +402,7 @@ export class Connection {
   }
 
   #timeOut(inFlight: InFlight, timeoutMs: number): void {
-    // The time of a request begins when a pause for a quota is over.
+    // The request timeout starts when throttling ends.
     const { clock } = this.#environment;
     const leftMs = this.#throttledUntilMs + timeoutMs - clock.monotonicMs();
     if (leftMs > 0 && this.throttleDelayMs <= this.maxThrottleMs) {
@@ -439,7 +438,7 @@ export class Connection {
   }
 }
 
-/** The error when a node does not answer in time. */
+/** The error when a node does not respond in time. */
 export function silentPeer(node: Node): PeerError {
   return new PeerError(node, 'accepts connections but does not answer in time', 'silent');
 }

@@ -8,12 +8,15 @@ import { TRY_ALL_ADDRESSES } from './addresses.ts';
  */
 export type Connector = (host: string, port: number, receive?: (chunk: Buffer) => void) => Duplex;
 
-/** Load balancers forget a connection after a few idle minutes, and the system's first probe comes only after two hours. */
+/**
+ * Load balancers drop a connection after a few idle minutes, and the OS sends its first keepalive probe only after two
+ * hours.
+ */
 export const KEEP_ALIVE = { keepAlive: true, keepAliveInitialDelay: 30_000 } as const;
 
 const RECEIVE_BYTES = 256 * 1024;
 
-/** The option of a socket with which all its bytes arrive in the same memory. */
+/** The socket option with which all reads use the same buffer. */
 export function readingInto(receive: (chunk: Buffer) => void): { onread: OnReadOpts } {
   const buffer = Buffer.allocUnsafeSlow(RECEIVE_BYTES);
   const callback = (sizeBytes: number): boolean => {

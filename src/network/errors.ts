@@ -3,7 +3,10 @@ import { ErrorCode, type ErrorName, errorInfo, errorNameOf } from '../protocol/e
 
 export type { ErrorName };
 
-/** Tells apart failures that have the same error name in Kafka. Code asks for it with {@link hasReason}, and never reads the message. */
+/**
+ * Distinguishes failures that have the same error name in Kafka. Code checks it with {@link hasReason}, and never
+ * parses the message.
+ */
 export type FailureReason =
   // The port has another protocol than the client's settings.
   | 'speaks-http'
@@ -13,19 +16,19 @@ export type FailureReason =
   | 'takes-no-login'
   // A request for brokers has reached the listener of a controller.
   | 'controller-listener'
-  // The connection ended in the TLS handshake: before, or after, the peer had answered with TLS.
+  // The connection closed during the TLS handshake: before, or after, the peer responded with TLS.
   | 'lost-before-tls'
   | 'lost-in-tls'
   | 'server-certificate-untrusted'
   | 'server-certificate-of-other-host'
-  // The broker has sent a TLS alert about the client's certificate, or only hangs up after it.
+  // The broker sent a TLS alert about the client's certificate, or just disconnected after receiving it.
   | 'client-certificate-refused'
   | 'client-certificate-suspected'
   // The address of a broker leads to another broker.
   | 'other-broker'
   // The address leads to a broker of another cluster.
   | 'other-cluster'
-  // The bootstrap address answers, and none of the advertised addresses does.
+  // The bootstrap address responds, and none of the advertised addresses does.
   | 'advertised-unreachable'
   // Each bootstrap address has refused the first connection.
   | 'no-broker'
@@ -33,7 +36,7 @@ export type FailureReason =
   | 'token-refused'
   | 'no-broker-to-list'
   | 'coordinator-lookup-denied'
-  // The message names only the partitions without a leader. The cause of the wait says that, and why.
+  // The message only lists the leaderless partitions. The diagnosis of the wait also says why.
   | 'no-leader'
   // The client itself has rejected a change.
   | 'read-only'
@@ -109,10 +112,10 @@ export function closedError(): ClientError {
 
 /**
  * The error when a peer does not behave like a Kafka broker. Clients retry for a while, because a proxy may do this
- * until its broker is ready. They do not retry after a wrong answer, because the peer speaks another protocol.
+ * until its broker is ready. They do not retry after an invalid response, because the peer speaks another protocol.
  */
 export class PeerError extends ClientError {
-  /** The peer closed the connection or is unreachable, does not answer in time, or speaks another protocol. */
+  /** The peer closed the connection or is unreachable, does not respond in time, or speaks another protocol. */
   readonly kind: 'gone' | 'silent' | 'wrong answer';
   /** `host:port`; the message starts with it. */
   readonly address: string;
@@ -132,7 +135,7 @@ export class TlsError extends ClientError {
   }
 }
 
-/** The error when a call exceeds its time limit; `message` is Kafka's text. */
+/** The error when a call times out; `message` is Kafka's text. */
 export function timeoutError(message: string, cause?: unknown): KafkaError {
   return new KafkaError('REQUEST_TIMED_OUT', message, { cause });
 }
@@ -167,7 +170,7 @@ export function notServedByControllers(): KafkaError {
   return namedError('UNSUPPORTED_ENDPOINT_TYPE', text);
 }
 
-/** Makes an error final, so that no call retries. NOT_CONTROLLER stays retriable. */
+/** Marks an error as non-retriable. NOT_CONTROLLER stays retriable. */
 export function finalError(error: KafkaError): KafkaError {
   if (!isRetriable(error) || error.errorName === 'NOT_CONTROLLER' || !isErrorName(error.errorName)) return error;
   const reason = error instanceof ClientError ? error.reason : undefined;

@@ -1,7 +1,7 @@
 import { type Uuid, ZERO_UUID } from '../base/uuid.ts';
 import type { FetchRequestInput } from '../protocol/messages/01-fetch.ts';
 
-/** The position from which a partition is fetched; a fetch session remembers it (KIP-227). */
+/** The position from which a partition is fetched; a fetch session caches it (KIP-227). */
 export interface FetchPosition {
   readonly fetchOffset: number;
   readonly logStartOffset: number;
@@ -34,8 +34,8 @@ const INITIAL_EPOCH = 0;
 const MAX_EPOCH = 0x7fffffff;
 
 /**
- * The fetching side of a fetch session (KIP-227). The first request names all partitions. Later requests name only
- * partitions that are new, have a new position, or must be forgotten. A leader that has no room for a session gets full
+ * The client side of a fetch session (KIP-227). The first request names all partitions. Later requests name only
+ * partitions that are new, have a new position, or must be forgotten. A leader whose session cache is full gets full
  * requests.
  */
 export class FetchSession<T extends FetchTarget> {

@@ -117,7 +117,7 @@ export function reusingAllocator(): (sizeBytes: number) => Buffer {
   };
 }
 
-/** Detects HTTP and TLS, which answer when the client uses a wrong port; undefined for other protocols. */
+/** Detects an HTTP or TLS response, which a client gets on a wrong port; undefined for other protocols. */
 export function otherProtocol(answer: Buffer): 'speaks-http' | 'speaks-tls' | undefined {
   if (answer.toString('latin1', 0, 5) === 'HTTP/') return 'speaks-http';
   // A TLS server sends an alert when the first message is not TLS.

@@ -25,7 +25,7 @@ export const FIRST_VERSION_WITH_NODE_ID = 5;
 /**
  * Requests the API versions of a node and stores them in the connection. It starts with the newest ApiVersions version
  * and falls back to an older one that the node supports, as Kafka's clients do (KIP-511). `done` gets an error when the
- * node does not answer correctly.
+ * node does not respond correctly.
  * @param clusterId with it, a broker that is not this node of this cluster rejects the connection (KIP-1242)
  */
 export function negotiateVersions(

@@ -14,7 +14,7 @@ export interface NodeAddress {
   readonly port: number;
 }
 
-/** The protection of the connections to one listener of other nodes. */
+/** The security settings of the connections to one listener of other nodes. */
 export interface NodeRoute {
   /** Adds TLS to the streams of a connector. */
   readonly withTls?: (connector: Connector) => Connector;
@@ -43,7 +43,8 @@ interface OpenStream {
 }
 
 /**
- * All connections from this node to other nodes: for the quorum, the active controller and replica fetchers. They are in one place so that a node can be cut off from others, as by a broken network.
+ * All connections from this node to other nodes: for the quorum, the active controller and replica fetchers. They are
+ * managed together so that a network partition can be simulated.
  */
 export class NodeNetwork {
   readonly #options: NodeNetworkOptions;
@@ -58,7 +59,7 @@ export class NodeNetwork {
     this.#options = options;
   }
 
-  /** Connects to any node. The stream fails when this node is cut off from the other one, or closed. */
+  /** Connects to any node. The stream fails when this node is partitioned from the other one, or closed. */
   readonly connector: Connector = (host, port, receive) => {
     if (this.#isClosed) return failedStream('this node is closed');
     if (this.#isCutOff(host, port)) return failedStream('the network is cut');
@@ -79,7 +80,7 @@ export class NodeNetwork {
     return this.#link(this.brokerRoute, { clientId, destination, reusesMemory });
   }
 
-  /** The protection of this node's connections to brokers. */
+  /** The security settings of this node's connections to brokers. */
   get brokerRoute(): NodeRoute {
     return this.#options.routes?.broker ?? {};
   }
@@ -118,8 +119,8 @@ export class NodeNetwork {
   }
 
   /**
-   * Drops all traffic to these nodes, as a broken network does: open connections close, new ones fail. The new list
-   * replaces the old one. Traffic from these nodes to this node is not affected.
+   * Simulates a network partition from these nodes: open connections close, new ones fail. The new list replaces the
+   * old one. Traffic from these nodes to this node is not affected.
    */
   cutOffFrom(nodeIds: readonly number[]): void {
     this.#cutOff = new Set(nodeIds);
@@ -144,7 +145,7 @@ export class NodeNetwork {
   }
 }
 
-// The stream fails on the next turn of the event loop, so that the caller can add its listeners first.
+// The stream fails asynchronously, so that the caller can add its listeners first.
 function failedStream(why: string): Duplex {
   const stream = new Duplex({ read() {}, write: (_chunk, _encoding, done) => done() });
   stream.destroy(new Error(why));

@@ -26,7 +26,7 @@ export class NodeVersions {
   /** The version ranges by API key, in the order of the response. */
   readonly apiVersions: ReadonlyMap<number, ApiVersionRange>;
   readonly response: ApiVersionsResponse;
-  /** The version of ApiVersions that the node has answered. */
+  /** The version of the ApiVersions request that the node accepted. */
   readonly askedVersion: number;
 
   constructor(response: ApiVersionsResponse, askedVersion = 0) {
@@ -63,7 +63,7 @@ export class NodeVersions {
   }
 }
 
-/** The versions of a node that has not answered ApiVersions yet. */
+/** The versions of a node before its ApiVersions response. */
 export const NO_VERSIONS = new NodeVersions({
   errorCode: 0,
   apiKeys: [],

@@ -16,7 +16,7 @@ export function stallsOnBufferedRequests({ apiVersions }: NodeVersions): boolean
   return (apiVersions.get(ApiKey.Fetch)?.maxVersion ?? FIXED_FETCH_VERSION) < FIXED_FETCH_VERSION;
 }
 
-/** Writes each request when all earlier ones are answered, or after a gap, whichever comes first. */
+/** Writes each request when all earlier ones have a response, or after a gap, whichever comes first. */
 export class Pacer {
   readonly #clock: Clock;
   readonly #waiting: (() => void)[] = [];

@@ -36,7 +36,6 @@ export interface PeerConnectionOptions {
   readonly random?: Random;
 }
 
-/** The time limit for the handshake. */
 const HANDSHAKE_TIMEOUT_MS = 30_000;
 
 /**
@@ -109,7 +108,7 @@ export class PeerConnection {
     minVersion = 0,
   ): void {
     const connection = this.#connection;
-    // `done` runs on a later turn, never inside this call or inside a call that closes the connection.
+    // `done` runs in a later event loop iteration, never inside this call or inside a call that closes the connection.
     const fail = (error: KafkaError): void => {
       this.#options.clock.schedule(0, () => done({ error: nodeError(error) }));
     };
@@ -152,7 +151,7 @@ export class PeerConnection {
     });
   }
 
-  /** Closes the connection. Requests without a response fail with BROKER_NOT_AVAILABLE and `why`. */
+  /** Closes the connection. Requests without a response fail with BROKER_NOT_AVAILABLE and `reason`. */
   close(why = 'the connection is closed'): void {
     this.#connection.close(new KafkaError('BROKER_NOT_AVAILABLE', why));
   }

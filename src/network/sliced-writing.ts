@@ -1,6 +1,6 @@
 import type { Writable } from 'node:stream';
 
-/** Smaller slices cost more processor time (measured), because each takes a turn of the event loop. */
+/** Smaller slices cost more CPU time (measured), because each takes an event loop iteration. */
 export const SLICE_BYTES = 256 * 1024;
 
 interface Chunk {

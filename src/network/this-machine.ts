@@ -1,7 +1,7 @@
 import { hostname, networkInterfaces } from 'node:os';
 import { attempt } from '../base/errors.ts';
 
-/** True for a name or an address of this machine. Asks no DNS, which may be slow. */
+/** True for a name or an address of this machine. Makes no DNS lookup, which may be slow. */
 export function isThisMachine(host: string): boolean {
   if (/^(?:localhost(?:\.localdomain)?|127\.[\d.]+|::1?|0\.0\.0\.0|)$/.test(host)) return true;
   const own = hostname().toLowerCase();

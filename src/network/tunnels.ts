@@ -27,7 +27,7 @@ export function tunnelText({ advertised, local }: Tunnel): string {
   return `${hostPortText(advertised)}=${hostPortText(local)}`;
 }
 
-/** Returns the address, or a sentence about its flaw. */
+/** Returns the address, or a validation message. */
 function addressIn(text: string, side: string): Address | string {
   const [, ipv6, name, digits] = ADDRESS.exec(text.trim()) ?? [];
   const host = ipv6 !== undefined && isIPv6(ipv6) ? ipv6 : name;
@@ -39,7 +39,10 @@ function addressIn(text: string, side: string): Address | string {
   return port >= 1 && port <= MAX_PORT ? { host, port } : `The ${side} port must be from 1 to ${MAX_PORT}.`;
 }
 
-/** Parses a list with commas, or with the blanks that PowerShell makes of them. Returns a sentence about the first flaw instead, which does not quote the text. */
+/**
+ * Parses a list separated by commas, or by the spaces that PowerShell turns them into. For invalid input, returns a
+ * message about the first error, which does not quote the text.
+ */
 export function parseTunnels(text: string): Tunnel[] | string {
   const tunnels: Tunnel[] = [];
   for (const item of text.split(/,|(?<=\d)\s+(?=[\w[])/)) {
@@ -61,7 +64,7 @@ export function tunnelsIn(text: string | undefined): Tunnel[] {
   return typeof tunnels === 'string' ? [] : tunnels;
 }
 
-// Host names ignore case and a final dot, and an IPv6 address has many spellings.
+// Host names ignore case and a trailing dot, and an IPv6 address has many notations.
 function keyOf({ host, port }: Address): string {
   const bare = host.replace(/^\[|\]$|\.$/g, '').toLowerCase();
   const url = `http://[${bare}]`;

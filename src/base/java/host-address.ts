@@ -52,7 +52,7 @@ export function parseAddressRange(text: string): AddressRange | undefined {
   return typeof range === 'string' ? undefined : range;
 }
 
-/** Parses CIDR notation as Kafka does. For any other text, returns the problem in the words of Kafka's response. */
+/** Parses CIDR notation as Kafka does. For invalid input, returns Kafka's error message. */
 export function readAddressRange(text: string): AddressRange | string {
   return text.includes(':') ? readIpv6Range(text) : readIpv4Range(text);
 }

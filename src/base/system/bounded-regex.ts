@@ -1,13 +1,13 @@
 import { createContext, Script } from 'node:vm';
 
-/** The least that an interrupted run costs, so that a starved process ends, too. */
+/** The minimum cost of an interrupted match, so that the loop also ends in a CPU-starved process. */
 const INTERRUPTION_MS = 100;
 
 let sandbox: { readonly script: Script; readonly context: Record<string, unknown> } | undefined;
 
 /**
- * Runs JavaScript's own regular expressions, which can take exponential time, until a budget of CPU time is spent. The runtime
- * interrupts a run by the clock, so on a busy machine a run is tried again with the time that is left.
+ * Runs native regular expressions, which can take exponential time, until a budget of CPU time is spent. The runtime's
+ * timeout uses wall-clock time, so on a busy machine a match is retried with the remaining budget.
  */
 export class RegexBudget {
   #leftMs: number;

@@ -75,7 +75,10 @@ export function containerBridges(): Bridge[] {
   });
 }
 
-/** True when the route to a peer leads directly to such a bridge. A peer elsewhere cannot get the answers to a forged address. */
+/**
+ * True when the route to a peer leads directly to such a bridge. A peer elsewhere cannot receive replies to a spoofed
+ * address.
+ */
 export function isContainerAddress(address: string): boolean {
   return bridgeNameOf(address, readRoutes()) !== undefined;
 }

@@ -1,6 +1,7 @@
 /**
- * Loads the npm packages that are not bundled, each at its first use. A broker may outlive its installation, as during `npm ci`, so a
- * failed load must leave nothing behind. So its code has no static import of such a package: a module that has failed is never run again.
+ * Lazily loads the npm packages that are not bundled. A broker may outlive its installation, as during `npm ci`, so a
+ * failed load must be retriable. Hence no static imports of these packages: a module that has failed to load is never
+ * evaluated again.
  */
 import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';

@@ -1,7 +1,8 @@
 /**
- * Binds ports. Clients reach this machine as `localhost`, so a port is in use when a program answers on either loopback address.
- *
- * A bind proves nothing: macOS and Windows allow it beside a wildcard listener, and no system compares 127.0.0.1 with ::1.
+ * Binds ports. Clients reach this machine as `localhost`, so a port is in use when a process listens on either loopback
+ * address.
+ * A successful bind is not enough: macOS and Windows allow it beside a wildcard listener, and no OS compares 127.0.0.1
+ * with ::1.
  */
 import { connect, createServer, type Server } from 'node:net';
 
@@ -9,7 +10,7 @@ import { connect, createServer, type Server } from 'node:net';
 const LOCAL_HOSTS: ReadonlySet<string> = new Set(['127.0.0.1', '::1', 'localhost', '0.0.0.0', '::']);
 /** Linux refuses to bind one address beside a listener on all addresses. macOS and Windows allow it, and give it that address's clients. */
 const HAS_EXCLUSIVE_BINDS = process.platform === 'linux';
-/** A closed port refuses at once. Silence means a listener with a full backlog, or a packet filter. */
+/** A closed port refuses the connection at once. A timeout means a listener with a full backlog, or a packet filter. */
 const SILENCE_MS = 250;
 const MAX_FREE_PORT_TRIES = 20;
 
@@ -47,8 +48,8 @@ export function bindServer(server: Server, options: Address & { readonly backlog
 }
 
 /**
- * Says why a bind has failed, when another port would help; the text continues "the port". Windows reserves ranges of ports, and
- * refuses them with EACCES. It has no ports that only an administrator may bind.
+ * Describes why a bind failed, when another port would help; the text follows "the port" in a message. Windows reserves
+ * ranges of ports, and rejects them with EACCES. It has no privileged ports.
  */
 export function whyPortIsTaken(error: unknown): string | undefined {
   const code = (error as NodeJS.ErrnoException | undefined)?.code;
@@ -83,12 +84,12 @@ function tryToConnect(address: Address): Promise<'answer' | 'refusal' | 'silence
       socket.destroy();
       resolve('silence');
     });
-    // macOS resets a connection for which the backlog has no room.
+    // macOS resets the connection when the backlog is full.
     socket.on('error', ({ code }: NodeJS.ErrnoException) => resolve(code === 'ECONNRESET' ? 'silence' : 'refusal'));
   });
 }
 
-/** A paused program answers too, because the system accepts its connections. */
+/** Also true for a paused process, because the OS accepts its connections. */
 async function answers(address: Address, hasExclusiveBinds: boolean): Promise<boolean> {
   const outcome = await tryToConnect(address);
   if (outcome !== 'silence') return outcome === 'answer';
@@ -97,7 +98,7 @@ async function answers(address: Address, hasExclusiveBinds: boolean): Promise<bo
 }
 
 async function isAnswered(port: number, hasExclusiveBinds: boolean): Promise<boolean> {
-  // A forwarded port may answer although nothing has bound it, also on Linux.
+  // A forwarded port may accept connections although nothing has bound it, also on Linux.
   if (await answers({ host: '127.0.0.1', port }, hasExclusiveBinds)) return true;
   // The first connection by IPv6 takes 7 ms. A refused bind alone proves nothing, because an outgoing connection may have the port.
   const ipv6 = { host: '::1', port };
@@ -122,8 +123,8 @@ async function bindAnyPort<Bound extends BoundPort>(
 }
 
 /**
- * Calls `bind` for a port on which nothing answers; port 0 takes a free one. Rejects with the error of `bind`, or with EADDRINUSE.
- * The clients of another program would otherwise come to this one, and go back when it has stopped.
+ * Calls `bind` for a port on which nothing listens; port 0 takes a free one. Rejects with the error of `bind`, or with
+ * EADDRINUSE. Without the check, this process could take over the clients of another one for as long as it runs.
  */
 export async function bindUnused<Bound extends BoundPort>(
   { host, port }: Address,

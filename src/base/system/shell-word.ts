@@ -4,7 +4,10 @@ import { byteEscape, safeLine } from '../text/escape.ts';
 /** The kinds of shell whose quoting differs. */
 export type Shell = 'sh' | 'cmd' | 'powershell';
 
-/** The user's shell. On Windows, Git Bash sets MSYSTEM, and cmd sets PROMPT; npm's commands start cmd, so PowerShell is told first. */
+/**
+ * The user's shell. On Windows, Git Bash sets MSYSTEM, and cmd sets PROMPT; npm's shims start cmd, so PowerShell is
+ * checked first.
+ */
 export function userShell(
   env: Readonly<Record<string, string | undefined>> = process.env,
   platform: NodeJS.Platform = process.platform,

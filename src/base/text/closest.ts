@@ -71,7 +71,7 @@ export function similarName(misspelled: string, names: Iterable<string>): string
   return best;
 }
 
-/** The words that other programs have for options and fields, in lower case and without separators. */
+/** The names that other tools use for options and fields, in lower case and without separators. */
 const OTHER_WORDS: ReadonlyMap<string, readonly string[]> = new Map(
   Object.entries({
     name: ['topic', 'topicname'],
@@ -102,7 +102,7 @@ const OTHER_WORDS: ReadonlyMap<string, readonly string[]> = new Map(
 /** A name in lower case and without separators. */
 export const plainName = (name: string): string => name.toLowerCase().replaceAll(/[\s._-]/g, '');
 
-/** The known name that a word stands for in another spelling, or in another program. */
+/** The known name that a word matches, ignoring case and separators, or as an alias. */
 export function sameName(word: string, known: readonly string[]): string | undefined {
   const plain = plainName(word);
   return known.find((name) => plainName(name) === plain || OTHER_WORDS.get(name)?.includes(plain));

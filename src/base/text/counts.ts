@@ -1,4 +1,4 @@
-/** Numbers and plurals for people. The browser uses this, too. */
+/** Formats numbers and plurals. Also used in the browser. */
 
 /** `12,345`, with at most one decimal. Not by Intl: its tables take a browser a tenth of a second to load. */
 export function count(value: number): string {

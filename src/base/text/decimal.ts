@@ -29,7 +29,7 @@ export function isNumber(text: string): boolean {
   return NUMBER.test(text);
 }
 
-/** The number × 10^`scale`; undefined when that is no whole number, or a very long one. */
+/** The number × 10^`scale`; undefined when that is not an integer, or a very long one. */
 export function scaledInteger(text: string, scale = 0): bigint | undefined {
   if (scale === 0 && SHORT_INTEGER.test(text)) return BigInt(text);
   const decimal = decimalOf(text);

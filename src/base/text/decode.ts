@@ -1,4 +1,4 @@
-/** The one way from a user's file or stream to text. docs/reference/file-formats.md states the rules. */
+/** Decodes all user files and streams to text. docs/reference/file-formats.md states the rules. */
 
 import { isUtf8 } from 'node:buffer';
 import { resolve } from 'node:path';
@@ -14,7 +14,7 @@ const MAX_TEXT_FILE_BYTES = 16 * MIB;
 export type TextEncoding = 'UTF-8' | Utf16 | 'Latin-1';
 export type TextProblem = 'missing' | 'folder' | 'unreadable' | 'too large' | 'not text' | 'malformed';
 
-/** A file or stream that gives no text. The message is a whole sentence without its full stop: the name, then the cause. */
+/** A file or stream that cannot be read as text. The message is the name, then the cause, without a trailing period. */
 export class TextError extends Error {
   readonly problem: TextProblem;
   /** The message without the name, such as "is a directory, not a file". */
@@ -65,7 +65,7 @@ const SAMPLE_BYTES = 512;
 const LINES_SAMPLE_BYTES = 64 * 1024;
 const LINE_FEED = 0x0a;
 const NOTHING: Buffer = Buffer.alloc(0);
-// `cat a b` leaves the mark of b at the start of a line.
+// `cat a b` leaves the BOM of b at the start of a line.
 const MARKS_AT_LINE_STARTS = /(?<=^|[\r\n])\uFEFF+/g;
 const LONE_SURROGATE = /\p{Surrogate}/u;
 
@@ -119,7 +119,7 @@ function firstLineThatIsNotUtf8(bytes: Buffer): number {
   }
 }
 
-// Two editors may have written one file, so each line is judged by itself.
+// Two editors may have written one file, so each line is checked separately.
 function asUtf8IfValid(latin1Line: string): string {
   if (!/[\x80-\xff]/.test(latin1Line)) return latin1Line;
   const bytes = Buffer.from(latin1Line, 'latin1');
@@ -198,7 +198,7 @@ export function readUserFile(path: string, options: ReadOptions = {}): Buffer {
   throw new TextError(name, 'too large', `is larger than the limit of ${limit}`);
 }
 
-/** True for a file that can be read piece by piece and several times; false for a pipe or a device. Throws TextError. */
+/** True for a file that can be read in chunks and repeatedly; false for a pipe or a device. Throws TextError. */
 export function isPlainFile(path: string, { name = path, cwd = '' }: ReadOptions): boolean {
   const place = resolve(cwd, path);
   try {

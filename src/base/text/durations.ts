@@ -1,4 +1,4 @@
-/** Durations as people read and type them, and as ISO 8601. The browser uses this, too. */
+/** Formats and parses human-readable and ISO 8601 durations. Also used in the browser. */
 import { counted } from './counts.ts';
 
 const SECOND = { ms: 1000, name: 'second', short: 's' };
@@ -9,7 +9,7 @@ const UNITS = [
   { ms: 60_000, name: 'minute', short: 'min' },
   SECOND,
 ];
-/** The largest count in which a person still sees the length of a time. */
+/** The largest count of one unit that is still easy to read. */
 const MAX_READABLE_COUNT = 120;
 
 /**
@@ -36,7 +36,7 @@ export function durationText(
     : counted(Math.round(durationMs / unit.ms), unit.name, String);
 }
 
-/** A duration without any loss, as an answer repeats it: `90 minutes`, `1 day 2 hours 5 seconds`. */
+/** A duration without loss of precision: `90 minutes`, `1 day 2 hours 5 seconds`. */
 export function fullDurationText(durationMs: number): string {
   const inOneUnit = durationText(durationMs, 'exact');
   if (Number.parseInt(inOneUnit, 10) <= MAX_READABLE_COUNT) return inOneUnit;
@@ -81,7 +81,7 @@ export function parseDuration(text: string): number | undefined {
 
 const finite = (value: number | undefined): number | undefined => (Number.isFinite(value) ? value : undefined);
 
-/** The warning for a duration that a person may have meant otherwise. In an ISO duration, the place of the `M` leaves no doubt. */
+/** The warning for an ambiguous `M` (minutes or months). In an ISO duration, the position of the `M` is unambiguous. */
 export function durationWarning(text: string): string | undefined {
   const durationMs = parseDuration(text);
   if (durationMs === undefined || /^\s*P/i.test(text) || !/M(?![a-zA-Z])/.test(text)) return undefined;
@@ -89,7 +89,7 @@ export function durationWarning(text: string): string | undefined {
   return `${typed} means ${fullDurationText(durationMs)}: M is minutes, not months. For months, write days, such as 180d`;
 }
 
-/** The end of an error about a duration or a time; empty unless the text has months or years. */
+/** A suffix for an error about a duration or a time; empty unless the text has months or years. */
 export function calendarHint(text: string): string {
   return CALENDAR_UNIT.test(text) ? '; months and years have no fixed length, so write days, such as 30d or 365d' : '';
 }

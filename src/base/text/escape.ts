@@ -1,4 +1,4 @@
-/** Makes a foreign text safe for a terminal or a log: its control characters are shown, not obeyed. */
+/** Makes untrusted text safe for a terminal or a log by escaping its control characters. */
 
 /**
  * Control characters, line separators, and characters that change the direction of writing. The patterns list all others,

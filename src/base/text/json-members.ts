@@ -1,4 +1,7 @@
-/** Looks into JSON text without making values of it. The parts stay as they are written, and the text need not be whole. */
+/**
+ * Extracts parts of JSON text without parsing them into values. The parts stay as written, and the text may be
+ * truncated.
+ */
 import { JsonError, JsonReader, unquoted } from './json-reader.ts';
 
 /** A member of an object or array. The text of its value is unchanged. */

@@ -1,6 +1,7 @@
 /**
- * The reader of JSON text, for all uses that `JSON.parse` cannot serve: it rounds numbers above 2^53, sorts names that look like
- * numbers, drops repeated names and knows no lines. `json-values.ts` builds values with it, and `json-members.ts` cuts texts.
+ * A pull parser for JSON, for uses that `JSON.parse` cannot serve: it rounds numbers above 2^53, reorders integer-like
+ * keys, drops duplicate keys and reports no line numbers. `json-values.ts` builds values with it, and `json-members.ts`
+ * extracts raw text.
  */
 
 export const MAX_JSON_DEPTH = 500;
@@ -18,11 +19,11 @@ const BACKSLASH = 0x5c;
 const isOpening = (code: number): boolean => code === 0x5b || code === 0x7b;
 const isClosing = (code: number): boolean => code === 0x5d || code === 0x7d;
 
-/** A mistake in JSON text. The message names its position. */
+/** A JSON syntax error. The message names its position. */
 export class JsonError extends Error {
   readonly line: number;
   readonly isTooDeep: boolean;
-  /** The facts of the message. Nothing is `expected` when a string is not valid. */
+  /** The structured form of the message. `expected` is missing for an invalid string. */
   readonly mistake: { readonly position: number; readonly expected?: string } | undefined;
 
   constructor(message: string, line: number, isTooDeep = false, mistake?: JsonError['mistake']) {
@@ -36,11 +37,14 @@ export class JsonError extends Error {
 export interface JsonOptions {
   /** True to skip comments as Java writes them. */
   readonly comments?: boolean;
-  /** True for a file as editors save it: with comments, also after the value, and with a comma after a last member. */
+  /** Allows comments, also after the value, and trailing commas. */
   readonly isEdited?: boolean;
 }
 
-/** Reads JSON piece by piece. A value is read by {@link enter} and its members, or by {@link scalar}. Methods throw JsonError. */
+/**
+ * Reads JSON token by token. A value is read by {@link enter} and its members, or by {@link scalar}. Methods throw
+ * JsonError.
+ */
 export class JsonReader {
   readonly #text: string;
   readonly #hasComments: boolean;
@@ -59,7 +63,7 @@ export class JsonReader {
     this.#isEdited = isEdited;
   }
 
-  /** The line of the piece that was read last. */
+  /** The line of the last token. */
   get line(): number {
     for (; this.#counted < this.#position; this.#counted++) if (this.#text[this.#counted] === '\n') this.#line++;
     return this.#line;
@@ -108,13 +112,16 @@ export class JsonReader {
     return WORD.test(this.#text) ? this.#take(WORD.lastIndex) : this.#fail('a value');
   }
 
-  /** Checks that only blanks follow. */
+  /** Checks that only whitespace follows. */
   end(): void {
     if (this.#isEdited) this.#peek();
     if (this.rest.trim() !== '') this.#fail('the end of the text');
   }
 
-  /** Returns the text of the next value. It follows only brackets and strings, so it is fast, and takes broken or cut text too. */
+  /**
+   * Returns the text of the next value. It tracks only brackets and strings, so it is fast, and accepts malformed or
+   * truncated text.
+   */
   uncheckedValue(): string {
     const text = this.#text;
     this.#peek();
@@ -135,7 +142,7 @@ export class JsonReader {
       code = this.#text.charCodeAt(at++);
       if (code === QUOTE) return this.#take(at);
     }
-    // The string has an escape or a mistake.
+    // The string has an escape or is invalid.
     const quoted = this.#take(endOfString(this.#text, start));
     try {
       JSON.parse(quoted);
@@ -216,7 +223,7 @@ export function depthOfJson(text: string): number {
   return deepest;
 }
 
-/** The strings, words and signs of valid JSON. */
+/** The strings, literals and punctuation of valid JSON. */
 export function jsonTokens(text: string): string[] {
   const tokens: string[] = [];
   for (let at = 0, end = 0; at < text.length; at = end) {
@@ -246,7 +253,7 @@ export function isJson(text: string): boolean {
   }
 }
 
-/** True for a text that begins an object or array without a mistake, and ends before it is complete. */
+/** True for a valid but incomplete prefix of an object or array. */
 export function isUnfinishedJson(text: string): boolean {
   const reader = new JsonReader(text, { isEdited: true });
   const readMembers = (kind: 'object' | 'array' | undefined): void => {

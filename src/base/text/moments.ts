@@ -1,4 +1,4 @@
-/** Times as people type them, and as answers repeat them. */
+/** Parses user-entered timestamps, and formats them for output. */
 import { calendarHint, durationWarning, fullDurationText, parseDuration } from './durations.ts';
 import { otherUnitOf, unitDoubt } from './time-units.ts';
 
@@ -18,7 +18,7 @@ const PAST = /^(?:now\s*)?-(.+)$|^(.+)\sago$/is;
 const FUTURE = /^(?:(?:now\s*)?\+|in\s)(.+)$/is;
 /** JavaScript has no later date, and no earlier one than its negative. */
 const MAX_TIME_MS = 8.64e15;
-/** The steps by which clocks are set back in autumn. */
+/** The amounts by which clocks are set back when daylight saving time ends. */
 const CLOCK_STEPS_MS = [1_800_000, 3_600_000, 7_200_000];
 
 /** The forms that {@link parseMoment} accepts, for messages and help. */
@@ -31,9 +31,9 @@ export interface Moment {
   readonly timeMs: number;
   /** The distance from now, if the text gave one. The past is negative. */
   readonly relativeMs?: number;
-  /** The time for an answer, with its zone: `2026-12-17 06:00:00 +09:00`, and maybe `(6 minutes ago)`. */
+  /** The time for output, with its zone: `2026-12-17 06:00:00 +09:00`, and maybe `(6 minutes ago)`. */
   readonly understood: string;
-  /** A sentence for a text that a person may have meant otherwise. */
+  /** Set for ambiguous input. */
   readonly warning?: string | undefined;
 }
 
@@ -77,7 +77,7 @@ export function parseMoment(text: string, nowMs: number, zone: DefaultZone = 'lo
   return readMoment(text, nowMs, zone)?.timeMs;
 }
 
-/** The end of an error about a time; empty when there is no advice for this text. */
+/** A suffix for an error about a time; empty when there is no hint for this text. */
 export function momentHint(text: string): string {
   const digits = text.trim();
   return otherUnitOf(digits) === 'seconds' ? `; for seconds since 1970, write @${digits}` : calendarHint(text);
@@ -144,7 +144,10 @@ interface Instant {
   readonly nanos: number;
 }
 
-/** Reads a time as data has it, like `2024-02-29T12:00:00.5Z` or `2024-02-29T12:00:00+01:00`; undefined when there is no such time. */
+/**
+ * Parses an ISO 8601 instant, like `2024-02-29T12:00:00.5Z` or `2024-02-29T12:00:00+01:00`; undefined when it is
+ * invalid.
+ */
 export function parseInstant(text: string): Instant | undefined {
   const match = INSTANT.exec(text);
   if (match === null) return undefined;

@@ -1,4 +1,7 @@
-/** Commands that ottla offers for pasting. A name in them stays one argument, with exactly its characters. */
+/**
+ * Formats the commands that ottla suggests for pasting. A name in them is quoted so that it stays one unchanged
+ * argument.
+ */
 import { canBeShellWord, type Shell, shellWord, userShell } from '../system/shell-word.ts';
 
 /** The options whose values are names that clients choose. */

@@ -29,7 +29,9 @@ export function isAscii(text: string): boolean {
   return !/[\u0080-\uffff]/.test(text);
 }
 
-/** Returns the text as it was typed before, without its typographic quotes. `invisible` takes the place of invisible characters. */
+/**
+ * Restores ASCII dashes and spaces, and removes typographic quotes. Invisible characters are replaced by `invisible`.
+ */
 export function asTyped(text: string, invisible = ''): string {
   if (isAscii(text)) return text;
   return text.replace(DASHES, '-').replace(SPACES, ' ').replace(INVISIBLE, invisible).replace(QUOTES, '');

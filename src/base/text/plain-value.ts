@@ -27,7 +27,10 @@ export function plainValue(name: string, text: string): string {
   return value === undefined ? plainList(name, text) : String(Math.round(value));
 }
 
-/** The sentence that rejects a typed duration or size, such as `6 months`. Undefined for a valid one, and for any other config. */
+/**
+ * The error message for an invalid duration or size, such as `6 months`. Undefined for a valid one, and for any other
+ * config.
+ */
 export function configProblem(name: string, typedText: string): string | undefined {
   const kind = kindOf(name);
   if (kind === undefined || WHOLE_NUMBER.test(typedText) || kind.parse(typedText) !== undefined) return undefined;
@@ -35,8 +38,8 @@ export function configProblem(name: string, typedText: string): string | undefin
 }
 
 /**
- * The words that an answer adds to a typed config. `understood` is `6 minutes` or `1 GB`, also for a plain number. `warning` is a
- * sentence that begins with the config's name. {@link configProblem} has the rejection of a text that cannot be read.
+ * Explains a user-entered config value: its readable form (`6 minutes` or `1 GB`, also for a plain number), and a
+ * warning that begins with the config's name. {@link validateConfigValue} reports invalid values.
  */
 export function configRemarks(name: string, typedText: string): { understood?: string; warning?: string } {
   const kind = kindOf(name);

@@ -1,6 +1,11 @@
-/** The one list of the settings whose values are secrets or contain one, in the spellings of Kafka, librdkafka, rpk and variables. */
+/**
+ * The settings whose values are secrets or contain one, as Kafka, librdkafka, rpk and environment variables name them.
+ */
 
-/** The end of such a name. It is a text, because the patterns take a millisecond to compile and most commands need none. */
+/**
+ * The suffix of such a name. It is a string, because the patterns take a millisecond to compile and most commands need
+ * none.
+ */
 const SECRET_NAME = [
   '(?:pas+w(?:or|ro)?d|passphrase|secret|auth[._]token)[\\w.-]*',
   'pass|pwd',
@@ -21,7 +26,7 @@ export function maskSecrets(argument: string, mask: string): string {
   return text.includes('=') ? text.replace(new RegExp(`((?:${SECRET_NAME})\\s*=).*`, 'is'), `$1${mask}`) : text;
 }
 
-/** Quotes a malformed address for an error message, without a login before it or a secret setting in it. */
+/** Quotes a malformed address for an error message, and masks credentials before it or a secret setting in it. */
 export function quotedAddress(text: string): string {
   return JSON.stringify(maskSecrets(text.replace(/^.*@/s, '[hidden]@'), '[hidden]'));
 }

@@ -1,4 +1,4 @@
-/** Sizes for people, in powers of 1000. The browser uses this, too. */
+/** Human-readable sizes, in powers of 1000. Also used in the browser. */
 import { counted } from './counts.ts';
 
 const UNITS = ['B', 'KB', 'MB', 'GB', 'TB', 'PB'];
@@ -16,7 +16,7 @@ export function sizeText(sizeBytes: number, rounding: 'nearest' | 'down' = 'near
   return `${hasDecimal ? size.toFixed(1) : Math.round(size)} ${UNITS[power]}`;
 }
 
-/** A size without any loss, as an answer repeats it: `1.5 GB`, `1 GiB`, `1,048,588 bytes`. */
+/** A size without loss of precision: `1.5 GB`, `1 GiB`, `1,048,588 bytes`. */
 export function fullSizeText(sizeBytes: number): string {
   for (let power = UNITS.length - 1; power > 0; power--) {
     const [decimal, binary] = [sizeBytes / 1000 ** power, sizeBytes / 1024 ** power];
@@ -36,7 +36,7 @@ export function parseSize(text: string): number | undefined {
   return Number.isFinite(sizeBytes) ? sizeBytes : undefined;
 }
 
-/** The warning for a size that a person may have meant otherwise. Java and Docker read `1g` as 1 GiB, and `1Gb` may be bits. */
+/** The warning for an ambiguous size. Java and Docker read `1g` as 1 GiB, and `1Gb` may be bits. */
 export function sizeWarning(text: string): string | undefined {
   const [, number, letter, binary, last] = TYPED_SIZE.exec(text.trim()) ?? [];
   if (letter === undefined) return undefined;

@@ -16,7 +16,7 @@ export function otherUnitOf(digits: string): string | undefined {
   return /^\d{18,19}$/.test(digits) ? 'nanoseconds' : undefined;
 }
 
-/** The end of an error about a timestamp; empty when its number looks like nothing else. */
+/** A suffix for an error about a timestamp; empty unless it seems to have another unit. */
 export function unitHint(digits: string): string {
   const unit = otherUnitOf(digits);
   return unit === undefined
@@ -24,7 +24,7 @@ export function unitHint(digits: string): string {
     : `; ${digits} looks like ${unit}, but a timestamp counts whole milliseconds since 1970`;
 }
 
-/** Says what a timestamp looks like, and what it means; undefined when it looks like nothing else. */
+/** The warning for a timestamp that seems to have another unit; else undefined. */
 export function unitDoubt(timestampMs: number): string | undefined {
   const unit = otherUnitOf(String(timestampMs));
   if (unit === undefined) return undefined;

@@ -1,4 +1,6 @@
-/** Nearly all pairs of bytes are characters of UTF-16, so only line ends tell it from other bytes. */
+/**
+ * Detects UTF-16. Nearly all pairs of bytes are valid UTF-16, so only line endings distinguish it from other encodings.
+ */
 
 import { isUtf8 } from 'node:buffer';
 
@@ -11,7 +13,7 @@ export const LINE_SAMPLE_LENGTH = 4096;
 const notText = () => /(?![\t\r\n])[\p{Cc}\p{Cs}\p{Co}\p{Cn}]/u;
 /** Three letters of an alphabet, or kana. Random bytes mostly give Chinese and Korean characters. */
 const word = () => /(?:(?=[\p{L}\p{M}])[A-\u09ff\u0b00-\u1fff\u3040-\u30ff]){3}/u;
-/** The characters that a line end of one byte for each character becomes. */
+/** The characters that single-byte line endings become when they are decoded as UTF-16. */
 const MAY_BE_LINE_END = /[\u0a00-\u0aff\u0d00-\u0dff]/;
 const NARROW_CRLF = /^[\t -\xff]*\r\n/;
 /** A line of one character becomes a code of the Gurmukhi block, of which many are no character. */

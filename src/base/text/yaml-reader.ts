@@ -16,9 +16,10 @@ interface Anchored {
 }
 
 /**
- * Returns a tree for each document. The limits count each use of an alias, so a caller may walk the whole tree. Throws TextError.
- * @param check is called once for each value that is written
- * @param pieceLength lets a test cut short texts into pieces
+ * Returns a tree for each document. The limits count each use of an alias, so a caller may walk the whole tree. Throws
+ * TextError.
+ * @param check called once for each value in the source
+ * @param chunkLength lets a test split short texts into chunks
  */
 export function* yamlTrees(
   text: string,

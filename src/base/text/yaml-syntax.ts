@@ -12,13 +12,16 @@ export const MAX_CHARACTERS = 32_000_000;
 export interface ParsedYaml {
   readonly documents: readonly Document.Parsed[];
   readonly lineOf: (offset: number) => number;
-  /** A long list or map comes without its items. This gives it piece by piece, once; any other node is its own piece. Throws TextError. */
+  /**
+   * A long list or map comes without its items. This yields it chunk by chunk, once; any other node is a single chunk.
+   * Throws TextError.
+   */
   piecesOf<Collection extends Node>(node: Collection): Iterable<Collection>;
 }
 
 type CollectionToken = CST.BlockMap | CST.BlockSequence | CST.FlowCollection;
 
-/** The package composes a document in one go, so it gets a longer list or map in pieces of this many characters. */
+/** The package composes a document synchronously, so it gets a longer list or map in chunks of this many characters. */
 const PIECE_LENGTH = 8192;
 export const TOKENS_A_STEP = 4000;
 
@@ -76,7 +79,7 @@ export function* parseYaml(original: string, name: string, pieceLength = PIECE_L
 type Fail = (offset: number, why: string) => never;
 
 function composerWith(fail: Fail): Composer {
-  // The library's own check of keys takes time with the square of their number.
+  // The library's own check for duplicate keys takes quadratic time.
   const composer = new Composer({ schema: 'failsafe', uniqueKeys: false, keepSourceTokens: true });
   // It would also collect every error and warning, and a broken file can have a million.
   const onError = (place: number | number[] | { offset: number }, _code: string, why: string, isWarning = false) => {
@@ -115,7 +118,7 @@ class Pieces {
   *#cut(token: CollectionToken): Generator<Node, void> {
     const { items = [], end = 0, directives = [] } = this.#waiting.get(token) ?? {};
     this.#waiting.delete(token);
-    // Each item leaves the list when its turn has come, which frees its memory.
+    // Items are popped as they are processed, which frees their memory.
     items.reverse();
     for (let [offset, isFirst] = [token.offset, true]; items.length > 0; isFirst = false) {
       const piece: CST.CollectionItem[] = [];
@@ -125,7 +128,7 @@ class Pieces {
         next = startOf(items.at(-1)) ?? end;
         this.setAside(item.key, item.sep?.[0]?.offset ?? next, directives);
         this.setAside(item.value, next, directives);
-        // An empty item is allowed only at the end, so it must not end a piece.
+        // An empty item is allowed only at the end, so it must not end a chunk.
         const isEmpty = token.type !== 'block-seq' && item.sep === undefined && item.value === undefined;
         if (next - offset > this.#length && !isEmpty) break;
       }
@@ -136,7 +139,7 @@ class Pieces {
 
   #compose(value: CollectionToken, isFirst: boolean, directives: readonly CST.Token[]): Node {
     const at = { offset: value.offset, indent: 0 };
-    // In brackets, a further piece begins with a comma. So it gets an item before that.
+    // In a flow collection, a later chunk begins with a comma. So it gets a dummy item before that.
     const needsFiller = value.type === 'flow-collection' && !isFirst;
     if (value.type === 'flow-collection') {
       const filler = { type: 'scalar', ...at, source: 'x' } as const;

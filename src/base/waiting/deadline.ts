@@ -1,23 +1,25 @@
-/** The two ways to wait with a time limit: for something that has to be asked for again and again, and for a promise. */
+/** Waiting with a timeout: by polling, or for a promise. */
 import { type Clock, sleep } from '../clock.ts';
 
 export interface Polling {
   readonly clock: Clock;
-  /** The time after which no further look begins. There is always one look. */
+  /** No check starts after this time. There is always at least one check. */
   readonly timeoutMs: number;
-  /** The pause between two looks, or a function of the number of earlier pauses. It ends at the deadline at the latest. */
+  /**
+   * The pause between two checks, or a function of the number of earlier pauses. It ends at the deadline at the latest.
+   */
   readonly pauseMs: number | ((pauses: number) => number);
-  /** Makes the pause, in place of the clock. A client passes its own, which rejects when the client is closed. */
+  /** Replaces the clock's sleep. A client passes its own, which rejects when the client is closed. */
   readonly sleep?: (delayMs: number) => Promise<void>;
 }
 
-/** The part of a {@link Polling} for looks that wait by themselves, such as fetches. */
+/** The options for checks that block by themselves, such as fetches. */
 export const WITHOUT_PAUSE: Pick<Polling, 'pauseMs' | 'sleep'> = { pauseMs: 0, sleep: async () => {} };
 
 /**
- * Repeats `look` until it has a result, and returns that. `undefined` and `false` mean "not yet". After a last look at the deadline,
- * the result is undefined; the caller knows best what was missing then.
- * @param look gets the time that is left, which is never negative, and the number of pauses so far
+ * Repeats `check` until it has a result, and returns that. `undefined` and `false` mean "not yet". Returns undefined
+ * after a last check at the deadline, so that the caller can report what was missing.
+ * @param check gets the remaining time, which is never negative, and the number of pauses so far
  */
 export async function pollUntil<T>(
   { clock, timeoutMs, pauseMs, sleep: pause = (delayMs) => sleep(clock, delayMs) }: Polling,

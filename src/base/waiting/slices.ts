@@ -1,13 +1,13 @@
 import type { Clock } from '../clock.ts';
 
-/** The longest time without a break. The web UI shares the event loop with the broker. */
+/** The longest time without yielding. The web UI shares the event loop with the broker. */
 const SLICE_MS = 4;
 
 /** Divides a long job into short slices, so that the broker can serve its clients between them. */
 export class Slices {
   readonly #clock: Clock;
   #startMs: number;
-  /** True when nobody waits for the result any more. The job checks it after each {@link rest}. */
+  /** True when nobody waits for the result any more. The job checks it after each {@link yieldToEventLoop}. */
   isStopped = false;
 
   constructor(clock: Clock) {
@@ -15,7 +15,7 @@ export class Slices {
     this.#startMs = clock.monotonicMs();
   }
 
-  /** True when the job has to wait for {@link rest} before it goes on. */
+  /** True when the current time slice is used up. */
   get isOver(): boolean {
     return this.#clock.monotonicMs() - this.#startMs > SLICE_MS;
   }

@@ -3,7 +3,7 @@ import { type Clock, sleep } from '../clock.ts';
 
 export type Steps<Result = void> = Generator<void, Result, void>;
 
-/** Counts pieces of work, and ends a step after so many of them. Small work is a single step. */
+/** Counts units of work, and ends a step after a fixed number of them. */
 export class Pace {
   readonly #countOfStep: number;
   #count = 0;
@@ -28,7 +28,10 @@ export function atOnce<Result>(steps: Steps<Result>): Result {
   }
 }
 
-/** Gives each step its own turn of the event loop, so a broker in this process serves its clients. Unlike `Slices`, it keeps the process alive. */
+/**
+ * Runs each step in its own event loop iteration, so that a broker in this process can serve its clients. Unlike
+ * `TimeSlicer`, it keeps the process alive.
+ */
 export async function inTurns<Result>(steps: Steps<Result>, clock: Clock): Promise<Result> {
   for (;;) {
     const step = steps.next();

@@ -1,4 +1,7 @@
-/** Reads what one broker has seen of some groups and topics. `src/inspect` joins the accounts of all brokers and evaluates them. */
+/**
+ * Builds one broker's report on the consumption of some groups and topics: members, commits, fetches and deliveries.
+ * The tools merge the reports of all brokers and evaluate them.
+ */
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import { STEP_MS, stepOf } from '../../base/recent-values.ts';
 import type { GroupAccount, Life, Owner } from '../../groups/group-accounts.ts';
@@ -21,9 +24,9 @@ import { deliveriesOf, type SeenDeliveries, type SeenDelivery } from './delivery
 
 export type { CommitSeries, Life, Owner, RejectionSummary, SeenDeliveries, SeenDelivery };
 
-/** The ends of partitions are reported for five minutes. */
+/** End offsets are reported for the last five minutes. */
 const ARRIVAL_STEPS = 60;
-/** A share group that has finished no record in these steps is not seen to work. */
+/** A share group that has completed no record in this many sampling steps counts as idle. */
 const SHARE_STEPS = 3;
 const NEWCOMER_MS = 10_000;
 const MAX_READINGS = 20_000;
@@ -39,15 +42,15 @@ interface Parts {
 
 export interface AccountQuestion {
   readonly groupIds: readonly string[];
-  /** The topics whose consumers are wanted. */
+  /** The topics whose consumers are reported. */
   readonly topics: readonly string[];
-  /** The topics whose past ends are wanted. */
+  /** The topics whose end offset history is reported. */
   readonly growingTopics: readonly string[];
-  /** True when the rejections of all clients are wanted. */
+  /** True to include the rejected requests of all clients. */
   readonly wantsRefusals?: boolean;
 }
 
-/** An offset at a time. All times of an account are those of the wall clock. */
+/** An offset at a time. All times in a report are wall-clock times. */
 export type Mark = readonly [timeMs: number, offset: number];
 
 interface Place {
@@ -60,10 +63,10 @@ interface Client {
   readonly host: string;
 }
 
-/** The fetches of one connection from one partition; `Reading` in `listeners/readings.ts` explains the fields. */
+/** The fetches of one connection from one partition; `FetchHistory` documents the fields. */
 export interface SeenReading extends Client {
   readonly nodeId: number;
-  /** The name that the library has given itself. */
+  /** The client software name (KIP-511). */
   readonly software: string;
   readonly readsCommitted: boolean;
   readonly firstOffset: number;
@@ -81,7 +84,10 @@ export interface SeenReading extends Client {
 }
 
 export interface CoordinatedGroup extends GroupAccount {
-  /** The last moves of each committed offset, oldest first. `isCut`: there were earlier ones. */
+  /**
+   * `moves` has the last changes of each committed offset, oldest first. `isCut` is true when earlier ones were
+   * dropped.
+   */
   readonly commits: readonly (Place & {
     readonly moves: readonly Mark[];
     readonly isCut: boolean;
@@ -93,25 +99,32 @@ export interface CoordinatedGroup extends GroupAccount {
 }
 
 export interface BrokerAccount {
-  /** The groups of the question that this broker coordinates. */
+  /** The requested groups that this broker coordinates. */
   readonly groups: readonly CoordinatedGroup[];
+  /** The fetch history of each consumer connection and partition. */
   readonly readings: readonly (SeenReading & Place)[];
   /** One entry for each replica of the topics on this broker. */
   readonly deliveries: readonly SeenDeliveries[];
   /** The members of any group that have, or have had, partitions of the topics. */
   readonly owners: readonly Owner[];
-  /** The past ends of the partitions that this broker leads, oldest first. An end grows evenly between two marks. */
+  /**
+   * End offset samples of the partitions that this broker leads, oldest first. Interpolate linearly between two
+   * samples.
+   */
   readonly ends: readonly (Place & { readonly marks: readonly Mark[] })[];
   /** The partitions in which share groups have a start offset on this broker. */
   readonly shares: readonly (Place & { readonly groupId: string; readonly hasMoved: boolean })[];
-  /** The offsets that the share groups have worked through on this broker, also before their last member ended. */
+  /** The offset ranges that the share groups have consumed on this broker, including before their last member left. */
   readonly shareRuns: readonly (Place & ShareRun)[];
-  /** The members of any group that have just got partitions. */
+  /** The members of any group that were assigned partitions recently. */
   readonly newcomers: readonly Life[];
-  /** The clients whose questions for offsets a fault has hit, and the end of its effect. */
+  /** The clients whose offset requests were hit by an injected fault, and the time at which its effect ends. */
   readonly hindered: readonly (Client & { readonly untilMs: number })[];
   readonly missedSubscriptions: readonly MissedSubscription[];
-  /** The rejections of the last minutes, without those that are always normal. A broker of an earlier release has none. */
+  /**
+   * The rejected requests of the last minutes, except those that are always benign. Missing for brokers of earlier
+   * releases.
+   */
   readonly refusals?: readonly RejectionSummary[];
 }
 

@@ -1,4 +1,7 @@
-/** Reads the deliveries of this broker's replicas as plain JSON. `partitions/deliveries.ts` explains the fields; all times are wall times. */
+/**
+ * Reports as plain JSON which offsets this broker's replicas have sent to consumers. `Delivery` documents the fields;
+ * times are wall-clock.
+ */
 import type { NodeContext } from '../config/node-context.ts';
 import type { Deliveries, Delivery } from '../partitions/deliveries.ts';
 import type { ReplicaManager } from '../partitions/replica-manager.ts';

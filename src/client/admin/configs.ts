@@ -161,7 +161,6 @@ interface ConfigAlteration {
 
 /** The keys for `onSend` are the names of the resources. */
 interface AlterConfigsOptions extends ChangeOptions {
-  /** True to learn the answer, and to change nothing. */
   readonly validateOnly?: boolean;
 }
 

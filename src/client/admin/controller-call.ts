@@ -9,8 +9,8 @@ type ControllerCall<Q extends Fields, P extends Fields> = Omit<RequestCall<Q, P>
 };
 
 /**
- * Sends a request to the controller. Any broker forwards it. A controller that is not active, and a broker of an old
- * cluster, answer NOT_CONTROLLER. The request is then sent again, to the controller in the new metadata.
+ * Sends a request to the controller. Any broker forwards it. An inactive controller, and a broker of an old cluster,
+ * respond with NOT_CONTROLLER. The request is then retried with the controller in the new metadata.
  */
 export function requestOfController<Q extends Fields, P extends Fields>(
   client: KafkaClient,

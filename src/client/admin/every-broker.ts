@@ -5,8 +5,9 @@ import { isSnapshot } from './snapshot.ts';
 const CHECK_INTERVAL_MS = 500;
 
 /**
- * Asks every broker about the groups or transactions that it coordinates. Returns the answers by broker id. When a broker leaves the cluster
- * before it has answered, others take over its part, so all are asked again. Kafka's Admin client waits for the timeout.
+ * Queries every broker for the groups or transactions that it coordinates. Returns the results by broker id. When a
+ * broker leaves the cluster before it responds, others take over as coordinators, so all are queried again. Kafka's
+ * Admin client waits for the timeout.
  */
 export async function askEveryBroker<T>(
   client: KafkaClient,

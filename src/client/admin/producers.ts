@@ -42,7 +42,7 @@ export function describeProducers(
           }));
           const name = partitionName(topic.name, partitionIndex);
           let error = errorOf(errorCode, errorMessage);
-          // The chosen broker has no replica, so asking it again would not help.
+          // The chosen broker has no replica, so a retry would not help.
           if (brokerId !== undefined && error?.errorName === 'NOT_LEADER_OR_FOLLOWER') {
             error = finalError(
               namedError(

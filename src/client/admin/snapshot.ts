@@ -1,6 +1,7 @@
 /**
- * A client that takes one snapshot of a cluster and then closes, as that of `ottla topics` does, asks nothing twice. It reuses the
- * brokers, leaders and coordinators of earlier responses. Other clients look them up for each call, as Kafka's Admin client does.
+ * Snapshot mode is for a client that reads the cluster state once and then closes, as in `ottla topics`. It caches the
+ * brokers, leaders and coordinators of earlier responses. Other clients look them up for each call, as Kafka's Admin
+ * client does.
  */
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import type { KafkaClient } from '../client.ts';
@@ -9,7 +10,7 @@ interface Snapshot {
   readonly answers: Map<string, Promise<unknown>>;
   /** The broker id of each group's coordinator. */
   readonly coordinators: Map<string, number>;
-  /** No time limit is shorter than this. */
+  /** The lower bound for all timeouts. */
   leastTimeoutMs: number;
 }
 
@@ -32,7 +33,7 @@ export function knownCoordinators(client: KafkaClient): Map<string, number> | un
   return snapshots.get(client)?.coordinators;
 }
 
-/** Runs `ask` once for each key in a snapshot, and else each time. A failure is not remembered. */
+/** In snapshot mode, runs `request` once for each key; otherwise every time. Failures are not cached. */
 export function askOnce<T>(client: KafkaClient, key: string, ask: () => Promise<T>): Promise<T> {
   const answers = snapshots.get(client)?.answers;
   if (answers === undefined) return ask();
@@ -43,13 +44,16 @@ export function askOnce<T>(client: KafkaClient, key: string, ask: () => Promise<
   }) as Promise<T>;
 }
 
-/** Raises the time limits of a snapshot, for a cluster whose first responses were slow. */
+/** Raises the timeouts of a snapshot, for a cluster whose first responses were slow. */
 export function allowAtLeast(client: KafkaClient, timeoutMs: number): void {
   const snapshot = snapshots.get(client);
   if (snapshot !== undefined) snapshot.leastTimeoutMs = Math.max(snapshot.leastTimeoutMs, Math.round(timeoutMs));
 }
 
-/** The time limit of a request that a nearby cluster answers within `usualMs`. It follows the distance and the user's timeouts. */
+/**
+ * The timeout of a request that a nearby cluster serves within `defaultMs`, adjusted for observed latency and the
+ * user's timeouts.
+ */
 export function timeLimitMs(client: KafkaClient, usualMs: number): number {
   return Math.max(usualMs, snapshots.get(client)?.leastTimeoutMs ?? 0);
 }

@@ -1,6 +1,7 @@
 /**
- * Tracks which addresses the clients of one command reach. It tells a cluster whose advertised addresses are out of reach, as behind
- * `kubectl port-forward`, from one with a dead broker: the bootstrap address answers, and no advertised address accepts a connection.
+ * Tracks which addresses the clients of one command can reach. It distinguishes a cluster whose advertised addresses
+ * are unreachable, as behind `kubectl port-forward`, from one with a dead broker: the bootstrap address responds, and
+ * no advertised address accepts a connection.
  */
 
 import { connect } from 'node:net';
@@ -14,10 +15,12 @@ import type { NodeAddress } from '../environment.ts';
 import { resolveHost } from './bootstrap.ts';
 import { isSamePlace } from './link.ts';
 
-/** Silent addresses are reported after this time, plus a multiple of the slowest lookup or connection that has worked. */
+/**
+ * Unresponsive addresses are reported after this time, plus a multiple of the slowest successful DNS lookup or connect.
+ */
 const QUIET_MS = 2000;
 const SETUP_TIMES_FOR_SILENCE = 3;
-/** Java keeps the addresses of a name for as long. */
+/** The same as Java's DNS cache. */
 const LOOKUP_KEPT_MS = 30_000;
 /** A command that has done its work waits this long for the lookup of a name that it did not need. */
 const LAST_LOOKUP_MS = 500;
@@ -44,9 +47,9 @@ export interface CutOff {
   readonly brokers: readonly Unreached[];
   /** True when no broker is left, and no attempt is still waiting. */
   readonly isFinal: boolean;
-  /** The finding, without a full stop. */
+  /** The error message, without a trailing period. */
   readonly text: string;
-  /** The remedy. It may end with options, so it has no full stop either. */
+  /** May end with options, so it has no trailing period either. */
   readonly hint: string;
 }
 
@@ -67,16 +70,18 @@ export interface ClusterView extends ClusterAddresses {
 }
 
 export class AddressWatch {
-  /** Set to end a command at once when each bootstrap address refuses, and none has ever accepted a connection. */
+  /**
+   * Set to fail a command at once when every bootstrap address refuses the connection, and none has ever accepted one.
+   */
   endsOnRefusal = false;
-  /** The last finding, until one of its addresses accepts a connection. */
+  /** The last diagnosis, until one of its addresses accepts a connection. */
   cutOff: CutOff | undefined;
   readonly #clock: Clock;
   readonly #onCutOff: (cutOff: CutOff) => void;
   readonly #resolveHost: typeof resolveHost;
   readonly #accepted = new Set<string>();
   readonly #lookups = new Map<string, { readonly untilMs: number; readonly addresses: Promise<string[]> }>();
-  /** The bootstrap address that has answered last. */
+  /** The bootstrap address that responded last. */
   #entry: NodeAddress | undefined;
   /** The last list of brokers from a bootstrap address. */
   #advertised: ClusterAddresses | undefined;
@@ -139,9 +144,9 @@ export class AddressWatch {
   }
 
   /**
-   * Examines the advertised addresses after a command that has reached none of them, because the bootstrap connection served it.
-   * When neither they nor the bootstrap address are on this machine, a connection would cost a round trip, so names are only looked up.
-   * Never rejects.
+   * Probes the advertised addresses after a command that connected to none of them, because the bootstrap connection
+   * served it. When neither they nor the bootstrap address are local, a connection would cost a round trip, so only DNS
+   * is checked. Never rejects.
    */
   async examineUnused(): Promise<void> {
     const [entry, cluster] = [this.#entry, this.#advertised];
@@ -168,7 +173,10 @@ export class AddressWatch {
     done.abort();
   }
 
-  /** Examines the brokers that are reached like this one: through tunnels, or directly. Sets {@link cutOff}, and never rejects. */
+  /**
+   * Probes the brokers that are reached like this one: through tunnels, or directly. Sets {@link unreachable}, and
+   * never rejects.
+   */
   examine(broker: NodeAddress, view: ClusterView): Promise<void> {
     const hasTunnel = (address: NodeAddress): boolean => tunnelTo(view.tunnels, address) !== undefined;
     const alike = view.brokers.filter((other) => hasTunnel(other) === hasTunnel(broker));
@@ -199,7 +207,7 @@ export class AddressWatch {
     });
     const report = async (isOver: boolean): Promise<void> => {
       const isMoot = (): boolean => view.signal.aborted || brokers.some((broker) => this.hasAccepted(broker));
-      // The whole cluster may have stopped or moved since its first answer.
+      // The whole cluster may have stopped or moved since its first response.
       const advertised = isMoot() ? undefined : await view.askAgain(entry).catch(() => undefined);
       const tried = view.brokers.map(hostPortText);
       if (!advertised?.length || isMoot() || !advertised.every((one) => tried.includes(hostPortText(one)))) return;
@@ -209,7 +217,7 @@ export class AddressWatch {
       this.cutOff = cutOff;
       this.#onCutOff(cutOff);
     };
-    // An address is not silent while its name is being looked up.
+    // An address does not count as unresponsive during its DNS lookup.
     const lookups = Promise.allSettled(brokers.map((broker) => this.resolve(dialed(broker).host)));
     await within(this.#clock, view.setupTimeoutMs, Promise.race([lookups, settled]), true);
     if ((await within(this.#clock, Math.min(this.quietMs, view.setupTimeoutMs), settled, true)) === undefined) {
@@ -275,7 +283,7 @@ function describe(entry: NodeAddress, unreached: readonly Unreached[], { tunnels
   return { text: safeLine(text), hint: safeLine(hint) };
 }
 
-/** The final error of a connection to a broker that is cut off. The whole finding has been reported before. */
+/** The non-retriable error of a connection to an unreachable broker. The full diagnosis has been reported before. */
 export function cutOffError({ brokers }: CutOff, address: NodeAddress, cause?: unknown): ClientError {
   const why = brokers.find((broker) => isSamePlace(broker, address))?.why ?? SILENT;
   const text = `the advertised address ${hostPortText(address)} cannot be reached from here (${why}); see --connect-to`;

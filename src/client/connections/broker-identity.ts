@@ -13,7 +13,7 @@ const BROKER_RESOURCE = 4;
 export const WRONG_BROKER_HINT =
   'Each broker needs its own address: forward one port to each pod, not to their service, and check the order in --connect-to';
 
-/** The way to a broker, as the subject of a sentence. */
+/** Describes the tunnel or address of a broker, for use in messages. */
 export function routeText(advertised: Node, tunnels: readonly Tunnel[]): string {
   const local = tunnelTo(tunnels, advertised);
   return safeLine(

@@ -1,9 +1,10 @@
 /**
- * Keeps clients with one cluster. An address proves nothing: ports are reused, and brokers may advertise another cluster's address.
- *
- * ApiVersions proves the cluster id where KIP-1242 applies, and otherwise the first Metadata response. Only writes wait for it, so a
- * read costs no extra round trip. A broker of another cluster counts as down, because it may only have a dead node's port. SASL and
- * HTTP send credentials before any proof, so for a local instance the registry is asked first who has the port.
+ * Pins clients to one cluster id. An address is not enough: ports are reused, and brokers may advertise another
+ * cluster's address.
+ * The id is verified by ApiVersions where KIP-1242 applies, and otherwise by the first Metadata response. Only writes
+ * wait for it, so a read costs no extra round trip. A broker of another cluster counts as down, because it may only
+ * have reused a dead node's port. SASL and HTTP send credentials before any verification, so for a local instance the
+ * port's owner is first looked up in the instance registry.
  */
 
 import type { KafkaError } from '../../base/kafka-error.ts';
@@ -19,12 +20,12 @@ import { changeBy } from '../read-only.ts';
 import type { AddressWatch } from './address-watch.ts';
 import { VersionMemory } from './version-memory.ts';
 
-/** Kafka's switch for KIP-1242. With `false` a client uses whichever cluster answers. */
+/** Kafka's switch for KIP-1242. With `false` a client uses whichever cluster responds. */
 export const CLUSTER_CHECK_SETTING = 'metadata.cluster.check.enable';
 export const CONTROLLER_ENDPOINT = 2;
 const FIRST_METADATA_VERSION_WITH_CLUSTER_ID = 2;
 
-/** A node's answer about its cluster. */
+/** What a node reports about its cluster. */
 export interface ClusterAnswer {
   /** Some services have none. */
   readonly clusterId: string | undefined;
@@ -34,15 +35,18 @@ export interface ClusterAnswer {
 
 export interface GuardOptions {
   readonly addresses?: AddressWatch;
-  /** Without it, the first answer fixes the cluster. */
+  /** Without it, the first response pins the cluster id. */
   readonly clusterId?: string | undefined;
   /** Returns the name by which the user knows a cluster, such as `the local broker shop`. */
   readonly nameOf?: (clusterId: string) => string | undefined;
-  /** Called when the first answer has fixed the cluster. */
+  /** Called when the first response has pinned the cluster id. */
   readonly onIdentified?: (clusterId: string) => void;
   /** Gets each rejected address, and each quota that has made a call time out. The work may still succeed. */
   readonly warn?: (message: string) => void;
-  /** Returns the process that has an address in place of the cluster's own node; `clusterId` is undefined for an unknown program. */
+  /**
+   * Returns the process that listens on an address instead of the cluster's own node; `clusterId` is undefined for an
+   * unknown process.
+   */
   readonly strangerAt?: ((address: NodeAddress) => { readonly clusterId?: string } | undefined) | undefined;
 }
 
@@ -61,7 +65,7 @@ export class ClusterGuard {
   readonly misrouted = new Map<number, Node>();
   readonly versions = new VersionMemory();
   readonly #options: GuardOptions;
-  /** The addresses at which the cluster has answered. They were advertised correctly. */
+  /** The addresses at which the cluster has responded. They were advertised correctly. */
   readonly #proven = new Set<string>();
 
   constructor(options: GuardOptions = {}) {
@@ -74,7 +78,7 @@ export class ClusterGuard {
     this.#options.warn?.(message);
   }
 
-  /** Fixes the cluster at the first answer. Returns the error for a later answer from another cluster. */
+  /** Pins the cluster id at the first response. Returns the error for a later response from another cluster. */
   admit(address: NodeAddress, clusterId: string, isAdvertised: boolean): PeerError | undefined {
     if (this.clusterId === undefined) {
       this.clusterId = clusterId;
@@ -87,7 +91,10 @@ export class ClusterGuard {
     return clusterId === this.clusterId ? this.#accept(address) : this.#otherCluster(address, clusterId, isAdvertised);
   }
 
-  /** Returns the error for an address that must get no credentials. They are sent before a broker tells its cluster. */
+  /**
+   * Returns the error for an address that must get no credentials. They are sent before a broker reports its cluster
+   * id.
+   */
   checkOwner(address: NodeAddress): PeerError | undefined {
     const stranger = this.#options.strangerAt?.(address);
     if (stranger === undefined) return this.#accept(address);
@@ -127,7 +134,7 @@ export function tellsCluster({ versions }: Connection, { usesControllers }: Clie
   return maxVersion >= (usesControllers ? 1 : FIRST_METADATA_VERSION_WITH_CLUSTER_ID);
 }
 
-/** Asks a node for its cluster, which changes nothing. Resolves to undefined for a controller that does not tell. */
+/** A read-only request. Resolves to undefined for a controller that does not report its cluster id. */
 export async function askCluster(connection: Connection, config: ClientConfig): Promise<ClusterAnswer | undefined> {
   if (config.usesControllers && !tellsCluster(connection, config)) return undefined;
   const options = { timeoutMs: config.requestTimeoutMs };
@@ -147,9 +154,9 @@ export async function askTopics(connection: Connection, { requestTimeoutMs: time
 }
 
 /**
- * Makes the first response on a connection name its cluster. Only a change waits for that response. A read is sent right behind the
- * question, and fails with the connection.
- * @param judge returns the error for another cluster
+ * Ensures that the first response on a connection carries the cluster id. Only a write waits for that response. A read
+ * is pipelined behind the check, and fails with the connection.
+ * @param verify returns the error for another cluster
  */
 export function clusterCheck(
   connection: Connection,
@@ -160,7 +167,7 @@ export function clusterCheck(
   let isAsked = false;
   return {
     holds(apiName, version, body) {
-      // Until the only bootstrap address has answered, no other cluster can be meant.
+      // With a single bootstrap address and no pinned id, any cluster is the right one.
       const isOpen = guard.clusterId === undefined && config.bootstrapServers.length === 1;
       const mustWait = !isOpen && (apiName === 'FindCoordinator' || changeBy(apiName, version, body) !== undefined);
       if (isAsked) return mustWait;

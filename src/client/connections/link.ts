@@ -15,14 +15,14 @@ export interface Link {
   failures: number;
   /** Monotonic time before which no new attempt is made. */
   retryAtMs: number;
-  /** Monotonic time since which the node has accepted connections without answering a request. */
+  /** Monotonic time since which the node has accepted connections without responding to a request. */
   uselessSinceMs: number | undefined;
   lastError: KafkaError | undefined;
   /** True when the node has accepted the connection that is being opened. */
   isAccepted: boolean;
-  /** The security setting that may be the reason why the node has hung up. The next attempt examines it. */
+  /** The security setting that may have caused the node to disconnect. The next attempt probes it. */
   suspicion?: Suspicion | undefined;
-  /** The number of attempts that ended after the client had shown its certificate. */
+  /** The number of attempts that were disconnected after the client presented its certificate. */
   hangUps?: number;
 }
 

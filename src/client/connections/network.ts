@@ -21,9 +21,15 @@ import type { Attempt } from './open-connection.ts';
 import { type KnownNodes, PeerVerifier } from './peer-verifier.ts';
 import { Throttle } from './throttle.ts';
 
-/** A broker that does not trust a certificate may hang up without a TLS alert. One hang-up alone can have other reasons. */
+/**
+ * A broker that does not trust a certificate may disconnect without a TLS alert. A single disconnect can have other
+ * causes.
+ */
 const HANG_UPS_FOR_CERTIFICATE = 3;
-/** A frozen broker accepts connections and never answers. After this time, a call that any broker can serve tries another one. */
+/**
+ * A hung broker accepts connections and never responds. After this time, a call that any broker can serve tries another
+ * one.
+ */
 export const SLOW_CONNECTION_MS = 1000;
 
 /** The connections of a client: one per node, opened when first needed, with Kafka's backoff between attempts. */
@@ -41,7 +47,7 @@ export class Network {
   readonly #links = new Map<number, Link>();
   /** Running attempts to connect. */
   readonly #attempts = new Set<AbortController>();
-  /** The suspicions that were wrong. Each is examined once; none is when a node has served the client. */
+  /** The suspected causes that were ruled out. Each is probed once; none is after a node has served the client. */
   readonly #cleared = new Set<Suspicion>();
   readonly #closing = new AbortController();
   #isClosed = false;
@@ -69,7 +75,7 @@ export class Network {
     return this.#usable(link);
   }
 
-  /** Drops a connection after `connections.max.idle.ms`, because a load balancer may have forgotten it without a word. */
+  /** Closes a connection after `connections.max.idle.ms`, because a load balancer may have dropped it silently. */
   #usable(link: Link): Connection | undefined {
     const { connection } = link;
     const { maxIdleMs } = this.#config;
@@ -103,12 +109,12 @@ export class Network {
     return link.failures > 1 && nowMs < link.retryAtMs + 2 * this.#config.retryBackoffMaxMs;
   }
 
-  /** True when the last attempt to connect to the node has met another broker at its address. */
+  /** True when the last attempt to connect to the node found another broker at its address. */
   isMisrouted(node: Node): boolean {
     return this.backoffMs(node) > 0 && hasReason(this.#links.get(node.id)?.lastError, 'other-broker', 'other-cluster');
   }
 
-  /** True when the node's address has last led to another cluster, or is out of reach from here. */
+  /** True when the node's address last belonged to another cluster, or is unreachable from here. */
   isForeign(node: Node): boolean {
     if (this.#guard.addresses?.isCutOff(node) === true) return true;
     const link = this.#links.get(node.id);
@@ -182,9 +188,9 @@ export class Network {
   }
 
   /**
-   * The reason to give up a node: it gave a wrong answer, or it has accepted connections but answered no request for as
-   * long as a request may take (with `isOver`, for any time). Undefined when another attempt makes sense. A node that
-   * cannot be reached gets more attempts, because it may be starting.
+   * The error with which to give up on a node: it sent an invalid response, or it has accepted connections without
+   * responding for a whole request timeout (with `isExpired`, for any time). Undefined when a retry makes sense. An
+   * unreachable node is retried, because it may be starting.
    */
   hopelessness(node: Node, isOver: boolean): KafkaError | undefined {
     const link = this.#links.get(node.id);
@@ -238,7 +244,7 @@ export class Network {
       link.connection = connection;
       link.uselessSinceMs ??= startedMs;
       connection.onClose = (error) => this.#lost(link, connection, error);
-      // With SASL the node has already answered requests.
+      // With SASL the node has already responded to requests.
       if (connection.hasServed) this.#report(link.node, 'serving');
       else connection.onServed = () => this.#report(link.node, 'serving');
       return connection;
@@ -250,7 +256,7 @@ export class Network {
       }
       this.#report(link.node, 'failed', { error: error instanceof KafkaError ? error : undefined });
       link.uselessSinceMs = error instanceof PeerError ? (link.uselessSinceMs ?? startedMs) : undefined;
-      // With TLS 1.2, a broker hangs up on a certificate before the client's handshake is done.
+      // With TLS 1.2, a broker that rejects a certificate disconnects before the client's handshake is done.
       const usesTls = this.#config.securityProtocol.endsWith('SSL');
       const agreesOnTls = (usesTls && link.isAccepted) || hasReason(error, 'lost-in-tls');
       if (agreesOnTls && this.#config.showsCertificate) {
@@ -268,7 +274,10 @@ export class Network {
     }
   }
 
-  /** Finds out whether a broker's address is out of reach like all others; the guard's `addresses` then have the finding. */
+  /**
+   * Checks whether all advertised addresses are unreachable, not only this broker's. The guard's `addresses` then has
+   * the result.
+   */
   async examineAddress(broker: Node): Promise<void> {
     const { bootstrap } = this.#nodes;
     await this.#guard.addresses?.examine(broker, {
@@ -284,7 +293,9 @@ export class Network {
     });
   }
 
-  /** Makes the failure to connect final when waiting cannot help. Kafka's tools keep trying, as scripts expect. */
+  /**
+   * Makes a connection failure non-retriable when waiting cannot help. Kafka's tools keep trying, as scripts expect.
+   */
   async #explained({ node }: Link, error: unknown): Promise<unknown> {
     const watch = this.#guard.addresses;
     if (watch === undefined || this.#isClosed || !(error instanceof KafkaError) || isLostHandshake(error)) return error;
@@ -298,7 +309,7 @@ export class Network {
       );
     }
     if (!isRetriable(error)) return error;
-    // Addresses that are silent already have only the rest of their time left.
+    // For addresses already reported as unresponsive, wait for the rest of the setup timeout.
     const patienceMs = watch.isCutOff(node) ? this.#config.setupTimeoutMs : watch.quietMs;
     await within(this.#environment.clock, patienceMs, this.examineAddress(node));
     const { cutOff } = watch;
@@ -307,7 +318,7 @@ export class Network {
       : error;
   }
 
-  /** Opens a connection on which no change reaches another cluster. */
+  /** Opens a connection on which no write can reach another cluster. */
   async #openGuarded(link: Link, attempt: Attempt): Promise<Connection> {
     const [config, guard] = [this.#config, this.#guard];
     const { connection, isProven } = await this.#verifier.openToBroker(link.node, attempt);

@@ -28,7 +28,10 @@ const AUTHENTICATION_FAILURES = new Set([
 /** Many networks drop IPv6 packets silently. That must not hold up the next attempt at a broker that is restarting. */
 const FALLBACK_TIMEOUT_MS = 1000;
 
-/** The least time for the answer to a new version of ApiVersions before SASL. Version 0 then gets the whole request timeout. */
+/**
+ * The minimum timeout for a new version of ApiVersions before SASL. The fallback to version 0 gets the whole request
+ * timeout.
+ */
 const NEW_VERSION_PATIENCE_MS = 1500;
 const SETUP_TIMES_FOR_ANSWER = 3;
 
@@ -71,7 +74,7 @@ export async function openConnection(
     : await connectToAny(node, config, environment, attempt, (chunk) => onBytes(chunk));
   const ownLogin = config.securityProtocol.startsWith('SASL') ? config.values : undefined;
   const login = isHost ? undefined : (host?.route.login ?? ownLogin);
-  // The check follows the connection, so that the port cannot change hands in between.
+  // Check after connecting, so that another process cannot take the port in between.
   const rejection =
     login === undefined ? undefined : environment.guard?.checkOwner(tunnelTo(config.tunnels, node) ?? node);
   if (rejection !== undefined) {

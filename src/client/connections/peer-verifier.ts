@@ -31,8 +31,9 @@ export class PeerVerifier {
   }
 
   /**
-   * The cluster id for ApiVersions (KIP-1242), which needs the node's id too. A port that the user has named may be a tunnel to
-   * any node, and the connection to a group's coordinator has an id that no broker has. Kafka names none without rebootstrapping.
+   * The cluster id for ApiVersions (KIP-1242), which needs the node id too. A bootstrap port may be a tunnel to any
+   * node, and the connection to a group coordinator has an id that no broker has. Kafka sends none when rebootstrapping
+   * is off.
    */
   clusterToName(node: Node): string | undefined {
     const { values } = this.#config;

@@ -1,4 +1,7 @@
-/** The pauses that brokers ask of a client that exceeds a quota (KIP-219). A broker that throttles is alive, so ottla waits for it. */
+/**
+ * Tracks the throttle times of a client that exceeds a quota (KIP-219). A broker that throttles is alive, so ottla
+ * waits for it.
+ */
 import type { Clock } from '../../base/clock.ts';
 import { safeLine } from '../../base/text/escape.ts';
 import type { Node } from '../../network/connection.ts';
@@ -12,15 +15,15 @@ function quotasOf(apiName: string): string {
   return `${isMutation ? 'controller_mutation_rate or ' : ''}request_percentage`;
 }
 
-/** The next response comes within this time after a pause. */
+/** The next response arrives within this time after throttling ends. */
 const RESPONSE_MS = 1000;
 
 export class Throttle {
   readonly #clock: Clock;
   readonly #config: ClientConfig;
-  /** The last pause of each address. Times are wall times. */
+  /** The last throttle of each address, in wall-clock time. */
   readonly #pauses = new Map<string, { readonly apiName: string; readonly untilMs: number }>();
-  /** The time in which any broker has paused the client, up to {@link #countedUntilMs}. */
+  /** The total time for which any broker has throttled the client, up to {@link #countedUntilMs}. */
   #totalMs = 0;
   #countedUntilMs = 0;
 
@@ -33,13 +36,16 @@ export class Throttle {
     const nowMs = this.#clock.nowMs();
     const untilMs = nowMs + throttleTimeMs;
     this.#pauses.set(`${host}:${port}`, { apiName, untilMs });
-    // No call outlasts a longer pause.
+    // No call outlasts a longer throttle time.
     if (throttleTimeMs > this.#config.throttledTimeoutMs || untilMs <= this.#countedUntilMs) return;
     this.#totalMs += untilMs - Math.max(nowMs, this.#countedUntilMs);
     this.#countedUntilMs = untilMs;
   }
 
-  /** Starts a timeout, and returns a function for its deadline. Pauses postpone it, until the call has taken `throttledTimeoutMs`. */
+  /**
+   * Starts a timeout, and returns a function for its deadline. Throttling extends it, until the call has taken
+   * `throttledTimeoutMs`.
+   */
   deadline(timeoutMs: number): () => number {
     const startMs = this.#clock.nowMs();
     const earlierMs = this.#totalMs - Math.max(0, this.#countedUntilMs - startMs);
@@ -51,7 +57,7 @@ export class Throttle {
     return this.describe() !== undefined;
   }
 
-  /** A clause about the current pause of a broker, or of any broker; undefined when there is none. */
+  /** Describes the current throttling by a broker, or by any broker; undefined when there is none. */
   describe(broker?: Node): string | undefined {
     for (const [address, { apiName, untilMs }] of this.#pauses) {
       if (untilMs + RESPONSE_MS < this.#clock.nowMs()) continue;

@@ -1,4 +1,7 @@
-/** Remembers which version of ApiVersions the brokers answer, so that an old or strict cluster costs extra round trips only once. */
+/**
+ * Caches which version of ApiVersions the brokers accept, so that an old or strict cluster costs extra round trips only
+ * once.
+ */
 import { PeerError } from '../../network/errors.ts';
 import { hostPortText } from '../../network/tunnels.ts';
 import { apiVersionsRequest } from '../../protocol/messages/18-api-versions.ts';
@@ -8,16 +11,15 @@ import type { NodeAddress } from '../environment.ts';
 export const FIRST_VERSION_WITH_FEATURES = 3;
 
 export class VersionMemory {
-  /** The version for an address that has not answered yet: the last one that any broker has answered. */
+  /** The version for an address that has not responded yet: the last one that any broker accepted. */
   #usual = apiVersionsRequest.versions.max;
   readonly #answered = new Map<string, number>();
 
-  /** The version to begin with. */
   firstFor(address: NodeAddress): number {
     return this.#answered.get(hostPortText(address)) ?? this.#usual;
   }
 
-  /** False when the address has answered before. A failure then has another cause than the version. */
+  /** False when the address has responded before. A failure is then not caused by the version. */
   isInDoubt(address: NodeAddress): boolean {
     return !this.#answered.has(hostPortText(address));
   }
@@ -29,8 +31,9 @@ export class VersionMemory {
 }
 
 /**
- * The version to try on a new connection after a failure; undefined when no other one can help. Azure Event Hubs has reset connections
- * for version 4. Some brokers answer only version 0 before SASL, because Kafka's SaslClientAuthenticator sends no other.
+ * The version to try on a new connection after a failure; undefined when no other one can help. Azure Event Hubs has
+ * reset connections for version 4. Some brokers accept only version 0 before SASL, because Kafka's
+ * SaslClientAuthenticator sends no other.
  */
 export function fallbackVersion(version: number, error: unknown, usesSasl: boolean): number | undefined {
   if (version === 0 || !(error instanceof PeerError)) return undefined;

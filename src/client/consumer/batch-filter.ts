@@ -9,7 +9,7 @@ export interface AbortedTransaction {
 
 const ABORT_MARKER = 0;
 
-/** Finds the batches with records for an application among those that one response has for a partition. */
+/** Filters control batches and aborted transactions out of one partition's data in a Fetch response. */
 export class BatchFilter {
   /** Sorted by offset; undefined when aborted records are delivered, too. */
   readonly #aborted: AbortedTransaction[] | undefined;

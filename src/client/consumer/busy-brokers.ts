@@ -15,7 +15,7 @@ export class BusyBrokers {
 
   /**
    * @param fetched a partition of the request
-   * @param dueMs the wall time by which a broker answers even without records; the wait begins only then
+   * @param dueMs the wall-clock time by which a broker responds even without records; the wait begins only then
    */
   add(node: number, fetched?: TopicPartition, dueMs = 0): void {
     const subject = fetched && { node, topic: fetched.topic, partition: fetched.partition, isLongWork: true };

@@ -37,9 +37,9 @@ export class FetchPartition implements TopicPartition {
   hasSentEpoch = false;
   /** The start position to look up while `position` is not known. */
   resetTo: 'earliest' | 'latest' | 'nearest' | 'policy' | undefined;
-  /** The position that the log did not have, while a new one is looked up. */
+  /** The position that was out of range, while a new one is looked up. */
   lostOffset: number | undefined;
-  /** True when the log ended before the position, which then went back. */
+  /** True when the log ended before the position, which was then moved back. */
   wasCutBack = false;
   /** The only topic to fetch from; zero means whichever topic has the name. */
   topicId = ZERO_UUID;
@@ -51,7 +51,7 @@ export class FetchPartition implements TopicPartition {
   generation = 0;
   /** Monotonic time before which the partition is not fetched again. */
   retryAtMs = 0;
-  /** The replica from which the leader told the client to read, and the end of that period (KIP-392). */
+  /** The preferred read replica, and the time at which it expires (KIP-392). */
   preferredReplica = -1;
   preferredUntilMs = 0;
   /** True when a follower has rejected the offset, so that the next fetch asks the leader whether it is valid. */
@@ -85,7 +85,7 @@ export class FetchPartition implements TopicPartition {
     return metadata.leader(this.topic, this.partition);
   }
 
-  /** Notes the broker that has served a fetch. Returns true when it, or its role, is new. */
+  /** Records the broker that has served a fetch. Returns true when it, or its role, is new. */
   noteServer(brokerId: number, isLeader: boolean): boolean {
     const isNew = brokerId !== this.#server.brokerId || isLeader !== this.#server.isLeader;
     if (isNew) this.#server = { brokerId, isLeader };
@@ -142,7 +142,6 @@ export class FetchPartition implements TopicPartition {
     }
   }
 
-  /** Looks for a new position, because the log does not have the present one. */
   resetAfterLoss(start: 'latest' | 'nearest' | 'policy'): void {
     const lostOffset = this.lostOffset ?? this.fetchOffset;
     this.seek(start);
@@ -154,7 +153,7 @@ export class FetchPartition implements TopicPartition {
 export interface Assignment extends TopicPartition {
   readonly offset?: StartOffset | undefined;
   readonly leaderEpoch?: number;
-  /** The end of the wanted records. A fetch from there could wait for new ones, and hold up the next assignment. */
+  /** The offset at which to stop. A fetch from there could wait for new records, and delay the next assignment. */
   readonly endOffset?: number;
   /** With an id, a later topic of the same name is not read. */
   readonly topicId?: Uuid | undefined;
@@ -196,7 +195,7 @@ export class FetchChunk {
     return this.#generation !== this.partition.generation;
   }
 
-  /** True when more than markers is left. */
+  /** True when more than control batches is left. */
   get hasRecordsLeft(): boolean {
     if (this.#isInBatch && (this.partition.position ?? 0) < this.#nextBatchOffset) return true;
     const records = this.records.subarray(this.#at);
@@ -270,7 +269,7 @@ export class FetchChunk {
   }
 }
 
-/** Returns fetched records as batches of the present format with the offset after them, or the error CORRUPT_MESSAGE. */
+/** Returns fetched records as v2 batches with the offset after them, or the error CORRUPT_MESSAGE. */
 export function wholeBatches(
   { name, fetchOffset }: Pick<FetchPartition, 'name' | 'fetchOffset'>,
   fetched: Buffer,

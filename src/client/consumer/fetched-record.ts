@@ -2,7 +2,7 @@ import { EMPTY_BUFFER } from '../../base/bytes.ts';
 import { RecordCursor } from '../../records/record-cursor.ts';
 import type { ReadRecord, RecordHeader } from '../record-json.ts';
 
-/** The place of a key or value in a buffer. `length` is -1 for null. */
+/** The byte range of a key or value in a buffer. `length` is -1 for null. */
 export interface Span {
   buffer: Buffer;
   start: number;
@@ -12,8 +12,8 @@ export interface Span {
 const NO_HEADERS: readonly RecordHeader[] = [];
 
 /**
- * The record at which a cursor stands. One object serves all records, so it must not be kept. Its key, value and headers are only
- * made when they are asked for; {@link keySpan} and {@link valueSpan} reach the bytes without that.
+ * A flyweight view of a cursor's current record, so it must not be retained. Its key, value and headers are allocated
+ * on access; {@link keySpan} and {@link valueSpan} reach the bytes without allocating.
  */
 export class FetchedRecord implements ReadRecord {
   topic = '';
@@ -24,7 +24,7 @@ export class FetchedRecord implements ReadRecord {
 
   /** Returns this object, which then stands for the current record of `cursor`. */
   at(cursor: RecordCursor, topic: string, partition: number): this {
-    // Storing a reference costs more than comparing it, here and in `moved`.
+    // Storing a reference costs more than comparing it, here and in `updateSpan`.
     if (cursor !== this.cursor) this.cursor = cursor;
     if (topic !== this.topic) this.topic = topic;
     this.partition = partition;
@@ -76,19 +76,19 @@ export function spanOf(bytes: Buffer | null): Span {
   return { buffer: bytes ?? EMPTY_BUFFER, start: 0, length: bytes?.length ?? -1 };
 }
 
-/** The place of the key. It is valid as long as the record. */
+/** The byte range of the key. It is valid as long as the record. */
 export function keySpan(record: ReadRecord): Span {
   return record instanceof FetchedRecord ? record.keySpan : spanOf(record.key);
 }
 
-/** The place of the value. It is valid as long as the record. */
+/** The byte range of the value. It is valid as long as the record. */
 export function valueSpan(record: ReadRecord): Span {
   return record instanceof FetchedRecord ? record.valueSpan : spanOf(record.value);
 }
 
 /**
- * Looks for some bytes in the records of large buffers. One search of the buffer answers for all records up to the next match, if they
- * are asked for in their order.
+ * Searches for a byte sequence in the records of large buffers. One scan of the buffer covers all records up to the
+ * next match, if they are tested in order.
  */
 export class ByteSearch {
   readonly #wanted: Buffer;

@@ -6,9 +6,9 @@ import type { TopicPartition } from '../types.ts';
 
 export interface FetcherOptions {
   readonly environment?: Partial<ClientEnvironment>;
-  /** True to continue at the nearer end of a log that does not have the position, whatever `auto.offset.reset` says. */
+  /** True to reset an out-of-range position to the nearer end of the log, regardless of `auto.offset.reset`. */
   readonly staysNear?: boolean;
-  /** Called when a position was outside its log, and has been replaced. */
+  /** Called when an out-of-range position has been reset. */
   readonly onJump?: (jump: Jump) => void;
   /** With this, a topic that was created again is read from its beginning. Kafka's consumer keeps its offset. */
   readonly onNewTopic?: (partition: TopicPartition) => void;
@@ -32,7 +32,7 @@ export interface ServedPartition extends TopicPartition {
   readonly isLeader: boolean;
 }
 
-/** A move from an offset that the log does not have to one that it has. */
+/** The reset of an out-of-range position. */
 export interface Jump extends TopicPartition {
   readonly from: number;
   readonly to: number;

@@ -150,7 +150,7 @@ export class Fetcher {
     return this.#get(topic, partition).highWatermark;
   }
 
-  /** True when the log lost its end, and the position had to go back. */
+  /** True when the log was truncated, and the position had to move back. */
   wasCutBack(topic: string, partition: number): boolean {
     return this.#get(topic, partition).wasCutBack;
   }
@@ -160,7 +160,7 @@ export class Fetcher {
     this.#dropStale();
   }
 
-  /** Gives back the records that are fetched and not polled. As after every seek, the leader epoch is forgotten there. */
+  /** Discards the records that are fetched but not polled. Like every seek, this clears the position's leader epoch. */
   seekToUnread(): void {
     for (const { partition, hasRecordsLeft } of this.#chunks) {
       if (hasRecordsLeft && partition.position !== undefined) partition.seek(partition.position);

@@ -2,7 +2,7 @@ import type { RecordVisitor } from './fetch-partition.ts';
 import type { Fetcher } from './fetcher.ts';
 import { Subscription, type SubscriptionRequest } from './group/subscription.ts';
 
-/** The time between two looks for a topic that does not exist yet. */
+/** The metadata refresh interval while a topic does not exist yet. */
 const MISSING_TOPIC_MS = 500;
 
 /** Reads all partitions of a subscription without a group. It begins by `auto.offset.reset`, also in partitions that come later. */

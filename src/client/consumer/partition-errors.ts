@@ -16,7 +16,7 @@ export interface Reactions {
   refreshMetadata(): void;
 }
 
-/** Decides what a fetcher does when a broker gives no records for a position. */
+/** Handles the partition-level errors and diverging epochs of Fetch responses. */
 export class PartitionErrors {
   readonly #client: KafkaClient;
   readonly #options: FetcherOptions;
@@ -58,7 +58,7 @@ export class PartitionErrors {
     this.#react.refreshMetadata();
   }
 
-  /** A new leader has other records from `endOffset` on than those that were fetched (KIP-320). */
+  /** The log of a new leader diverges from the fetched records at `endOffset` (KIP-320). */
   diverged(fetched: FetchPartition, endOffset: number): void {
     const { name, topic, partition, fetchOffset } = fetched;
     if (endOffset >= fetchOffset) {

@@ -4,7 +4,10 @@ import type { FetchPartition } from './fetch-partition.ts';
 export class PendingError {
   #first: { readonly error: unknown; readonly applies: () => boolean } | undefined;
 
-  /** The error of a partition is void once that is moved, paused, revoked or read to its end. A later fetch would meet it again. */
+  /**
+   * The error of a partition is dropped after a seek, pause or revocation, or at its end offset. A later fetch would
+   * raise it again.
+   */
   set(error: unknown, partition?: FetchPartition): void {
     if (this.isSet) return;
     const generation = partition?.generation;

@@ -94,7 +94,7 @@ export class PositionLookup {
   #move(fetched: FetchPartition, found: number): void {
     const { topic, partition, lostOffset, resetTo } = fetched;
     if (lostOffset === undefined) fetched.seek(found < 0 ? 'latest' : found);
-    // The start of the log is not behind the lost offset, so that was past its end.
+    // The log start offset is not above the out-of-range offset, so that was past the log end.
     else if (found < 0 || (resetTo === 'nearest' && found <= lostOffset)) fetched.resetAfterLoss('latest');
     else {
       fetched.seek(found);

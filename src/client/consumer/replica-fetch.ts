@@ -21,7 +21,6 @@ export interface ReplicaFetchLimits {
   /** Maximum number of bytes per partition. */
   readonly partitionMaxBytes: number;
   readonly maxWaitMs: number;
-  /** Time limit for the response, in ms. */
   readonly timeoutMs: number;
 }
 
@@ -34,7 +33,7 @@ const CONNECT_TIMEOUT_MS = 1000;
 
 /**
  * Reads the replicas on one broker, leaders and followers, including uncommitted records. The keys of the results are
- * `topic-partition`. Rejects when the broker cannot be reached or does not answer.
+ * `topic-partition`. Rejects when the broker cannot be reached or does not respond.
  */
 export async function fetchReplicas(
   client: KafkaClient,

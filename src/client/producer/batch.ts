@@ -67,7 +67,7 @@ export class ProducerBatch {
   reservedBytes = 0;
   /** Number of times that the batch was sent. */
   attempts = 0;
-  /** True after an attempt that the broker may have stored although it has not confirmed it. */
+  /** True after an attempt that the broker may have appended without acknowledging it. */
   isInDoubt = false;
   /** Wall time before which the batch is not sent again. */
   retryAtMs = 0;
@@ -120,7 +120,7 @@ export class ProducerBatch {
     return this.#bytes;
   }
 
-  /** Divides a batch that was sent into two, which keep its sequence numbers. */
+  /** Splits a sent batch into two, which keep its sequence numbers. */
   halves(config: ProducerConfig): ProducerBatch[] {
     const span = this.#orderSpan / 2;
     const half = (order: number) => new ProducerBatch(this.queue, new BatchBuilder(), this.createdAtMs, order, span);
@@ -161,7 +161,7 @@ export class PartitionQueue {
   readonly inFlight: ProducerBatch[] = [];
   /** The identity for the next batches; undefined without idempotence. */
   identity: ProducerIdentity | undefined;
-  /** The setbacks since the last batch that was delivered; undefined when there were none. */
+  /** The last errors since the last delivered batch; undefined when there were none. */
   setbacks: Wait | undefined;
   /** The wall time of that delivery. */
   deliveredAtMs = 0;
@@ -222,7 +222,7 @@ export class PartitionQueue {
     this.closed.splice(at < 0 ? this.closed.length : at, 0, batch);
   }
 
-  /** The wait of one of the batches. */
+  /** Describes what a batch is waiting for, to explain delays and timeouts. */
   waitOf(batch: ProducerBatch): Wait {
     const { topic, partition, setbacks } = this;
     const sinceMs = Math.max(batch.createdAtMs, this.deliveredAtMs);

@@ -1,3 +1,4 @@
+/** The partitioners of librdkafka, by the values of its `partitioner` setting. */
 import { loadDependency } from '../../base/system/dependencies.ts';
 import { murmur2 } from './partitioner.ts';
 

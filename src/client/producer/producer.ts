@@ -90,9 +90,9 @@ export class Producer {
   readonly config: ProducerConfig;
   /** undefined without a `transactional.id`. With one, records can only be added while a transaction is open. */
   readonly transactions: ProducerTransactions | undefined;
-  /** The caller is told to wait when the unfinished batches have this size. It is `buffer.memory`, and may be lowered. */
+  /** Backpressure starts when the incomplete batches reach this size. It is `buffer.memory`, and may be lowered. */
   fullAtBytes: number;
-  /** True when records without a key go to the partitions in turn, instead of `batch.size` bytes to one partition. */
+  /** True to distribute records without a key round-robin, instead of with the sticky partitioner. */
   takesTurns: boolean;
   readonly #onBatch: (result: BatchResult) => void;
   readonly #sender: ProducerSender;
@@ -102,7 +102,7 @@ export class Producer {
   #lastTopic: TopicQueues | undefined;
   #usedBytes = 0;
   #unfinishedBatches = 0;
-  /** Wall time for the records of this turn of the event loop; 0 = read the clock again. */
+  /** Wall-clock time for the records of this event loop iteration; 0 = read the clock again. */
   #turnMs = 0;
   #turnUses = 0;
   #lingerTimer: Timer | undefined;
@@ -170,7 +170,10 @@ export class Producer {
     return count;
   }
 
-  /** Like {@link connectTopic}, but asks nothing when the caller has just loaded the topic's metadata with this client. */
+  /**
+   * Like {@link connectTopic}, but sends no request when the caller has just loaded the topic's metadata with this
+   * client.
+   */
   async connectLoadedTopic(topic: string): Promise<void> {
     const count = this.client.metadata.topics.get(topic)?.partitions.length ?? 0;
     if (count > 0) this.#topicOf(topic, count);
@@ -377,7 +380,7 @@ export class Producer {
       createdAtMs: batch.createdAtMs,
       forEachRecord: (visit) => batch.forEachRecord(visit),
     });
-    // Only the answer to the only attempt proves that no socket still holds the bytes.
+    // Only a response to the first and only attempt guarantees that no socket still holds the bytes.
     if (delivery.error === undefined && batch.attempts === 1 && this.config.acks !== 0)
       this.#builders.giveBack(builder);
     if (this.#drainWaiters.length > 0 && this.#usedBytes <= this.fullAtBytes / 2) wake(this.#drainWaiters);

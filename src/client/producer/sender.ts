@@ -29,10 +29,10 @@ export interface Delivery {
   readonly logAppendTimeMs: number;
 }
 
-/** The producer's part in the life of a batch. */
+/** The sender's callbacks into the producer. */
 export interface BatchOwner {
   delivered(batch: ProducerBatch, delivery: Delivery): void;
-  /** Hears that one batch has become two. Without it, a batch that is too large fails as a whole. */
+  /** Called when a batch has been split in two. Without it, a batch that is too large fails as a whole. */
   readonly divided: ((batch: ProducerBatch) => void) | undefined;
   /** Without it, batches fail where idempotence is not allowed. */
   readonly fallback: IdempotenceFallback | undefined;
@@ -101,7 +101,7 @@ export class ProducerSender {
   /** Sends all batches that can be sent now. */
   pump(): void {
     if (this.#active.size === 0 || this.#client.isClosed) return;
-    // A batch that was on its way when the topic was found replaced must not be sent again.
+    // A batch that was in flight when the topic was found to be recreated must not be retried.
     if (this.#topicIds !== undefined && this.#fatal !== undefined) this.#failWaiting(this.#fatal);
     if (this.#transactions !== undefined) {
       this.#identity = this.#transactions.identity;

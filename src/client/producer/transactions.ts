@@ -27,7 +27,7 @@ const FIRST_LEVEL_WITH_IMPLICIT_ADDS = 2;
 interface Batches {
   /** Resolves when every batch has its result. */
   flush(): Promise<void>;
-  /** Looks again at the batches that wait. */
+  /** Sends the queued batches that have become ready. */
   pump(): void;
 }
 
@@ -117,12 +117,12 @@ export class ProducerTransactions {
     if (!this.#partitions.has(queue)) this.#partitions.set(queue, this.#hasImplicitAdds);
   }
 
-  /** Notes that a record of the open transaction is lost. */
+  /** Marks the open transaction as failed, because one of its records is lost. */
   fail(error: KafkaError): void {
     if (this.#state !== 'UNINITIALIZED' && this.#state !== 'READY') this.failure ??= error;
   }
 
-  /** True when batches of a partition may be sent. Otherwise the coordinator is told of the partition first. */
+  /** True when batches of a partition may be sent. Otherwise it sends AddPartitionsToTxn first. */
   admits(queue: PartitionQueue): boolean {
     if (this.#partitions.get(queue) === true) return true;
     this.#adding ??= this.#addPartitions()
@@ -204,7 +204,7 @@ export class ProducerTransactions {
   }
 
   async #endTxn(committed: boolean): Promise<void> {
-    // The coordinator has not heard of a transaction without partitions.
+    // The coordinator does not know about a transaction without partitions.
     if (![...this.#partitions.values()].includes(true)) return;
     const body = { ...this.#producerFields(), committed };
     const bounds = this.#hasImplicitAdds ? {} : { maxVersion: LAST_END_TXN_VERSION_WITH_SAME_EPOCH };

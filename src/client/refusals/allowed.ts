@@ -1,6 +1,6 @@
 /**
- * Asks what a client may do (KIP-430). A broker logs each denied request, and the doctor calls it a problem. So a tool looks here
- * before it asks for something that it can do without.
+ * Fetches a client's authorized operations (KIP-430). A broker logs each denied request, and `ottla doctor` reports it.
+ * So tools check here before they send an optional request.
  */
 
 import { KafkaError } from '../../base/kafka-error.ts';
@@ -10,7 +10,7 @@ import { describeCluster } from '../admin/cluster/cluster.ts';
 import { askOnce } from '../admin/snapshot.ts';
 import type { CallOptions, KafkaClient } from '../index.ts';
 
-/** The operations that are worth a try. The broker may still deny them. */
+/** The operations that appear to be authorized. The broker may still deny them. */
 export interface Allowed {
   /** True when ACLs may hide topics and groups. */
   readonly isLimited: boolean;
@@ -23,12 +23,15 @@ export const ALL_ALLOWED: Allowed = { isLimited: false, onCluster: () => true, o
 
 const FIRST_VERSION_WITH_OPERATIONS = 8;
 
-/** A negative number means that the broker does not tell. */
+/** A negative value means that the broker omitted the field. */
 export function includesOperation(operations: number, operation: Operation): boolean {
   return operations < 0 || (operations & (1 << AclOperation[operation])) !== 0;
 }
 
-/** Takes one request for a client without limits, else two; one less with the operations from DescribeCluster. Rejects with KafkaError when no broker answers. */
+/**
+ * Takes one request for an unrestricted client, else two; one less with `clusterOperations`. Rejects with KafkaError
+ * when no broker responds.
+ */
 export function allowedTo(
   client: KafkaClient,
   options: CallOptions = {},

@@ -12,7 +12,7 @@ import { READING_APIS, readOnlyError, readOnlyProfile, sendingOf } from '../read
 
 const OPTIONS = { timeoutMs: 2000 };
 
-/** The lists show all that the user may describe. A broker that does not answer may have more. */
+/** The listings show all that the user may describe. A broker that does not respond may have more. */
 const KINDS = {
   GROUP: {
     topic: '__consumer_offsets',
@@ -35,7 +35,8 @@ const KINDS = {
 } as const;
 
 /**
- * Gives the error of each key when the call is a change, or when the cluster has nothing to find; else undefined.
+ * Returns an error factory for the keys when the call is a write, or when the cluster has no groups or transactions;
+ * else undefined.
  * @param api Kafka's constant for the request that follows the lookup
  */
 export async function reasonNotToLookUp(

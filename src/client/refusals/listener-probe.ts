@@ -1,6 +1,6 @@
 /**
- * Finds out why a listener hangs up. A listener with another security protocol than the client's does that without a word, and
- * Kafka's clients then try again until their time is over. No probe sends a secret, and each carries {@link PROBE_ID}.
+ * Diagnoses why a listener disconnects. A listener with another security protocol than the client's does so silently,
+ * and Kafka's clients then retry until they time out. No probe sends a secret, and each carries {@link PROBE_ID}.
  */
 
 import { connect as connectTcp, type Socket } from 'node:net';
@@ -55,12 +55,15 @@ export function answersTls(
   signal?.addEventListener('abort', () => socket.destroy(), { once: true });
   return probeSocket(socket, clock, timeoutMs, (found) => {
     socket.once('secureConnect', () => found(true));
-    // A server that requires another TLS version, another ALPN protocol or a client certificate answers with a TLS alert.
+    // A server that requires another TLS version, another ALPN protocol or a client certificate sends a TLS alert.
     socket.on('error', (error: NodeJS.ErrnoException) => found(/_ALERT_/.test(error.code ?? '')));
   });
 }
 
-/** The error for a node that hangs up before its first answer, if it uses TLS and the client does not, or the other way round. */
+/**
+ * The error for a node that disconnects before its first response, if it uses TLS and the client does not, or vice
+ * versa.
+ */
 export async function tlsMismatch(
   node: Node,
   config: ClientConfig,

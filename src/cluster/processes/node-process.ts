@@ -55,8 +55,8 @@ export class NodeProcess {
   }
 
   /**
-   * Starts the node in its own session, with its output in its log file. With `endsWithUs` the node stops when this process
-   * ends for any reason, because its stdin ends then. Throws ClusterError when the node is already running.
+   * Starts the node in its own session, with its output in its log file. With `exitsWithParent` the node stops when
+   * this process exits for any reason, because its stdin closes. Throws ClusterError when the node is already running.
    */
   start(command: OttlaCommand, args: readonly string[], endsWithUs = false, variables: NodeJS.ProcessEnv = {}): Launch {
     if (this.state() !== 'stopped') throw new ClusterError(`node ${this.id} is running already`);
@@ -114,8 +114,9 @@ export class NodeProcess {
   }
 
   /**
-   * True when a process is proven to be this node. The id may belong to a later process, the files of a copied directory name the
-   * original's nodes, and another program may use a node's data. Each system offers other proofs; one is enough.
+   * Verifies that a process is this node. The pid may have been reused, the files of a copied directory refer to the
+   * original's nodes, and another process may use a node's data. The available checks depend on the OS; one match is
+   * enough.
    */
   #isNode(identity: ProcessIdentity, noted: ProcessFile | undefined): boolean {
     const found = findProcess(identity);
@@ -163,7 +164,7 @@ export class NodeProcess {
   resume(): void {
     checkCanPause();
     const found = this.#running();
-    // The line comes first, so that it stands before the node's next output.
+    // Log first, so that the marker precedes the node's next output.
     if (found.isPaused) this.#noteInLog('resumed');
     signalNode(this.#proven(found), resumeProcess);
     this.#writeFile({ ...found, isPaused: false });
@@ -175,7 +176,7 @@ export class NodeProcess {
     attempt(() => appendFileSync(this.#layout.logPath(this.id), line));
   }
 
-  /** The warnings and errors since the node's last start. They are only shown to people. */
+  /** The warnings and errors since the node's last start, for display only. */
   #messages(): string[] {
     const lines = readFrom(this.#layout.logPath(this.id), 0).toString().trimEnd().split('\n');
     return lines

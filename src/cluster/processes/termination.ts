@@ -6,19 +6,19 @@ import { askToStop, CAN_PAUSE, killProcess, resumeProcess } from '../../base/sys
 import { pollUntil } from '../../base/waiting/deadline.ts';
 import { ClusterError } from '../layout.ts';
 
-/** The time limit for a node, which first hands over its partitions. */
+/** The timeout of a controlled shutdown, which first moves partition leadership. */
 export const STOP_TIMEOUT_MS = 30_000;
 const KILL_TIMEOUT_MS = 10_000;
 const POLL_MS = 20;
 
-/** A process that the caller has proven to be a node. */
+/** A process that the caller has verified to be a node. */
 export interface ProvenNode {
   /** The node's name in messages. */
   readonly title: string;
   readonly identity: ProcessIdentity;
   /** The lock of its data directory, if that is known. */
   readonly lockPath: string | undefined;
-  /** Repeats the proof, because the id may be another process's after a long wait. */
+  /** Verifies again, because the pid may have been reused during a long wait. */
   isStillNode(): boolean;
 }
 
@@ -46,7 +46,7 @@ export async function killNode(node: ProvenNode, clock: Clock): Promise<void> {
     throw new ClusterError(`${node.title} (pid ${node.identity.pid}) is still running after SIGKILL`);
 }
 
-/** Asks a node for a controlled shutdown, and waits for it. Returns false when the node is still running after the time limit. */
+/** Requests a controlled shutdown and waits for it. Returns false when the node is still running after the timeout. */
 export async function shutDownNode(node: ProvenNode, clock: Clock): Promise<boolean> {
   signalNode(node, askToStop);
   // A suspended process handles no signal.

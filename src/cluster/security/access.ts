@@ -1,4 +1,4 @@
-/** The protection of a cluster: its users, its certificates, and the launcher's login. */
+/** The security settings of a cluster: its users, its certificates, and the launcher's credentials. */
 import { join } from 'node:path';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Random } from '../../base/random.ts';
@@ -33,7 +33,7 @@ import {
 import { containerPortsOf } from '../spec/container-ports.ts';
 import { CONTROLLER_LISTENER, INTERNAL_LISTENER } from '../spec/server-properties.ts';
 
-/** Runs a function whose KafkaError is a mistake of the user. */
+/** Rethrows a KafkaError, which means invalid user input here, as a ClusterError. */
 function asClusterError<T>(run: () => T): T {
   try {
     return run();
@@ -43,8 +43,8 @@ function asClusterError<T>(run: () => T): T {
 }
 
 /**
- * The protection after a change, with a text for each difference. Parts that `wanted` does not name stay as they are. Throws
- * ClusterError.
+ * The security settings after a change, with a message for each difference. Fields missing from `requested` are
+ * unchanged. Throws ClusterError.
  */
 export function changedSecurity(
   before: ClusterSecurity | undefined,
@@ -76,7 +76,7 @@ export function changedSecurity(
   return { security: { users, tls, acls, nodePassword, droppedNames, storedNames }, changes };
 }
 
-/** The logins of `--user` and the authority to trust, as clients need them. */
+/** The credentials of `--user` and the CA to trust, for clients. */
 export function userAccess({ spec: { security }, layout }: Cluster): Access {
   if (security === undefined || security.isInternal) return OPEN_ACCESS;
   return accessOf(security.users, security.tls, layout);
@@ -114,7 +114,7 @@ export function writeFilesForClients(cluster: Cluster): void {
   );
 }
 
-/** Creates or renews them if needed. Throws ClusterError. */
+/** Creates or renews the certificates if needed. Throws ClusterError. */
 export function certificatesOf(
   spec: ClusterSpec,
   { directory }: ClusterLayout,
@@ -126,7 +126,7 @@ export function certificatesOf(
   return asClusterError(() => keepCertificates({ fileSystem, random, nowMs: clock.nowMs(), directory, hosts }));
 }
 
-/** Adds the protection of the cluster to the properties of a node. Throws ClusterError. */
+/** Adds the cluster's security settings to the properties of a node. Throws ClusterError. */
 export function withSecurity(
   properties: Readonly<Record<string, string>>,
   security: ClusterSecurity | undefined,

@@ -97,7 +97,7 @@ function alter(
   );
 }
 
-/** Waits until the mechanisms by user name are right on each broker. */
+/** Waits until the SCRAM mechanisms by user name satisfy `isUpToDate` on each broker. */
 async function waitForBrokers(
   client: KafkaClient,
   brokers: readonly NodeSpec[],

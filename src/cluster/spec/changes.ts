@@ -8,7 +8,7 @@ import { containerPortsOf, withContainerPorts } from './container-ports.ts';
 import { type ClusterPlan, checkOverrides, choosePorts, withFlags } from './plan.ts';
 import { isFree } from './ports.ts';
 
-/** A cluster's new description, with a text for each change. */
+/** A cluster's new spec, with a message for each change. */
 export interface ChangedSpec {
   readonly spec: ClusterSpec;
   readonly changes: readonly string[];
@@ -39,7 +39,7 @@ export async function changeSpec(spec: ClusterSpec, plan: ClusterPlan, random: R
     if (isSecretProperty(name)) changes.push(`${name} ${value === '' ? 'is not set' : 'has a new value'}`);
     else changes.push(`${name} is ${value === '' ? 'not set' : value} (before: ${before ?? 'not set'})`);
   }
-  // A remembered variable would win over the new override.
+  // A saved environment variable would take precedence over the new override.
   const replaced = [...variablesOfProperties(spec.variables ?? {})].flatMap(([name, variable]) =>
     name in overrides && !(variable in process.env) ? variable : [],
   );

@@ -56,7 +56,7 @@ export async function withContainerPorts(
   });
 }
 
-/** The system does not know that the ports in `taken` are chosen already. */
+/** The OS does not know that the ports in `taken` are already reserved. */
 async function freePorts(count: number, taken: readonly number[]): Promise<number[]> {
   const free = await claimPorts(Array<number>(count + taken.length).fill(0));
   return free.filter((port) => !taken.includes(port)).slice(0, count);
@@ -74,7 +74,10 @@ export async function withContainerPortLike(others: readonly NodeSpec[], node: N
   return { ...node, containerPort };
 }
 
-/** The listener of a compose file whose protection the containers get; undefined when the file protects nothing. */
+/**
+ * The compose file's listener whose security settings apply to containers; undefined when the file configures no
+ * security.
+ */
 export function containerListenerOf({
   listeners,
   extraPorts = [],

@@ -20,13 +20,13 @@ export interface ClusterPlan extends ContainerPlan {
   readonly config?: Readonly<Record<string, string>>;
   /** The origin of these properties in messages, when it is not `--override`. */
   readonly configOrigin?: string | undefined;
-  /** False when the brokers serve no page; default true. */
+  /** False disables the web UI; default true. */
   readonly page?: boolean;
-  /** The options for each node. The value false takes one away. */
+  /** The flags for each node. The value false removes a flag. */
   readonly nodeFlags?: NodeFlags;
   /** True for a cluster of tests, whose groups get short heartbeats by default. */
   readonly isForTests?: boolean;
-  /** Parts that are not named stay as they are; a new cluster is open. */
+  /** Omitted fields are unchanged; a new cluster is unsecured by default. */
   readonly security?: Partial<SecurityChoice>;
 }
 
@@ -60,9 +60,9 @@ export function checkOverrides(
 }
 
 /**
- * Chooses ids, roles, ports and racks. Node ids count from 1, brokers first. Each broker has its own rack, so that consumers
- * with a `client.rack` find a nearby replica. Throws ClusterError for impossible numbers, a port in use, or a property in
- * DECIDED_HERE.
+ * Chooses ids, roles, ports and racks. Node ids count from 1, brokers first. Each broker has its own rack, so that
+ * consumers with a `client.rack` find a nearby replica. Throws ClusterError for invalid counts, a port in use, or an
+ * override of PER_NODE_PROPERTIES.
  */
 export async function planCluster(plan: ClusterPlan, random: Random): Promise<ClusterSpec> {
   const brokers = plan.brokers ?? DEFAULT_BROKERS;
@@ -145,7 +145,7 @@ export async function choosePorts(first: number, brokers: number, controllers: n
   return { brokers: claimed.slice(0, brokers), controllers: claimed.slice(brokers) };
 }
 
-/** Gives a new broker the protected listeners that a compose file gave the others, on free ports. */
+/** Gives a new broker the secured listeners that a compose file gave the others, on free ports. */
 export async function listenersLike(nodes: readonly NodeSpec[]): Promise<Partial<NodeSpec>> {
   const { listeners, overrides = {} } = nodes.find((node) => node.listeners !== undefined) ?? {};
   if (listeners === undefined) return {};

@@ -23,8 +23,8 @@ export function lastingPorts(ephemeral: PortRange): PortRange | undefined {
 }
 
 /**
- * Lists the ports to try for each of the wanted ones. Each free port comes from its own part of the range, at the same random
- * offset. Two clusters then meet less often than with a random number for each port.
+ * Lists the candidates for each requested port. Each free port comes from its own slice of the range, at the same
+ * random offset. Two clusters then collide less often than with a random number for each port.
  */
 function candidatesFor(wanted: readonly number[]): number[][] {
   const range = wanted.includes(0) ? lastingPorts(ephemeralPorts()) : undefined;

@@ -39,8 +39,8 @@ export function initialControllers(spec: ClusterSpec): string {
 }
 
 /**
- * Shorter times than Kafka's defaults. Messages on one machine take no time, and a user who tries a failover does not want to
- * wait nine seconds. docs/reference/broker.md lists these properties.
+ * Shorter timeouts than Kafka's defaults. Latency on one machine is negligible, and a user who tries a failover does
+ * not want to wait nine seconds. docs/reference/broker.md lists these properties.
  */
 export const QUICK_FAILOVER: Readonly<Record<string, string>> = {
   'controller.quorum.election.timeout.ms': '200',

@@ -1,4 +1,4 @@
-/** Finds the broker that a command line with `--name` or `--detach` means: its name, directory, port and options. */
+/** Resolves a command line with `--name` or `--detach` to a broker: its name, directory, port and options. */
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { defaultDirectory, NO_HOME_TEXT } from '../../base/system/files/user-directories.ts';
@@ -41,7 +41,7 @@ export interface BrokerPlan {
   readonly node: InstanceNode | undefined;
   /** The reason why it cannot be started. That does not matter while it runs. */
   readonly problem: InstanceError | undefined;
-  /** Says which of the last options are repeated or left out. */
+  /** A message about which options of the last start are reused or dropped. */
   readonly notice: string | undefined;
   /** The fixed ports of the property `listeners`. */
   readonly ports: readonly number[];
@@ -64,13 +64,15 @@ function ownLogDirsOf(
   return logDirsText(directoriesAt(join(parent, name), cwd, (parts) => parts.every(metaPropertiesIn)));
 }
 
-/** True when the command line itself says where the data is, as a script does that cleans up and starts again. */
+/** True when the command line specifies the data directory, as a script does that cleans up and starts again. */
 function namesDirectory({ name, dataDir, ephemeral, config, fileProperties }: ServeOptions): boolean {
   const properties = { ...fileProperties, ...config };
   return name === undefined || (dataDir ?? ephemeral ?? properties['log.dirs'] ?? properties['log.dir']) !== undefined;
 }
 
-/** Says which options of a broker cannot be recovered. Its log proves that it once had a record. */
+/**
+ * A message about the options of a broker that cannot be recovered. An existing log shows that it once had a record.
+ */
 function lostOptionsOf(name: string, node: InstanceNode | undefined, { env }: LifecycleContext): string | undefined {
   if (node?.lastStart)
     return lacksVariables(node.lastStart, env)

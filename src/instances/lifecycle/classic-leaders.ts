@@ -6,7 +6,10 @@ import type { InstanceNode } from '../instance.ts';
 import { localInstances } from '../instances.ts';
 import { brokerProperties } from '../options/broker-options.ts';
 
-/** Elects the preferred leaders of a classic cluster, unless its files turn that off, or ask for credentials that ottla lacks. */
+/**
+ * Elects the preferred leaders of a ZooKeeper-style cluster, unless its properties disable that or require credentials
+ * that ottla lacks.
+ */
 export async function spreadClassicLeaders(directory: string, context: LifecycleContext): Promise<void> {
   const { nodes = [] } = localInstances(context.env).find((instance) => instance.directory === directory) ?? {};
   const brokers = nodes.filter(({ address }) => address);

@@ -14,7 +14,7 @@ import type { PreparedStart } from './start.ts';
 import { lostClusterError, startCluster } from './start-cluster.ts';
 import { killLostNodes } from './stop.ts';
 
-/** Validates the start of some nodes with a description that need not be the stored one. */
+/** Validates the start of some nodes with a spec that need not be the stored one. */
 export async function checkNodes(
   cluster: Cluster,
   spec: ClusterSpec,

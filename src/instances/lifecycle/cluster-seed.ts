@@ -1,4 +1,4 @@
-/** Writes the seed of a local cluster whose nodes have just been started, and finishes one that was broken off. */
+/** Writes the seed of a local cluster whose nodes have just been started, and resumes an interrupted one. */
 import type { Cluster } from '../../cluster/cluster.ts';
 import { ClusterNodes } from '../../cluster/node-control.ts';
 import { launcherProperties, launcherServers } from '../../cluster/security/access.ts';

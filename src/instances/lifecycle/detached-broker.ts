@@ -22,7 +22,7 @@ import { isSeeding } from '../seeding.ts';
 import type { BrokerPlan } from './broker-plan.ts';
 
 const POLL_MS = 10;
-/** Reading the notes of all nodes may need another program, so it is done less often. */
+/** Reading the registry entries of all nodes may spawn a process, so it is done less often. */
 const NOTES_POLL_MS = 250;
 /** The time for an election. A node that needs longer waits for other nodes. */
 const QUORUM_MS = 3000;
@@ -98,7 +98,7 @@ export class DetachedBroker extends Launch<Announcement> {
     return this.eventsOf('message').map(({ message }) => message);
   }
 
-  /** The error of a start that has ended. */
+  /** The error of a process that exited during startup. */
   error(): InstanceError {
     const { failure } = this;
     if (failure !== undefined) return new InstanceError(failure.code, failure.message, { hint: failure.hint });

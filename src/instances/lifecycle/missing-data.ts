@@ -16,7 +16,7 @@ import { isEphemeral, titleOf } from '../instance.ts';
 export function checkParentExists(instance: LocalInstance, { env }: LifecycleContext): void {
   const { name, directory, isMissing } = instance;
   const home = dataHome(env);
-  // The directory of a controller in ZooKeeper's place lies inside the user's dataDir, and goes away with it.
+  // The directory of a controller that replaces ZooKeeper is inside the user's dataDir, and is deleted with it.
   const isInDataDir = isZooKeeperNode(instance.nodes[0]?.entry);
   const parent = dirname(isInDataDir ? dirname(directory) : directory);
   if (!isMissing || isEphemeral(instance) || existsSync(parent) || (home && directory.startsWith(home + sep))) return;

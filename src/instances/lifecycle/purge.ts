@@ -22,7 +22,9 @@ function hasOwnFiles(dataDir: string, { clusterId }: InstanceNode): boolean {
   );
 }
 
-/** True when a cluster without data has left files, such as its credentials, and no other cluster has moved in. */
+/**
+ * True when a cluster without data has left files, such as its credentials, and no other cluster uses the directory.
+ */
 function hasLeftovers(layout: ClusterLayout): boolean {
   const ids = layout.nodeIds();
   return (

@@ -51,7 +51,7 @@ async function otherOptions(plan: BrokerPlan): Promise<string[]> {
   ];
 }
 
-/** The plan's broker, when that works. Throws InstanceError when its process is paused or hung. */
+/** The plan's broker, if it is running and responsive. Throws InstanceError when its process is paused or hung. */
 async function workingBroker(plan: BrokerPlan): Promise<StartedBroker | undefined> {
   const { node, context } = plan;
   if (node?.entry === undefined || !isAlive(node) || node.state === 'starting' || hasLostData(node)) return undefined;
@@ -176,7 +176,7 @@ export function startBroker(line: ServeOptions, context: LifecycleContext): Prom
   });
 }
 
-/** Like {@link startBroker}, for a caller that does not print the announcement with its warning. */
+/** Like {@link startBroker}, for a caller that does not print the startup info. Reports only its address warning. */
 export async function startQuietly(line: ServeOptions, context: LifecycleContext): Promise<StartedBroker> {
   const started = await startBroker(line, context);
   if (started.announcement.wrongAddress !== undefined) context.report(started.announcement.wrongAddress);
@@ -213,7 +213,7 @@ export async function prepareBroker(
   const given = withFileProperties({ ...flags, name: node.name, addsToLast: true }, context);
   const plan = planBroker(given, context);
   const inputs = isRestart || !isAlive(node) ? await inputsOf(given, plan) : {};
-  // A node of 0.5.0 does not tell all its ports.
+  // A 0.5.0 node does not record all its ports.
   const ownPorts = isAlive(node) ? (node.entry?.ports ?? 'all') : [];
   const check = async (): Promise<void> => {
     checkFreeSpace(node);

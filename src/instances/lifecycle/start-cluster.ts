@@ -44,7 +44,7 @@ export interface ClusterLocation {
   readonly directory: string;
   /** The name that the user has given. */
   readonly name?: string | undefined;
-  /** True for `ottla start`, which repeats the last options also with `--data-dir`. */
+  /** True for `ottla start`, which reuses the last options even with `--data-dir`. */
   readonly addsToLast?: boolean;
 }
 
@@ -73,7 +73,7 @@ export function lostClusterError(instance: LocalInstance): InstanceError {
   return rejection(`the data of ${titleOf(instance)} is missing, and its options with it`, hint);
 }
 
-/** A new named cluster gets its last ports or the usual ones, unless another process or instance has one of them. */
+/** A new named cluster gets its last ports or the default ones, unless another process or instance has one of them. */
 async function firstPortFor(name: string, brokers: number, { env }: LifecycleContext): Promise<number> {
   const last = localInstances(env).find((each) => each.name === name);
   const first = portIn(last?.bootstrapServers?.split(',')[0]) ?? DEFAULT_PORT;
@@ -83,8 +83,8 @@ async function firstPortFor(name: string, brokers: number, { env }: LifecycleCon
 }
 
 /**
- * The options to repeat for a cluster whose directory is gone. A command line with `--data-dir` describes a new cluster, as a script
- * does that cleans up after itself, unless it has a name and no other options.
+ * The options to reuse for a cluster whose directory is gone. A command line with `--data-dir` describes a new cluster,
+ * as in a script that cleans up after itself, unless it has a name and no other options.
  */
 function optionsToRepeat(
   known: LocalInstance,

@@ -13,8 +13,8 @@ export interface StartSeed {
 }
 
 /**
- * Finishes a seed, reseed or restore that was broken off. Then it writes the seed, unless an earlier start has. Ctrl-C and `stopped` end
- * it; the next start goes on. Throws KafkaError.
+ * Resumes an interrupted seed, reseed or restore. Then writes the seed, unless an earlier start has. Ctrl-C and
+ * `stopped` abort it; the next start resumes. Throws KafkaError.
  */
 export async function writeStartSeed(
   target: Target,

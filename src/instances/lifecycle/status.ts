@@ -48,7 +48,8 @@ export function statusOf(instance: LocalInstance): InstanceStatus {
     }));
   const state =
     (['running', 'starting', 'paused'] as const).find((each) => nodes.some((node) => node.state === each)) ?? 'stopped';
-  // A secured compose project has further addresses for ottla's tools. These are those for the user's programs.
+  // A secured compose project has additional addresses for ottla's tools. These are the ones for the user's
+  // applications.
   const bootstrapServers = instance.nodes.flatMap(({ address }) => address ?? []).join(',') || null;
   return { name, kind, state, clusterId, bootstrapServers, url, commandConfig, dataDirs, isMissing, nodes };
 }

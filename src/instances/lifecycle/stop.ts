@@ -1,4 +1,4 @@
-/** Ends the processes of nodes. */
+/** Stops and kills node processes. */
 import { join } from 'node:path';
 import { nodeFileSystem } from '../../base/system/files/file-system.ts';
 import { findProcess } from '../../base/system/processes/process-identity.ts';
@@ -15,7 +15,7 @@ import { holdsCluster } from '../instance-records.ts';
 import type { RunningNode } from '../running-nodes.ts';
 import { isBrokerProcess } from '../running-nodes.ts';
 
-/** The process of a running node's entry. Throws ClusterError when it is another program. */
+/** The process of a running node's entry. Throws ClusterError when the pid belongs to an unrelated process. */
 export function provenNode(node: RunningNode): ProvenNode {
   const { pid, nodeId, dataDir } = node;
   const isStillNode = (): boolean => isBrokerProcess(node);

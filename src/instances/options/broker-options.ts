@@ -17,7 +17,7 @@ import { controllerProperties } from './zookeeper-files.ts';
 export interface ServeOptions extends StartFlags {
   readonly name?: string | undefined;
   readonly detach?: boolean | undefined;
-  /** The file to which stdout and stderr of this process lead. The process keeps it within its limit. */
+  /** The file to which stdout and stderr of this process are redirected. The process enforces its size limit. */
   readonly logFile?: string | undefined;
   /** True in the process that `--detach` or `-daemon` has started. It gets its options on stdin. */
   readonly launched?: boolean | undefined;
@@ -32,7 +32,7 @@ export interface ServeOptions extends StartFlags {
   readonly ownLogDirs?: string | undefined;
   /** The port that ottla has chosen for a named broker. */
   readonly ownPort?: number | undefined;
-  /** True when the options are those that a named broker remembers from its last start. */
+  /** True when the options are those saved from a named broker's last start. */
   readonly isRepeated?: boolean | undefined;
   /** The users that come from the last start. They may have been changed or deleted since, and are not stored again. */
   readonly repeatedUsers?: readonly string[] | undefined;
@@ -54,7 +54,7 @@ export function withFileProperties(options: ServeOptions, context: LifecycleCont
   return { ...options, fileProperties: properties, isFilePiped };
 }
 
-/** The options with the passwords that were asked for, and with the users of OTTLA_USERS. */
+/** The options with the prompted passwords, and with the users of OTTLA_USERS. */
 export function withUsers(options: ServeOptions, { users }: StartOptions): ServeOptions {
   return users === undefined
     ? options
@@ -188,7 +188,10 @@ function lostDirectories(properties: ReadonlyMap<string, string>, options: Broke
   });
 }
 
-/** `--port` is meant to move the one listener of a file. It is a surprise when more goes, or when `--host` also changes the port. */
+/**
+ * `--port` is meant to move the single listener of a file. Warns when more listeners are replaced, or when `--host`
+ * also changes the port.
+ */
 function lostListeners(
   given: ReadonlyMap<string, string>,
   properties: ReadonlyMap<string, string>,
@@ -205,7 +208,10 @@ function lostListeners(
   ];
 }
 
-/** Replaces the broker listeners by one at an address. It keeps the name of a first listener with TLS or SASL, and so its protection. */
+/**
+ * Replaces the broker listeners by one at an address. A first listener with TLS or SASL keeps its name, and so its
+ * security protocol.
+ */
 function withBrokerAddress(properties: ReadonlyMap<string, string>, address: string): string {
   const nameOf = (listener: string): string => listener.replace(/(?<!\s)\s*:.*/s, '').toUpperCase();
   const controllers = new Set(listOf(properties.get('controller.listener.names')).map(nameOf));

@@ -1,4 +1,4 @@
-/** The options of a broker's last start. A start by name repeats them, and a second start is compared with them. */
+/** The options of a broker's last start. A start by name reuses them, and a second start is compared with them. */
 import { resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { maskSecrets } from '../../base/text/secret-names.ts';
@@ -22,13 +22,13 @@ export interface LastStart {
   /** The digests of the properties in the file and in the variables. */
   readonly file: string;
   readonly variables: string;
-  /** The KAFKA_* variables themselves, which a start by name repeats. 0.5.0 kept none. */
+  /** The KAFKA_* variables themselves, which a start by name reuses. 0.5.0 stored none. */
   readonly environment?: Readonly<Record<string, string>>;
-  /** Undefined until the node has been ready. */
+  /** The startup output; undefined until the node has been ready. */
   readonly announcement?: Announcement | undefined;
 }
 
-/** These options act once, so a start by name does not repeat them. */
+/** A start by name does not reuse these options. */
 const ONCE: readonly OptionName[] = [
   ...(['topics', 'seed', 'faults', 'verbose', 'exitWithParent', 'untilStdinEnds', 'logTimes'] as const),
   ...(['clusterId', 'directoryId', 'initialControllers'] as const),
@@ -96,7 +96,7 @@ export function lastStartOf(
   };
 }
 
-/** The options that switch something on, and that a start by name would repeat. OTTLA_USERS replaces the last users. */
+/** The options that enable something, and that a start by name would reuse. OTTLA_USERS replaces the last users. */
 function lastingIn(options: Options, { env }: LifecycleContext): OptionName[] {
   return LASTING.filter((name) => name !== 'users' || !env['OTTLA_USERS']).filter(
     (name) => name !== 'noUsers' && options[name] !== undefined && (options[name] !== false || name === 'page'),
@@ -118,7 +118,7 @@ export function lacksVariables({ environment, variables }: LastStart, env: NodeJ
   return !environment && [[], propertiesFromEnvironment(env)].every((each) => digestOfProperties(each) !== variables);
 }
 
-/** The error for a repeated start with a secret that was not recorded. */
+/** The error for a start that reuses options whose secret was not stored. */
 export function lostSecretError(
   options: ServeOptions,
   last: LastStart,

@@ -10,7 +10,10 @@ import type { ServeOptions } from './broker-options.ts';
 
 type Properties = ReadonlyMap<string, string>;
 
-/** The node id of the controller in ZooKeeper's place, at any port. ZooKeeper-era broker ids end at 1000, or count from 1001. */
+/**
+ * The node id of the controller that replaces ZooKeeper, on any port. ZooKeeper-era broker ids end at 1000, or count
+ * from 1001.
+ */
 export const CONTROLLER_ID = 2181;
 /** The name of its listener. A ZooKeeper-era file may use CONTROLLER for its control plane (KIP-291). */
 export const CONTROLLER_LISTENER = 'ZOOKEEPER';
@@ -43,7 +46,7 @@ export function brokerListenersOf(properties: Properties, name = 'listeners'): s
   );
 }
 
-/** The ZooKeeper-era reading of a file with {@link OPTIONAL_ZOOKEEPER}. */
+/** The ZooKeeper-era interpretation of a file with {@link OPTIONAL_ZOOKEEPER}. */
 export function withoutKraft(properties: Properties): Map<string, string> {
   const isKraft = (name: string): boolean =>
     /^(?:process\.roles|node\.id|controller\.(?:quorum|listener)\..*)$/.test(name);

@@ -13,7 +13,7 @@ type Options = ReadonlyMap<string, string>;
 const ENDPOINT = 'sasl.oauthbearer.token.endpoint.url';
 const DEFAULT_TIMEOUT_MS = 10_000;
 
-/** The last token of each client or node, so that its connections do not ask the provider one by one. */
+/** The cached token of each client or node, so that its connections do not each request one. */
 const tokens = new WeakMap<Settings, { readonly token: string; readonly staleAtMs: number }>();
 
 /** The first SASL message, with the token and the SASL extensions (KIP-342). Rejects with KafkaError. */
@@ -49,7 +49,7 @@ export async function bearerToken(
   return providerToken(settings, options, clock, signal);
 }
 
-/** Makes the next authentication ask the provider again. */
+/** Makes the next authentication request a new token. */
 export function forgetToken(settings: Settings): void {
   tokens.delete(settings);
 }
@@ -92,7 +92,9 @@ async function providerToken(settings: Settings, options: Options, clock: Clock,
   return token;
 }
 
-/** The request for a token by the grant `client_credentials` (RFC 6749, 4.4). The JAAS options are the older way to say it. */
+/**
+ * The token request for the `client_credentials` grant (RFC 6749, 4.4). The JAAS options are the legacy configuration.
+ */
 function clientCredentials(settings: Settings, options: Options): { form: string; authorization: string } {
   const encode = settings.string('sasl.oauthbearer.header.urlencode') === 'true' ? encodeURIComponent : String;
   const required = (name: string, option: string): string => {

@@ -15,14 +15,13 @@ export interface ProviderRequest {
   /** The form of a POST request, with its header Authorization. */
   readonly post?: { readonly form: string; readonly authorization: string };
   readonly timeoutMs: number;
-  /** The first pause after a failure. It doubles, and the attempts end before the pauses exceed `maxBackoffMs`. */
+  /** The initial backoff. It doubles, and retries end before the total backoff exceeds `maxBackoffMs`. */
   readonly backoffMs: number;
   readonly maxBackoffMs: number;
   readonly clock: Clock;
   readonly signal: AbortSignal;
 }
 
-/** An answer that a retry would get again. */
 class RefusedError extends Error {}
 
 /** Reads the URL in a config. Throws KafkaError INVALID_CONFIG. */
@@ -31,7 +30,7 @@ export function providerUrl(name: string, text: string): URL {
   throw configError(`${name} must be a URL that begins with https:, http: or file:`, name);
 }
 
-/** Returns the provider's answer. Rejects with an Error that names the address, without its password and its query. */
+/** Returns the response body. Rejects with an Error that names the URL, without its password and its query. */
 export async function askProvider(request: ProviderRequest): Promise<string> {
   const { url, clock, signal, maxBackoffMs } = request;
   if (url.protocol === 'file:')

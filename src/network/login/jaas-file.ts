@@ -7,9 +7,9 @@ import { configError } from '../errors.ts';
 const MAX_FILE_BYTES = 4 * 1024 * 1024;
 
 /**
- * Reads the JAAS file that `-Djava.security.auth.login.config=` names in the options of Java (KAFKA_OPTS); undefined when they
- * name none. Throws KafkaError INVALID_CONFIG.
- * @param warn receives a sentence when Apache Kafka would not read the file in the same way
+ * Reads the JAAS file that `-Djava.security.auth.login.config=` names in the JVM options (KAFKA_OPTS); undefined when
+ * they name none. Throws KafkaError INVALID_CONFIG.
+ * @param warn called when Apache Kafka would not read the file in the same way
  */
 export function readJaasFile(javaOptions: string | undefined, warn?: (message: string) => void): JaasFile | undefined {
   const definitions = [...(javaOptions ?? '').matchAll(/(?<!\S)-D([^\s=]+)=(\S*)/g)];

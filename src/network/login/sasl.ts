@@ -31,7 +31,7 @@ import type { Settings } from '../settings.ts';
 import { readJaasFile } from './jaas-file.ts';
 
 const FIRST_VERSION_WITH_SASL_AUTHENTICATE = 1;
-/** Kafka stores at most 16,384. A false broker must not keep a thread busy for hours. */
+/** Kafka stores at most 16,384. A malicious broker must not keep a thread busy for hours. */
 const MAX_ITERATIONS = 1_000_000;
 const CLIENT_SECTION = 'KafkaClient';
 
@@ -43,7 +43,7 @@ interface LoginEnvironment {
   readonly logger?: Logger | undefined;
 }
 
-/** The clients that have been told about their JAAS file. Each connection reads it again. */
+/** The clients that have been warned about their JAAS file. Each connection reads it again. */
 const warned = new WeakSet<Settings>();
 
 /** One authentication on a connection. */

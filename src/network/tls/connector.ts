@@ -4,7 +4,7 @@ import { tlsReason } from './context.ts';
 import { connectOver, UNTRUSTED } from './handshake.ts';
 import { tlsWhenConnected } from './pending-stream.ts';
 
-/** A node that stops also closes connections without a word. One that does it this often in a row has another reason. */
+/** A node that stops also closes connections silently. This many disconnects in a row have another cause. */
 const SUSPICIOUS_COUNT = 3;
 
 interface Failure {
@@ -12,7 +12,7 @@ interface Failure {
   readonly count: number;
 }
 
-/** Puts TLS on the connections from this node to one listener of the others, and tells why it fails. */
+/** Adds TLS to the connections from this node to one listener of the others, and reports why it fails. */
 export class TlsConnector {
   readonly #options: () => ConnectionOptions;
   readonly #report: (address: string, why: string) => void;
@@ -20,8 +20,8 @@ export class TlsConnector {
   readonly #failures = new Map<string, Failure>();
 
   /**
-   * @param options asked for each connection, because key stores can be replaced
-   * @param report called once for an address and a reason, however often the connection is tried
+   * @param options called for each connection, because key stores can be replaced
+   * @param report called once for an address and a reason, however often the connection is retried
    */
   constructor(options: () => ConnectionOptions, report: (address: string, why: string) => void) {
     this.#options = options;
@@ -39,7 +39,7 @@ export class TlsConnector {
       });
     };
 
-  /** Notes a failure before the first answer. Returns the function to call when bytes arrive. */
+  /** Records a failure before the first response. Returns the function to call when bytes arrive. */
   #watch(secure: TLSSocket, address: string): () => void {
     let isSettled = false;
     let isSecure = false;

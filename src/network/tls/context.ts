@@ -22,7 +22,8 @@ const DEFAULT_CIPHERS = [
   'ECDHE-RSA-CHACHA20-POLY1305',
 ];
 
-// Without tickets no session is resumed. So every connection shows its certificate to the present trust store.
+// Without tickets no session is resumed, so the certificate of every connection is verified against the current trust
+// store.
 const SERVER_OPTIONS = constants.SSL_OP_NO_RENEGOTIATION | constants.SSL_OP_NO_TICKET;
 
 /**
@@ -114,7 +115,7 @@ function openSslName(javaName: string): string {
     .replaceAll('_', '-');
 }
 
-/** The few words of an error of OpenSSL that tell the reason. */
+/** Extracts the reason from an OpenSSL error message. */
 export function tlsReason(error: unknown): string {
   const message = messageOf(error);
   return /error:[0-9A-F]{8}:[^:]*:[^:]*:([^:\n]+)/.exec(message)?.[1] ?? message;

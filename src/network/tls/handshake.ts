@@ -58,7 +58,7 @@ export function startTls(
       reject(error);
     };
     const timer = clock.schedule(timeoutMs, () => fail(disconnectError('the TLS handshake took too long')));
-    // Keys exist only when the peer has answered with TLS.
+    // Keys exist only when the peer has responded with TLS.
     let isTls = false;
     secure.once('keylog', () => {
       isTls = true;

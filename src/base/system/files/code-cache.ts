@@ -1,4 +1,4 @@
-/** Keeps the code that V8 has compiled. The files are outside the package, which may be read-only and should not grow. */
+/** A V8 code cache. The files are outside the package, which may be read-only and should not grow. */
 import { createHash } from 'node:crypto';
 import {
   closeSync,
@@ -63,7 +63,7 @@ export class CodeCache {
     this.#path = join(directory, `${name}-${id}-${process.version}.cache`);
   }
 
-  /** Returns the code. It is a program, so it is ignored when another user could have written it. */
+  /** Returns the cached code. It gets executed, so it is ignored when another user could have written it. */
   read(): Buffer | undefined {
     let descriptor: number | undefined;
     try {
@@ -92,7 +92,7 @@ export class CodeCache {
     }
   }
 
-  /** The checksum finds accidents only; the rights of the directory keep other users out. */
+  /** The checksum only detects accidental corruption; the directory's permissions keep other users out. */
   #checksum(code: Buffer): Buffer {
     return createHash('sha1').update(this.#origin).update(code).digest();
   }
@@ -107,7 +107,7 @@ function makePrivateDirectory(directory: string): void {
   if (!isPrivateDirectory(directory)) throw new Error(`other users can write to ${directory}`);
 }
 
-/** Makes room for several files at once, so that few runs have to do this. */
+/** Evicts several files at once, so that few runs have to do this. */
 function removeOldest(directory: string): void {
   const names = readdirSync(directory).filter((name) => CACHE_FILE.test(name));
   if (names.length < MAX_FILES) return;

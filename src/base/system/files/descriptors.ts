@@ -4,12 +4,12 @@ import { systemErrorOf } from './disk-error.ts';
 
 /** The C runtime of Windows has this many descriptors for files. Sockets do not count there. */
 const WINDOWS_LIMIT = 8192;
-/** This many descriptors are kept free, because Node resets a connection for which it has none, and tells nobody. */
+/** This many descriptors are kept free, because Node silently resets a connection for which it has none. */
 const RESERVE = 16;
 /** No usable limit is close to a lower descriptor, so the limit is not looked up for it. */
 const FIRST_HIGH_DESCRIPTOR = 64;
 
-/** The number of files and sockets that this process may have open; infinite when the system does not tell. */
+/** The number of files and sockets that this process may have open; infinite when unknown. */
 function readLimit(): number {
   if (process.platform === 'win32') return WINDOWS_LIMIT;
   for (const read of [limitFromProc, limitFromShell]) {
@@ -48,7 +48,7 @@ export class Descriptors {
     return this.#limit;
   }
 
-  /** Notes a new descriptor. The system gives out the lowest free number, so a high one shows that few are left. */
+  /** Tracks a new descriptor. The OS assigns the lowest free number, so a high one shows that few are left. */
   taken(descriptor: number): void {
     if (descriptor >= FIRST_HIGH_DESCRIPTOR && descriptor >= this.limit - RESERVE) this.onShortage?.();
   }
@@ -68,7 +68,7 @@ export class Descriptors {
 
 export const ownDescriptors = new Descriptors();
 
-/** Notes the descriptor of a new socket. It has none on Windows, and other runtimes do not show it. */
+/** Tracks the descriptor of a new socket. It has none on Windows, and other runtimes do not expose it. */
 export function noteSocket(socket: object): void {
   const handle: { readonly fd?: unknown } | null | undefined = Reflect.get(socket, '_handle');
   if (typeof handle?.fd === 'number') ownDescriptors.taken(handle.fd);

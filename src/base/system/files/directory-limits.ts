@@ -10,8 +10,8 @@ const DEVICE = /^(?:con|prn|aux|nul|com\d|lpt\d)(?=\.|$)/i;
 const DEVICE_PROBE = 'nul.ottla-probe';
 
 /**
- * The limits that a disk sets to the names in one directory. The disk is asked when an answer is first needed, because the name
- * of the system does not tell: a Mac can have a disk that tells letter case apart, and Linux can mount one that does not.
+ * The file system's restrictions on the names in one directory. They are probed on first use, because the OS does not
+ * determine them: a Mac can have a case-sensitive file system, and Linux can mount a case-insensitive one.
  */
 export class DirectoryLimits {
   readonly path: string;
@@ -32,13 +32,13 @@ export class DirectoryLimits {
   /** True when names that differ only in letter case lead to the same file. */
   get ignoresCase(): boolean {
     const exists = (name: string): boolean => this.#fileSystem.exists(`${this.path}/${name}`);
-    // A disk that does not find the file at all cannot tell now.
+    // The probe is inconclusive while the file is missing.
     if (this.#ignoresCase === undefined && exists(this.#knownFile))
       this.#ignoresCase = exists(this.#knownFile.toUpperCase());
     return this.#ignoresCase === true;
   }
 
-  /** The entry to which `name` leads although it is spelled differently; undefined when there is none. */
+  /** The existing entry that `name` matches in a different letter case; undefined when there is none. */
   otherSpellingOf(name: string): string | undefined {
     if (!this.#fileSystem.exists(`${this.path}/${name}`)) return undefined;
     const names = this.#fileSystem.list(this.path);
@@ -54,7 +54,8 @@ export class DirectoryLimits {
     return this.#refusesDevices === true ? device.toUpperCase() : undefined;
   }
 
-  // Tries a file, because Apache Kafka does not start beside a directory that it does not know. Undefined = the disk cannot tell now.
+  // Probes with a file, because Apache Kafka does not start with an unknown directory in a log dir. Undefined =
+  // inconclusive.
   #tryDevice(): boolean | undefined {
     const path = `${this.path}/${DEVICE_PROBE}`;
     try {

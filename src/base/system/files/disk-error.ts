@@ -3,8 +3,8 @@ export interface SystemError extends Error {
   readonly code: string;
 }
 
-// Node's own errors report mistakes in the code and have codes like ERR_OUT_OF_RANGE. Node has no name for some system
-// errors, for example for a damaged file system.
+// Node's own errors report programming errors and have codes like ERR_OUT_OF_RANGE. Node has no name for some system
+// errors, for example for a corrupt file system.
 const SYSTEM_CODE = /^(?:E[A-Z0-9]+|Unknown system error .*)$/;
 
 /** Finds the operating system's error in `error` or its causes; undefined when there is none. */

@@ -106,7 +106,7 @@ export function lockFile(path: string, tryLock: TryLock = tryLockBySystem): File
     if (isStillAt(path, descriptor)) {
       const text = Buffer.from(`${JSON.stringify({ ...ownIdentity(), isEnforced: weakness === undefined })}\n`);
       writeSync(descriptor, text, 0, text.length, 0);
-      // ext4 would write a file to the disk when it is closed, if it had been cut to nothing.
+      // ext4 would flush the file on close if it had been truncated to zero.
       ftruncateSync(descriptor, text.length);
       let isHeld = true;
       return {
@@ -154,7 +154,7 @@ function tryToLock(descriptor: number, tryLock: TryLock): { isFree: boolean; wea
   }
 }
 
-/** Takes the lock and returns its {@link FileLock.weakness}. Throws FileInUseError. */
+/** Takes the lock and returns its {@link FileLock.unenforcedReason}. Throws FileInUseError. */
 function takeLock(path: string, descriptor: number, tryLock: TryLock): string | undefined {
   const { isFree, weakness } = tryToLock(descriptor, tryLock);
   const holder = readLockText(descriptor);

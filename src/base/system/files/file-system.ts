@@ -70,7 +70,7 @@ export interface FileSystem {
   /** Writes `path.tmp`, syncs it, renames it to `path` and syncs the directory. Readers see the old file or the new one. */
   writeFileAtomically(path: string, data: string | Uint8Array, fileMode?: number): void;
   makeDirectory(path: string): void;
-  /** Takes all rights to a file or directory from everybody but its owner. A simulated disk has no owners. */
+  /** Removes the group and other permissions of a file or directory. A simulated disk has no owners. */
   restrictToOwner?(path: string): void;
   /** Windows rejects this for a directory with an open file, and when `to` is open. */
   rename(from: string, to: string): void;
@@ -265,8 +265,8 @@ export const nodeFileSystem: FileSystem = {
 };
 
 /**
- * The machine's own disk for data that must outlast a killed process, but no power failure. It never syncs: that would promise
- * nothing, and on macOS each sync waits until the whole drive has emptied its cache.
+ * The real disk, for data that must survive a killed process but not a power failure. It never syncs: that is not
+ * needed, and on macOS each sync waits until the whole drive has flushed its cache.
  */
 export const unsyncedFileSystem: FileSystem = {
   ...nodeFileSystem,
@@ -279,8 +279,8 @@ export const unsyncedFileSystem: FileSystem = {
 export const ephemeralFileSystem: FileSystem = { ...unsyncedFileSystem, isEphemeral: true };
 
 /**
- * Calls `onChange` when a file is created, replaced or changed. A shared directory may miss changes. Returns undefined when the system
- * cannot watch: only Linux is asked, because on Windows a watch keeps the directory in use.
+ * Calls `onChange` when a file is created, replaced or changed. A shared directory may miss changes. Returns undefined
+ * when watching is unavailable. It is only used on Linux, because on Windows a watch keeps the directory in use.
  */
 export function watchFile(path: string, onChange: () => void): { close(): void } | undefined {
   if (process.platform !== 'linux') return undefined;

@@ -17,7 +17,7 @@ function block(pauseMs: number): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, pauseMs);
 }
 
-/** Repeats renames and removals for a moment, because virus scanners and indexers open every new file. */
+/** Briefly retries renames and removals, because virus scanners and indexers open every new file. */
 export class HeldFiles {
   readonly #monotonicMs: () => number;
   readonly #pause: (pauseMs: number) => void;
@@ -29,7 +29,7 @@ export class HeldFiles {
     this.#pause = pause;
   }
 
-  /** Runs `change` until no other program is in its way. Throws its error when that takes too long. */
+  /** Retries `change` while another process has the file open. Throws its error when that takes too long. */
   outwait(change: () => void): void {
     for (let attempt = 0; ; attempt++) {
       try {

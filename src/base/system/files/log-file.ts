@@ -1,4 +1,4 @@
-/** Files with the output of a process. They have a limit: a full one gives its lines to a second file, whose lines are dropped. */
+/** The log files of a process. They are rotated at a size limit, and one older file is kept. */
 import { closeSync, fstatSync, openSync, readSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { StringDecoder } from 'node:string_decoder';
 import { OWNER_ONLY } from './safe-removal.ts';
@@ -23,7 +23,9 @@ export function readFrom(path: string, position: number): Buffer {
 /** The position of the part of a log that is still kept. The logs of earlier releases may have any size. */
 const keptFrom = (path: string): number => Math.max(0, sizeOf(path) - 2 * MAX_LOG_BYTES);
 
-/** Empties a full log. It is not renamed, because a process cannot open its stdout again. Never throws. */
+/**
+ * Rotates a full log by copy and truncate. It is not renamed, because a process cannot reopen its stdout. Never throws.
+ */
 export function limitLog(path: string, maxBytes = MAX_LOG_BYTES): void {
   try {
     if (sizeOf(path) <= maxBytes) return;
@@ -33,11 +35,14 @@ export function limitLog(path: string, maxBytes = MAX_LOG_BYTES): void {
       truncateSync(path);
     }
   } catch {
-    // A full disk has no room for the copy. A process does not end for its log.
+    // The copy fails on a full disk. A logging failure must not end the process.
   }
 }
 
-/** Opens a log for a new process. There is room for the whole start, so that the launcher finds all of its lines. */
+/**
+ * Opens a log for a new process. It leaves enough space for the startup output, so that the launcher finds all of its
+ * lines.
+ */
 export function openLog(path: string, mode?: number): number {
   limitLog(path, 0.75 * MAX_LOG_BYTES);
   return openSync(path, 'a', mode);

@@ -1,6 +1,7 @@
 /**
- * Tells the partition directories that a broker has created from those that only look like one, such as a user's copy named
- * `backup-2026-12-30`. The evidence is in files that every release has written: the metadata log and the offset checkpoints.
+ * Distinguishes the partition directories that a broker has created from those that only look like one, such as a
+ * user's copy named `backup-2026-12-30`. It uses files that every release has written: the metadata log and the offset
+ * checkpoints.
  */
 
 import { join } from 'node:path';
@@ -100,7 +101,10 @@ function textOf(fileSystem: FileSystem, path: string): string {
   return attempt(() => fileSystem.readFile(path).toString()) ?? '';
 }
 
-/** Returns the test for the names in a data directory. It reads its evidence at once, so the files may be removed afterwards. */
+/**
+ * Returns a predicate for the names in a data directory. It reads the files up front, so they may be removed
+ * afterwards.
+ */
 export function ownPartitionTest(
   fileSystem: FileSystem,
   dataDir: string,
@@ -123,7 +127,7 @@ export function ownPartitionTest(
     const owner = topics.get(id ?? '');
     if (owner === undefined)
       return checkpointed.has(`${topic}-${partition}`) || (id === undefined && ofMetadata.has(`${topic}-${partition}`));
-    // A marked name is cut to the greatest length of a name.
+    // A name with a suffix is truncated to the maximum name length.
     const isNamed = name.length === MAX_NAME_LENGTH ? owner.name.startsWith(topic) : owner.name === topic;
     return isNamed && owner.partitions.has(Number(partition));
   };

@@ -14,8 +14,8 @@ export function openStdin(): Readable {
 }
 
 /**
- * Opens a file or a named pipe as a stream that the signal ends. A file stream on a silent pipe would block a thread, and the process
- * could not exit. On Windows, only a file stream can read a pipe by its path.
+ * Opens a file or a named pipe as an abortable stream. A file stream on an idle pipe would block a thread, and the
+ * process could not exit. On Windows, only a file stream can read a pipe by its path.
  */
 export function readStreamOf(path: string, signal: AbortSignal): Readable {
   if (process.platform === 'win32' || !statSync(path).isFIFO())

@@ -3,8 +3,8 @@ import { basename, dirname, join } from 'node:path';
 import { attempt } from '../../errors.ts';
 
 /**
- * An absolute path without links and in the letter case of the disk, so that each directory has one spelling. The directory need
- * not exist. Only the native call corrects the case on macOS and Windows; it fails on some virtual drives of Windows.
+ * The canonical path of a directory: absolute, without symlinks, and in the letter case on disk. The directory need not
+ * exist. Only the native call corrects the case on macOS and Windows; it fails on some virtual drives of Windows.
  */
 export function realDirectory(path: string): string {
   const real = attempt(() => realpathSync.native(path)) ?? attempt(() => realpathSync(path));

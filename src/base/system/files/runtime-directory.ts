@@ -27,8 +27,9 @@ function shortDigest(...parts: unknown[]): string {
 let scope: string | undefined;
 
 /**
- * Names the user, boot and container in which a process id is valid, because machines and containers may share a home directory.
- * Only Linux tells the last two. The host name is no part of it, because macOS changes that with the network.
+ * Identifies the user, boot and container in which a process id is valid, because machines and containers may share a
+ * home directory. Only Linux exposes the last two. The host name is not included, because macOS changes it with the
+ * network.
  */
 export function processScope(): string {
   scope ??= shortDigest(process.platform, process.getuid?.(), bootId(), pidNamespace());
@@ -41,7 +42,7 @@ export function dataHome(env: Environment): string {
   return directory === undefined ? '' : realDirectory(dirname(directory));
 }
 
-/** The runtime directory, and then its substitutes for a read-only or missing home directory. They need not exist. */
+/** The runtime directory, and then its fallbacks for a read-only or missing home directory. They need not exist. */
 function candidates(env: Environment): string[] {
   const parent = defaultDirectory('run', env);
   const substitute = SUBSTITUTE_PREFIX + shortDigest(processScope(), dataHome(env));
@@ -76,7 +77,7 @@ export function writeRuntimeState<T>(env: Environment, write: (directory: string
   throw failure;
 }
 
-/** Removes a file, and with the last one a substitute directory. */
+/** Removes a file, and a fallback directory when that becomes empty. */
 export function removeRuntimeFile(path: string): void {
   rmSync(path, { force: true });
   if (basename(dirname(path)).startsWith(SUBSTITUTE_PREFIX)) attempt(() => rmdirSync(dirname(path)));

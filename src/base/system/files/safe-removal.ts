@@ -1,3 +1,4 @@
+/** Deletes data directories by an allowlist of the files that ottla creates, so that a user's files in them survive. */
 import { lstatSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { attempt } from '../../errors.ts';
@@ -6,7 +7,10 @@ import type { FileLock } from './file-lock.ts';
 import type { FileSystem } from './file-system.ts';
 import { type KnownTopics, ownPartitionTest } from './own-partitions.ts';
 
-/** Returns the test for the names in a directory whose pattern alone proves nothing. It is called before anything is removed. */
+/**
+ * Returns a predicate for names whose pattern alone does not show that they are ottla's. It is called before anything
+ * is removed.
+ */
 type Proof = (fileSystem: FileSystem, directory: string, topics?: KnownTopics) => (name: string) => boolean;
 
 /** Name patterns of the files that ottla creates in a directory, in the order of removal. `inside` lists a subdirectory's files. */
@@ -37,22 +41,25 @@ export const SECURITY_FILES: OwnFiles = [
   [/^(client\.properties|kcat\.conf)(\.tmp)?$/],
 ];
 
-/** The file in which a broker or cluster remembers its seeds. */
+/** The file in which a broker or cluster records its seeds. */
 export const SEEDS_FILE_NAME = 'ottla-seeds.json';
-/** The start of the names of the files with the contents of seeds. */
+/** The name prefix of the files with the contents of seeds. */
 export const SEED_COPY_PREFIX = 'ottla-seed-';
-/** The start of the names of the files with remembered states. They are no directory, because Kafka rejects one in a data dir. */
+/**
+ * The name prefix of the test API's snapshot files. They are not in a subdirectory, because Kafka rejects one in a log
+ * dir.
+ */
 export const STATE_FILE_PREFIX = 'ottla-state-';
-/** The files of the calls for tests. */
+/** The files of the test API. */
 export const SEEDS_FILES: OwnFiles = [
   [/^ottla-(seeds|state-\w+)\.json(\.tmp)?$/],
   [/^ottla-seed-([0-9a-f]{64}\.(json|records|held)(\.tmp)?|[\w-]+\.upload)$/],
 ];
 
-/** The file in which brokers hand their cluster-wide properties to a controller in ZooKeeper's place. */
+/** The file in which brokers pass their cluster-wide properties to a controller that replaces ZooKeeper. */
 export const BROKER_SETTINGS_FILE_NAME = 'ottla-brokers.properties';
 
-/** The first words of ottla's files that have a common name. A file of that name without them is somebody else's. */
+/** The header of ottla's files that have a common name. A file of that name without it is the user's. */
 export const OWN_FILE_MARK = '# Written by ottla';
 
 export function isForeignFile(fileSystem: FileSystem, path: string): boolean {
@@ -186,7 +193,6 @@ export function diskUsageBytes(directory: string, own: OwnFiles): number {
 
 const MAX_NAMES_SHOWN = 5;
 
-/** A line that names the remaining files; undefined when there are none. */
 export function leftAlone(directory: string, kept: readonly string[]): string | undefined {
   if (kept.length === 0) return undefined;
   const more = kept.length > MAX_NAMES_SHOWN ? ` and ${kept.length - MAX_NAMES_SHOWN} more` : '';

@@ -22,7 +22,9 @@ export function temporaryDirectories(kind: string): { readonly folder: string; r
   });
 }
 
-/** Directories of this `kind` whose process ended without removing them. Directories without the file `mark` are left out. */
+/**
+ * Directories of this `kind` whose process exited without removing them. Directories without `markerFile` are skipped.
+ */
 export function abandonedDirectories(kind: string, mark: string): string[] {
   return temporaryDirectories(kind).flatMap(({ folder, pid }) =>
     existsSync(join(folder, mark)) && identifyProcess(pid) === undefined ? folder : [],

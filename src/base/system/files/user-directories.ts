@@ -51,7 +51,10 @@ export function isPrivateDirectory(directory: string): boolean {
   return found.isDirectory() && isPrivate(found);
 }
 
-/** True when only this user can write to a file or a directory. Windows does not tell; its directories for users are private. */
+/**
+ * True when only this user can write to a file or a directory. Always true on Windows, whose user directories are
+ * private.
+ */
 export function isPrivate({ uid, mode }: Stats): boolean {
   return process.getuid === undefined || (uid === process.getuid() && (mode & 0o022) === 0);
 }

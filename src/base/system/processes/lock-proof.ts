@@ -2,8 +2,9 @@ import { readFileSync } from 'node:fs';
 import { FileInUseError, lockFileAsItIs } from '../files/file-lock.ts';
 
 /**
- * True when a lock file is locked now and names this process as its holder. Each holder writes its own id into the file, and
- * the system ends a lock with its holder. So this proves a process where neither its start nor its command line is known.
+ * True when a lock file is currently locked and names this process as its holder. Each holder writes its pid into the
+ * file, and the OS releases a lock when its holder exits. So this identifies a process when neither its start time nor
+ * its command line is known.
  */
 export function holdsLock(pid: number, path: string): boolean {
   try {

@@ -1,4 +1,4 @@
-/** The facts about processes that Linux has in /proc. Other systems have no /proc, and a container may hide parts of it. */
+/** Reads process information from Linux's /proc. Other systems have no /proc, and a container may hide parts of it. */
 import { promises, readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs';
 import { attempt } from '../../errors.ts';
 
@@ -30,7 +30,7 @@ export function environmentOf(pid: number): Record<string, string> | undefined {
     : undefined;
 }
 
-/** The place of a process in job control. */
+/** The job control state of a process. */
 export interface JobStatus {
   readonly session: number;
   /** The device number of the controlling terminal; 0 without one. */
@@ -90,7 +90,7 @@ export function bootId(): string {
   return attempt(() => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim()) ?? '';
 }
 
-/** The files and the disk traffic of this process. A number is undefined where /proc does not tell it. */
+/** The open files and disk I/O of this process. A value is undefined when /proc does not provide it. */
 export interface ProcessUsage {
   /** The number of open files and connections. */
   readonly openFiles: number | undefined;

@@ -1,7 +1,8 @@
 /**
- * A process id may have been reused, so a signal goes only to a process that is proven to be the node: by its start time with its log
- * or command line, by its mark on Windows, or by the lock of its data directory. An unknown answer never allows a signal or frees a
- * lock. Nodes of 0.1.0 and 0.2.0 on Windows have only the lock, and cannot be asked to stop.
+ * A pid may have been reused, so a signal goes only to a process that is verified to be the node: by its start time
+ * with its log or command line, by its marker file on Windows, or by the lock of its data directory. An inconclusive
+ * check never allows a signal or frees a lock. Nodes of 0.1.0 and 0.2.0 on Windows have only the lock, and cannot be
+ * stopped gracefully.
  */
 import { type ChildProcess, execFileSync } from 'node:child_process';
 import { systemClock } from '../../clock.ts';
@@ -23,9 +24,9 @@ export interface ProcessIdentity {
 
 /** A process that has the id of an identity and is not known to be a later one. */
 export interface FoundProcess {
-  /** True when it is the identified process; false when the system does not tell. */
+  /** True when it is the identified process; false when that cannot be determined. */
   readonly isProven: boolean;
-  /** The program and its arguments, joined by spaces; undefined when the system does not tell. */
+  /** The program and its arguments, joined by spaces; undefined when unavailable. */
   readonly commandLine: string | undefined;
   /** Set after SIGSTOP or Ctrl-Z. */
   readonly isSuspended?: true;
@@ -73,7 +74,10 @@ export function identifySelf(): ProcessIdentity {
 /** The `startedAt` of this process's children by their ids. No other process gets a child's id before its end is reported. */
 const children = new Map<number, string>();
 
-/** The identity of a child that was started just now, with its mark on Windows; undefined when it has ended or failed. */
+/**
+ * The identity of a child that was just started, with its marker file on Windows; undefined when it has exited or
+ * failed.
+ */
 export function identifyChild(child: ChildProcess, markPath: string | undefined): ProcessIdentity | undefined {
   const { pid } = child;
   if (pid === undefined) return undefined;
@@ -126,7 +130,7 @@ export function findProcess({ pid, startedAt }: ProcessIdentity): FoundProcess |
   };
 }
 
-/** True when the identified process is proven to run. */
+/** True when the identified process is verified to be running. */
 export function isSameProcess(identity: ProcessIdentity): boolean {
   return findProcess(identity)?.isProven === true;
 }
@@ -134,10 +138,10 @@ export function isSameProcess(identity: ProcessIdentity): boolean {
 /** `ps` prints whole seconds. */
 const PS_PRECISION_MS = 1000;
 
-/** Asks `ps` about a process; undefined when there is no answer. */
+/** Undefined when `ps` fails or does not list the process. */
 function askPs(pid: number): { state: string; startMs: number; commandLine: string } | undefined {
   if (process.platform === 'win32') return undefined;
-  // The time must have a known form, and the command line must keep the user's letters.
+  // The time must have a known format, and the command line must keep its non-ASCII characters.
   const { LC_ALL, LC_CTYPE } = process.env;
   const env = { ...process.env, LC_ALL: undefined, LC_CTYPE: LC_ALL || LC_CTYPE, LC_TIME: 'C', TZ: 'UTC0' };
   const args = ['-ww', '-o', 'stat=', '-o', 'lstart=', '-o', 'command=', '-p', String(pid)];

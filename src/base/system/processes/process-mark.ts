@@ -1,7 +1,7 @@
 /**
- * Windows tells Node nothing about another process but that its id is in use. So a process of ottla keeps a mark open there:
- * an empty file with a random name in the user's temporary directory. Nobody else can open the file, and Windows removes it when
- * the process ends, however it ends.
+ * On Windows, Node can only find out whether a pid is in use. So each ottla process keeps a marker file open there: an
+ * empty file with a random name in the user's temporary directory. Nobody else can open the file, and Windows removes
+ * it when the process exits, for any reason.
  */
 
 import { randomUUID } from 'node:crypto';
@@ -13,17 +13,17 @@ import { join } from 'node:path';
 const NOT_SHARED = 0x1000_0000;
 const REMOVED_ON_CLOSE = 0x40;
 
-/** The variable with the path of the mark that a process has inherited, already open, from its launcher. */
+/** The variable with the path of the marker that a process has inherited, already open, from its launcher. */
 export const MARK_VARIABLE = 'OTTLA_PROCESS_MARK';
 
-/** Creates a mark. It lasts as long as its descriptor is open, in this process or in a child that got it. */
+/** Creates a marker. It lasts as long as its descriptor is open, in this process or in a child that inherited it. */
 export function openMark(): { readonly path: string; readonly descriptor: number } {
   const path = join(tmpdir(), `ottla-process-${randomUUID()}`);
   const { O_CREAT, O_EXCL, O_WRONLY } = constants;
   return { path, descriptor: openSync(path, O_CREAT | O_EXCL | O_WRONLY | NOT_SHARED | REMOVED_ON_CLOSE) };
 }
 
-/** Tells whether a process keeps this mark open; undefined when this user may not find that out. */
+/** Whether a process has this marker open; undefined when this user lacks the permission to check. */
 export function isMarkHeld(path: string): boolean | undefined {
   try {
     closeSync(openSync(path, 'r'));
@@ -35,18 +35,18 @@ export function isMarkHeld(path: string): boolean | undefined {
   }
 }
 
-/** The `startedAt` of the process `pid` that holds a mark. */
+/** The `startedAt` of the process `pid` that holds a marker. */
 export function markText(pid: number, path: string): string {
   return `mark ${pid} ${path}`;
 }
 
-/** Reads a {@link markText}; undefined for any other text. */
+/** The inverse of {@link formatMarker}; undefined for any other text. */
 export function parseMark(text: string): { readonly pid: number; readonly path: string } | undefined {
   const [, pid, path] = /^mark (\d+) (.*ottla-process-[\da-f-]{36})$/s.exec(text) ?? [];
   return path === undefined ? undefined : { pid: Number(pid), path };
 }
 
-/** The `startedAt` of this process: the mark from its launcher, or a new one. Empty when no mark can be made. */
+/** The `startedAt` of this process: the marker from its launcher, or a new one. Empty when no marker can be created. */
 export function markSelf(): string {
   const inherited = process.env[MARK_VARIABLE];
   delete process.env[MARK_VARIABLE];

@@ -5,7 +5,7 @@ import { startTicksOf } from './proc-files.ts';
 
 export interface RecentProcess {
   readonly pid: number;
-  /** The program and its arguments. Where only `ps` tells them, a word with a space is split. */
+  /** Where only `ps` provides it, an argument with a space is split. */
   readonly words: readonly string[];
 }
 

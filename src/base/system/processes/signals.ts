@@ -1,7 +1,7 @@
 /**
- * Stopping, killing and freezing of processes. The caller has proven that an identity is the process that it means.
- *
- * On Windows every signal ends a process at once. A stop is asked for with a file there, beside the mark of the process.
+ * Stops, kills and suspends processes. The caller must have verified the process identity.
+ * On Windows every signal kills a process at once. A graceful stop is requested there with a file beside the process's
+ * marker file.
  */
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { type Clock, systemClock, type Timer } from '../../clock.ts';
@@ -28,7 +28,7 @@ function stopFileOf({ startedAt }: ProcessIdentity): string | undefined {
   return mark === undefined ? undefined : `${mark.path}.stop`;
 }
 
-/** Asks a broker to stop cleanly. On Windows a broker without a mark cannot be asked, so it is killed. */
+/** Requests a clean shutdown. On Windows a broker without a marker file is killed instead. */
 export function askToStop(identity: ProcessIdentity): void {
   const path = stopFileOf(identity);
   if (path === undefined) send(identity, 'SIGTERM');
@@ -66,7 +66,10 @@ export function signalSelf(signal: 'SIGINT' | 'SIGTERM'): void {
   if (process.platform !== 'win32' || !process.emit(signal, signal)) process.kill(process.pid, signal);
 }
 
-/** Turns {@link askToStop} into SIGTERM for this process, where it is no signal. Returns the function that ends this. */
+/**
+ * On Windows, turns the stop file of {@link requestStop} into SIGTERM for this process. Returns the function that stops
+ * polling.
+ */
 export function acceptStopRequests(clock: Clock): () => void {
   const path = stopFileOf(identifySelf());
   if (path === undefined) return () => {};

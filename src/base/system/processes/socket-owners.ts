@@ -17,7 +17,7 @@ interface SocketOwner {
   readonly command: readonly string[];
 }
 
-/** Finds the owners of sockets. Those of other users, and all on a system that does not tell, are missing. Never rejects. */
+/** Finds the owners of sockets. Those of other users, and all on an unsupported OS, are missing. Never rejects. */
 export type FindOwners = <S extends LocalSocket>(sockets: readonly S[]) => Promise<Map<S, SocketOwner>>;
 
 const PATIENCE_MS = 3000;

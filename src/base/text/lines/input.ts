@@ -20,15 +20,18 @@ export interface InputSettings {
   /** True when NUL is no sign of UTF-16, because it separates the parts of a line. */
   readonly mayHaveNul?: boolean | undefined;
   /**
-   * Is offered each line as a range of a buffer, unless the line lies within a JSON value or comment. It returns true when it has
-   * taken the line as one whole entry. That saves the work of making an entry.
+   * Called with each line as a range of a buffer, unless the line is inside a JSON value or comment. Returns true when
+   * it has consumed the line as one entry, which avoids allocating the entry.
    */
   readonly takesLine?: ((source: Buffer, start: number, end: number, lineNumber: number) => boolean) | undefined;
 }
 
 const UTF8_MARK = Buffer.from('\uFEFF');
 
-/** Cuts the input of `ottla produce`, or the file of a seed, into the entries that become records. Its methods throw LineError and TextError. */
+/**
+ * Splits the input of `ottla produce`, or a seed file, into the entries that become records. Its methods throw
+ * LineError and TextError.
+ */
 export class Input {
   readonly #encoding: InputEncoding;
   readonly #decoder: TextStreamDecoder;
@@ -80,7 +83,7 @@ export class Input {
 
   #check(line: Buffer, lineNumber: number): void {
     if (this.#onNul && line.includes(0)) {
-      // Only the first such line is judged: among many binary ones, some end like this by chance.
+      // Only the first such line is checked: among many binary ones, some end like this by chance.
       if (line.at(-2) === CARRIAGE_RETURN && line.at(-1) === 0) {
         const remedy = 'save it as UTF-8 (--encoding binary sends bytes as they are)';
         throw new LineError(lineNumber, `it is UTF-16, but the input as a whole is not; ${remedy}`);

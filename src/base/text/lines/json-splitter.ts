@@ -21,8 +21,8 @@ function skipBlanks(line: Buffer, from: number): number {
 }
 
 /**
- * Finds the JSON values in lines: one on each line, one over several lines, or the items of an array. It follows only brackets and
- * strings. A broken value is passed on as soon as it is seen to be broken, and the parser names the mistake.
+ * Finds the JSON values in lines: one on each line, one over several lines, or the items of an array. It tracks only
+ * brackets and strings. A malformed value is emitted as soon as that is detected, and the parser reports the error.
  */
 export class JsonSplitter {
   readonly #onValue: EntryHandler;
@@ -39,11 +39,11 @@ export class JsonSplitter {
   #arrayLine: number | undefined;
   /** Set when comments and trailing commas are allowed. Both are overwritten with blanks. */
   readonly #comments: JsonComments | undefined;
-  /** The place of the last comma, if it stands behind a value. */
+  /** The position of the last comma, if it follows a value. */
   #commaLine: Buffer | undefined;
   #commaAt = 0;
 
-  /** @param entries with `value`, an array is one value; `records` may be saved as editors do */
+  /** @param entries with `value`, an array is one value; `records` allows comments and trailing commas */
   constructor(onValue: EntryHandler, entries: 'value' | 'items' | 'records', maxBytes: number) {
     this.#onValue = onValue;
     this.#splitsArrays = entries !== 'value';
@@ -125,7 +125,7 @@ export class JsonSplitter {
       return end;
     }
     this.#pieces.push(line.subarray(start), LINE_FEED);
-    // Each line also takes the room of its object.
+    // Count the overhead of each line's Buffer object too.
     this.#sizeBytes += length - start + 32;
     if (this.#sizeBytes > this.#maxBytes)
       throw LineError.tooLong(this.#firstLine, this.#maxBytes, 'the JSON that begins here');

@@ -1,4 +1,4 @@
-/** The places of a key and a value in a buffer. A length of -1 means null. */
+/** The byte ranges of a key and a value in a buffer. A length of -1 means null. */
 export interface KeyAndValue {
   readonly keyStart: number;
   readonly keyLength: number;
@@ -6,7 +6,7 @@ export interface KeyAndValue {
   readonly valueLength: number;
 }
 
-/** True when `source` has the bytes of `piece` at a position, and they end before `end`. */
+/** True when `source` has the `expected` bytes at a position, and they end before `end`. */
 export function hasBytesAt(source: Uint8Array, at: number, end: number, piece: Uint8Array): boolean {
   if (at + piece.length > end) return false;
   for (let index = 0; index < piece.length; index++) if (source[at + index] !== piece[index]) return false;

@@ -16,7 +16,7 @@ export function maxLineBytes(maxRecordBytes: number): number {
   return Math.min(Math.max(32 * MIB, maxRecordBytes), HIGHEST_LIMIT);
 }
 
-/** A line that ends the reading of an input. */
+/** A fatal error in a line of the input. */
 export class LineError extends Error {
   readonly lineNumber: number;
   readonly reason: string;

@@ -62,7 +62,10 @@ async function describeAt(
   throw errorOf(response.errorCode) ?? namedError('CLUSTER_AUTHORIZATION_FAILED');
 }
 
-/** The log directories, without their replicas, of a broker that may be missing in the metadata. Empty when it answers with an error. */
+/**
+ * The log directories, without their replicas, of a broker that may be missing in the metadata. Empty on an error
+ * response.
+ */
 export async function describeLogDirsOver(connection: Connection, timeoutMs: number): Promise<LogDirDescription[]> {
   const { results } = await connection.send(
     describeLogDirsRequest,

@@ -25,7 +25,7 @@ export interface GroupMember {
   readonly clientId: string;
   readonly host: string;
   readonly assignment: readonly TopicPartition[];
-  /** The topics that the member wants to read. Those of a regular expression are not included. */
+  /** Does not include the topics that a regex subscription matches. */
   readonly subscribedTopics: readonly string[];
   /** The assignment to which a member is moving; only for consumer groups (KIP-848). */
   readonly targetAssignment: readonly TopicPartition[] | undefined;
@@ -119,7 +119,7 @@ async function describeClassic(
 
 const FIRST_VERSION_WITH_OPERATIONS = 3;
 
-/** A negative number means that the broker does not tell. */
+/** A negative value means that the broker omitted the field. */
 function withOperations(
   result: Result<GroupDescription>,
   { authorizedOperations }: { readonly authorizedOperations: number },

@@ -80,7 +80,10 @@ async function fetchOffsets(
   );
 }
 
-/** Tells for each group whether an open transaction has an offset in one of its partitions. It asks as a starting consumer does. */
+/**
+ * Checks for each group whether an open transaction has a pending offset in one of its partitions. Uses
+ * `requireStable`, like a starting consumer.
+ */
 export function findUnstableOffsets(
   client: KafkaClient,
   groups: ReadonlyMap<string, readonly TopicPartition[]>,

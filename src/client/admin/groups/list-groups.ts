@@ -20,7 +20,7 @@ export interface GroupListing {
 
 export interface ListedGroups {
   readonly groups: readonly GroupListing[];
-  /** The errors of brokers that could not be asked. */
+  /** The errors of brokers whose request failed. */
   readonly errors: readonly Error[];
 }
 

@@ -128,7 +128,7 @@ export function alterShareGroupOffsets(
   });
 }
 
-/** Makes a share group without members forget topics; results by topic. */
+/** Deletes the offsets of topics from an empty share group; results by topic. */
 export function deleteShareGroupOffsets(
   client: KafkaClient,
   groupId: string,

@@ -33,7 +33,7 @@ export async function describeUserScramCredentials(
     timeoutMs: options.timeoutMs,
     request: describeUserScramCredentialsRequest,
     response: describeUserScramCredentialsResponse,
-    // Null also means all users, but Kafka 4.4 then fails to build an error response, and never answers.
+    // Null also means all users, but Kafka 4.4 then fails to build an error response, and never responds.
     body: () => ({ users: users.map((name) => ({ name })) }),
   });
   throwIfError(response.errorCode, response.errorMessage);

@@ -25,10 +25,9 @@ interface Obstacle {
 }
 
 /**
- * Waits until every broker knows the topics and serves the partitions that it leads. The controller answers CreateTopics
- * before the brokers have read the change. Partitions without a leader are not waited for.
- *
- * Rejects with REQUEST_TIMED_OUT, or with an error that waiting cannot end, such as TOPIC_AUTHORIZATION_FAILED.
+ * Waits until every broker knows the topics and serves the partitions that it leads. The controller responds to
+ * CreateTopics before the brokers have applied the change. Partitions without a leader are not waited for.
+ * Rejects with REQUEST_TIMED_OUT, or with a non-retriable error such as TOPIC_AUTHORIZATION_FAILED.
  */
 export async function waitUntilTopicsKnown(
   client: KafkaClient,
@@ -58,14 +57,14 @@ export async function waitUntilTopicsKnown(
   await (brokerIds === undefined ? askEveryBroker(client, waitForBroker) : Promise.all(brokerIds.map(waitForBroker)));
 }
 
-/** A topic as a change has left it. */
+/** The expected state of a topic after a change. */
 export interface ExpectedTopic {
   readonly topicId?: string | undefined;
-  /** The least number of partitions. */
+  /** The minimum number of partitions. */
   readonly partitionCount?: number | undefined;
 }
 
-/** Asks one broker once. Gives the reason why it does not serve the topics yet, if waiting can end that. */
+/** Checks one broker once. Returns the retriable error for which it does not serve the topics yet, if any. */
 export async function findUnservedTopic(
   client: KafkaClient,
   topics: ReadonlyMap<string, ExpectedTopic>,

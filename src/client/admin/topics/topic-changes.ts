@@ -34,12 +34,11 @@ export interface NewPartitions {
 }
 
 export interface TopicChangeOptions extends ChangeOptions {
-  /** False when THROTTLING_QUOTA_EXCEEDED is a result. By default the change is tried again until the call's time is over. */
+  /** False returns THROTTLING_QUOTA_EXCEEDED as a result. By default the change is retried until the call times out. */
   readonly retryOnQuotaViolation?: boolean;
 }
 
 interface TrialOptions {
-  /** True to learn the controller's answer, and to change nothing. */
   readonly validateOnly?: boolean;
 }
 
@@ -54,7 +53,7 @@ async function withQuotaRetries<T>(
   const results = await change(() => true, options.timeoutMs);
   const isThrottled = (name: string): boolean => isError(results.get(name), 'THROTTLING_QUOTA_EXCEEDED');
   while (options.retryOnQuotaViolation !== false && [...results.keys()].some(isThrottled)) {
-    // The call itself waits for the pause that the response has named.
+    // The call itself waits for the throttle time of the response.
     await client.sleep(client.config.retryBackoffMs);
     const timeoutMs = deadline() - clock.nowMs();
     if (timeoutMs <= 0) break;

@@ -79,7 +79,7 @@ const roundRobinAssignor: Assignor = {
 
 /**
  * Balances the partitions; members keep their partitions if the balance allows it. With the cooperative protocol
- * (KIP-429) a partition that moves is not assigned until its owner has given it up.
+ * (KIP-429) a partition that moves is not assigned until its owner has revoked it.
  */
 function stickyAssignor(name: string, isCooperative: boolean): Assignor {
   return {

@@ -30,8 +30,8 @@ const NO_GENERATION = -1;
 const MISSING_TOPIC_REFRESH_MS = 500;
 
 /**
- * A member of a group with the classic protocol (JoinGroup, SyncGroup, Heartbeat). It gives up all partitions before it
- * joins again (eager rebalancing), as Kafka's consumer does with its default assignors.
+ * A member of a group with the classic protocol (JoinGroup, SyncGroup, Heartbeat). It revokes all partitions before it
+ * rejoins (eager rebalancing), as Kafka's consumer does with its default assignors.
  */
 export class ClassicMember implements Membership {
   readonly #client: KafkaClient;
@@ -261,7 +261,8 @@ export class ClassicMember implements Membership {
       }
       if (this.#mustRejoin || nowMs < nextHeartbeatMs) continue;
       nextHeartbeatMs = nowMs + heartbeatIntervalMs;
-      // The next coordinator knows this generation. A new join would give up the partitions, and with them uncommitted positions.
+      // The next coordinator knows this generation. Rejoining would revoke the partitions, and lose uncommitted
+      // positions.
       await this.#heartbeat().catch((error: unknown) => {
         if (!isRetriable(error)) throw error;
         this.#coordinator.forget();

@@ -25,7 +25,7 @@ const MISSING_TOPIC_REFRESH_MS = 500;
 
 type Target = readonly { readonly topicId: string; readonly partitions: readonly number[] }[];
 
-/** The heartbeats of a kind of group. Those of share groups have a part of the same fields. */
+/** The heartbeat API of a group type. ShareGroupHeartbeat has a subset of the fields of ConsumerGroupHeartbeat. */
 export interface HeartbeatProtocol {
   /** Kafka's text for a cluster without this protocol. */
   readonly unsupportedText: string;
@@ -181,7 +181,7 @@ export class ConsumerMember implements Membership {
     while (this.#target !== undefined && !this.#isLeaving) {
       const isSettled = await this.#reconcile(this.#target);
       if (!isSettled) return;
-      // The broker learns at once what this member owns, so that others can get the partitions that it gave up.
+      // Acknowledge the assignment at once, so that other members can get the revoked partitions.
       await this.#send(null, true);
     }
   }
@@ -218,7 +218,7 @@ export class ConsumerMember implements Membership {
     return [...topics].map(([topicId, partitions]) => ({ topicId, partitions }));
   }
 
-  /** Gives up partitions that are not in the target, then takes the new ones. Returns false when that must wait. */
+  /** Revokes partitions that are not in the target, then assigns the new ones. Returns false when that must wait. */
   async #reconcile(target: Target): Promise<boolean> {
     const assigned = await this.#withTopicNames(target);
     if (assigned === undefined) return false;

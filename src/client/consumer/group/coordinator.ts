@@ -25,8 +25,8 @@ const COORDINATOR_MOVED = new Set(['NOT_COORDINATOR', 'COORDINATOR_NOT_AVAILABLE
 const BUSY_BACKOFF_MS = 20;
 
 /**
- * Connects to the coordinator of a group or a transactional id. It uses a separate connection, because a broker answers the
- * requests of a connection one by one, and a fetch or a join may wait there for a long time.
+ * Connects to the coordinator of a group or a transactional id. It uses a separate connection, because a broker handles
+ * the requests of a connection one by one, and a fetch or a join may block it for a long time.
  */
 export class Coordinator {
   /** The group id or the transactional id. */
@@ -87,7 +87,7 @@ export class Coordinator {
     return withDeniedGroup(serverError(errorCode, message || undefined), this.key);
   }
 
-  /** Makes attempts for `timeoutMs`. Rejects with the first permanent error, or with the last temporary one. */
+  /** Retries for `timeoutMs`. Rejects with the first non-retriable error, or with the last retriable one. */
   retry(timeoutMs: number, attempt: () => Promise<void>): Promise<void> {
     return this.#waiting((wait) => this.#retry(timeoutMs, attempt, wait));
   }
@@ -116,13 +116,13 @@ export class Coordinator {
     }
   }
 
-  /** The finalised level of a feature, as the coordinator told it when the connection was opened. */
+  /** The finalized level of a feature, as the coordinator reported it when the connection was opened. */
   async featureLevel(feature: string): Promise<number> {
     const connection = await this.#connect(false);
     const { askedVersion, response } = connection.versions;
     const [version, timeoutMs] = [FIRST_VERSION_WITH_FEATURES, this.#client.config.requestTimeoutMs];
     const options = { timeoutMs, minVersion: version, maxVersion: version };
-    // A broker that answers only version 0 before SASL may know more afterwards.
+    // A broker that accepts only version 0 before SASL may accept newer ones afterwards.
     const { finalizedFeatures } =
       askedVersion >= version
         ? response

@@ -209,7 +209,9 @@ export class GroupConsumer {
     this.#stateChange.wake();
   }
 
-  /** Says that the delivered records have reached their reader, and may be committed. The last one may still be `unfinished`. */
+  /**
+   * Marks the delivered records as processed, so that they may be committed. The last one may still be `unfinished`.
+   */
   confirm(unfinished?: PartitionOffset): void {
     this.#confirmedCount = this.#deliveredCount - (unfinished === undefined ? 0 : 1);
     this.#unconfirmed.clear();
@@ -351,7 +353,7 @@ export class GroupConsumer {
   }
 
   #tryCommit(): Promise<boolean> {
-    // Commits take turns, or the retry of an older one could move the offsets back.
+    // Commits are serialized, or the retry of an older one could move the offsets back.
     this.#lastCommit = this.#lastCommit.then(() => this.#commitPositions());
     return this.#lastCommit;
   }

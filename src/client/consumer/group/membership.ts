@@ -8,7 +8,7 @@ export const CLOSE_TIMEOUT_MS = 30_000;
 export interface MembershipListener {
   /** The member now owns exactly `partitions`; `added` are the new ones. Resolves when reading can start. */
   assigned(partitions: readonly TopicPartition[], added: readonly TopicPartition[]): Promise<void>;
-  /** The member will give up partitions. This is the last moment to commit their offsets. */
+  /** The partitions are about to be revoked. This is the last chance to commit their offsets. */
   revoking(partitions: readonly TopicPartition[]): Promise<void>;
   /** The group took partitions away. Others may already read them, so their offsets cannot be committed. */
   lost(partitions: readonly TopicPartition[]): void;
@@ -23,7 +23,7 @@ export interface Membership {
   readonly generation: Generation;
   start(): void;
   /**
-   * Leaves the group; a static member only stops. Resolves when the coordinator has answered, when no coordinator is
+   * Leaves the group; a static member only stops. Resolves when the coordinator has responded, when no coordinator is
    * known, or when the client is closed.
    */
   leave(): Promise<void>;

@@ -18,7 +18,7 @@ interface AcquiredRange {
   readonly deliveryCount: number;
 }
 
-/** Neighbouring offsets with the same outcome. */
+/** A range of offsets with the same acknowledge type. */
 export interface Acknowledgement extends AcquiredRange {
   lastOffset: number;
   readonly type: AcknowledgeType;
@@ -75,7 +75,7 @@ export class AcquiredRecords {
     this.#nextOffset = Number.POSITIVE_INFINITY;
   }
 
-  /** Gives the current record its outcome. */
+  /** Acknowledges the current record. */
   acknowledge(type: AcknowledgeType): void {
     this.#add(this.cursor.offset, this.cursor.offset, type);
   }

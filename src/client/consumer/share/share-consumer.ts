@@ -142,14 +142,14 @@ export class ShareConsumer {
     return 0;
   }
 
-  /** Gives the record that is being visited its outcome. After RENEW a later poll delivers it again, with a fresh lock. */
+  /** Acknowledges the record that is being visited. After RENEW a later poll delivers it again, with a fresh lock. */
   acknowledge(type: AcknowledgeType): void {
     if (this.#visited === undefined) throw new RangeError('a record is acknowledged once, while it is visited');
     this.#visited.acknowledge(type);
     this.#visited = undefined;
   }
 
-  /** Takes back the acknowledgements that were not sent yet. */
+  /** Discards the acknowledgements that were not sent yet. */
   discardAcknowledgements(): void {
     for (const { acquired } of this.#sessions.values())
       for (const records of acquired) records.acknowledgements.length = 0;

@@ -17,7 +17,7 @@ const OPEN_EPOCH = 0;
 const CLOSE_EPOCH = -1;
 const MAX_EPOCH = 0x7fffffff;
 
-/** The answer of a broker to the acknowledgements of one partition. */
+/** A broker's response to the acknowledgements of one partition. */
 export interface AcknowledgeResult extends TopicPartition {
   readonly acknowledgements: readonly Acknowledgement[];
   /** With an error the records may be delivered again. */
@@ -225,7 +225,7 @@ export class ShareSession {
     }
   }
 
-  /** Forgets the session. Acknowledgements that are on their way or not sent yet fail with `error`. */
+  /** Resets the session. In-flight and unsent acknowledgements fail with `error`. */
   #end(error: KafkaError): void {
     this.#reportSent(() => error);
     this.#takeAcknowledgements();
