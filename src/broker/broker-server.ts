@@ -55,14 +55,14 @@ export interface BrokerServerOptions {
   /** The value of KAFKA_OPTS, which may name a JAAS file. */
   readonly javaOptions?: string | undefined;
   readonly environment?: Partial<BrokerEnvironment>;
-  /** True when ZooKeeper's health checks are answered. */
+  /** True to respond to ZooKeeper's four-letter health checks. */
   readonly answersFourLetterCommands?: boolean | undefined;
   /** The request handlers. Default: all. */
   readonly handlers?: readonly RegisteredHandler[];
   readonly faults?: FaultsOptions | undefined;
   /**
-   * Called when the broker's directory and ports are open. From now on it can be closed or cut off, even while it waits
-   * for a quorum.
+   * Called when the broker's directory and ports are open. From then on it can be closed or network-partitioned, even
+   * while it waits for a quorum.
    */
   readonly onOpened?: (broker: BrokerServer) => void;
   /** Users who are stored or removed before the first client is served. */
@@ -82,7 +82,7 @@ export interface BrokerServerOptions {
  * quorum, registers itself, and serves clients and other nodes until it is closed.
  */
 export class BrokerServer {
-  /** The facts that code outside the broker may read. */
+  /** Read-only state for code outside the broker. */
   readonly view: BrokerView;
   readonly gateway: HttpGateway;
   readonly operations: BrokerOperations;
@@ -246,7 +246,7 @@ export class BrokerServer {
     return this.#context.config;
   }
 
-  /** The live parts of this node, for tests alone. All other code uses {@link view}. */
+  /** The components of this node, for tests only. All other code uses {@link view}. */
   get internals() {
     const { raft, controllerHost, logManager, replicaManager, groups, listeners } = this.#parts;
     const { loader } = this.#context;
@@ -307,7 +307,8 @@ export class BrokerServer {
     this.#parts.logManager.abandon();
   }
 
-  // The controller's last records may not be committed yet. Other voters may be gone, but a slow disk will answer.
+  // The controller's last records may not be committed yet. Other voters may be gone, but a slow local fsync will
+  // complete.
   async #waitForCommits(): Promise<void> {
     const { loader, clock } = this.#context;
     const { raft } = this.#parts;

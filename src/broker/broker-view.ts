@@ -1,6 +1,6 @@
 /**
- * The facts that code outside the broker may read: the HTTP side, the metrics, the web UI and the test calls. Nothing here changes
- * the broker. This file has only types; `outside.ts` implements it.
+ * Read-only broker state for code outside the broker: the HTTP server, the metrics, the web UI and the test API. This
+ * file has only types; `brokerView` implements them.
  */
 import type { Uuid } from '../base/uuid.ts';
 import type { GroupEvent } from '../groups/group-events.ts';
@@ -53,12 +53,12 @@ export interface BrokerView {
   readonly firstListener: NodeConfig['listeners'][number];
   /** `host:port` of a listener for clients on this machine. */
   addressOf(listener: NodeConfig['listeners'][number]): string;
-  /** True when the clients of a listener log in, with SASL or with a certificate. */
+  /** True when the clients of a listener authenticate, with SASL or with a certificate. */
   requiresLogin(listener: ListenerInfo): boolean;
   /** True when clients need authentication, TLS or permissions on any broker listener. */
   readonly isSecured: boolean;
 
-  /** The committed metadata of the cluster. They change between two turns of the event loop. */
+  /** The committed cluster metadata. It may change between event loop iterations. */
   readonly metadata: MetadataReader;
   /** The offset of the last record that {@link metadata} includes. */
   metadataOffset(): number;
@@ -72,7 +72,7 @@ export interface BrokerView {
   onlineDataDirs(): string[];
   replicas(): Iterable<ReplicaView>;
   replica(topic: string, partition: number): ReplicaView | undefined;
-  /** The replicas that this process has found without records that they had. */
+  /** The replicas that this process has found to have lost records. */
   lostReplicas(): ReplicaLoss[];
   /** The unclean elections, and the acknowledged records that this broker's replicas have truncated. */
   dataLosses(): DataLoss[];
@@ -85,18 +85,18 @@ export interface BrokerView {
   readonly traffic: Pick<TopicTraffic, 'topics' | 'total'>;
   /** The last 15 minutes. */
   readonly recent: RecentView;
-  /** The client that wrote a record through this broker; undefined when it is not remembered. */
+  /** The client that produced a record through this broker; undefined when that is no longer tracked. */
   writerOf(topic: string, partition: number, offset: number): Writer | undefined;
-  /** The connections that have begun to write last. Some are closed. */
+  /** The connections that most recently started to produce, including closed ones. */
   recentWriters(): readonly ConnectionView[];
   /** The records that a connection has written, by the id of their topic; undefined when it has written none. */
   writtenBy(connection: ConnectionView): ReadonlyMap<Uuid, Readonly<Written>> | undefined;
 
-  /** The open connections of clients and other brokers. A connection is the same object for its whole life. */
+  /** The open connections of clients and other brokers. A connection keeps its object identity. */
   connections(): ConnectionView[];
-  /** Shows all requests and responses to an observer, until the returned function is called. */
+  /** Passes all requests and responses to an observer, until the returned function is called. */
   observeRequests(observer: RequestObserver): () => void;
-  /** The rejections and mistakes of clients that only the broker sees, the newest last. */
+  /** The rejections and client errors that only the broker sees, newest last. */
   clientProblems(): ClientProblem[];
   /** The metrics that clients have sent (KIP-714). */
   clientMetrics(): readonly ReportingClient[];
@@ -105,14 +105,14 @@ export interface BrokerView {
   quotas(): readonly Readonly<CountedQuota>[];
   /** True when the entity of a quota still has its limit. */
   hasQuota(quota: Quota): boolean;
-  /** The time for which `max.connection.creation.rate` has held new connections back, for each listener. */
+  /** The throttle time caused by `max.connection.creation.rate`, per listener. */
   acceptThrottles(): ReadonlyMap<string, { readonly throttleTimeMs: number }>;
 
   /** The groups that this broker coordinates. The calls below know only these. */
   groups(): { readonly groupId: string; readonly type: string; readonly memberCount: number }[];
   committedOffsets(): CommittedOffsets[];
   commitTimeMs(groupId: string, topic: string, partition: number): number | undefined;
-  /** The remembered events of a group with a number above `after`, oldest first. */
+  /** The retained events of a group with a sequence number above `after`, oldest first. */
   groupEvents(groupId: string, after?: number): GroupEvent[];
   /** The reason why the topology of a streams group does not fit the topics. */
   topologyProblem(groupId: string): string | undefined;

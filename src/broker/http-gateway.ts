@@ -1,6 +1,7 @@
 /**
- * The calls with which the HTTP side acts on its broker: it takes connections, checks logins, and sends Kafka requests with the
- * broker's own rights. Only src/http and src/node get it. This file has only types; `outside.ts` implements it.
+ * The broker's interface for the HTTP server: accepting connections, checking credentials, and sending Kafka requests
+ * with the broker's own permissions. Only src/http and src/node get it. This file has only types; `httpGateway`
+ * implements them.
  */
 import type { Callback } from '../base/callback.ts';
 import type { Logger } from '../base/logger.ts';
@@ -18,16 +19,18 @@ export type InProcessHandler = (frame: Buffer, sink: ResponseSink, link: PeerLin
 export interface HttpGateway {
   /** Hands the HTTP clients of the broker listeners to `acceptor`. Without one they are disconnected. */
   serveHttp(acceptor: HttpAcceptor): void;
-  /** Gives a paused socket of another port the TLS and the limits of a listener. It then reaches the acceptor. */
+  /**
+   * Applies the TLS and the limits of a listener to a paused socket from another port, then passes it to the acceptor.
+   */
   adoptSocket(listenerName: string, socket: AcceptedStream): void;
   /** Checks a password or a token with the mechanisms of a listener. Error: SASL_AUTHENTICATION_FAILED. */
   checkCredentials(listenerName: string, credentials: Credentials, done: Callback<KafkaPrincipal>): void;
-  /** Notes a failed authentication for the doctor and in the log. `refusal` continues a sentence that begins with the client. */
+  /** Logs a failed authentication and records it for the doctor. `description` is appended to the client's name. */
   reportFailedLogin(logger: Logger, address: string, kind: 'missing-login' | 'wrong-password', refusal: string): void;
-  /** Notes a missing permission for the doctor and in the log. */
+  /** Logs an authorization failure and records it for the doctor. */
   reportDenial(logger: Logger, address: string, request: string, denied: Denied): void;
   /** Connects a client in this process. Its user is `principal`, or else the node itself. */
   connectInProcess(clientId: string, principal: KafkaPrincipal | undefined): InProcessHandler;
-  /** The TLS and the login with which this broker reaches other brokers. */
+  /** The TLS and SASL settings for connections to other brokers. */
   readonly brokerRoute: NodeRoute;
 }

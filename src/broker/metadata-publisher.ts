@@ -19,8 +19,8 @@ export interface MetadataPublisherOptions {
 }
 
 /**
- * Applies committed metadata to the broker: first the configs of logs, then topics and leadership, then the parts that depend on
- * them. Before {@link start} it applies only configs; the logs follow when all metadata is known.
+ * Applies committed metadata to the broker: first the log configs, then topics and leadership, then the components that
+ * depend on them. Before {@link start} it applies only configs; the logs follow when all metadata is known.
  */
 export class MetadataPublisher {
   readonly #options: MetadataPublisherOptions;
@@ -59,7 +59,9 @@ export class MetadataPublisher {
     for (const topic of topics) logManager.updateConfig(topic);
   }
 
-  /** Called when all metadata is known. Sets aside logs that do not belong to this broker, and starts its partitions. */
+  /**
+   * Called when all metadata is known. Renames stray logs that do not belong to this broker, and starts its partitions.
+   */
   start(image: MetadataImage): void {
     const { nodeId, logger, logManager, replicaManager } = this.#options;
     for (const log of [...logManager.logs()]) {

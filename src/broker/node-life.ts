@@ -13,7 +13,8 @@ export interface NodeLifeOptions {
 /**
  * The state of a node: starting, ready or failed.
  *
- * A node whose metadata log has failed stops like a killed one: there is no controller to tell, and the disk may accept nothing.
+ * A node whose metadata log has failed stops like a killed one: there is no controller to notify, and the disk may
+ * reject all writes.
  */
 export class NodeLife {
   readonly #started: Promise<void>;

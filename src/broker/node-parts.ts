@@ -46,8 +46,8 @@ export interface NodePartsOptions extends Pick<KraftOptions, 'dataDirs' | 'onUnf
 export type NodeParts = ReturnType<typeof buildParts>;
 
 /**
- * Builds the parts of a node, each from parts that exist already. Nothing runs before `BrokerServer` starts it. Three
- * calls go from an earlier part to a later one; they are bound at the end.
+ * Builds the components of a node in dependency order. Nothing runs before `BrokerServer` starts it. Three calls go
+ * from an earlier component to a later one; they are bound at the end.
  */
 export function buildParts(context: NodeContext, options: NodePartsOptions) {
   const { nodeId, node, config, loader, image, clock, random, logger, loggers, connector } = context;
@@ -206,7 +206,7 @@ function buildFeatures(
     () => new ShareDelivery({ clock, logger, config, image, channel, persister, purgatory, ...ofDelivery }),
   );
   replicaManager.onLeadership((partition, isLeader) => {
-    // Stored state has work of its own, such as the timeout of an open transaction.
+    // Stored state needs background processing, such as timing out an open transaction.
     if (isLeader && partition.topic === TRANSACTIONS_TOPIC) transactions.get();
     if (isLeader && partition.topic === SHARE_STATE_TOPIC) shareState.get();
     coordinators.leadershipChanged(partition, isLeader);
@@ -257,7 +257,7 @@ function closingOnFailure<T>(logManager: LogManager, open: () => T): T {
   }
 }
 
-/** A function that an earlier part calls and a later part provides. */
+/** A function that an earlier component calls and a later one provides. */
 function lateBound<Arguments extends unknown[], Result>(name: string) {
   let target = (..._: Arguments): Result => {
     throw new Error(`${name} was called before the node was built`);

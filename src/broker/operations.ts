@@ -1,6 +1,7 @@
 /**
- * The operations with which `src/control` acts on one broker. An operation has at most one argument. The argument and the result are plain
- * JSON, because the caller may be another process.
+ * The operations with which the test API acts on one broker. An operation has at most one argument. The argument and
+ * the result are plain JSON, because the caller may be another process, so operation and field names are part of the
+ * wire format.
  */
 
 import { type AccountQuestion, type BrokerAccount, viewAccount } from './account/account-view.ts';
@@ -29,17 +30,23 @@ interface BrokerCondition {
 }
 
 export interface BrokerOperations extends CoordinatorOperations, LogOperations, FaultOperations {
-  /** Forgets what earlier tests have left in this broker's memory. Then it has only these fault rules. */
+  /** Resets the in-memory state that earlier tests left in this broker, and replaces its fault rules with `rules`. */
   forget(rules?: readonly SavedRule[]): void;
   viewState(): StateView;
   condition(): BrokerCondition;
-  /** Tells what this broker has seen of some groups and of the readers of some topics. */
+  /** Returns this broker's diagnostics for the given groups and for the consumers of the given topics. */
   account(question: AccountQuestion): BrokerAccount;
-  /** Expires members as soon as another one joins their group. This operation is for the coordinator. */
+  /**
+   * Marks members as stale: they are evicted as soon as another member joins their group. Must be sent to the
+   * coordinator.
+   */
   letMembersYield(input: Yielding): void;
-  /** Tells which of some members may be forgotten consumers. One of their heartbeats within `armMs` begins a probe. */
+  /**
+   * Returns those of the given members that may be leaked consumers. A heartbeat from one within `armMs` starts a poll
+   * probe.
+   */
   doubtMembers(input: SomeMembers & { readonly armMs: number }): Doubt | undefined;
-  /** Ends the doubt about some members. */
+  /** Marks members as actively polled, so that they are no longer suspected of being leaked. */
   trustMembers(input: SomeMembers): void;
   /** The problems of clients since {@link forget}, the newest last. */
   clientProblems(): { readonly kind: ClientProblemKind; readonly sentence: string }[];

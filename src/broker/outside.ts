@@ -1,4 +1,7 @@
-/** Implements `BrokerView` and `HttpGateway`, the interfaces for code outside the broker. No other file connects them with the parts of a node. */
+/**
+ * Implements `BrokerView` and `HttpGateway`, the interfaces for code outside the broker. No other file connects them to
+ * the components of a node.
+ */
 import type { StreamsGroup } from '../groups/streams/streams-group.ts';
 import type { BrokerConfig } from '../metadata/configs/broker-config.ts';
 import type { BrokerView } from './broker-view.ts';

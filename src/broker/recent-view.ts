@@ -1,14 +1,14 @@
-/** Reads the last 15 minutes of a broker, for the charts of the web UI. */
+/** Time series of a broker's last 15 minutes, for the charts of the web UI. A step is a fixed-length time bucket. */
 import { type Past, stepOf } from '../base/recent-values.ts';
 import type { OffsetSlot } from '../groups/offsets/offset-store.ts';
 import type { MetadataReader } from '../metadata/metadata-image.ts';
 import type { NodeParts } from './node-parts.ts';
 import type { LeaderChange } from './partitions/recent-traffic.ts';
 
-/** The first and the last step of a question. */
+/** The first and the last step of a query. */
 export type Steps = readonly [first: number, last: number];
 
-/** A number with its past, which begins with the first step of the question. */
+/** A current value with its history, starting at the first step of the query. */
 export interface Changing {
   readonly past: Past;
   readonly present: number;

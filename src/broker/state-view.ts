@@ -1,4 +1,6 @@
-/** All that a test can change in a cluster, as one broker knows it. `control/states` remembers it, and returns to it. */
+/**
+ * All cluster state that a test can change, as one broker sees it. The test API takes and restores snapshots from it.
+ */
 import { INTERNAL_TOPICS } from '../base/internal-topics.ts';
 import { classifyClient } from '../base/own-clients.ts';
 import { type AnyGroup, findGroup, membersOf } from '../groups/forced.ts';
@@ -55,9 +57,12 @@ export interface GroupView {
   readonly groupId: string;
   readonly type: string;
   readonly state: string;
-  /** In the order in which they have joined. One that yields may be a consumer that an earlier test has forgotten. */
+  /**
+   * In join order. `yields` marks a stale member: possibly leaked by an earlier test, and evicted when another member
+   * joins.
+   */
   readonly members: readonly { readonly memberId: string; readonly clientId: string; readonly yields: boolean }[];
-  /** The members that have yielded, and are known to be polled. */
+  /** The members that were marked stale, and are known to be polled. */
   readonly trustedIds: readonly string[];
   /** The existing topics that its members read. */
   readonly topics: readonly string[];
@@ -105,10 +110,10 @@ export interface StateView extends MetadataView {
   readonly transactionalIds: readonly string[];
   /** True when a connected application has fetched records. */
   readonly hasReaders: boolean;
-  /** The ids of the clients that have connected since the last return to a state, and have neither joined a group nor fetched. */
+  /** The ids of the clients that have connected since the last restore, and have neither joined a group nor fetched. */
   readonly startingClientIds: readonly string[];
   readonly loggers: readonly (readonly [name: string, level: string])[];
-  /** Empty when the broker has only one data dir. */
+  /** The log directory of each replica. Empty when the broker has only one. */
   readonly folders: readonly ReplicaDirectory[];
   readonly faults: readonly SavedRule[];
   /** True when all brokers have the same fault rules. */

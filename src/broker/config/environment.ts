@@ -15,9 +15,9 @@ export interface BrokerEnvironment {
   readonly random: Random;
   readonly fileSystem: FileSystem;
   readonly logger: Logger;
-  /** The first level of the root logger. Default: DEBUG when `logger` has that function, else INFO. */
+  /** The initial level of the root logger. Default: DEBUG when `logger` has that function, else INFO. */
   readonly logLevel?: string;
-  /** The parts whose loggers start at INFO, whatever the root level is. */
+  /** The components whose loggers start at INFO, whatever the root level is. */
   readonly infoParts?: readonly LoggingPart[];
   /** The origins of the properties, for errors and warnings. */
   readonly origins?: SettingOrigins | undefined;
@@ -25,13 +25,13 @@ export interface BrokerEnvironment {
   readonly listen: ListenFunction;
   /** The longest time that a consumer's fetch waits for records. Ordinary brokers have no limit; test suites set one. */
   readonly maxFetchWaitMs: number;
-  /** With this many logs in a data dir, a further one gets its directory with its first record. */
+  /** Once a data dir has this many logs, further log directories are created lazily, on the first append. */
   readonly maxEagerLogs: number;
-  /** The places where this node is friendlier than Apache Kafka. */
+  /** The enabled deviations in which this node is more lenient than Apache Kafka. */
   readonly leniencies: Leniencies;
   /** The current addresses of the controllers, if they have moved since the metadata log was written. */
   readonly controllerAddresses?: readonly { readonly id: number; readonly host: string; readonly port: number }[];
-  /** Asks the system for the address of a host name. It prefers IPv4, as Java does. */
+  /** Resolves a host name. Prefers IPv4, as Java does. */
   addressOfHost(name: string, done: (address: string | undefined) => void): void;
   /** The total and free bytes of the disk that holds a directory. */
   diskSpace(directory: string): { readonly totalBytes: number; readonly usableBytes: number };

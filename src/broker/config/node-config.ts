@@ -21,14 +21,16 @@ export interface NodeConfig {
   /** The first name in `controller.listener.names`; `CONTROLLER` when the option is empty. */
   readonly controllerListenerName: string;
   readonly controllerProtocol: ListenerConfig['securityProtocol'];
-  /** The listener that brokers use to reach each other (`inter.broker.listener.name`); empty on a mere controller. */
+  /**
+   * The listener that brokers use to reach each other (`inter.broker.listener.name`); empty on a controller-only node.
+   */
   readonly interBrokerListenerName: string;
   /** `controller.quorum.bootstrap.servers`. */
   readonly quorumBootstrapServers: readonly HostAndPort[];
   /** `controller.quorum.voters` of a static quorum. */
   readonly quorumVoters: readonly (HostAndPort & { readonly id: number })[];
   readonly rack: string | null;
-  /** Undefined when everybody may do everything. */
+  /** Undefined when authorization is disabled. */
   readonly authorizer: AuthorizerConfig | undefined;
 }
 
@@ -37,7 +39,6 @@ export interface HostAndPort {
   readonly port: number;
 }
 
-/** The configs of the authorizer. */
 export type AuthorizerConfig = Pick<AuthorizerOptions, 'superUsers' | 'allowsWithoutAcl'>;
 
 const STANDARD_AUTHORIZER = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer';

@@ -6,7 +6,7 @@ import type { MetadataLoader } from '../../metadata/metadata-loader.ts';
 import type { BrokerEnvironment } from './environment.ts';
 import type { NodeConfig } from './node-config.ts';
 
-/** The environment, the configuration and the identity of a node. All of it exists before the first part is built. */
+/** The environment, configuration and identity of a node. All of it exists before the first component is built. */
 export interface NodeContext extends BrokerEnvironment {
   readonly config: BrokerConfig;
   readonly loggers: Loggers;
@@ -23,5 +23,5 @@ export interface NodeContext extends BrokerEnvironment {
   readonly image: MetadataImage;
 }
 
-/** The members of the context that a part needs: `interface Options extends FromNode<'clock' | 'image'>`. */
+/** The context members that a component needs: `interface Options extends FromNode<'clock' | 'image'>`. */
 export type FromNode<Name extends keyof NodeContext> = Pick<NodeContext, Name>;

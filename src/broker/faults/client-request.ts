@@ -1,4 +1,4 @@
-/** The facts of a request by which rules and filters choose it. */
+/** The attributes of a request that fault rules and request filters match on. */
 
 import { API_PARTS, isAbout } from '../../protocol/request-parts.ts';
 import type { TopicNames } from '../../protocol/response-errors.ts';
@@ -31,7 +31,7 @@ const APIS_WITH_PARTITIONS = new Set([...API_PARTS.keys()].filter((api) => isAbo
 const GROUP_KEY = 0;
 const TRANSACTION_KEY = 1;
 
-/** True when a choice fits everything of a request but its parts. */
+/** True when a selector matches the API, client id, user and node of a request. Its resources are not compared. */
 export function fitsSender(choice: RequestChoice, request: ClientRequest, nodeId: number): boolean {
   const { api = request.api, clientId = request.clientId, user = request.user, node = nodeId, partition } = choice;
   if (api !== request.api || clientId !== request.clientId || node !== nodeId) return false;
@@ -56,7 +56,7 @@ export function requestLevelOf({ apiKey, name, request }: RegisteredHandler, ver
   return known[version] ?? undefined;
 }
 
-/** The part that a request names outside its lists. */
+/** The group and transactional id in the top-level fields of a request. */
 export function rootPartOf(body: Struct): Part {
   const group = body['groupId'] || (body['keyType'] === GROUP_KEY && body['key']);
   const transactionalId =
@@ -70,7 +70,9 @@ function nameOrNone(value: unknown): string | undefined {
   return typeof value === 'string' && value !== '' ? value : undefined;
 }
 
-/** The keys of FindCoordinator are groups, transactional ids, or share partitions, by which no rule chooses. */
+/**
+ * The keys of FindCoordinator are groups, transactional ids or share partitions. Rules cannot match share partitions.
+ */
 function levelOfKeys(level: Level | undefined, keyType: unknown = GROUP_KEY): Level | undefined {
   if (keyType === TRANSACTION_KEY) return level && { ...level, kind: 'transactions' };
   return keyType === GROUP_KEY ? level : undefined;

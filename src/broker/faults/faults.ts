@@ -16,11 +16,16 @@ import type { Rule } from './rule.ts';
 import { type Entry, RuleBook } from './rule-book.ts';
 import type { FaultRule } from './types.ts';
 
-/** A node that was frozen, or that no operation reaches, finds changed rules by itself with a request. */
+/**
+ * A request reloads shared rules older than this, since a node that was frozen or unreachable has missed their changes.
+ */
 const MAX_AGE_MS = 1;
-/** Without rules it looks less often. With rules it also has a timer, because a removed rule must release what it holds. */
+/**
+ * The reload interval while there are no rules. With rules a timer polls too, because a removed rule must release its
+ * delayed requests.
+ */
 const POLL_MS = 250;
-/** A rule without an API lets clients connect and log in. */
+/** A rule without an API skips these, so that clients can connect and authenticate. */
 const HANDSHAKES: ReadonlySet<string> = new Set(['ApiVersions', 'SaslHandshake', 'SaslAuthenticate']);
 const NO_IDS: readonly number[] = [];
 const NO_RULES: readonly Rule[] = [];
@@ -30,7 +35,7 @@ export interface FaultsOptions {
   readonly recordsRequests?: boolean | undefined;
   /** The file in which the brokers of a local cluster share their rules. */
   readonly journalPath?: string | undefined;
-  /** Checked rules that are in force from the start. */
+  /** Validated rules that are active from startup. */
   readonly rules?: readonly FaultRule[] | undefined;
 }
 
@@ -38,7 +43,10 @@ function mayHurtFetches({ fields: { api = 'Fetch' }, action, origin }: Rule): bo
   return action !== undefined && !origin.isOfFail && (api === 'Fetch' || api === 'ShareFetch');
 }
 
-/** Stands between the dispatcher and the handlers, but only while there is a rule or requests are recorded. */
+/**
+ * Injects faults by intercepting requests between the dispatcher and the handlers. Installed only while there is a rule
+ * or requests are recorded.
+ */
 export class Faults {
   readonly hindered = new HinderedClients();
   readonly book: RuleBook;
@@ -74,7 +82,7 @@ export class Faults {
     this.book = new RuleBook(this.#journal, nodeId, {
       added: (rule) => {
         added(rule);
-        // A fetch that waits already would get the next records past the rule.
+        // A fetch already in the purgatory would bypass the rule and get the next records.
         if (mayHurtFetches(rule)) soon(() => purgatory.completeAll(({ isClientFetch }) => isClientFetch === true));
       },
       removed: (rule) => {
@@ -100,7 +108,7 @@ export class Faults {
     if (this.book.rules.size + this.book.receivers.size > 0) this.book.write({ clear: true });
   }
 
-  /** Releases the requests that are held. Later ones pass. */
+  /** Releases the delayed requests. Later requests are not intercepted. */
   close(): void {
     this.#isClosed = true;
     this.#timer?.cancel();
@@ -194,7 +202,10 @@ export class Faults {
     this.log.add(request, clock.nowMs(), hits.length === 0 ? NO_IDS : hits.map(({ id }) => id));
   }
 
-  /** Counts a request for the rules that it fits. When two rules would replace the answer for a part, only the older one counts. */
+  /**
+   * Counts a request against the rules that it matches. When two rules would replace the response for a resource, only
+   * the older one counts.
+   */
   #hitsOf(handler: RegisteredHandler, request: ClientRequest, isClient: boolean, wantsAnswer: boolean): Rule[] {
     const { nodeId } = this.#context;
     const hits: Rule[] = [];
@@ -214,7 +225,7 @@ export class Faults {
     return hits;
   }
 
-  /** A request for all topics, or for all partitions of one, is only about those that exist. */
+  /** A request for all topics, or for all partitions of one, only matches those that exist. */
   #exists({ topic = '', partition = 0 }: FaultRule): boolean {
     return this.#context.image.topic(topic)?.partitions[partition] !== undefined;
   }

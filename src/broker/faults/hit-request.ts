@@ -23,7 +23,7 @@ import type { Rule } from './rule.ts';
 const SIZE_BYTES = 4;
 /** The handlers of these APIs fail partitions themselves, because their sessions must see every request. */
 const APIS_WITH_SESSIONS: ReadonlySet<string> = new Set(['Fetch', 'ShareFetch', 'ShareAcknowledge']);
-/** In those APIs and in Metadata, clients look for all other errors at the topics. */
+/** In those APIs and in Metadata, clients expect all other errors at the topic level. */
 const ERRORS_OF_WHOLE_REQUESTS = /SESSION|^GROUP_|^REBOOTSTRAP_REQUIRED$/;
 
 export interface HitRequestOptions {
@@ -43,7 +43,7 @@ function responseLevelOf({ name, response }: RegisteredHandler, { version, parts
   return level && hasTransactionKeys ? { ...level, kind: 'transactions' } : level;
 }
 
-/** True when a rule fails only the parts of a request that it names, or fails each part by itself. */
+/** True when a rule puts its error on individual resources of a request, instead of failing the whole request. */
 export function failsParts({ fields, origin }: Rule, handler: RegisteredHandler, request: ClientRequest): boolean {
   const { error, topic, group, transactionalId } = fields;
   const level = error === undefined || origin.isOfFail ? undefined : responseLevelOf(handler, request);
@@ -55,16 +55,19 @@ export function failsParts({ fields, origin }: Rule, handler: RegisteredHandler,
   return hasTopics && !ERRORS_OF_WHOLE_REQUESTS.test(error ?? '');
 }
 
-/** Serves a request that rules have hit: delays, the effect, the replaced answer, and delays again. */
+/**
+ * Serves a request that fault rules have hit: applies the delays before the handler, runs it, applies the delays after
+ * it, and injects errors.
+ */
 export class HitRequest {
   readonly #options: HitRequestOptions;
   readonly #delays: readonly Rule[];
-  /** The rules that fail some parts, oldest first. */
+  /** The rules that fail individual resources, oldest first. */
   readonly #partial: readonly Rule[];
-  /** The rule that replaces the whole answer. */
+  /** The rule that replaces the whole response. */
   readonly #whole: Rule | undefined;
   readonly #errors: PartialErrors;
-  /** The time for which the request has waited behind held ones. It counts as a part of its own delay. */
+  /** How long the request was queued behind delayed requests. It counts towards its own delay. */
   #waitedMs = 0;
 
   constructor(options: HitRequestOptions, hits: readonly Rule[]) {
@@ -164,7 +167,7 @@ export class HitRequest {
     else sink.send(encodeResponse(handler.response, request.version, context.header.correlationId, {}));
   }
 
-  /** The frame without the parts that rules fail; undefined when nothing is left to do. */
+  /** The frame without the resources that the rules fail; undefined when none remain. */
   #without(rules: readonly Rule[]): Buffer | undefined {
     const { handler, context } = this.#options;
     const { apiVersion, correlationId, clientId } = context.header;
@@ -179,7 +182,7 @@ export class HitRequest {
 
   #answer(chunks: Uint8Array[] | undefined): void {
     const { sink, wantsAnswer, services } = this.#options;
-    // The copy lets the pool have its buffers back, whatever becomes of the answer.
+    // Copy the chunks so that they return to the pool even if the response is delayed or dropped.
     const response = chunks && Buffer.concat(chunks);
     for (const chunk of chunks ?? []) services.listeners.memory.buffers.giveBack(chunk);
     const after = this.#delays.filter(({ isAfter }) => isAfter);
@@ -216,7 +219,7 @@ export class HitRequest {
     const { handler, services, context, sink, wantsAnswer } = this.#options;
     // Kafka, too, closes the connection when a Produce request with acks=0 fails.
     const action = rule.action === 'error' && !wantsAnswer ? 'disconnect' : rule.action;
-    // The client waits for this answer before all later ones, so the connection is of no use after a silence.
+    // Responses are ordered, so the connection is unusable once one has been withheld (`silence`).
     const giveUp = (): void => sink.disconnect(`fault ${rule.id} dropped the response to a request`);
     if (action === 'silence') {
       if (!wantsAnswer) sink.nothing();
@@ -232,13 +235,16 @@ export class HitRequest {
   }
 }
 
-/** A consumer asks these to find its position. */
+/** A consumer sends these to find its position. */
 const POSITION_APIS: ReadonlySet<string> = new Set(['OffsetFetch', 'ListOffsets']);
-/** Clients give up a request after about this time, and send it again. */
+/** Clients time out and retry a request after about this time. */
 const SILENCE_MS = 60_000;
 const MAX_CLIENTS = 100;
 
-/** The clients that a fault keeps from finding their position. A wait for a group must not take them for clients that never ask. */
+/**
+ * The clients that a fault prevents from finding their position. Code that waits for a group must not treat them as
+ * clients that never request it.
+ */
 export class HinderedClients {
   readonly #clients = new Map<string, { clientId: string; host: string; untilMs: number }>();
 

@@ -6,7 +6,7 @@ import { OWNER_ONLY } from '../../base/system/files/safe-removal.ts';
 const CHUNK_BYTES = 64 * 1024;
 const NEWLINE = 10;
 
-/** A list of entries that only grows. All who share it read the same entries in the same order. */
+/** An append-only list of entries. All who share it read the same entries in the same order. */
 export interface Journal<Entry> {
   append(entry: Entry): void;
   /** Passes on the entries that were appended since the last call. */
@@ -14,7 +14,7 @@ export interface Journal<Entry> {
   close(): void;
 }
 
-/** The journal of a broker that shares it with nobody. */
+/** The journal of a standalone broker. */
 export function ownJournal<Entry>(): Journal<Entry> {
   const unread: Entry[] = [];
   return {
@@ -27,8 +27,8 @@ export function ownJournal<Entry>(): Journal<Entry> {
 }
 
 /**
- * A file with a line of JSON for each entry. The system puts each write to a file in append mode at its end, whole. So processes
- * agree on an order without a lock, and one that is killed or frozen holds nobody up.
+ * A file with one JSON line per entry. Writes in append mode are atomic, so processes agree on an order without a lock,
+ * and a killed or frozen process blocks no other.
  */
 export class SharedJournal<Entry> implements Journal<Entry> {
   readonly #path: string;
@@ -50,7 +50,7 @@ export class SharedJournal<Entry> implements Journal<Entry> {
     return this.#descriptor;
   }
 
-  // The first line break ends a line that a full disk has cut short.
+  // The leading newline terminates a line that a full disk has truncated.
   append(entry: Entry): void {
     writeSync(this.#open(), `\n${JSON.stringify(entry)}\n`);
   }

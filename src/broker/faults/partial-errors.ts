@@ -1,11 +1,11 @@
-/** Fails some parts of a request and leaves the others alone. */
+/** Injects errors into some resources of a request (groups, topics, partitions) and leaves the others unchanged. */
 import { ErrorCode, type ErrorName } from '../../protocol/error-codes.ts';
 import type { TopicNames } from '../../protocol/response-errors.ts';
 import { includesVersion } from '../../protocol/versions.ts';
 import { covers, elementsOf, type Level, type Part, partIn, type Struct, TOPIC_RESOURCE } from './parts.ts';
 import type { FaultRule } from './types.ts';
 
-/** The fields that say "none" in a failed element, although their default is 0. */
+/** The fields that must be -1 in a failed element, although their default is 0. */
 const NONE = { baseOffset: -1, highWatermark: -1, lowWatermark: -1, committedOffset: -1, nodeId: -1, port: -1 };
 
 export function errorCodeOfRule({ error }: FaultRule): number {
@@ -22,7 +22,7 @@ export class PartialErrors {
     this.#topicNameOf = topicNameOf;
   }
 
-  /** Takes the parts that a rule covers out of a request. Returns true when that has emptied the list. */
+  /** Removes the resources that a rule covers from a request. Returns true when that has emptied the list. */
   remove(owner: unknown, level: Level | undefined, outer: Part, rule: FaultRule): boolean {
     const elements = level && elementsOf(owner, level);
     if (level === undefined || !elements || elements.length === 0) return false;
@@ -34,7 +34,7 @@ export class PartialErrors {
     return kept.length === 0;
   }
 
-  /** Gives a response an element for each part that it lacks. */
+  /** Adds an element to a response for each resource that it lacks. */
   complete(owner: Struct, level: Level | undefined, outer: Part, parts: readonly Part[]): void {
     if (level === undefined) return;
     const partsByKey = new Map<unknown, Part[]>();

@@ -9,7 +9,10 @@ import type { RequestChoice } from './types.ts';
 /** A decoded message, or an element of one of its lists. */
 export type Struct = Record<string, unknown>;
 
-/** The smallest thing that a request is about: a partition, a topic, a group, a transactional id, or nothing of these. */
+/**
+ * The most specific resource that a request refers to: a partition, a topic, a group, a transactional id, or none of
+ * these.
+ */
 export interface Part {
   readonly group: string | undefined;
   readonly transactionalId: string | undefined;
@@ -60,7 +63,7 @@ export function elementsOf(owner: unknown, { list }: Level): unknown[] | null {
   return (owner as Struct)[list] as unknown[] | null;
 }
 
-/** The part that an element of a list names, inside the part of its owner. */
+/** The resource that a list element refers to, within the resource of its parent. */
 export function partIn(outer: Part, level: Level, element: unknown, topicNameOf: TopicNames): Part {
   if (level.kind !== 'transactions')
     return inTransaction(placeIn(outer, level, element, topicNameOf), outer.transactionalId);
@@ -85,7 +88,7 @@ function placeIn(outer: Part, { kind }: Level, element: unknown, topicNameOf: To
   return partOf(group, name || (id && topicNameOf(id)), id);
 }
 
-/** Adds the parts below `owner` to `found`; at least one. */
+/** Adds the resources below `parent` to `found`; at least one. */
 export function collectParts(
   owner: unknown,
   level: Level | undefined,
@@ -103,7 +106,7 @@ export function collectParts(
   }
 }
 
-/** True when a choice names the whole of a part. */
+/** True when a selector matches an entire resource. */
 export function covers({ group, transactionalId, topic, partition }: RequestChoice, part: Part): boolean {
   return (
     (group === undefined || group === part.group) &&
@@ -113,7 +116,7 @@ export function covers({ group, transactionalId, topic, partition }: RequestChoi
   );
 }
 
-/** True when a choice names a part, or something in it. */
+/** True when a selector matches a resource or a subset of it, such as one partition of a topic. */
 export function touches({ group, transactionalId, topic, partition }: RequestChoice, part: Part): boolean {
   return (
     (group === undefined || group === part.group) &&

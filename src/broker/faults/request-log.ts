@@ -5,7 +5,7 @@ import type { RecordedRequest, RequestFilter, RequestReport } from './types.ts';
 
 /** The memory for all requests: about 50,000 with one partition each. */
 const MAX_BYTES = 16 * 1024 * 1024;
-/** Estimates for V8's objects, without their texts. */
+/** Estimated V8 object sizes, excluding strings. */
 const REQUEST_BYTES = 220;
 const PART_BYTES = 80;
 
@@ -31,8 +31,8 @@ function sizeOf({ clientId, parts }: ClientRequest): number {
 }
 
 /**
- * The requests that clients have sent to one broker. When it is full, the API that takes the most room loses its oldest ones. So
- * idle fetches and heartbeats do not push the commits out.
+ * The requests that clients have sent to one broker. When it is full, the oldest requests of the API that uses the most
+ * memory are evicted, so idle fetches and heartbeats do not evict commits.
  */
 export class RequestLog {
   readonly #nodeId: number;
@@ -99,7 +99,7 @@ export class RequestLog {
   }
 }
 
-/** False when no request of an API can fit a filter. */
+/** False when no request of an API can match a filter. */
 function mayHave(api: string, { api: chosen = api, topic, group, transactionalId }: RequestFilter): boolean {
   return (
     chosen === api &&

@@ -2,11 +2,14 @@ import type { Journal } from './journal.ts';
 import { Rule } from './rule.ts';
 import type { FaultRule, SavedRule } from './types.ts';
 
-/** A change of the rules or their counts. The launcher of a cluster writes `add`, too. */
+/**
+ * A change to the fault rules or their counters; `by` is the id of the node that wrote it. The launcher of a cluster
+ * writes `add`, too.
+ */
 export type Entry =
   | (Partial<SavedRule> & { readonly add: FaultRule; readonly by?: number })
   | { readonly remove: readonly number[]; readonly by?: number }
-  /** A request fits the rule with this id. */
+  /** A request matched the rule with this id. */
   | { readonly choose: number; readonly by: number }
   /** A broker has recorded its first request. */
   | { readonly receive: true; readonly by: number }

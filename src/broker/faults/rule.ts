@@ -6,12 +6,15 @@ import type { FaultRule, FaultState, RequestChoice, SavedRule } from './types.ts
 
 const MAX_SHOWN_NAME = 300;
 
-/** The fields of a rule that neither choose its requests nor say when it hits. */
+/** The action fields of a rule: those that neither select requests nor decide when it hits. */
 type ActionField = Exclude<keyof FaultRule, keyof RequestChoice | 'skip' | 'times' | 'chance' | 'seed' | 'when'>;
 
 type ActionText = (requests: string, rule: FaultRule) => string;
 
-/** The words for each action. The two types make the compiler check that FAULT_ACTIONS and FaultRule have the same actions. */
+/**
+ * The description of each action. The two types make the compiler check that FAULT_ACTIONS and FaultRule have the same
+ * actions.
+ */
 const ACTION_TEXTS: Record<ActionField, ActionText> = {
   error: (requests, { error }) => `answers ${requests} with ${error}`,
   delayMs: (requests, { delayMs = 0 }) => `delays ${requests} by ${waitText(delayMs)}`,
@@ -19,7 +22,10 @@ const ACTION_TEXTS: Record<ActionField, ActionText> = {
   silence: (requests) => `leaves ${requests} without a response`,
 } satisfies Record<FaultAction, ActionText>;
 
-/** A rule that was added, with its counts. The same sequence of {@link choose} gives the same hits on every broker. */
+/**
+ * An installed fault rule and its counters. The same sequence of {@link recordMatch} calls gives the same hits on every
+ * broker.
+ */
 export class Rule {
   readonly id: number;
   readonly fields: FaultRule;
@@ -27,7 +33,7 @@ export class Rule {
   readonly action: FaultAction | undefined;
   /** The rule as it was added. */
   readonly origin: Omit<SavedRule, 'chosenCount'>;
-  /** Ends the wait of each request that this rule holds on this broker. */
+  /** One callback for each request that this rule is delaying on this broker. */
   readonly releases = new Set<() => void>();
   readonly #random: Random;
   #chosenCount = 0;
@@ -46,7 +52,7 @@ export class Rule {
     return this.hits < (this.fields.times ?? Number.POSITIVE_INFINITY);
   }
 
-  /** True when the rule takes the true answer away. */
+  /** True when the client does not get the real response. */
   get replacesAnswer(): boolean {
     return this.action !== undefined && this.action !== 'delayMs';
   }
@@ -55,7 +61,7 @@ export class Rule {
     return this.fields.when === 'after';
   }
 
-  /** Counts a request that fits the rule. Returns true for a hit. */
+  /** Counts a request that matches the rule. Returns true for a hit, i.e. when the fault is to be applied. */
   choose(): boolean {
     const { skip = 0, chance = 1 } = this.fields;
     const isHit = this.isActive && this.#chosenCount++ >= skip && this.#random.float() < chance;

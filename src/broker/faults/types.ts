@@ -53,13 +53,16 @@ export interface FaultState extends FaultRule {
   readonly description: string;
 }
 
-/** A rule with all that decides its further hits. */
+/** A rule with all the state that determines its future hits. */
 export interface SavedRule {
   readonly id: number;
   readonly add: FaultRule;
-  /** True for a rule of the library's `fail`. It rejects whole requests, also those of nodes, and spares only the test calls. */
+  /**
+   * True for a rule added by the library's `fail()`. It rejects whole requests, including inter-node ones; only the
+   * test API is exempt.
+   */
   readonly isOfFail?: boolean | undefined;
-  /** The number of requests that it has chosen so far. */
+  /** The number of requests that it has matched so far. */
   readonly chosenCount: number;
 }
 
@@ -96,9 +99,9 @@ export interface RecordedRequest {
 export interface RequestReport {
   readonly node: number;
   readonly requests: RecordedRequest[];
-  /** The APIs of the filter whose oldest requests the broker has forgotten, for lack of room. */
+  /** The APIs in the filter whose oldest requests were evicted. */
   readonly cutApis: string[];
-  /** True when the broker has lost requests with its last process. */
+  /** True when a restart has lost recorded requests. */
   readonly wasRestarted: boolean;
   /** All brokers that may have got requests. */
   readonly receivers: number[];
@@ -106,7 +109,7 @@ export interface RequestReport {
 
 /** The operations about faults; a part of `BrokerOperations`. Those with an id throw KafkaError RESOURCE_NOT_FOUND. */
 export interface FaultOperations {
-  /** Takes a rule whose fields are checked. */
+  /** The rule must already be validated. */
   addFault(rule: FaultRule): FaultState;
   /** Adds the rule of the library's `fail`, in place of the last one for this API. */
   failRequests(input: { readonly api: string; readonly errorName: string | number; readonly times: number }): void;

@@ -1,4 +1,4 @@
-/** The operations that let a timer of a group, a transaction or a share partition run out on this broker. */
+/** The operations that force a timer of a group, a transaction or a share partition to expire on this broker. */
 import type { Clock } from '../../base/clock.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Lazy } from '../../base/lazy.ts';
@@ -36,7 +36,10 @@ export interface CoordinatorOperations {
   deleteGroups(groupIds: readonly string[]): Promise<string[]>;
   /** Resolves with the partitions of the transaction when they have their markers. */
   expireTransaction(transactionalId: string): Promise<PartitionId[]>;
-  /** Ends the locks in the partitions that this broker leads. Resolves when the records have their next state. */
+  /**
+   * Expires the acquisition locks in the partitions that this broker leads. Resolves when the records' state
+   * transitions are complete.
+   */
   expireLocks(groupId: string): Promise<(PartitionId & { readonly records: number })[]>;
 }
 
@@ -152,7 +155,7 @@ function listed(members: readonly Member[]): string {
   return lines.join('') + (members.length > LISTED_MEMBERS ? `\n  and ${members.length - LISTED_MEMBERS} more` : '');
 }
 
-/** Waits for writes that are under way. Throws REQUEST_TIMED_OUT. */
+/** Waits for in-flight writes. Throws REQUEST_TIMED_OUT. */
 async function settled(clock: Clock, isSettled: () => boolean, problem: string): Promise<void> {
   const deadlineMs = clock.monotonicMs() + SETTLE_TIMEOUT_MS;
   while (!isSettled()) {

@@ -27,7 +27,7 @@ export interface PartitionView {
   readonly replicas: readonly number[];
   readonly isr: readonly number[];
   readonly isReassigning: boolean;
-  /** Undefined unless this broker leads the partition and serves its readers. */
+  /** Undefined unless this broker leads the partition and can serve consumers. */
   readonly highWatermark?: number | undefined;
 }
 
@@ -41,17 +41,19 @@ export interface CleanedPartition {
 
 interface Cleaning {
   readonly topic: string;
-  /** The time that counts as passed. */
+  /** The cleanup runs as if this much time had elapsed. */
   readonly afterMs: number;
 }
 
 interface Following {
   readonly topic: string;
-  /** An offset for each partition. A replica in the ISR answers OFFSET_NOT_AVAILABLE while its high watermark is lower. */
+  /**
+   * An offset for each partition. A replica in the ISR returns OFFSET_NOT_AVAILABLE while its high watermark is lower.
+   */
   readonly offsets: readonly number[];
 }
 
-/** A new first offset for a partition. */
+/** A new log start offset for a partition. */
 export interface LogStart {
   readonly topicId: string;
   readonly partition: number;
@@ -67,8 +69,9 @@ export interface LogOperations {
   /** Moves the log start of all replicas on this broker to that of their leaders. */
   followLogStart(input: Following): void;
   /**
-   * Deletes the records before some offsets in all replicas on this broker, whatever the cleanup.policy, and writes the new starts
-   * to the disk. A replica in the ISR answers OFFSET_NOT_AVAILABLE while its high watermark is lower.
+   * Deletes the records before the given offsets in all replicas on this broker, whatever the cleanup.policy, and
+   * checkpoints the log start offsets. A replica in the ISR returns OFFSET_NOT_AVAILABLE while its high watermark is
+   * lower.
    */
   startLogsAt(starts: readonly LogStart[]): void;
   /** Deletes the committed records of all replicas on this broker, except internal ones and the schemas. It needs no leaders. */
@@ -144,7 +147,7 @@ export function logOperations(
         if (replica.log.logStartOffset < offset && replica.isr.includes(nodeId)) late = replica;
       }
       if (late !== undefined) throw lacksRecords(late);
-      // Kafka writes the starts once a minute, so a kill would bring the records back.
+      // Kafka checkpoints log start offsets once a minute, so a crash would bring the records back.
       logManager.checkpoint();
     },
   };

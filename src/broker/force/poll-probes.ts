@@ -1,6 +1,7 @@
 /**
- * Finds out if a program still polls a member. Heartbeats and fetches do not show that, because many clients send them in the
- * background. But only a program that polls takes partitions. So a probe makes the member take its partitions again.
+ * Detects whether an application still polls a group member. Heartbeats and fetches do not show that, because many
+ * clients send them in the background. But an assignment is only accepted during a poll, so a probe forces a rebalance
+ * and checks whether the member completes it.
  */
 import type { Clock } from '../../base/clock.ts';
 import { findGroup } from '../../groups/forced.ts';
@@ -8,14 +9,14 @@ import type { GroupCoordinator, MemberBeat } from '../../groups/group-coordinato
 import type { CoordinatorOperations } from './coordinator-operations.ts';
 
 /**
- * - `polled`: it has answered a probe.
- * - `unpolled`: it has not answered a probe, or sends no heartbeats.
- * - `unasked`: a probe can begin with its next heartbeat.
- * - `unaskable`: no probe works for this group.
+ * - `polled`: the member has completed a probe.
+ * - `unpolled`: it has not completed the probe, or sends no heartbeats.
+ * - `unasked`: not probed yet; a probe can start with its next heartbeat.
+ * - `unaskable`: this group cannot be probed.
  */
 export type PollSign = 'polled' | 'unpolled' | 'unasked' | 'unaskable';
 
-/** No usual client leaves this much time between two heartbeats. */
+/** Common clients send heartbeats more often than this. */
 const SILENCE_MS = 15_000;
 
 interface Probe {
@@ -38,8 +39,9 @@ export class PollProbes {
   }
 
   /**
-   * Tells what is known of some members.
-   * @param armMs the time in which a heartbeat begins a probe. The member then learns of it at once, so it ends while the caller waits.
+   * Returns whether the members are being polled.
+   * @param armMs the window in which a heartbeat starts a probe. The member sees the rebalance in that heartbeat's
+   *   response, so the probe completes while the caller waits.
    */
   sign(groupId: string, memberIds: readonly string[], armMs: number): PollSign {
     const { type, state, members } = findGroup(this.#coordinator.runtime.stateFor(groupId), groupId);

@@ -1,7 +1,8 @@
 /**
- * Members that have joined during a test, and that nobody has closed. Such a member is a forgotten consumer, or belongs to an
- * application that lives through many tests. A broker cannot tell which, because both send heartbeats and fetch. So it may be in its
- * group, but never in the way of another member. A wait doubts it, until it is known that a program polls it.
+ * Tracks stale members: those that joined during a test and were never closed. Such a member is either a leaked
+ * consumer or belongs to an application that spans many tests. The broker cannot tell which, because both send
+ * heartbeats and fetch. So it may stay in its group, but is evicted when another member joins. Waits on the group treat
+ * it as suspect until it is known to be polled.
  */
 import type { Clock } from '../../base/clock.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
@@ -15,22 +16,28 @@ export interface SomeMembers {
   readonly memberIds: readonly string[];
 }
 
-/** The members among some that may be forgotten consumers. */
+/** The requested members that may be leaked consumers. */
 export interface Doubt {
   readonly memberIds: readonly string[];
+  /** Whether an application polls them. */
   readonly sign: PollSign;
   /** True when their clients were starting before the test in which they joined. */
   readonly wereStarting: boolean;
 }
 
 export interface Yielding extends SomeMembers {
-  /** The members among them whose clients were starting when the state was remembered. */
+  /** The members whose clients were starting when the snapshot was taken. */
   readonly startingIds: readonly string[];
-  /** True when the members are about to be expired. Their clients then yield for good, also those that a program still polls. */
+  /**
+   * True when the members are about to be evicted. Their clients then stay stale permanently, even those that are still
+   * polled.
+   */
   readonly areExpelled: boolean;
   /** The topics that the group reads. */
   readonly topics: readonly string[];
-  /** The partitions that the group reads. A commit beyond their ends shows that a program still polls the members. */
+  /**
+   * The partitions that the group consumes. A commit beyond their end offsets shows that the members are still polled.
+   */
   readonly logs: readonly { readonly topic: string; readonly partition: number; readonly end: number }[];
 }
 
@@ -38,7 +45,7 @@ interface Noted {
   memberIds: readonly string[];
   expelledIds: readonly string[];
   readonly startingIds: readonly string[];
-  /** The members that a program polls. They still yield, unless they have committed newer records. */
+  /** The members that an application polls. They stay stale unless they have committed newer records. */
   trustedIds: readonly string[];
   readonly topics: readonly string[];
   /** By `topic-partition`. */
@@ -48,13 +55,13 @@ interface Noted {
 const MAX_NOTED_MEMBERS = 1000;
 
 export class YieldingMembers {
-  /** The time of the last return to a state. A client that has connected since then may be starting. */
+  /** The time of the last snapshot restore. A client that has connected since then may be starting. */
   returnedMs = 0;
   readonly #probes: PollProbes;
   readonly #coordinator: GroupCoordinator;
   readonly #expireMember: CoordinatorOperations['expireMember'];
   readonly #groups = new Map<string, Noted>();
-  /** The connections of expelled members of the classic protocol, which get a new id when they join again. */
+  /** The connections of evicted classic-protocol members, which get a new id when they rejoin. */
   readonly #expelledClients = new WeakSet<object>();
 
   constructor(clock: Clock, coordinator: GroupCoordinator, operations: CoordinatorOperations) {
@@ -79,13 +86,13 @@ export class YieldingMembers {
     this.#coordinator.beforeJoin = (join) => this.#beforeJoin(join);
   }
 
-  /** The ids of those that yield, also when they are expired now. */
+  /** The ids of the stale members, including expired ones. */
   of(groupId: string): readonly string[] {
     const noted = this.#groups.get(groupId);
     if (noted === undefined) return [];
     const present = this.#memberIds(groupId);
     const hasWorked = this.#commits(groupId).some(([name, offset]) => offset > (noted.ends.get(name) ?? 0));
-    // Only then it is certain that the commit is theirs.
+    // The commit is certainly theirs only if the group has no other members.
     if (hasWorked && present.every((id) => noted.memberIds.includes(id))) {
       this.trust({ groupId, memberIds: present });
       noted.memberIds = noted.memberIds.filter((id) => !present.includes(id) || noted.expelledIds.includes(id));
@@ -93,7 +100,7 @@ export class YieldingMembers {
     return noted.memberIds;
   }
 
-  /** The ids of those that have yielded, and are known to be polled. */
+  /** The ids of the members that were marked stale and are known to be polled. */
   trustedIn(groupId: string): readonly string[] {
     return this.#groups.get(groupId)?.trustedIds ?? [];
   }
@@ -138,14 +145,15 @@ export class YieldingMembers {
       this.#expelledClients.add(classicClient);
     if (!(classicClient === undefined ? yielding.includes(memberId) : this.#expelledClients.has(classicClient))) {
       this.#probes.forget(groupId);
-      // They go before the join is decided, because it may be rejected for their protocols.
+      // Evict stale members before the join is processed, because their protocols could get it rejected.
       const displaced = present.filter((id) => yielding.includes(id));
       const doubted = displaced.filter((id) => !noted.trustedIds.includes(id) && !noted.startingIds.includes(id));
       noted.expelledIds = [...noted.expelledIds, ...doubted].slice(-MAX_NOTED_MEMBERS);
       for (const other of displaced) this.#expireMember({ groupId, choice: { memberId: other } }).catch(() => {});
       return;
     }
-    // An expired client has come back: one of the newer protocols does that even when nobody polls it. It waits while others do its work.
+    // An evicted client has rejoined, which clients of the newer protocols do even when not polled. Keep it out while
+    // other members cover its topics.
     const group = this.#coordinator.runtime.stateFor(groupId).groups.get(groupId);
     if (
       present.some((id) => !yielding.includes(id)) &&

@@ -33,7 +33,8 @@ export function groupCoordinatorConfig(config: BrokerConfig, leniencies: Lenienc
     },
     splitsLargeCommits: leniencies.has('large-commit'),
     hurriesShareAssignments: leniencies.has('share-assignment'),
-    // Kafka has no property for this pause. A broker with the other times of a test broker does without it.
+    // Kafka has no property for the delay between regex resolutions. It is skipped when the other timings are those of
+    // a test broker.
     hurriesPatterns:
       leniencies.has('quick-groups') &&
       config.number('group.consumer.heartbeat.interval.ms') <= QUICK_HEARTBEAT_MS &&

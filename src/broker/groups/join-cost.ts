@@ -1,4 +1,7 @@
-/** The expected duration of a heartbeat in ms. A join can compute an assignment, so a burst of joins must take turns with other work. */
+/**
+ * The expected duration of a heartbeat in ms. A join can compute an assignment, so a burst of joins must be interleaved
+ * with other work.
+ */
 export function expectedHeartbeatMs(_services: unknown, { memberEpoch }: { readonly memberEpoch: number }): number {
   return memberEpoch === 0 ? 1 : 0;
 }

@@ -1,10 +1,9 @@
 /**
- * Produce, key 0. Versions 0-2 are advertised but not served (KAFKA-18659). v7: zstd. v8: the response
- * lists refused records (KIP-467). v10: NOT_LEADER_OR_FOLLOWER comes with the current leader (KIP-951). v11: TRANSACTION_ABORTABLE.
+ * Produce, key 0. Versions 0-2 are advertised but not served (KAFKA-18659). v7: zstd. v8: the response lists rejected
+ * records (KIP-467). v10: NOT_LEADER_OR_FOLLOWER comes with the current leader (KIP-951). v11: TRANSACTION_ABORTABLE.
  * v12: a transactional batch adds its partition to the transaction (KIP-890). v13: topics by id.
  *
- * The memory of the request is reused when `handle` returns. So batches that wait for their verification or for a later
- * turn are copied.
+ * The request buffer is reused when `handle` returns, so batches that await verification or are deferred are copied.
  *
  * A request with acks=0 gets no response; if it fails, the connection is closed.
  */
@@ -47,18 +46,21 @@ interface Pending {
   readonly answer: MutableAnswer;
 }
 
-/** A transactional batch. Its answer is filled in after the verification. */
+/** A transactional batch. Its response is filled in after the verification. */
 interface UnverifiedBatch extends WriteToVerify {
   batch: Buffer;
   readonly answer: MutableAnswer;
 }
 
 type MutableAnswer = { -readonly [K in keyof PartitionAnswer]: PartitionAnswer[K] } & {
-  /** The cause of an error for the account of rejections. Kafka's response does not carry it. */
+  /** The cause of an error, for rejection tracking. Kafka's response does not carry it. */
   reason?: string | null;
 };
 
-/** The first records of a log take over a millisecond, because they create and sync files. Further ones wait for a later turn. */
+/**
+ * The first write to a log takes over a millisecond, because it creates and syncs files. Any beyond this number are
+ * deferred to a later event loop iteration.
+ */
 const MAX_FIRST_WRITES_PER_TURN = 64;
 const FIRST_VERSION_WITH_LEADER = 10;
 const FIRST_VERSION_WITH_ABORTABLE = 11;
@@ -132,7 +134,10 @@ function transactionProducerOf(request: ProduceRequest, access: Access): Transac
   return producer;
 }
 
-/** Rejected records are tracked when the response leaves. For a delayed one, the request's buffer is in use again by then. */
+/**
+ * Rejected records are tracked when the response is sent. If that is delayed, the request buffer has been reused by
+ * then.
+ */
 function copyRecords({ topicData }: ProduceRequest): void {
   for (const data of topicData.flatMap(({ partitionData }) => partitionData))
     Object.assign(data, { records: data.records && Buffer.from(data.records) });
@@ -277,7 +282,7 @@ class ProduceCall {
     this.#postponed.push(this.#write.bind(this, partition, Buffer.from(batch), answer, options));
   }
 
-  /** Appends a batch and fills in its answer. */
+  /** Appends a batch and fills in its response. */
   #write(partition: Partition, batch: Buffer, answer: MutableAnswer, options: AppendOptions): void {
     const { acks } = this.#request;
     let result: AppendResult;

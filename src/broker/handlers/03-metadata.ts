@@ -197,7 +197,7 @@ class MetadataCall {
   }
 
   #missingTopic(name: string): TopicAnswer {
-    // Clients keep asking for an unknown topic, but give up at once on an invalid one.
+    // Clients keep retrying an unknown topic, but fail fast on an invalid one.
     const isUnstorable = this.#request.allowAutoTopicCreation && this.#services.autoTopics.isUnstorable(name);
     return {
       errorCode:

@@ -53,7 +53,7 @@ export const findCoordinator = defineHandler({
       respond();
       return;
     }
-    // Without its log, this broker would answer the client's next request with NOT_COORDINATOR.
+    // Until the log is open, this broker would respond to the client's next request with NOT_COORDINATOR.
     const respondAfterLogs = (): void =>
       services.replicaManager.afterLogsOf(topic, LOGS_WAIT_MS, context.link, respond);
     if (services.image.topic(topic) !== undefined) respondAfterLogs();

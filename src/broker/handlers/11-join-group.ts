@@ -16,7 +16,8 @@ export const joinGroup = defineHandler({
   response: joinGroupResponse,
   versions: { min: 0, max: 9 },
   listeners: ['broker'],
-  // The join of a classic member can renew the patterns of a consumer group, which match only visible topics.
+  // The join of a classic member can refresh the regex subscriptions of a consumer group, which match only authorized
+  // topics.
   needs: [onGroup('READ'), checked('DESCRIBE', 'TOPIC')],
   handle(services, request, context, reply) {
     const { groupId } = request;

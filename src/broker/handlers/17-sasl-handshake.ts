@@ -1,6 +1,7 @@
 /**
- * SaslHandshake, key 17: begins a login, or renews a session that has an end (KIP-368). After version 0 the tokens
- * come without a request header. Listeners without authentication respond ILLEGAL_SASL_STATE, as Kafka does.
+ * SaslHandshake, key 17: starts authentication, or re-authentication of an expiring session (KIP-368). After a v0
+ * handshake the tokens come without a request header. Listeners without authentication respond ILLEGAL_SASL_STATE, as
+ * Kafka does.
  */
 import { KafkaError } from '../../base/kafka-error.ts';
 import { PROBE_ID } from '../../base/own-clients.ts';

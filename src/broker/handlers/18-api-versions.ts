@@ -65,7 +65,7 @@ function validate(services: BrokerServices, request: ApiVersionsRequest, context
     }
   }
   const { clusterId, nodeId } = request;
-  // Before a login, Kafka does not tell whether the ids are right.
+  // Before authentication, Kafka does not reveal whether the ids are right.
   if (context.connection.login?.state === 'versions' || (clusterId === null && nodeId === -1)) return;
   if (clusterId === null || nodeId === -1) throw new KafkaError('INVALID_REQUEST');
   if (clusterId === services.clusterId && nodeId === services.nodeId) return;

@@ -44,7 +44,7 @@ export const deleteRecords = defineHandler({
       name,
       partitions: partitions.map((requested) => deleteInPartition(services, context.access, name, requested, pending)),
     }));
-    // Kafka writes the starts once a minute, so a kill would bring the records back.
+    // Kafka checkpoints log start offsets once a minute, so a crash would bring the records back.
     if (pending.length > 0) services.storage.logManager.checkpoint();
     services.replicaManager.purgatory.waitOrComplete(
       {

@@ -1,7 +1,7 @@
 /**
  * EndTxn, key 26: commits or aborts a transaction.
  *
- * v2: PRODUCER_FENCED. v5: the end raises the epoch, and the response has the id and epoch to continue with (KIP-890).
+ * v2: PRODUCER_FENCED. v5: bumps the epoch, and the response has the id and epoch to continue with (KIP-890).
  */
 
 import { saturated } from '../../base/java/exact-int64.ts';

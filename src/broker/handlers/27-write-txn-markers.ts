@@ -31,7 +31,7 @@ export const writeTxnMarkers = defineHandler({
         ({ producerId, producerEpoch }) => typeof producerId !== 'number' || producerId < 0 || producerEpoch < 0,
       )
     ) {
-      // Kafka's own code fails here, and answers UNKNOWN_SERVER_ERROR. Our logs hold only ids that are safe integers.
+      // Kafka's own code fails here with UNKNOWN_SERVER_ERROR. Our logs hold only ids that are safe integers.
       throw new KafkaError('INVALID_REQUEST');
     }
     const errors = new BatchErrors<number>();

@@ -47,6 +47,7 @@ const KIND_BY_TYPE: ReadonlyMap<number, ConfigKind> = new Map([
   [RESOURCE_CLIENT_METRICS, 'clientMetrics'],
 ]);
 
+/** A synthetic config from which ottla's tools learn that this broker also serves HTTP. */
 const SIGN: DescribedConfig = {
   ...{ name: HTTP_SIGN, value: 'true', readOnly: true, isSensitive: false },
   ...{ configSource: 0, configType: 0, synonyms: [], documentation: null },

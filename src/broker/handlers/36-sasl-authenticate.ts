@@ -1,4 +1,4 @@
-/** SaslAuthenticate, key 36: answers one token of a login. v1: the answer says when the session ends (KIP-368). */
+/** SaslAuthenticate, key 36: processes one SASL token. v1: the response has the session lifetime (KIP-368). */
 import { KafkaError } from '../../base/kafka-error.ts';
 import { saslAuthenticateRequest, saslAuthenticateResponse } from '../../protocol/messages/36-sasl-authenticate.ts';
 import { defineHandler } from '../requests/handler.ts';

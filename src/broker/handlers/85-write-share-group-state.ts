@@ -1,7 +1,7 @@
 /**
- * WriteShareGroupState, key 85: the leader of a partition stores the states of records (KIP-932). Apache
- * Kafka's brokers may send several writes for one partition, and expect one answer. v1: the number of completed
- * deliveries (KIP-1226).
+ * WriteShareGroupState, key 85: the leader of a partition stores the states of records (KIP-932). Apache Kafka's
+ * brokers may send several writes for one partition, and expect one result. v1: the number of completed deliveries
+ * (KIP-1226).
  */
 
 import {

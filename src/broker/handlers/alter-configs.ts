@@ -127,7 +127,7 @@ export function isConfigResourceType(resourceType: number): boolean {
   return PROTECTED_AS.has(resourceType);
 }
 
-/** The error when the client may not read or change the configs of a resource. An unknown type is refused later. */
+/** The error when the client may not read or change the configs of a resource. An unknown type is rejected later. */
 export function configDenial(
   access: Access,
   operation: Operation,

@@ -51,7 +51,7 @@ export function missingPartition(requested: FetchPartition, errorCode: number): 
   return { ...answer, response: { ...answer.response, abortedTransactions: [] } };
 }
 
-/** An answer without records: the consumer must fetch from the preferred replica. */
+/** A result without records: the consumer must fetch from the preferred replica. */
 export function redirection(
   requested: FetchPartition,
   partition: Partition,
@@ -96,7 +96,7 @@ export function groupByTopic(answers: readonly Answer[]): TopicResponse[] {
   return topics;
 }
 
-/** Kafka finds the unknown ids of a consumer before it looks at permissions. */
+/** Kafka reports a consumer's unknown topic ids before authorization errors. */
 export function unknownIdsFirst(a: Answer, b: Answer): number {
   return Number(b.request.topicName === undefined) - Number(a.request.topicName === undefined);
 }

@@ -47,7 +47,7 @@ export class FetchArrivals {
     this.#arrivals.set(partition, { partition, requested, start: undefined, sizeBytes: 0 });
   }
 
-  /** True when the fetch can be answered. `touched` is the partition that changed; undefined checks all. */
+  /** True when the fetch can complete. `touched` is the partition that changed; undefined checks all. */
   isEnough(touched?: object): boolean {
     const changed = touched === undefined || this.#hasThrottled ? undefined : this.#arrivals.get(touched);
     if (changed !== undefined) return this.#update(changed);
@@ -55,7 +55,7 @@ export class FetchArrivals {
     return false;
   }
 
-  /** Updates the size of one partition. Returns true when the fetch can be answered. */
+  /** Updates the size of one partition. Returns true when the fetch can complete. */
   #update(arrival: Arrival): boolean {
     const { partition, requested } = arrival;
     const { isolation, minBytes, mustLead, isFollower } = this.#options;

@@ -33,12 +33,11 @@ const FIRST_VERSION_WITH_TOPIC_IDS = 13;
 const FIRST_VERSION_WITH_REPLICA_STATE = 15;
 const FIRST_VERSION_WITH_LEADER = 16;
 const FIRST_VERSION_WITH_STORAGE_ERROR = 6;
-/** A larger response may have to wait for a later turn of the event loop. */
+/** A larger response may be deferred to a later event loop iteration. */
 const LARGE_BYTES = 64 * 1024;
-/** The largest response while other requests wait for their turn. */
+/** The maximum response size while other requests are queued for a time slice. */
 export const MAX_BYTES_PER_TURN = 1024 * 1024;
 
-/** The parts of the broker that a fetch uses. */
 export type FetchServices = Pick<
   BrokerServices,
   'nodeId' | 'clock' | 'logger' | 'config' | 'image' | 'cluster' | 'replicaManager' | 'fetch' | 'leniencies'
@@ -58,7 +57,10 @@ export class FetchCall {
   /** Undefined for a follower, and for ottla's own clients. */
   readonly #readings: Readings | undefined;
   readonly #leaders = new LeaderHints();
-  /** The partitions that exist and do not rest; `#refused` has the errors of those that do not exist. */
+  /**
+   * The partitions to read: those that exist and are not idle in the session. `#erroneous` has the ones that failed
+   * validation.
+   */
   readonly #existing: FetchPartition[] = [];
   readonly #refused: Answer[] = [];
   #isInOrder = true;
@@ -116,12 +118,12 @@ export class FetchCall {
     return meter === undefined || this.#isFollower ? limitBytes : Math.min(limitBytes, meter.maxFetchBytes);
   }
 
-  // A large response must not delay the requests that wait for their turn.
+  // A large response must not delay queued requests.
   get #maxBytes(): number {
     return this.#services.listeners.turns.areWanted ? Math.min(this.#limitBytes, MAX_BYTES_PER_TURN) : this.#limitBytes;
   }
 
-  // This limit does not shrink while others wait for their turn: a thousand long polls would then be answered at once.
+  // This limit does not shrink while requests are queued: a thousand long polls would then complete at once.
   get #minBytes(): number {
     return Math.min(this.#request.minBytes, this.#limitBytes);
   }
@@ -227,7 +229,7 @@ export class FetchCall {
     if (watch !== undefined) this.#waiting = { arrivals, watch };
   }
 
-  // A resting partition joins the fetch while it waits. It was checked before its rest, and nothing has changed for that.
+  // An idle partition has changed and joins the waiting fetch. The validation from before it went idle still holds.
   #woke(requested: FetchPartition): void {
     this.#existing.push(requested);
     this.#isInOrder = false;
@@ -352,7 +354,7 @@ export class FetchCall {
   #restingPlace({ request, highWatermark, logStartOffset }: FetchPartitionAnswer): RestingPlace | undefined {
     const { topicName, fetchOffset, followerLogStartOffset } = request;
     const partition = this.#services.replicaManager.get(topicName ?? '', request.partition);
-    // A follower's fetch moves high watermarks, also after they were read for its answers.
+    // A follower's fetch can advance high watermarks after they were read for its response.
     if (partition?.log.highWatermark !== highWatermark || partition.log.logStartOffset !== logStartOffset)
       return undefined;
     if (this.#isFollower) {
@@ -363,7 +365,7 @@ export class FetchCall {
         this.#replicaEpoch,
       );
     }
-    // The preferred replica depends on the followers, whose progress wakes nobody.
+    // The preferred replica depends on follower progress, which does not wake idle partitions.
     const maySelect = this.#request.rackId !== '' && this.#services.replicaManager.replication.selector !== undefined;
     if (maySelect && partition.isLeader) return undefined;
     const hasAll = fetchOffset >= partition.endOffset(this.#isolation) && fetchOffset <= highWatermark;
@@ -415,13 +417,13 @@ export class FetchCall {
       const nowMs = clock.monotonicMs();
       this.#readings?.find(partition.topicId, partition.partition)?.sent(nextOffset, nowMs);
       if (this.#readings) partition.deliveries.sent(this.#readings.recipient, request.fetchOffset, nextOffset, nowMs);
-      // The reads of ottla's own page and tools are no traffic of an application.
+      // Fetches by ottla's web UI and tools do not count as application traffic.
       if (classifyClient(this.#context.clientId) !== 'internal')
         partition.consumed(recordCountOf(chunks, request.fetchOffset), recordsSizeBytes);
     }
   }
 
-  // The session does not see the answers, so the next response has them. A new session is not even created.
+  // The results are not recorded in the session, so the next response includes them. A new session is not created.
   #respondThrottled(answers: readonly Answer[]): void {
     const { buffers } = this.#services.listeners.memory;
     for (const { chunks } of answers) for (const chunk of chunks) buffers.giveBack(chunk);

@@ -1,7 +1,10 @@
 import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';
 
-/** Enters the heartbeat of a consumer, share or streams group in its account. A negative epoch means that the member leaves. */
+/**
+ * Records the heartbeat of a consumer, share or streams group member for consumption tracking. A negative epoch means
+ * that the member is leaving.
+ */
 export function noteHeartbeat(
   { groups }: Pick<BrokerServices, 'groups'>,
   { connection }: RequestContext,

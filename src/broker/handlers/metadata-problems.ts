@@ -6,7 +6,7 @@ import { MAX_TOPICS_OF_A_CLIENT } from '../requests/rejections/rejection-tracker
 import type { RequestContext } from '../requests/request-context.ts';
 import type { BrokerServices } from '../requests/services.ts';
 
-/** Notes addresses that the client probably cannot reach. */
+/** Records advertised addresses that the client probably cannot reach. */
 export function noteProblems(services: BrokerServices, context: RequestContext, response: MetadataResponseInput): void {
   const { topics } = response;
   if (!topics || topics.length === 0 || topics.length > MAX_TOPICS_OF_A_CLIENT || isOttlaClient(context.clientId))
@@ -47,7 +47,10 @@ export function noteAddress(
 
 const isLoopback = (host: string): boolean => /^(?:localhost|::1|127\..*)$/i.test(host);
 
-/** True when the client has come to the address that it is told. Behind a forwarded port it only seems so, which no broker can know. */
+/**
+ * True when the client is connected to the advertised address. Port forwarding can cause a false positive, which the
+ * broker cannot detect.
+ */
 function isSameAddress(host: string, port: number, { localAddress, localPort, listener }: ConnectionInfo): boolean {
   if (listener.name === CONTAINER_LISTENER) return port === localPort;
   return port === localPort && (host === localAddress || (host === 'localhost' && isLoopback(localAddress)));

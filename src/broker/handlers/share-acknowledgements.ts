@@ -39,7 +39,7 @@ export function shareMemberOf(
   return { groupId, memberId };
 }
 
-/** Applies the acknowledgements of a request, and calls `done`, now or later, when all are written or refused. */
+/** Applies the acknowledgements of a request, and calls `done`, now or later, when all are written or rejected. */
 export function acknowledgeAll(
   { image, replicaManager, share: { delivery } }: BrokerServices,
   { access, faultOf }: RequestContext,
@@ -63,7 +63,7 @@ export function acknowledgeAll(
     const partition = replicaManager.get(topic, index);
     const share = partition && delivery.find(groupId, partition)?.share;
     if (share === undefined) {
-      // Kafka says so even when the partition has another leader (SharePartitionManager.acknowledge).
+      // Kafka returns this even when the partition has another leader (SharePartitionManager.acknowledge).
       result.errorCode = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
       result.errorMessage = errorInfo(result.errorCode).message;
       return;

@@ -47,8 +47,9 @@ const BATCH_OPTIMIZED = 0;
 const RECORD_LIMIT = 1;
 
 /**
- * Serves one ShareFetch request after its acknowledgements are written: waits for records, locks them, responds. Locking and
- * responding are one step. So a member that has gone gets no locks, and no records wait outside the network's memory.
+ * Serves one ShareFetch request after its acknowledgements are written: waits for records, acquires them, responds.
+ * Acquiring and responding are one step, so a disconnected member gets no locks, and no records are buffered outside
+ * the network memory limit.
  */
 export class ShareFetchCall implements WaitingRequest {
   readonly isClientFetch = true;
@@ -82,7 +83,8 @@ export class ShareFetchCall implements WaitingRequest {
         answer.acknowledgeErrorMessage = errorMessage;
       }
     }
-    // The purgatory goes first: members that already wait get the room and the records that have just become free.
+    // The purgatory goes first: members that already wait get the in-flight capacity and the records that were just
+    // released.
     soon(() => this.run());
   }
 
@@ -150,7 +152,10 @@ export class ShareFetchCall implements WaitingRequest {
     return this.#sources.some((source) => this.#check(source));
   }
 
-  /** Counts the bytes of a source; true when the wait is over. A failed load does not end it: clients ask again at once. */
+  /**
+   * Counts the bytes of a source; true when the wait is over. A failed load does not end it, because clients would
+   * retry at once.
+   */
   #check(source: Source): boolean {
     const { leader } = source;
     if (!leader.partition.isLeader) return true;
@@ -206,7 +211,7 @@ export class ShareFetchCall implements WaitingRequest {
         session.served(entry);
         sizeBytes += delivered.records.length;
         for (const range of delivered.acquiredRecords) demand.maxRecords -= sizeOf(range);
-        // Kafka answers with the partition that is loaded first. librdkafka's test 0179 relies on it.
+        // Kafka responds with the partition that is loaded first. librdkafka's test 0179 relies on it.
         if (this.#loadsAll && sizeBytes >= this.#minBytes) demand.maxRecords = 0;
       } catch (error) {
         this.#fail(entry, error);

@@ -1,4 +1,4 @@
-/** The common form of the five requests to the share coordinator: a group, and an answer for each of its partitions. */
+/** The common form of the five requests to the share coordinator: a group, and a result for each of its partitions. */
 
 import type { Callback } from '../../base/callback.ts';
 import { collectEach } from '../../base/collector.ts';
@@ -26,7 +26,8 @@ interface StateRequest<P extends Indexed> {
 
 /**
  * Calls `handle` once for each partition, with its last entry in the request and the earlier ones. The fields of the
- * result become those of the answer. As in Kafka, a request without a group id or with an empty topic gets no results.
+ * result are copied into the response. As in Kafka, a request without a group id or with an empty topic gets no
+ * results.
  */
 export function answerEachPartition<P extends Indexed>(
   { groupId, topics }: StateRequest<P>,

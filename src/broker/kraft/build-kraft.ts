@@ -21,7 +21,10 @@ export interface KraftOptions extends MetadataLogOptions {
   onUnfenced(): void;
 }
 
-/** Builds the parts that make a node a member of its cluster: the quorum, the controller, registrations and heartbeats. */
+/**
+ * Builds the components that make a node a member of its cluster: the quorum, the controller, registrations and
+ * heartbeats.
+ */
 export function buildKraft(context: NodeContext, options: KraftOptions) {
   const { nodeId, clusterId, incarnationId, node, config, loader, clock, random, logger, reserves } = context;
   const { network, logManager, portOf, onFatal } = options;

@@ -16,7 +16,7 @@ export interface ControlledShutdownOptions extends FromNode<'nodeId' | 'clock' |
 }
 
 const TIMEOUT_MS = 30_000;
-/** Longer than an election takes. Controllers without an answer by then probably have no majority. */
+/** Longer than an election takes. If no controller has responded by then, there is probably no majority. */
 const NO_ANSWER_TIMEOUT_MS = 4000;
 /** Longer than the usual time between two heartbeats. A broker that has not confirmed the new leaders by then is probably dead. */
 const CONFIRMATION_TIMEOUT_MS = 3000;
@@ -25,7 +25,8 @@ const OTHERS_TIMEOUT_MS = 2000;
 const CHECK_MS = 10;
 
 /**
- * Asks the controller to move this broker's leaderships away. Resolves when it agrees, or can no longer be expected to answer.
+ * Asks the controller to move this broker's leaderships away. Resolves when it agrees, or is no longer expected to
+ * respond.
  */
 export async function controlledShutdown(options: ControlledShutdownOptions): Promise<void> {
   const { nodeId, clock, image, raft, lifecycle, hasFailed } = options;

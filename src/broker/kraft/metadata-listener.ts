@@ -14,7 +14,7 @@ export interface MetadataListenerOptions extends FromNode<'clock' | 'logger' | '
   readonly onFatal: (error: unknown) => void;
 }
 
-/** An idle log has no append at which a write of another program would be noticed. */
+/** Writes by another process are detected on append, so an idle log needs a periodic check. */
 const LOOK_INTERVAL_MS = 2000;
 
 /** Applies the committed metadata log to the loader, and takes regular snapshots. */

@@ -110,7 +110,7 @@ export class AcceptThrottle {
       arrival.accept();
       return;
     }
-    // A refused connection must not use up the rate of other addresses.
+    // A rejected connection must not use up the rate of other addresses.
     this.#count(-1);
     const socket = hold(arrival.socket);
     const close = (): void => {

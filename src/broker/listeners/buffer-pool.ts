@@ -39,7 +39,7 @@ export class BufferPool {
     return this.#freeBytes;
   }
 
-  /** Returns a buffer of `sizeBytes` with arbitrary content. A buffer that is never given back becomes ordinary garbage. */
+  /** Returns an uninitialized buffer of `sizeBytes`. A buffer that is never released is garbage-collected. */
   readonly take = (sizeBytes: number): Buffer => {
     if (sizeBytes < MIN_CLASS_BYTES) return Buffer.allocUnsafe(sizeBytes);
     const exponent = 32 - Math.clz32(sizeBytes - 1);
@@ -52,8 +52,8 @@ export class BufferPool {
   };
 
   /**
-   * Takes back a buffer of this pool, or a part of one. The memory goes to the system when the pool is full. The caller
-   * must not use any part of the buffer afterwards.
+   * Returns a buffer, or a slice of one, to this pool. The memory is freed when the pool is full. The caller must not
+   * use any part of the buffer afterwards.
    */
   giveBack(bytes: Uint8Array): void {
     const { buffer } = bytes;

@@ -35,19 +35,19 @@ export interface Denied {
 export interface ProblemSubject {
   readonly topic?: string;
   readonly group?: string;
-  /** True when the client was told an address that works from this machine. */
+  /** True when the advertised address works only from this machine. */
   readonly isAddressLocal?: boolean;
-  /** The address that a client on this machine was told. */
+  /** The address that was advertised to a client on this machine. */
   readonly toldOnThisMachine?: { readonly host: string; readonly port: number };
   /** True when a healthy client could behave in the same way. */
   readonly isGuess?: boolean;
   /** The leniency without which the client would have failed. */
   readonly kindness?: LeniencyId;
-  /** The quota that holds the client back. */
+  /** The quota that throttles the client. */
   readonly quota?: Quota;
   /** The reason for which a TLS handshake failed. */
   readonly tlsFailure?: string;
-  /** The reason why a login has failed. */
+  /** Why authentication failed, or why the connection was closed. */
   readonly refusal?: string;
   /** The name of the first request that was rejected for {@link denied}. */
   readonly request?: string;
@@ -64,24 +64,23 @@ export interface ClientProblem {
   readonly clientId: string;
   readonly address: string;
   readonly subject: ProblemSubject;
-  /** The sentence for the log and for the doctor, without its first capital letter and its full stop. */
+  /** The message for the log and for the doctor, without an initial capital or a full stop. */
   readonly sentence: string;
   readonly firstMs: number;
   readonly lastMs: number;
   readonly count: number;
 }
 
-/** The newest problems are remembered. */
+/** Beyond this number, the oldest problem is evicted. */
 const MAX_PROBLEMS = 200;
-/** Clients choose their names, so long ones are cut. */
+/** Clients choose their names, so long ones are truncated. */
 const MAX_NAME_LENGTH = 100;
 /** A client can use a new name each time, so the warnings in a minute are limited for each kind of problem. */
 const MAX_WARNINGS = 20;
 const WARNING_PERIOD_MS = 60_000;
 
 /**
- * Remembers the problems of clients for the doctor. It is written only where a request is rejected or unusual, never while all
- * goes well.
+ * Tracks client problems for the doctor. It is written only for rejected or unusual requests, never on the normal path.
  */
 export class ClientProblems {
   readonly #clock: Clock;
@@ -95,8 +94,8 @@ export class ClientProblems {
   }
 
   /**
-   * Notes a problem, and returns it with the number of times that it has happened.
-   * @param describe returns the rest of the sentence that begins with the client; called only the first time
+   * Records a problem, and returns it with its occurrence count.
+   * @param describe returns the message text that follows the client's name; called only for the first occurrence
    */
   note(
     kind: ClientProblemKind,
@@ -135,7 +134,7 @@ export class ClientProblems {
     return problem;
   }
 
-  /** A problem that has to make room is still counted. A guess is not, because the doctor could no longer check it. */
+  /** An evicted problem is still counted, except an unconfirmed one, which the doctor could no longer verify. */
   #countDropped({ kind, subject, firstMs, lastMs }: ClientProblem, nowMs: number): void {
     if (kind === 'unreachable-address' || subject.kindness !== undefined || nowMs - lastMs > REMEMBERED_MS) return;
     const last = this.#dropped.get(kind);
@@ -145,7 +144,7 @@ export class ClientProblems {
     this.#dropped.set(kind, { ...nameless, firstMs: known.firstMs, lastMs, count: known.count + 1 });
   }
 
-  /** Notes that a request was rejected for a missing permission. */
+  /** Records that a request was rejected for a missing permission. */
   noteDenial(client: ClientIdentity, clientId: string, request: string, denied: Denied): ClientProblem {
     const describe = () => `is denied ${request}: ${denialText(denied)}`;
     return this.note('not-allowed', client, clientId, describe, { denied, request });
@@ -167,7 +166,10 @@ export class ClientProblems {
     return 1;
   }
 
-  /** Called when a connection closes that did real work: its client can reach the address that it was told. */
+  /**
+   * Called when a connection closes that got past bootstrapping, which proves that its client can reach the advertised
+   * address.
+   */
   worked({ remoteAddress, clientId }: ConnectionInfo): void {
     if (this.#problems.size > 0) this.#problems.delete(keyOf('unreachable-address', remoteAddress, clientId, {}));
   }
@@ -177,7 +179,7 @@ export class ClientProblems {
     this.#dropped.clear();
   }
 
-  /** The remembered problems, the newest last. */
+  /** The tracked problems, newest last. */
   all(): ClientProblem[] {
     return [...this.#dropped.values(), ...this.#problems.values()];
   }
@@ -193,18 +195,18 @@ function cut(name = ''): string {
   return name.length > MAX_NAME_LENGTH ? `${name.slice(0, MAX_NAME_LENGTH)}…` : name;
 }
 
-/** A name from a client for a log line: shortened, in quotes, and without line breaks. */
+/** Formats a client-supplied name for a log line: truncated, quoted, and without line breaks. */
 export function quoted(name: string): string {
   return JSON.stringify(cut(name));
 }
 
-/** A missing permission in words: `"User:bob" may not READ topic "orders"`. */
+/** Example: `"User:bob" may not READ topic "orders"`. */
 export function denialText({ principal, operation, resourceType, name }: Denied): string {
   const kind = resourceType.toLowerCase().replace('_', ' ');
   return `${quoted(principal)} may not ${operation} ${resourceType === 'CLUSTER' ? 'the cluster' : `${kind} ${quoted(name)}`}`;
 }
 
-/** A client in words: `client "billing" (librdkafka 2.3.0) at 10.0.0.7`. */
+/** Example: `client "billing" (librdkafka 2.3.0) at 10.0.0.7`. */
 export function clientText(
   { clientSoftwareName, clientSoftwareVersion, remoteAddress }: ClientIdentity,
   clientId: string,

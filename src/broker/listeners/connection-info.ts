@@ -40,7 +40,7 @@ export interface ConnectionInfo {
   clientId: string;
   /** The number of valid requests. */
   requestCount: number;
-  /** True after a request that does more than look around, see {@link RegisteredHandler.isIntroduction}. */
+  /** True after any request other than a bootstrap request, see {@link RegisteredHandler.isBootstrap}. */
   hasWorked: boolean;
   /** The monotonic time of the last fetch; -1 before the first. */
   lastFetchMs: number;
@@ -50,9 +50,9 @@ export interface ConnectionInfo {
   readings?: Readings | undefined;
   /** The group for which the client has last committed offsets without being a member. */
   committedGroupId?: string;
-  /** The group for which the client has last worked: as a member, or by committing its offsets in a transaction. */
+  /** The group that the client last used: as a member, or by committing its offsets in a transaction. */
   groupId?: string | undefined;
-  /** The member id in the last answer to a JoinGroup. */
+  /** The member id in the last JoinGroup response. */
   memberId?: string;
   /** The id of the last transaction in which the client has written records or offsets. */
   transactionalId?: string | undefined;
@@ -60,9 +60,9 @@ export interface ConnectionInfo {
   readonly connectedMs: number;
   /** The time at which the connection closed. */
   closedMs?: number | undefined;
-  /** The user: ANONYMOUS until a certificate or a login names another one. */
+  /** ANONYMOUS until the client authenticates with a certificate or SASL. */
   principal: KafkaPrincipal;
-  /** The login of this connection; set when the listener requires one. */
+  /** Set when the listener requires SASL. */
   readonly login?: Login;
 }
 
@@ -74,8 +74,8 @@ export interface PeerLink {
   /** Handles no further request of the connection for some time. Missing when the peer is this node. */
   mute?(timeMs: number): void;
   /**
-   * Goes on reading while the current request is held. Returns the time for which this request has waited behind held ones. Missing
-   * when the peer is this node.
+   * Keeps reading while a fault delays the current request. Returns how long this request was queued behind delayed
+   * ones. Missing when the peer is this node.
    */
   readAhead?(): number;
   /** Closes the connection after all responses. Missing when the peer is this node. */

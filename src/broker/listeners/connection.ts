@@ -24,7 +24,7 @@ const PRODUCE = 0;
 const COSTLY_MS = 1;
 /** A larger request can have a thousand elements and take any time. */
 const SMALL_BYTES = 1024;
-/** While many large requests arrive, a connection reads no more than this in one turn. libuv would do 32 reads. */
+/** Under memory pressure, a connection reads no more than this per event loop iteration. libuv would do 32 reads. */
 const READ_BYTES_A_TURN = 512 * 1024;
 
 /**
@@ -47,7 +47,7 @@ class Cost {
   }
 }
 
-/** Handles one request frame. Answers through the sink, now or later, at most once. */
+/** Handles one request frame. Responds through the sink, now or later, at most once. */
 export type FrameHandler = (frame: Buffer, connection: ConnectionInfo, sink: ResponseSink, link: PeerLink) => void;
 
 export interface ConnectionOptions {
@@ -59,7 +59,7 @@ export interface ConnectionOptions {
   readonly handleFrame: FrameHandler;
   /** Serves a client that speaks HTTP. Such a client is disconnected when nobody does. */
   readonly httpAcceptor: () => HttpAcceptor | undefined;
-  /** Answers a health check of ZooKeeper; undefined disconnects the client. */
+  /** Responds to a ZooKeeper health check; undefined disconnects the client. */
   readonly fourLetterResponse?: (command: string) => string | undefined;
   readonly problems: ClientProblems;
   readonly clock: Clock;
@@ -74,7 +74,7 @@ export interface ConnectionOptions {
  */
 export class Connection implements PeerLink, ByteReader, AccountOwner {
   readonly info: ConnectionInfo;
-  /** True when an HTTP server has taken the connection over, and has answered or admitted a request. */
+  /** True when an HTTP server has taken the connection over, and has responded to or admitted a request. */
   isServedByHttp = false;
   readonly #options: ConnectionOptions;
   readonly #socket: AcceptedStream;
@@ -89,7 +89,7 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
   /** True while no bytes are read from the socket. */
   #isPaused = false;
   #isInLoop = false;
-  /** True while the connection waits for its turn. */
+  /** True while the connection is queued for a time slice. */
   #isWaiting = false;
   /** Set while a quota makes the client pause. */
   #muteTimer: Timer | undefined;
@@ -101,7 +101,7 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
   #partialBytes = 0;
   /** The bytes of the incomplete request that were read without a pause. */
   #readBytes = 0;
-  /** True when reading continues only in the next turn. */
+  /** True while reading is paused until the next event loop iteration. */
   #isResting = false;
   /** The bytes of the current request that are charged to the account. */
   #handledBytes = 0;
@@ -236,7 +236,7 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
     }
   }
 
-  // Bytes before the first request may come from a program that knows nothing of Kafka.
+  // Invalid bytes before the first request may not come from a Kafka client, so they are not recorded as a problem.
   #refuseBytes(reason: string): void {
     const { problems, maxRequestBytes } = this.#options;
     const describe = () =>
@@ -318,7 +318,7 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
     if (this.#ahead?.add(frame, this.#isHandling) === false) this.#ahead = undefined;
   }
 
-  // A loop instead of recursion: pipelined requests that are answered at once must not fill the stack.
+  // A loop instead of recursion: pipelined requests that complete synchronously must not overflow the stack.
   #next(hasTurn = false): void {
     if (this.#isInLoop || this.#isWaiting) return;
     this.#isInLoop = true;
@@ -331,7 +331,8 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
     this.#adjustReading();
   }
 
-  // Handles the first request at once, unless it is expected to take long. Further requests may have to wait for a turn.
+  // Handles the first request at once, unless it is expected to take long. Further requests may have to wait for a time
+  // slice.
   #handleAll(hasTurn: boolean): void {
     const { clock, turns } = this.#options;
     const startedMs = this.#lastActiveMs;
@@ -438,7 +439,8 @@ export class Connection implements PeerLink, ByteReader, AccountOwner {
   #adjustReading(): void {
     if (this.#isClosed) return;
     const { login } = this.info;
-    // Each stranger who stops in a turn would make the large requests of users wait for another second.
+    // Each unauthenticated peer that stalls while holding a receive permit would delay other clients' large requests by
+    // another second.
     if (this.#partialBytes > 0 && login !== undefined && login.principal === undefined && this.#account.needsTurn) {
       this.close(`it sent ${this.#account.heldBytes} bytes before authenticating, and memory is low`);
       return;

@@ -5,9 +5,9 @@ import type { KafkaPrincipal } from '../../security/principal.ts';
 import type { EnabledMechanism } from '../../security/sasl/login.ts';
 import type { Credentials } from '../../security/sasl/mechanism.ts';
 
-/** The rules for the logins on one SASL listener. */
+/** The SASL settings of one listener. */
 export interface ListenerLogins {
-  /** `sasl.enabled.mechanisms`, in the order in which clients are told. */
+  /** `sasl.enabled.mechanisms`, in the order in which they are advertised. */
   readonly mechanisms: ReadonlyMap<string, EnabledMechanism>;
   /** `sasl.server.max.receive.size`. */
   readonly maxRequestBytes: number;
@@ -17,7 +17,7 @@ export interface ListenerLogins {
   close(): void;
 }
 
-/** Tries credentials with one mechanism after the other. A failure is delayed like that of a SASL login. */
+/** Tries the credentials with each mechanism in order. A failure is delayed like a failed SASL authentication. */
 export function checkCredentials(
   logins: ListenerLogins | undefined,
   credentials: Credentials,

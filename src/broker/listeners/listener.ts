@@ -64,12 +64,15 @@ export class ConnectionQuotas {
     return this.#total >= this.#limits.maxConnections;
   }
 
-  /** Calls `enter` once there is room. Returns the number of waiting connections, or 0 when too many wait already. */
+  /**
+   * Calls `accept` once a connection slot is free. Returns the number of waiting connections, or 0 when too many wait
+   * already.
+   */
   wait(enter: () => void): number {
     return this.#waiting.length < this.#limits.backlog ? this.#waiting.push(enter) : 0;
   }
 
-  /** Calls all waiting connections; a connection that finds no room has to wait again. */
+  /** Wakes all waiting connections; one that finds no free slot has to wait again. */
   wakeAll(): void {
     for (const enter of this.#waiting.splice(0)) enter();
   }
@@ -113,13 +116,13 @@ export interface ListenerOptions {
   readonly logins?: ListenerLogins | undefined;
   /** Limits the rate of new connections; without it, there is no limit. */
   readonly throttle?: AcceptThrottle;
-  /** True when only other brokers use this listener; its connections do not wait for room. */
+  /** True when only other brokers use this listener; its connections are exempt from `max.connections`. */
   readonly isForBrokersAlone?: boolean;
   readonly memory: NetworkMemory;
   readonly turns: Turns;
   readonly handleFrame: FrameHandler;
   readonly httpAcceptor: () => HttpAcceptor | undefined;
-  /** True when ZooKeeper's health checks are answered. */
+  /** True to respond to ZooKeeper's four-letter health checks. */
   readonly answersFourLetterCommands?: boolean | undefined;
   readonly problems: ClientProblems;
   readonly closedReaders?: ClosedReaders;
@@ -131,7 +134,7 @@ export interface ListenerOptions {
 
 /** The shortest time between two searches for idle connections, unless their limit is short. */
 const SWEEP_PAUSE_MS = 30_000;
-/** Every HTTP server answers a Kafka request like this. Tools recognise it, and do not try again. */
+/** Any HTTP server's response to a Kafka request. Tools recognise it, and do not retry. */
 const BAD_REQUEST = Buffer.from('HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n');
 
 /** Java shows an IPv4 peer of a dual-stack socket by its IPv4 address; group descriptions contain this form. */

@@ -66,10 +66,10 @@ function quotaWindows(config: BrokerConfig): [clients: QuotaWindows, controller:
 export interface ListenersOptions {
   readonly listeners: readonly ListenerConfig[];
   readonly interBrokerListenerName: string;
-  /** The rules of all SASL listeners, by their names. */
+  /** The settings of all SASL listeners, by name. */
   readonly logins: ReadonlyMap<string, ListenerLogins>;
   readonly listen: ListenFunction;
-  /** True when ZooKeeper's health checks are answered. */
+  /** True to respond to ZooKeeper's four-letter health checks. */
   readonly answersFourLetterCommands?: boolean | undefined;
   /** The handshakes of the listeners that speak TLS, by their names. */
   readonly tlsAcceptors?: ReadonlyMap<string, TlsAcceptor> | undefined;
@@ -79,9 +79,9 @@ export interface ListenersOptions {
 }
 
 /**
- * Sees a request before it is handled. The returned function gets the chunks of the response before they are sent, or
- * undefined when there is no response. Both belong to others: they must be copied to be kept, and not be changed. `refusal` is
- * the reason for which the connection is closed instead. Neither function may throw.
+ * Called before a request is handled. The returned function gets the chunks of the response before they are sent, or
+ * undefined when there is no response. All buffers are borrowed: copy them to keep them, and do not modify them.
+ * `disconnectReason` is set when the connection is closed instead. Neither function may throw.
  */
 export type RequestObserver = (
   frame: Buffer,
@@ -185,8 +185,8 @@ export class Listeners {
   }
 
   /**
-   * Shows all requests and responses to an observer, until the returned function is called. Requests take their usual way
-   * while there is no observer.
+   * Passes all requests and responses to an observer, until the returned function is called. There is no overhead
+   * without an observer.
    */
   observe(observer: RequestObserver): () => void {
     if (this.#observers.size === 0) {

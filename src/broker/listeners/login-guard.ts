@@ -15,7 +15,10 @@ const API_VERSIONS = 18;
 const SASL_AUTHENTICATE = 36;
 /** The time for authentication. Kafka has no such limit; its clients give up after socket.connection.setup.timeout.max.ms. */
 export const LOGIN_TIMEOUT_MS = 30_000;
-/** Kafka answers a request in the middle of a login with an error. A stranger's larger requests are not decoded for that. */
+/**
+ * Kafka sends an error response to an unexpected request during authentication. Larger requests are not decoded for
+ * that.
+ */
 const MAX_REFUSED_REQUEST_BYTES = 4096;
 
 export interface LoginGuardOptions {
@@ -26,15 +29,15 @@ export interface LoginGuardOptions {
 }
 
 /**
- * Stands between a connection of a SASL listener and the dispatcher. Without a valid session only the requests of a login pass,
- * and those only for a limited time and with a limited size. A refusal is delayed, and then the connection is closed.
+ * Sits between a connection of a SASL listener and the dispatcher. Without a valid session only authentication requests
+ * pass, subject to a timeout and a size limit. A rejection is delayed, and then the connection is closed.
  */
 export class LoginGuard {
   readonly #login: Login;
   readonly #logins: ListenerLogins;
   readonly #options: LoginGuardOptions;
   #connection: Connection | undefined;
-  /** Ends a login that takes too long, or sends a rejection. */
+  /** Times out the authentication, or sends a delayed rejection. */
   #timer: Timer | undefined;
 
   constructor(login: Login, logins: ListenerLogins, options: LoginGuardOptions) {
@@ -92,7 +95,7 @@ export class LoginGuard {
         return;
       }
     }
-    // The dispatcher answers the request of a rejected login with ILLEGAL_SASL_STATE.
+    // After a failed authentication, the dispatcher responds with ILLEGAL_SASL_STATE.
     this.#options.handleFrame(frame, connection.info, sink, connection);
   }
 

@@ -1,13 +1,14 @@
 /**
- * Limits the memory of all connections (queued.max.request.bytes). A request counts as far as it has arrived, and a response until the
- * client has read it. Each connection has a share within which it is always read, so there is always room for one more.
+ * Limits the memory of all connections (queued.max.request.bytes). A request counts as far as it has arrived, and a
+ * response until the client has read it. Each connection has a share within which it is always read, so a new
+ * connection can always make progress.
  */
 import type { Clock, Timer } from '../../base/clock.ts';
 import { BufferPool } from './buffer-pool.ts';
 
 /** The smallest share of a connection. */
 const MIN_SHARE_BYTES = 64 * 1024;
-/** The number of connections with large requests or responses that counts as many. */
+/** With this many connections holding large requests or responses, memory counts as contended. */
 const MANY_LARGE = 8;
 const CHECK_INTERVAL_MS = 1000;
 /** The bytes that the current request must receive between two checks while others wait for memory. */
@@ -47,7 +48,7 @@ export class MemoryAccount {
     this.#memory.changed(before, this.#heldBytes);
   }
 
-  /** True when memory is short, and more of an incomplete request can be read only in a turn. */
+  /** True when memory is low, and reading more of an incomplete request requires the single receive permit. */
   get needsTurn(): boolean {
     return this.#memory.needsTurn(this);
   }
@@ -129,7 +130,7 @@ export class NetworkMemory {
     if (before > MIN_SHARE_BYTES !== after > MIN_SHARE_BYTES) this.#largeCount += after > before ? 1 : -1;
     if (after < before) this.#resumeWaiting();
     else if (this.#usedBytes > this.limitBytes && !this.#isMakingRoom) {
-      // Waits for the next turn, because the system may take a response at once; then its memory is free again.
+      // Waits for the next event loop iteration, because the OS may accept a response at once, which frees its memory.
       this.#isMakingRoom = true;
       this.#clock.schedule(0, () => this.#makeRoom());
     }

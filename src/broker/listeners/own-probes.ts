@@ -1,7 +1,7 @@
 /** Recognizes ottla's own probes, which try a protocol on purpose. That changes only what is reported, never what is allowed. */
 import { PROBE_ID, USER_AGENT } from '../../base/own-clients.ts';
 
-/** Both an ALPN protocol and a client id follow their length. */
+/** Both an ALPN protocol and a client id are length-prefixed. */
 const MARKS = [`${String.fromCharCode(PROBE_ID.length)}${PROBE_ID}`, `\r\nUser-Agent: ${USER_AGENT}\r\n`];
 
 /** @param firstBytes a TLS ClientHello, a Kafka request or an HTTP request */

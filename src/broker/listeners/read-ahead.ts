@@ -4,8 +4,8 @@ const MAX_BYTES = 8 * 1024 * 1024;
 const MAX_REQUESTS = 1000;
 
 /**
- * The requests that wait on a connection while a fault holds an earlier one. The connection goes on reading then, so that it
- * sees its end and knows when each request has come.
+ * The requests queued on a connection while a fault delays an earlier one. The connection keeps reading meanwhile, to
+ * detect a disconnect and to record when each request arrived.
  */
 export class ReadAhead {
   readonly #clock: Clock;
@@ -23,7 +23,7 @@ export class ReadAhead {
     return this.#sizeBytes < MAX_BYTES && this.#waiting.length < MAX_REQUESTS;
   }
 
-  /** Notes a request that has come. Returns false when it need not wait, which ends the reading ahead. */
+  /** Records an incoming request. Returns false when it need not wait, which ends the read-ahead. */
   add({ length: sizeBytes }: Buffer, isHandling: boolean): boolean {
     this.#sizeBytes += sizeBytes;
     return this.#waiting.push({ arrivedMs: this.#clock.monotonicMs(), sizeBytes }) > 1 || isHandling;

@@ -1,29 +1,35 @@
-/** The leader's account of its readers: the offset from which each connection fetches each partition. */
+/** Tracks the offset from which each consumer connection fetches each partition, for diagnostics. */
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import { classifyClient } from '../../base/own-clients.ts';
 import type { Uuid } from '../../base/uuid.ts';
 
-/** A connection remembers this many partitions. With more, idle clients would hold much memory. */
+/** The limit per connection. With more, idle clients would hold too much memory. */
 export const MAX_REMEMBERED_PARTITIONS = 1000;
 const MAX_CLOSED_READERS = 100;
-/** A reader that asks for one offset for this long has to wait: for new records, for a transaction, or for a quota. */
+/**
+ * A consumer that fetches one offset for this long counts as waiting: for new records, for a transaction, or for a
+ * quota.
+ */
 const WAIT_MS = 3000;
 
 /** The fetches of one connection from one partition. The times are monotonic. */
 export class Reading {
   readonly firstOffset: number;
   readonly firstMs: number;
-  /** The offset and the time of the last fetch that named the partition. A partition that rests in a session is not named. */
+  /**
+   * The offset and the time of the last fetch that included the partition. One that is idle in a fetch session is not
+   * included.
+   */
   offset: number;
   lastMs: number;
   /** The offset after the last record that was sent, and the fetch offset of that response. */
   sentOffset: number;
   sentFromOffset: number;
-  /** The offset to which the reader has last gone back, when, and how often in a row. */
+  /** The offset to which the consumer last rewound, when, and how many times in a row. */
   repeatedOffset = -1;
   repeatedMs = 0;
   repeatCount = 0;
-  /** The last offset for which the reader had to wait, and the end of that wait. */
+  /** The last offset for which the consumer had to wait, and the end of that wait. */
   awaitedOffset = -1;
   awaitedUntilMs = 0;
   /** The time of the first fetch after the last records; -1 before that fetch. */
@@ -61,14 +67,14 @@ export class Reading {
   }
 }
 
-/** The few facts about a connection that a partition keeps after its end. */
+/** The details of a consumer connection that a partition retains after the connection closes. */
 export interface Recipient {
   readonly clientId: string;
   readonly connectedMs: number;
   closedMs: number | undefined;
 }
 
-/** The readings of one connection. */
+/** The fetch histories of one connection, by partition. */
 export class Readings {
   readonly recipient: Recipient;
   readsCommitted = false;
@@ -108,7 +114,7 @@ export interface Reader {
   readings?: Readings | undefined;
 }
 
-/** The readings of a connection that fetches now; undefined for ottla's own clients. */
+/** Gets or creates the fetch histories of a connection; undefined for ottla's own clients. */
 export function readingsOf(
   reader: Reader & Pick<Recipient, 'connectedMs'>,
   readsCommitted: boolean,
@@ -119,7 +125,7 @@ export function readingsOf(
   return reader.readings;
 }
 
-/** The readers that have closed last. They show at which offset an application has ended. */
+/** The most recently closed consumer connections. They show at which offset an application stopped. */
 export class ClosedReaders {
   all: readonly Reader[] = [];
 

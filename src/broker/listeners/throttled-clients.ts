@@ -3,7 +3,7 @@ import type { EntityName, QuotaEntity } from '../../security/quotas/quota-table.
 import type { Throttle } from '../../security/quotas/request-meter.ts';
 import { type ClientIdentity, type ClientProblems, quoted } from './client-problems.ts';
 
-/** Notes for the doctor that a quota holds a client back. Only the first time is logged. */
+/** Records for the doctor that a quota throttles a client. Only the first occurrence is logged. */
 export function noteThrottle(
   problems: ClientProblems,
   logger: Logger,

@@ -26,7 +26,7 @@ const HTTP_ANSWER = Buffer.from(
 );
 
 export interface TlsAcceptorOptions {
-  /** Asked for each connection, because key stores can be replaced. */
+  /** Called for each connection, because key stores can be replaced. */
   readonly context: () => SecureContext;
   /** `ssl.client.auth`. */
   readonly clientAuth: string;
@@ -40,7 +40,7 @@ interface Handshake {
   readonly info: ConnectionInfo;
   /** Ends the handshake: with the decrypted stream, or without one when the connection is closed. */
   finish(secure?: AcceptedStream): void;
-  /** Tells the log and the doctor. `why` continues a sentence that begins with the client. */
+  /** Logs a failure and records it for the doctor. `reason` is appended to the client's name. */
   note(why: string): void;
 }
 
@@ -71,7 +71,7 @@ export class TlsAcceptor {
       },
       note: (why) => {
         const { count, sentence } = problems.note('tls-client', info, '', () => why, { tlsFailure: why });
-        // Clients try again and again.
+        // Clients keep retrying, so log only at powers of ten.
         if (Number.isInteger(Math.log10(count))) logger.warn(count === 1 ? sentence : `${sentence} (${count} times)`);
       },
     };
@@ -79,7 +79,7 @@ export class TlsAcceptor {
     this.#handshakes.add(handshake);
     socket.on('error', () => {});
     socket.on('close', () => handshake.finish());
-    // OpenSSL gets a connection only with its first bytes, so a silent peer costs no more than its socket.
+    // OpenSSL gets a connection only with its first bytes, so a peer that sends nothing costs no more than its socket.
     readFirstBytes(socket, (bytes) => {
       if (bytes[0] === HANDSHAKE_RECORD) this.#startTls(socket, bytes, handshake);
       else answerWithoutTls(socket, bytes, handshake);
@@ -121,7 +121,7 @@ export class TlsAcceptor {
     });
   }
 
-  /** Sets the user of a connection by its certificate. Returns the reason when the client is refused. */
+  /** Sets the principal of a connection from its certificate. Returns the reason when the client is rejected. */
   #identify(secure: TLSSocket, info: ConnectionInfo): string | undefined {
     const { clientAuth, principalMapping } = this.#options;
     const certificate = secure.getPeerX509Certificate();
@@ -130,7 +130,7 @@ export class TlsAcceptor {
     if (subject === undefined) return 'presents a certificate whose subject cannot be read';
     const problem = certificateProblem(secure);
     if (problem !== undefined) return `presents the certificate ${quoted(subject)}, ${problem}`;
-    // On a SASL_SSL listener the login names the user.
+    // On a SASL_SSL listener the principal comes from SASL.
     if (info.listener.securityProtocol !== 'SSL') return undefined;
     const name = principalMapping(subject);
     if (name === undefined)
@@ -155,7 +155,7 @@ function readFirstBytes(socket: AcceptedStream, done: (bytes: Buffer) => void): 
 function answerWithoutTls(socket: AcceptedStream, bytes: Buffer, handshake: Handshake): void {
   const isHttp = HTTP_METHODS.has(bytes.toString('latin1', 0, 4));
   const { securityProtocol } = handshake.info.listener;
-  // The size of a first Kafka request begins with a zero. Other bytes come from scanners, which nobody needs to hear of.
+  // The size of a first Kafka request begins with a zero. Anything else comes from port scanners, and is not reported.
   if (bytes[0] === 0 && !startsProbe(bytes)) {
     handshake.note(
       `does not use TLS, but this listener is ${securityProtocol}; set security.protocol=${securityProtocol} (ssl: true) in the client`,
@@ -188,7 +188,10 @@ function readableSubject(certificate: X509Certificate): string | undefined {
   }
 }
 
-/** OpenSSL's verdict on the client's certificate. Node.js leaves it to the server to ask, as its own tls.Server does. */
+/**
+ * OpenSSL's verification error for the client certificate. Node.js leaves it to the server to check, as its own
+ * tls.Server does.
+ */
 function certificateProblem(secure: TLSSocket): string | undefined {
   const handle: { verifyError?: () => NodeJS.ErrnoException | null } | undefined = Reflect.get(secure, '_handle');
   if (handle?.verifyError === undefined)

@@ -10,15 +10,15 @@ export const LONG_MS = 30;
 
 /**
  * Shares the event loop among connections. Hundreds of short requests may arrive at once; together they must not delay
- * a client that has only one. Therefore the work of one turn ends after five milliseconds, and the rest waits for the
- * next turns. Short requests are served in between.
+ * a client that has only one. So each tick (event loop iteration) has a budget of five milliseconds, and the remaining
+ * tasks are queued for later ticks. Short requests are served in between.
  *
- * Waiting work is in one of three queues, by its expected duration. The queues take turns in being first. After work
- * that took {@link LONG_MS}, the third queue pauses for as long as the work took. So the longest requests use at most
- * half of the time, no matter how many there are.
+ * There are three queues, by expected duration, and the one that goes first rotates. After a task that took
+ * {@link LONG_TASK_MS}, the third queue pauses for as long as the task took. So the longest requests use at most half
+ * of the time, no matter how many there are.
  *
- * The system hands over one new connection per turn (libuv's `uv__server_io`). While new connections arrive, waiting
- * work runs only in one of TURNS_FOR_NEWCOMERS turns, because accepting is quick.
+ * libuv accepts one connection per tick (`uv__server_io`). While new connections arrive, queued tasks run only once in
+ * ACCEPT_PRIORITY_TICKS ticks, because accepting is quick.
  */
 export class Turns {
   readonly #clock: Clock;
@@ -26,7 +26,7 @@ export class Turns {
   readonly #medium: (() => void)[] = [];
   readonly #long: (() => void)[] = [];
   readonly #queues = [this.#short, this.#medium, this.#long];
-  /** The index of the queue that is first in this turn. */
+  /** The index of the queue that goes first in this tick. */
   #beginner = 0;
   #spentMs = 0;
   #timer: Timer | undefined;
@@ -39,7 +39,7 @@ export class Turns {
     this.#clock = clock;
   }
 
-  /** True when no more work may start in this turn. */
+  /** True when no more tasks may start in this tick. */
   get isOver(): boolean {
     return this.#hasNewcomer || this.#spentMs >= MAX_TURN_MS;
   }
@@ -59,7 +59,6 @@ export class Turns {
     return this.areWanted ? SLICE_MS : MAX_TURN_MS;
   }
 
-  /** True when work waits for a turn. */
   get areWanted(): boolean {
     return this.#short.length + this.#medium.length + this.#long.length > 0;
   }
@@ -70,7 +69,7 @@ export class Turns {
     this.#schedule();
   }
 
-  /** Adds the duration of work that ran in this turn. */
+  /** Charges time to the budget of this tick. */
   spend(ms: number): void {
     this.#spentMs += ms;
     this.#restAfter(ms);
@@ -81,7 +80,7 @@ export class Turns {
     if (ms >= LONG_MS) this.#restUntilMs = this.#clock.monotonicMs() + ms;
   }
 
-  /** Runs `work` in a later turn. It must not throw. */
+  /** Runs `task` in a later tick. It must not throw. */
   later(work: () => void, expectedMs = 0): void {
     const queue = expectedMs < MEDIUM_MS ? this.#short : expectedMs < LONG_MS ? this.#medium : this.#long;
     queue.push(work);

@@ -8,7 +8,7 @@ import type { ControllerChannel } from '../peers/controller-channel.ts';
 import { type CreatableTopic, createTopics } from '../peers/topic-creation.ts';
 import type { Purgatory } from './purgatory.ts';
 
-/** Creating a topic takes a few milliseconds. It takes longer without a quorum; the client then asks again. */
+/** Creating a topic takes a few milliseconds. It takes longer without a quorum; the client then retries. */
 const MAX_WAIT_MS = 500;
 /** Clients choose the topics, and a reason can contain their configs. */
 const MAX_REFUSALS = 1000;
@@ -69,7 +69,7 @@ export class AutoTopics {
   readonly #inFlight = new Set<string>();
   /** The newest rejections by topic. */
   readonly #refusals = new Map<string, TopicRefusal>();
-  /** The topics whose last creation failed because the disk cannot have their directories. */
+  /** The topics whose last creation failed because the file system does not allow their directory names. */
   readonly #unstorable = new Set<string>();
 
   /** The ids of the last topics that were created here, by their names. */
@@ -116,12 +116,14 @@ export class AutoTopics {
     return refusals;
   }
 
-  /** True when the last automatic creation of a topic failed because the disk cannot have its directories. */
+  /**
+   * True when the last automatic creation of a topic failed because the file system does not allow its directory names.
+   */
   isUnstorable(name: string): boolean {
     return this.#unstorable.has(name);
   }
 
-  /** True when this broker has created the topic on first use, and still remembers that. */
+  /** True when the topic is among those that this broker auto-created most recently. */
   hasCreated(name: string): boolean {
     return this.#created.has(name) && this.#created.get(name) === this.#options.image.topic(name)?.id;
   }

@@ -10,7 +10,7 @@ import type { CoordinatorPartitions } from './coordinator-partitions.ts';
 import type { Partition } from './partition.ts';
 import type { ReplicaManager } from './replica-manager.ts';
 
-/** The bytes per read when a partition is loaded. After BYTES_PER_TURN, other work may run. */
+/** The bytes per read when a partition is loaded. Loading yields to the event loop after BYTES_PER_TICK. */
 const READ_BYTES = 1024 * 1024;
 const BYTES_PER_TURN = 4 * READ_BYTES;
 const RELOAD_MS = 1000;

@@ -1,7 +1,7 @@
 import type { Clock, Timer } from '../../base/clock.ts';
 import type { Partition } from './partition.ts';
 
-/** The number of partitions to remove in one turn of the event loop. Each turn also writes the checkpoints. */
+/** The number of partitions to remove per event loop iteration. Each iteration also writes the checkpoints. */
 const MAX_PER_TURN = 1000;
 
 /** The partitions of deleted topics that still have their logs. Removing very many at once would delay all clients. */
@@ -21,7 +21,7 @@ export class DeletedPartitions {
     this.#waiting.set(partition.log.topicPartition, partition);
   }
 
-  /** Removes some partitions now, and the others in later turns. */
+  /** Removes some partitions now, and the others in later event loop iterations. */
   removeSome(): void {
     this.#timer?.cancel();
     this.#timer = undefined;

@@ -1,14 +1,17 @@
-/** A replica's history of the offsets that it has sent to each connection. `inspect/account` compares it with the commits of groups. */
+/**
+ * A replica's history of the offset ranges that it has sent to each connection. Consumption diagnostics compare it with
+ * committed offsets.
+ */
 import type { Clock } from '../../base/clock.ts';
 import type { Recipient } from '../listeners/readings.ts';
 
-/** All replicas of a broker together remember about this many deliveries. */
+/** All replicas of a broker together retain about this many deliveries. */
 const TOTAL_DELIVERIES = 50_000;
 const MIN_DELIVERIES = 8;
 const MAX_DELIVERIES = 200;
 const MAX_END_LOOKUPS = 8;
 const MAX_DELETIONS = 8;
-/** A replica that has no room for a consumer tries again after this time. */
+/** A replica whose history is full tries to track a new consumer again after this time. */
 const FULL_MS = 1000;
 const NONE: readonly never[] = [];
 
@@ -26,7 +29,7 @@ interface LogBounds {
   readonly logEndOffset: number;
 }
 
-/** The offsets that one connection has got without a gap. */
+/** A contiguous offset range that was sent to one connection. */
 export interface Delivery {
   readonly recipient: Recipient;
   readonly firstOffset: number;
@@ -35,7 +38,7 @@ export interface Delivery {
   readonly firstMs: number;
   /** The start of the log at the first fetch. */
   readonly logStartOffset: number;
-  /** True when its client had asked for the end offset, and began there. */
+  /** True when its client looked up the end offset and started there. */
   readonly isFromEnd: boolean;
   /** The fetch offset of the last response with records, and the offset after that response. */
   responseOffset: number;
@@ -58,7 +61,7 @@ export class Deliveries {
   readonly #log: LogBounds;
   readonly #environment: DeliveryEnvironment;
   #logStartOffset: number;
-  /** The last end offsets that clients have asked for and not yet fetched from. */
+  /** The most recent end offsets that clients have looked up and not yet fetched from. */
   #endLookups: readonly { readonly clientId: string; readonly offset: number }[] = NONE;
 
   /** @param isNew false when the partition has had consumers that this replica has not seen, as before a restart */
@@ -71,7 +74,6 @@ export class Deliveries {
     this.#environment = environment;
   }
 
-  /** Notes a fetch. */
   asked(recipient: Recipient, offset: number): void {
     const delivery = this.#lastOf(recipient);
     if (delivery === undefined || offset < delivery.firstOffset || offset > delivery.endOffset) {
@@ -82,7 +84,7 @@ export class Deliveries {
     delivery.nextOffset = offset;
   }
 
-  /** Notes a response with records. */
+  /** Called for responses that contain records. */
   sent(recipient: Recipient, fetchOffset: number, nextOffset: number, monotonicMs: number): void {
     const delivery = this.#lastOf(recipient);
     // A fetch that waits for records may outlast its connection.
@@ -93,12 +95,12 @@ export class Deliveries {
     if (nextOffset > delivery.endOffset) delivery.endOffset = nextOffset;
   }
 
-  /** Notes that an application has asked for the end of the log. More records may arrive before its first fetch. */
+  /** Called when an application looks up the end offset. More records may arrive before its first fetch. */
   toldEnd(clientId: string, offset: number): void {
     this.#endLookups = [...this.#endLookups.slice(1 - MAX_END_LOOKUPS), { clientId, offset }];
   }
 
-  /** Notes that a reassignment has removed another replica, and with it the deliveries of that replica. */
+  /** Called when a reassignment has removed another replica, and with it that replica's history. */
   replicaRemoved(): void {
     this.completeSinceMs = Math.max(this.completeSinceMs, this.#environment.clock.nowMs());
     this.completeFromOffset = Math.max(this.completeFromOffset, this.#log.logEndOffset);

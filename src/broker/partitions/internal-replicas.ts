@@ -17,7 +17,7 @@ export interface InternalReplicasOptions extends FromNode<'nodeId' | 'clock' | '
 const MIN_ISR = 'min.insync.replicas';
 const SET = 0;
 const TIMEOUT_MS = 30_000;
-/** The pause after a request, in which its records arrive. */
+/** The pause after a request, so that its metadata records can arrive. */
 const PAUSE_MS = 200;
 
 /**
@@ -26,7 +26,7 @@ const PAUSE_MS = 200;
  */
 export class InternalReplicas {
   readonly #options: InternalReplicasOptions;
-  /** The topics to look at until they have their replicas, and whether they lacked some. */
+  /** The topics to check until they have their replicas, and whether they lacked some. */
   readonly #due = new Map<string, boolean>();
   /** The ids of the brokers that were registered when this one started, or have been active since. */
   #known: Set<number> | undefined;
@@ -38,7 +38,7 @@ export class InternalReplicas {
     this.#options = options;
   }
 
-  /** Called when the broker knows all metadata. Before, it may be those of the past. */
+  /** Called when the broker has caught up with the metadata. Before that, the image may be stale. */
   start(): void {
     this.#known = new Set(this.#options.image.brokers.keys());
   }
@@ -83,7 +83,9 @@ export class InternalReplicas {
     }
   }
 
-  /** The new replicas of the partitions that can get more. Partitions that somebody moves are left alone. */
+  /**
+   * The new replicas of the partitions that can get more. Partitions whose reassignment removes replicas are skipped.
+   */
   #missingReplicas({ partitions }: TopicImage): { partitionIndex: number; replicas: number[] }[] {
     const active = usableBrokers(this.#options.image.brokers.values(), () => false).filter(isActive);
     return partitions.flatMap(({ replicas, removingReplicas }, partitionIndex) => {
@@ -122,7 +124,8 @@ export class InternalReplicas {
     );
   }
 
-  // The channel repeats a request until a controller answers. After a rejection, the next broker that joins brings a new attempt.
+  // The channel retries until a controller responds. After a rejection, the next broker that joins triggers a new
+  // attempt.
   #answered(name: string, results: KafkaError | readonly { readonly errorCode?: number | undefined }[]): void {
     const { clock, logger } = this.#options;
     if (this.#isClosed) return;

@@ -67,7 +67,7 @@ export class Partition {
   /** Belongs to {@link RecentTraffic}. */
   readonly ends: ReplicaEnds;
   readonly deliveries: Deliveries;
-  /** The fetches of consumers that have read all. Those of followers rest in the {@link leadership}. */
+  /** The fetch session entries of caught-up consumers. Those of followers are in the {@link leadership}. */
   readonly restingConsumers = new RestingFetches();
   readonly #environment: PartitionEnvironment;
   #registration: PartitionRegistration;
@@ -172,7 +172,7 @@ export class Partition {
     this.#environment.recent.consumed(this.ends, recordCount, sizeBytes);
   }
 
-  /** Reports that offsets of the log have changed, so that resting fetches wake and waiting requests are checked. */
+  /** Wakes idle fetches and checks the requests in the purgatory. */
   moved(): void {
     this.restingConsumers.wakeAll();
     this.#leadership?.wakeFollowers();
@@ -241,7 +241,7 @@ export class Partition {
   }
 
   /**
-   * The answer for a request that waits until the ISR has all records below `offset`: undefined = not yet; otherwise
+   * The result for a request that waits until the ISR has all records below `offset`: undefined = not yet; otherwise
    * NONE or an error.
    */
   acknowledgement(offset: number): 'NONE' | 'NOT_LEADER_OR_FOLLOWER' | 'NOT_ENOUGH_REPLICAS_AFTER_APPEND' | undefined {

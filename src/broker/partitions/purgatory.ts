@@ -2,7 +2,7 @@ import { type Clock, soon, type Timer } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { PeerLink } from '../listeners/connection-info.ts';
 
-/** Work on responses that takes longer is split over several turns of the event loop. */
+/** Completions that take longer are split over several event loop iterations. */
 const MAX_TURN_MS = 10;
 
 export interface WaitingRequest {
@@ -11,9 +11,9 @@ export interface WaitingRequest {
    * changed; undefined at the first check.
    */
   isReady(touched?: object): boolean;
-  /** True for the fetch of a client, which may be answered at any time. */
+  /** True for the fetch of a client, which may be completed early at any time. */
   readonly isClientFetch?: boolean;
-  /** Sends the response. Called once: when the request is ready, or when its time is over. */
+  /** Sends the response. Called once: when the request is ready, or when it expires. */
   complete(isExpired: boolean): void;
 }
 
@@ -30,11 +30,11 @@ class Entry {
 }
 
 /**
- * Holds waiting requests, like Kafka's purgatory. A request waits under one or more keys, which can be any objects. {@link
- * touch} is called when a key has changed. Requests that are then ready are answered; so are those whose time is over.
+ * Holds delayed requests, like Kafka's purgatory. A request waits under one or more keys, which can be any objects.
+ * {@link touch} is called when a key has changed. Requests are completed when they are ready or expire.
  *
- * `touch` only schedules a check after the current work. So a response contains all changes of the current turn, and a
- * handler never runs inside another one.
+ * `touch` only schedules a check after the current task. So a response contains all changes of that task, and a handler
+ * never runs inside another one.
  */
 export class Purgatory {
   readonly #clock: Clock;
@@ -54,7 +54,7 @@ export class Purgatory {
   }
 
   /**
-   * Holds a request until it is ready or `timeoutMs` have passed. A request that is already ready is answered at once.
+   * Holds a request until it is ready or `timeoutMs` have passed. A request that is already ready is completed at once.
    * The request is dropped when its connection closes. While it waits, the returned function adds a key.
    */
   waitOrComplete(
@@ -108,7 +108,7 @@ export class Purgatory {
     this.#clock.schedule(0, () => this.#checkTouched());
   }
 
-  /** Answers the ready requests of a key; false when the time was over before the end. */
+  /** Completes the ready requests of a key; false when the time budget ran out first. */
   #answerReady(key: object, endMs: number): boolean {
     for (const entry of [...(this.#watched.get(key) ?? [])]) {
       if (entry.isDone || !entry.request.isReady(key)) continue;
@@ -118,7 +118,7 @@ export class Purgatory {
     return true;
   }
 
-  /** Answers all waiting requests, or the chosen ones, as if their time was over. */
+  /** Completes all delayed requests, or the matching ones, as if they had expired. */
   completeAll(isChosen: (request: WaitingRequest) => boolean = () => true): void {
     for (const entries of [...this.#watched.values()]) {
       for (const entry of [...entries]) if (isChosen(entry.request)) this.#finish(entry, true);

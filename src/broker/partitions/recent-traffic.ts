@@ -7,7 +7,7 @@ import * as batch from '../../records/record-batch.ts';
 
 const MAX_LEADER_CHANGES = 20_000;
 
-/** The sums of a topic on this broker. */
+/** The traffic counters of a topic on this broker. */
 export interface TopicSums extends Noted {
   recordsIn: number;
   bytesIn: number;
@@ -45,7 +45,10 @@ interface LogEnds {
   readonly highWatermark: number;
 }
 
-/** The last 15 minutes of this broker's partitions, for the charts of the web UI. It works only when they change. */
+/**
+ * The last 15 minutes of traffic and offsets of this broker's partitions, for the charts of the web UI. Idle partitions
+ * cost nothing.
+ */
 export class RecentTraffic {
   readonly sums = new RecentValues<TopicSums>((sums) => [sums.recordsIn, sums.bytesIn, sums.recordsOut, sums.bytesOut]);
   readonly ends = new RecentValues<ReplicaEnds>((ends) => [ends.startOffset, ends.endOffset]);

@@ -22,7 +22,7 @@ import { TopicTraffic } from './topic-traffic.ts';
 import { WriterHistory } from './writer-history.ts';
 
 /**
- * The number of logs to create in one turn of the event loop. Each one is a directory with two files and takes about a
+ * The number of logs to create per event loop iteration. Each one is a directory with two files and takes about a
  * millisecond.
  */
 const MAX_LOGS_PER_TURN = 16;
@@ -30,7 +30,7 @@ const MAX_LOGS_PER_TURN = 16;
 const MANY_LOGS = 256;
 /** The delay before a failed log creation is tried again. */
 const STORAGE_BACKOFF_MS = 5000;
-/** The delay when the directory of a deleted log with the same name is still in the way. */
+/** The delay when the directory of a deleted log with the same name has not been renamed yet. */
 const RENAME_BACKOFF_MS = 10;
 
 export interface ReplicaManagerOptions extends FromNode<'nodeId' | 'clock' | 'logger' | 'fileSystem' | 'image'> {
@@ -46,8 +46,8 @@ export interface ReplicaManagerOptions extends FromNode<'nodeId' | 'clock' | 'lo
  * Manages the partitions that have a replica on this broker. Applies the committed metadata to them, and holds the
  * requests that wait for a change of a partition.
  *
- * Logs are created and deleted in slices: a thousand in one turn would delay the quorum's heartbeats until another controller is
- * elected. Until its log exists, a partition answers NOT_LEADER_OR_FOLLOWER, as in Kafka.
+ * Logs are created and deleted in batches: a thousand at once would delay the quorum's heartbeats until another
+ * controller is elected. Until its log exists, a partition returns NOT_LEADER_OR_FOLLOWER, as in Kafka.
  */
 export class ReplicaManager {
   readonly purgatory: Purgatory;
@@ -188,8 +188,8 @@ export class ReplicaManager {
 
   /**
    * Applies committed metadata: deletes and creates logs, and changes leaderships. The creation of many logs continues
-   * in later turns of the event loop, so that heartbeats and the quorum's fetches are not delayed. Each turn uses the
-   * metadata that is current at that time.
+   * in later event loop iterations, so that heartbeats and the quorum's fetches are not delayed. Each iteration uses
+   * the metadata that is current at that time.
    */
   applyChanges(changes: MetadataChanges): void {
     if (changes.brokers.size > 0 || changes.parts.has('acls')) this.#admissionEpoch++;
@@ -435,7 +435,7 @@ export class ReplicaManager {
     return partition.append(batches, -1, { origin: 'coordinator', ...options });
   }
 
-  /** Ends all leaderships for a clean stop, and answers all waiting requests. */
+  /** Resigns all leaderships for a clean shutdown, and completes all delayed requests. */
   shutdown(): void {
     this.#isShutDown = true;
     this.#fullDisk.close();

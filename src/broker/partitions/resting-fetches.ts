@@ -1,18 +1,18 @@
-/** A partition of a fetch session that fetches pass over, because its client knows all about it. */
+/** A partition of a fetch session that fetches skip, because the client is caught up on it. */
 export interface RestingFetch {
   /** The wall-clock time of the session's last request, which counts as a fetch of this partition. */
   readonly lastFetchMs: number;
-  /** Ends the rest, so that the session's waiting or next fetch looks at the partition. */
+  /** Reactivates the partition, so that the session's delayed or next fetch reads it. */
   wake(): void;
 }
 
-/** Keeps resting fetches, and wakes them when it has news. */
+/** Holds idle fetches, and wakes them when the partition changes. */
 export interface RestingPlace {
   add(fetch: RestingFetch): void;
   remove(fetch: RestingFetch): void;
 }
 
-/** The fetches that rest at one replica. Most replicas have none or a few. */
+/** The idle fetches of one replica. Most replicas have none or a few. */
 export class RestingFetches implements RestingPlace {
   #fetches: RestingFetch[] | undefined;
 

@@ -1,6 +1,6 @@
 import { getOrInsert } from '../../base/get-or-insert.ts';
 
-/** Counts for the metrics: the work with a topic's replicas on this broker since its start. */
+/** Metric counters for a topic's replicas on this broker, since its start. */
 export interface Traffic {
   appends: number;
   /** Appends that failed for a reason that the client cannot expect. */
@@ -42,7 +42,7 @@ export class TopicTraffic {
     return getOrInsert(this.#topics, topic, noTraffic);
   }
 
-  /** Forgets a deleted topic, but not its part of the total. */
+  /** Removes a deleted topic, but keeps its counts in the total. */
   topicDeleted(topic: string): void {
     const traffic = this.#topics.get(topic);
     if (traffic !== undefined) add(this.#deleted, traffic);

@@ -10,7 +10,7 @@ export interface WriterRun {
   endOffset: number;
   readonly clientId: string;
   readonly connection: ConnectionInfo;
-  /** The sum to which the range belongs. */
+  /** The totals to which the range contributes. */
   readonly written: Written;
 }
 
@@ -28,25 +28,25 @@ interface Write {
   readonly receivedAtMs: number;
 }
 
-/** The number of earlier ranges to remember, for all partitions together. */
+/** The limit for all partitions together. */
 const MAX_EARLIER = 4096;
-/** The number of writing connections to remember after they are closed. */
+/** The number of producer connections to retain, including closed ones. */
 const MAX_CONNECTIONS = 500;
 const MAX_TOPICS_OF_CONNECTION = 1000;
 
 /**
- * Remembers which client wrote which records, for the web UI. The newest range of each partition is always known. It is kept in
- * memory only, so records from before the start have no known writer.
+ * Tracks which client produced which records, for the web UI. The newest range of each partition is always known. It is
+ * kept in memory only, so records from before startup have no known producer.
  */
 export class WriterHistory {
   /** A ring of finished ranges. */
   readonly #earlier: WriterRun[] = [];
   #next = 0;
   readonly #written = new WeakMap<ConnectionInfo, Map<Uuid, Written>>();
-  /** The connections that have begun to write last, the newest at the end. Some are closed. */
+  /** The connections that most recently started to produce, newest last, including closed ones. */
   readonly connections: ConnectionInfo[] = [];
 
-  /** Notes an append. Most of them continue the newest range. */
+  /** Records an append. Most appends extend the newest range. */
   note(partition: Partition, baseOffset: number, endOffset: number, write: Write): void {
     const { connection } = write;
     let run = partition.newestWriter;

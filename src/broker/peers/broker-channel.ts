@@ -14,7 +14,7 @@ import type { ConnectionInfo, PeerLink, ResponseSink } from '../listeners/connec
 export interface BrokerChannelOptions extends FromNode<'nodeId' | 'clock' | 'image'> {
   readonly network: Pick<NodeNetwork, 'link'>;
   readonly interBrokerListenerName: string;
-  /** The time limit of a request to another broker. */
+  /** The timeout of a request to another broker. */
   readonly requestTimeoutMs: number;
   /** Handles a request to this broker. */
   handleFrame(frame: Buffer, connection: ConnectionInfo, sink: ResponseSink, link: PeerLink): void;

@@ -18,7 +18,7 @@ export interface ControllerChannelOptions {
 
 /** The delay between two attempts while the active controller is unknown. */
 const RETRY_MS = 20;
-/** The time after which an unanswered request is sent again: the default of Kafka's request.timeout.ms. */
+/** A request without a response is sent again after this time: the default of Kafka's request.timeout.ms. */
 const REQUEST_TIMEOUT_MS = 30_000;
 
 /** A request that waits for the active controller or for its response. */
@@ -30,9 +30,10 @@ interface Call {
 /**
  * Sends requests to the active controller, in this process or on another node.
  *
- * Every method calls `reply` exactly once, now or later. A request is retried when a controller is not active, cannot be
- * reached or does not answer. The reply is REQUEST_TIMED_OUT after `timeoutMs` (default: no timeout), or another error of the
- * whole request. Errors of topics and partitions are in the response. A request may be executed twice; all of these allow that.
+ * Every method calls `reply` exactly once, now or later. A request is retried when a controller is inactive,
+ * unreachable or unresponsive. The reply is REQUEST_TIMED_OUT after `timeoutMs` (default: no timeout), or another
+ * top-level error. Errors of topics and partitions are in the response. A request may be executed twice; all of these
+ * allow that.
  *
  * Each type of request has its own connection, so that none waits for another.
  */
@@ -155,7 +156,7 @@ export class ControllerChannel {
 
   /** Called when the quorum has a new leader, or when its leader has become active. Sends the waiting requests again. */
   leaderChanged(): void {
-    // The previous leader may be frozen or cut off and never answer its pending requests.
+    // The previous leader may be frozen or partitioned away, and never respond to its pending requests.
     for (const link of this.#links) link.disconnectIfMoved();
     if (this.#waiting.size > 0) this.#retry();
   }
@@ -175,7 +176,7 @@ export interface Question<T extends object> {
   /** Sends the request over the network. */
   remote(answered: Callback<T>, timeoutMs: number): void;
   readonly reply: Callback<T>;
-  /** The time limit for the reply; undefined = none. */
+  /** Undefined = no timeout. */
   readonly timeoutMs: number | undefined;
 }
 

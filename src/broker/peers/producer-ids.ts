@@ -11,7 +11,7 @@ export interface ProducerIdBlock {
 // Kafka's PREFETCH_THRESHOLD.
 const PREFETCH_AT = 0.9;
 const MAX_WAITING = 10_000;
-/** The client asks again after this time. */
+/** After this timeout the client gets an error and retries. */
 const ALLOCATION_TIMEOUT_MS = 5000;
 
 /** Hands out producer ids from blocks of the controller. Requests the next block when 90 % of a block are used. */
@@ -27,7 +27,8 @@ export class ProducerIds {
 
   /**
    * @param allocate requests a block from the controller
-   * @param waitsForBlock false to answer COORDINATOR_LOAD_IN_PROGRESS while there is no block, as Kafka's RPCProducerIdManager does
+   * @param waitsForBlock false to return COORDINATOR_LOAD_IN_PROGRESS while there is no block, as Kafka's
+   *   RPCProducerIdManager does
    */
   constructor(allocate: (reply: Callback<ProducerIdBlock>) => void, waitsForBlock: boolean) {
     this.#allocate = allocate;

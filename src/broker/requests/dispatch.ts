@@ -54,7 +54,7 @@ function advertise(handlers: readonly (RegisteredHandler | undefined)[], listene
   });
 }
 
-/** Serves a request. `reader` has its whole frame, and stands at its body. */
+/** Serves a request. `reader` holds the whole frame, and is positioned at the body. */
 export type ServeRequest = (
   handler: RegisteredHandler,
   services: BrokerServices,
@@ -71,7 +71,7 @@ export const serveRequest: ServeRequest = (handler, services, reader, context, s
 
 /** Reads request frames and calls their handlers. */
 export class Dispatcher {
-  /** Faults put themselves in this place while they need it. */
+  /** Fault injection replaces this function while it is active. */
   serve: ServeRequest = serveRequest;
   readonly #table: DispatchTable;
   readonly #services: BrokerServices;
@@ -105,7 +105,7 @@ export class Dispatcher {
       const text =
         header.apiKey === API_VERSIONS_KEY ? undefined : unsupportedText(problems, handler, header, connection);
       const error = new KafkaError('UNSUPPORTED_VERSION', text);
-      // A version that is too old is among the problems of clients.
+      // A version that is too old is recorded as a client problem instead.
       if (header.apiVersion > handler.versions.max)
         rejections.closed(handler.name, header.clientId ?? '', connection, error);
       if (header.apiKey !== API_VERSIONS_KEY) throw error;

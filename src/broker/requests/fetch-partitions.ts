@@ -1,9 +1,9 @@
 /**
- * The partitions of a fetch and its session. A partition rests while the client knows all about it: fetches then pass it
- * over, until the replica changes or the client asks for something else.
+ * The partitions of a fetch and its session. A partition is idle while the client is caught up on it: fetches skip it
+ * until the replica changes or the client changes its request.
  *
- * Every change of the offsets, the ISR or the leader must call `Partition.moved`. While a follower's partition rests, each request of
- * its session counts as a fetch of that partition.
+ * Every change of the offsets, the ISR or the leader must call `Partition.onOffsetsChanged`. While a follower's
+ * partition is idle, each request of its session counts as a fetch of that partition.
  */
 
 import { getOrInsert } from '../../base/get-or-insert.ts';
@@ -79,7 +79,7 @@ export function byRank(a: FetchPartition, b: FetchPartition): number {
 export class FetchPartitions {
   /** The wall-clock time of the last request. */
   lastFetchMs = 0;
-  /** Tells the fetch that waits about a partition that has woken. */
+  /** Notifies the delayed fetch when an idle partition wakes. */
   onWake: ((partition: FetchPartition) => void) | undefined;
   readonly #byTopic = new Map<string, Map<number, FetchPartition>>();
   readonly #awake = new Set<FetchPartition>();
@@ -98,7 +98,7 @@ export class FetchPartitions {
     for (const partition of this.all()) if (!partition.isRefused) yield partition;
   }
 
-  /** The partitions that a fetch has to look at, in the order in which they are served. */
+  /** The partitions that are not idle, in the order in which they are served. */
   awake(): FetchPartition[] {
     const awake = [...this.#awake];
     return awake.length > 1 ? awake.sort(byRank) : awake;
@@ -136,7 +136,7 @@ export class FetchPartitions {
     if (this.#awake.delete(partition)) partition.restAt(place);
   }
 
-  /** Called by a partition whose rest is over. */
+  /** Called by a partition when it wakes. */
   woke(partition: FetchPartition): void {
     this.#awake.add(partition);
     this.onWake?.(partition);

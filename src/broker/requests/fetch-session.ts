@@ -1,6 +1,6 @@
 /**
- * Incremental fetch sessions (KIP-227): a client lists its partitions only once. Later requests contain only changes,
- * and responses contain only partitions with news.
+ * Incremental fetch sessions (KIP-227): a client lists its partitions only once. Later requests and responses contain
+ * only the partitions that have changed.
  */
 
 import type { Clock } from '../../base/clock.ts';
@@ -18,7 +18,7 @@ const FINAL_EPOCH = -1;
 const EVICTION_MS = 120_000;
 const FIRST_VERSION_WITH_TOPIC_IDS = 13;
 
-/** The parts of a partition's answer that a session needs. */
+/** The fields of a partition's fetch result that a session needs. */
 export interface FetchPartitionAnswer {
   readonly request: FetchPartition;
   readonly errorCode: number;
@@ -30,8 +30,8 @@ export interface FetchPartitionAnswer {
 }
 
 /**
- * All that decides the answers of a fetch besides its partitions, such as who asks. When it differs from that of the last
- * request, all partitions wake. Undefined differs from everything.
+ * Everything besides its partitions that determines the results of a fetch, such as the sender. When it differs from
+ * that of the last request, all idle partitions wake. Undefined differs from everything.
  */
 type Viewpoint = readonly (string | number)[] | undefined;
 
@@ -40,7 +40,7 @@ export interface Fetcher {
   readonly apiVersion: number;
   readonly isFollower: boolean;
   readonly viewpoint: Viewpoint;
-  /** The place at which a partition can rest after an answer with nothing but offsets; undefined when it must stay awake. */
+  /** Where to register a partition as idle after a result with only offsets; undefined when it must stay active. */
   restingPlace(answer: FetchPartitionAnswer): RestingPlace | undefined;
 }
 
@@ -49,9 +49,9 @@ export interface FetchContext<A extends FetchPartitionAnswer = FetchPartitionAns
   /** Set when the session does not exist or has another epoch. The response then contains only this error. */
   readonly error: ErrorName | undefined;
   readonly partitions: FetchPartitions;
-  /** The partitions that do not rest, in the order in which they are served. */
+  /** The partitions that are not idle, in the order in which they are served. */
   readonly awake: readonly FetchPartition[];
-  /** Selects the answers to send, and the session id for the response. Called once. */
+  /** Selects the results to send, and the session id for the response. Called once. */
   respond(answers: readonly A[]): { error: ErrorName | undefined; sessionId: number; answers: readonly A[] };
 }
 
@@ -173,7 +173,7 @@ export class FetchSessionCache {
       this.#close(session.id);
       return sessionless(partitions);
     }
-    // This comes after all waking: only the partitions that still rest count as fetched again.
+    // Must come after all wake-ups: only the partitions that are still idle count as fetched again.
     partitions.lastFetchMs = this.#clock.nowMs();
     session.touch(partitions.lastFetchMs);
     session.epoch = nextEpoch(session.epoch);
@@ -219,7 +219,7 @@ export class FetchSessionCache {
     return id;
   }
 
-  // Waking takes the partitions away from the replicas at which they rest.
+  // Waking unregisters the idle partitions from their replicas.
   #close(sessionId: number): boolean {
     this.#sessions.get(sessionId)?.partitions.wakeAll();
     return this.#sessions.delete(sessionId);
@@ -297,10 +297,13 @@ function hasNews(answer: FetchPartitionAnswer): boolean {
   );
 }
 
-/** Remembers the offsets of an answer, and lets its partition rest if that was all. No fetcher: the session has ended. */
+/**
+ * Records the offsets of a result, and marks its partition idle if it had nothing else. `fetcher` is undefined when the
+ * session has ended.
+ */
 function noteSent(partitions: FetchPartitions, answer: FetchPartitionAnswer, fetcher: Fetcher | undefined): void {
   const { request } = answer;
-  // After an error or a diverging epoch, the next successful answer must be sent even if no offset has changed: the
+  // After an error or a diverging epoch, the next successful result must be sent even if no offset has changed: the
   // follower has not used the offsets of this one.
   request.sentHighWatermark = answer.errorCode !== 0 || answer.hasDivergingEpoch ? -1 : answer.highWatermark;
   request.sentLogStartOffset = answer.logStartOffset;

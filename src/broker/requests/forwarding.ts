@@ -13,7 +13,7 @@ import { throttleForwarded } from './throttling.ts';
 
 const SIZE_BYTES = 4;
 
-/** Sends a response, or does what replaces it. */
+/** Sends a response, sends none, or disconnects. */
 type Answer = (sink: ResponseSink) => void;
 
 /**
@@ -44,7 +44,7 @@ function withSize(responseData: Buffer): Buffer[] {
   return [size, responseData];
 }
 
-/** Passes on the answer of a handler. The error NOT_CONTROLLER becomes the reply, so that the request is retried. */
+/** Captures the response of a handler. The error NOT_CONTROLLER becomes the reply, so that the request is retried. */
 function sinkFor(reply: Callback<Answer>): ResponseSink {
   return {
     send: (chunks) => reply((sink) => sink.send(chunks)),

@@ -31,13 +31,16 @@ import type { BrokerServices } from './services.ts';
 import { throttle, throttleUnanswered } from './throttling.ts';
 
 /**
- * Answers a request, now or later. Only the first call counts. Responses on one connection are always sent in the order
- * of its requests.
+ * Responds to a request, now or later. Only the first call counts. Responses on one connection are always sent in the
+ * order of its requests.
  */
 export interface Reply<P extends Fields> {
   /** Sends a response. For a KafkaError, the response comes from the handler's errorResponse. */
   (response: InputFields<P> | KafkaError): void;
-  /** Answers with any thrown value. A value that is not a KafkaError is logged and becomes UNKNOWN_SERVER_ERROR. */
+  /**
+   * Responds with the error for any thrown value. A value that is not a KafkaError is logged and becomes
+   * UNKNOWN_SERVER_ERROR.
+   */
   fail(error: unknown): void;
   /** Sends nothing (Produce with acks=0). */
   nothing(): void;

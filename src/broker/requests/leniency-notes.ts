@@ -3,9 +3,12 @@ import { type ClientProblems, quoted } from '../listeners/client-problems.ts';
 import type { ReplicaManager } from '../partitions/replica-manager.ts';
 import type { RequestContext } from './request-context.ts';
 
-/** The newest Metadata version of kafkajs. Clients with older versions (aiokafka, kafka-python) ask again for an unknown topic. */
+/**
+ * The newest Metadata version of kafkajs. Clients with older versions (aiokafka, kafka-python) retry for an unknown
+ * topic.
+ */
 const KAFKAJS_METADATA_VERSION = 6;
-/** The default client ids of libraries that ask again, and that may not tell their name. */
+/** The default client ids of libraries that retry, and that may not report their software name. */
 const RETRYING_CLIENT_ID = /^(?:sarama|aiokafka|kafka-python)/;
 const MAX_UNDECIDED = 100;
 
@@ -17,12 +20,14 @@ export interface LeniencyNotesOptions extends FromNode<'image'> {
 }
 
 /**
- * Notes for the doctor the clients that would have failed on Apache Kafka. Most clients repeat a request after Kafka's first error;
- * they are not noted.
+ * Records for the doctor the clients that rely on a leniency, i.e. that would have failed on Apache Kafka. Most clients
+ * retry after Kafka's first error, and are not recorded.
  */
 export class LeniencyNotes {
   readonly #options: LeniencyNotesOptions;
-  /** The kafkajs clients that have just created a topic, by topic. A producer of kafkajs asks again, but a consumer throws. */
+  /**
+   * The kafkajs clients that have just created a topic, by topic. A kafkajs producer retries, but a consumer throws.
+   */
   readonly #undecided = new Map<string, Client>();
 
   constructor(options: LeniencyNotesOptions) {
@@ -31,7 +36,7 @@ export class LeniencyNotes {
 
   /** Called when the response to Metadata has topics that the request has created. */
   createdTopics({ connection, clientId, apiVersion }: RequestContext, topics: readonly string[]): void {
-    // The libraries that tell their name ask again: Java's, librdkafka, franz-go, ottla's own.
+    // The libraries that report their software name all retry: Java's, librdkafka, franz-go, ottla's own.
     const isRetrying = connection.clientSoftwareName !== 'unknown' || RETRYING_CLIENT_ID.test(clientId);
     if (isRetrying || apiVersion < KAFKAJS_METADATA_VERSION) return;
     for (const topic of topics) {
@@ -46,7 +51,7 @@ export class LeniencyNotes {
     for (const { name } of topics) this.#decide(name ?? '');
   }
 
-  /** Called before the notes are read. */
+  /** Called before the client problems are read. */
   decideAll(): void {
     for (const topic of this.#undecided.keys()) this.#decide(topic);
   }

@@ -1,6 +1,7 @@
 /**
- * librdkafka joins a classic group only with the topics that exist, and looks for the others every five minutes. Its Metadata request
- * before the join is the only sign that it subscribes to more. `inspect/account` finds the member that has sent it.
+ * librdkafka joins a classic group only with the topics that exist, and checks for the others every five minutes. Its
+ * Metadata request before the join is the only evidence that it subscribes to more. Consumption diagnostics match that
+ * request to a member.
  */
 import type { Clock } from '../../base/clock.ts';
 import { ErrorCode } from '../../protocol/error-codes.ts';
@@ -23,7 +24,7 @@ export class MissedSubscriptions {
   /** The oldest first. */
   all: readonly MissedSubscription[] = [];
 
-  /** Notes the response to a request that does not let the broker create topics. */
+  /** Records the response to a Metadata request that has auto-creation disabled. */
   note(
     { id, clientSoftwareName }: ConnectionInfo,
     clientId: string,

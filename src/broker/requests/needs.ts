@@ -1,10 +1,9 @@
 /**
- * The permissions that a request needs. Each handler lists them in its field `needs`:
+ * A permission that a request needs. Each handler lists them: `permissions: [onGroup('READ'), checkedByHandler('READ',
+ * 'TOPIC')]`.
  *
- *     needs: [onGroup('READ'), checked('READ', 'TOPIC')],
- *
- * A request without a permission of the first kind is rejected before the handler runs. The handler checks those of the second
- * kind itself, with {@link Access}, because it rejects or leaves out single topics or groups.
+ * A request without a permission of the first kind is rejected before the handler runs. The handler checks those of the
+ * second kind itself, with {@link Access}, because it rejects or omits individual topics or groups.
  */
 
 import { KafkaError } from '../../base/kafka-error.ts';
@@ -31,7 +30,6 @@ export function onTransactionalId(operation: Operation): Need<{ readonly transac
   return { operation, resourceType: 'TRANSACTIONAL_ID', nameIn: ({ transactionalId }) => transactionalId };
 }
 
-/** A permission that the handler checks. */
 export function checked(operation: Operation, resourceType: ResourceType): Need<unknown> {
   return { operation, resourceType };
 }
@@ -47,15 +45,15 @@ export function declaredOperations(needs: readonly Need<never>[]): DeclaredOpera
   return declared;
 }
 
-/** Hears of a permission that a client asked for and does not have. */
+/** Called when a request is denied a permission. */
 export type DenialListener = (operation: Operation, resourceType: ResourceType, name: string) => void;
 
 /** The value of `authorizedOperations` when the request did not ask for it. */
 export const OPERATIONS_NOT_ASKED = -0x8000_0000;
 
 /**
- * The permissions of the sender of one request. Asking for a permission that the handler has not listed is a mistake in the
- * code and throws RangeError, also on a node without an authorizer. The name of the cluster can be left out.
+ * The permissions of the sender of one request. Checking a permission that the handler has not declared is a bug and
+ * throws RangeError, also on a node without an authorizer. The name of the cluster can be omitted.
  */
 export class Access {
   readonly #permissions: Permissions;
@@ -68,7 +66,7 @@ export class Access {
     this.#onDenied = onDenied;
   }
 
-  /** Checks a permission that the client has asked for; a denial is logged. */
+  /** Checks a permission, and logs a denial. */
   may(operation: Operation, resourceType: ResourceType, name = CLUSTER_NAME): boolean {
     if (this.has(operation, resourceType, name)) return true;
     this.#onDenied?.(operation, resourceType, name);
@@ -90,7 +88,7 @@ export class Access {
     return this.#bit(operation, resourceType) !== 0 && this.#permissions.allowsAny(operation, resourceType);
   }
 
-  /** Throws the KafkaError of {@link denial} when the permission is missing. */
+  /** Throws an {@link authorizationError} when the permission is missing. */
   require(operation: Operation, resourceType: ResourceType, name = CLUSTER_NAME): void {
     if (!this.may(operation, resourceType, name)) throw denial(operation, resourceType);
   }

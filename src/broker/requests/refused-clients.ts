@@ -19,7 +19,7 @@ const LIBRARIES: readonly { readonly pattern: RegExp; readonly works: string }[]
   { pattern: /^kafkajs/, works: 'KafkaJS from 1.15 on' },
 ];
 
-/** Notes a client that is too old for Kafka 4. Returns the sentence for the log, also for a version that is too new. */
+/** Records a client that is too old for Kafka 4. Returns the log message, also for a version that is too new. */
 export function unsupportedText(
   problems: ClientProblems,
   { name, versions }: RegisteredHandler,
@@ -39,7 +39,7 @@ export function unsupportedText(
   return problems.note('old-client', connection, clientId, describe).sentence;
 }
 
-/** Notes a missing permission for the doctor and in the log. */
+/** Logs an authorization failure and records it for the doctor. */
 export function reportDenial(
   { listeners: { problems }, monitoring }: BrokerServices,
   requestName: string,

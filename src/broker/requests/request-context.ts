@@ -36,9 +36,9 @@ export interface RequestContext {
   readonly link: PeerLink;
   /** The decoded request, for the count of rejected requests. */
   body?: object | undefined;
-  /** The permissions that the request lacks, in words, by the name of their resource. */
+  /** Descriptions of the permissions that the request lacks, by resource name. */
   denials?: Map<string, string>;
-  /** The error codes with which faults answer the request. */
+  /** The error codes that faults inject into the response. */
   injectedCodes?: readonly number[];
   /** The error that a fault gives to a partition of a fetch or an acknowledgement. Only set when a fault has hit the request. */
   faultOf?: (topic: string, partition: number) => number | undefined;

@@ -32,7 +32,7 @@ export interface AdvertisedApi {
   readonly maxVersion: number;
 }
 
-/** The parts of a broker that request handlers may use: first those that many need, then one group for each feature. */
+/** The broker components that request handlers may use: first those that many need, then one group for each feature. */
 export interface BrokerServices extends FromNode<'nodeId' | 'clusterId' | 'clock' | 'logger' | 'config' | 'image'> {
   /** The brokers' addresses from the view of a client. */
   readonly cluster: ClusterView;
@@ -55,9 +55,9 @@ export interface BrokerServices extends FromNode<'nodeId' | 'clusterId' | 'clock
     readonly coordinatorPartitions: CoordinatorPartitions;
   };
   readonly security: FromNode<'addressOfHost'> & {
-    /** Undefined when everybody may do everything. Handlers ask `context.access` instead. */
+    /** Undefined when authorization is disabled. Handlers use `context.access` instead. */
     readonly authorizer: Authorizer | undefined;
-    /** Handlers ask `context.meter` instead. */
+    /** Handlers use `context.meter` instead. */
     readonly quotas: ClientQuotas;
     /** Throws KafkaError when a TLS listener could not work with these configs. `names` are the altered ones. */
     checkKeyStores(changed: BrokerConfig, names: readonly string[]): void;

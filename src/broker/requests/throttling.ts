@@ -1,9 +1,9 @@
 /**
- * Applies quotas to requests (KIP-219): the response leaves at once and names a pause, and the connection is muted for that
- * time. Requests have a `meter` only while a user or a client id has a quota.
+ * Applies quotas to requests (KIP-219): the response is sent at once with a throttle time, and the connection is muted
+ * for that time. Requests have a `meter` only while a user or a client id has a quota.
  *
- * For a forwarded request, the client's broker mutes the connection. Authentication never counts against a quota, because all clients
- * are ANONYMOUS before it.
+ * For a forwarded request, the client's broker mutes the connection. Authentication never counts against a quota,
+ * because all clients are ANONYMOUS before it.
  */
 
 import { KafkaError } from '../../base/kafka-error.ts';
@@ -28,7 +28,8 @@ export function meterOf({ security, clock }: BrokerServices, context: RequestCon
   if (!quotas.limitsRequests) return undefined;
   const { principal, listener, header, connection } = context;
   const { login } = connection;
-  // All clients are anonymous before their login. One of them must not slow down the logins of the others.
+  // All clients are ANONYMOUS until they authenticate, so one could otherwise throttle the authentication of all
+  // others.
   const isLoggingIn = login !== undefined && (login.state !== 'complete' || header.apiKey === SASL_HANDSHAKE);
   if (principal === THIS_NODE || isLoggingIn) return undefined;
   const meter = new RequestMeter(quotas, clock, principal.name, context.clientId, context.receivedAtMs);
@@ -57,8 +58,8 @@ export function throttleUnanswered(services: BrokerServices, context: RequestCon
 }
 
 /**
- * Applies quotas to a response that another node's controller has encoded. The longer one of its pause and ours counts.
- * Returns undefined when the response stays as it is.
+ * Applies quotas to a response that another node's controller has encoded. The longer of its throttle time and ours
+ * applies. Returns undefined when the response is unchanged.
  */
 export function throttleForwarded(
   services: BrokerServices,

@@ -1,4 +1,4 @@
-/** Reads the SASL configs of a node: the logins that its listeners accept, and its own logins at other nodes. */
+/** Reads the SASL configs of a node: the mechanisms that its listeners accept, and its credentials for other nodes. */
 
 import { configError } from '../../base/kafka-error.ts';
 import { readingSettings, withOrigins } from '../../base/setting-origins.ts';
@@ -32,9 +32,9 @@ export interface LoginContext extends FromNode<'origins' | 'node' | 'config' | '
 }
 
 export interface NodeLogins {
-  /** The rules of each SASL listener, by its name. */
+  /** The settings of each SASL listener, by name. */
   readonly ofListeners: ReadonlyMap<string, ListenerLogins>;
-  /** The settings of this node's login at other brokers; undefined when it needs none. */
+  /** The SASL client settings for connections to other brokers; undefined when those do not use SASL. */
   readonly atBrokers: Settings | undefined;
   readonly atControllers: Settings | undefined;
 }
@@ -44,7 +44,7 @@ const SIGNED_TOKEN_HANDLER = `${SECURITY}.oauthbearer.OAuthBearerValidatorCallba
 const SERVER_HANDLER = 'sasl.server.callback.handler.class';
 const SERVER_SECTION = 'KafkaServer';
 
-/** Kafka's own classes, whose work ottla does, by the configs that can name a class. */
+/** Kafka's built-in classes that ottla reimplements, by the config that can name them. */
 const KNOWN_CLASSES: Readonly<Record<string, RegExp>> = {
   [SERVER_HANDLER]: /\.(?:PlainServer|ScramServer|OAuthBearer(?:Unsecured)?Validator)CallbackHandler$/,
   'sasl.login.callback.handler.class': /\.OAuthBearer(?:Unsecured)?LoginCallbackHandler$/,
@@ -155,7 +155,7 @@ async function openMechanism(
   const { options } = modules.find(({ className }) => className === OAUTH_BEARER_MODULE) ?? {};
   if (options === undefined)
     throw configError(`${prefix}sasl.jaas.config must name ${OAUTH_BEARER_MODULE}`, `${prefix}sasl.jaas.config`);
-  // Kafka, too, ignores these settings, and lets everybody in without a word.
+  // Kafka also ignores these settings, and silently accepts unsigned tokens.
   if (
     configs.string('sasl.oauthbearer.jwks.endpoint.url') !== '' ||
     configs.string(SERVER_HANDLER) === SIGNED_TOKEN_HANDLER

@@ -10,13 +10,12 @@ import { powerlessNodeWarning } from './authorizer.ts';
 import { type LoginContext, type NodeLogins, openLogins } from './logins.ts';
 import type { NodeTls } from './tls.ts';
 
-/** The protection of a node's connections, in both directions. */
+/** The security settings of a node's inbound and outbound connections. */
 export interface NodeSecurity {
   /** Undefined when the node does not use TLS. */
   readonly tls: NodeTls | undefined;
-  /** The rules of each SASL listener, by its name. */
   readonly logins: NodeLogins['ofListeners'];
-  /** The TLS and the logins of this node's connections to brokers and to controllers. */
+  /** The TLS and SASL settings of this node's connections to brokers and to controllers. */
   readonly routes: NodeRoutes;
 }
 

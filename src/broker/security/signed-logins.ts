@@ -10,7 +10,7 @@ import { signedValidator } from '../../security/sasl/signed-tokens.ts';
 const JWKS_URL = 'sasl.oauthbearer.jwks.endpoint.url';
 const AUDIENCE = 'sasl.oauthbearer.expected.audience';
 const ISSUER = 'sasl.oauthbearer.expected.issuer';
-/** Logins wait for the provider, so its time is well below theirs. */
+/** Authentication waits for the provider, so this is well below the authentication timeout. */
 const TIMEOUT_MS = 10_000;
 /** Anybody can send a token with an unknown key. That makes one request to the provider in this time, at most. */
 const PAUSE_MS = 10_000;
@@ -39,7 +39,7 @@ export async function openSignedTokens(
   const request = { url, clock, signal, timeoutMs: TIMEOUT_MS };
   const backoffMs = Number(settings.string('sasl.oauthbearer.jwks.endpoint.retry.backoff.ms'));
   let maxBackoffMs = Number(settings.string('sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms'));
-  // Kafka sees the change of a file with the next login.
+  // Kafka picks up a changed file at the next authentication.
   const isFile = url.protocol === 'file:';
   const keySet = await KeySet.open({
     load: () => askProvider({ ...request, backoffMs, maxBackoffMs }),
@@ -50,7 +50,7 @@ export async function openSignedTokens(
   }).catch((error: Error) => {
     throw configError(`${JWKS_URL} cannot be read: ${error.message}`, JWKS_URL);
   });
-  // Only the start waits for a provider that is not up yet. Later, a login would wait with it.
+  // Only startup retries a provider that is not up yet. Later retries would block an authentication.
   maxBackoffMs = 0;
   return signedValidator(keySet, rules, clock);
 }

@@ -21,7 +21,7 @@ type NodeTlsOptions = FromNode<'origins' | 'node' | 'config' | 'clock' | 'logger
 
 /** The TLS of a node: the stores of each listener, for the connections that it accepts and those that it opens. */
 export class NodeTls {
-  /** The handshakes of this node's listeners, by their names. */
+  /** By listener name. */
   readonly acceptors = new Map<string, TlsAcceptor>();
   readonly #listeners = new Map<string, ListenerTls>();
   readonly #options: NodeTlsOptions;
@@ -65,7 +65,10 @@ export class NodeTls {
     }
   }
 
-  /** Ends the replay of old changes. Those are not compared with the stores of the start: they may be many steps later. */
+  /**
+   * Ends the metadata replay. Replayed changes are not validated against the startup stores, which may be many
+   * rotations apart.
+   */
   caughtUp(): void {
     this.#hasCaughtUp = true;
   }
@@ -209,7 +212,7 @@ class ListenerTls {
     this.#checkBrokersAgree(present, next, 0);
   }
 
-  /** Throws when a broker with the stores `checking` would reject one with the stores `shown`. */
+  /** Throws when a broker with the stores `verifier` would reject one with the stores `presenter`. */
   #checkBrokersAgree(shown: Stores, checking: Stores, nowMs = this.#options.clock.nowMs()): void {
     const { identity } = shown;
     if (this.#name !== this.#options.node.interBrokerListenerName || identity === undefined) return;

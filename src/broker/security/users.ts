@@ -1,8 +1,8 @@
 /**
- * Puts {@link UserChanges} into the metadata log. Every node of a cluster does so; the first one leaves nothing to the others.
+ * Writes {@link UserChanges} to the metadata log. Every node of a cluster does so; after the first, it is a no-op.
  *
- * A node opens its broker listeners when its own metadata has the changes. Its controller listener opens earlier, and rejects the
- * affected users until then.
+ * A node opens its broker listeners when its own metadata has the changes. Its controller listener opens earlier, and
+ * rejects the affected users until then.
  */
 import type { Callback } from '../../base/callback.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
@@ -42,7 +42,7 @@ const alterCredentials = controllerCall(
     results[0]?.errorCode === ErrorCode.NOT_CONTROLLER ? ErrorCode.NOT_CONTROLLER : ErrorCode.NONE,
 );
 
-// Only the owner of a token may end it, so the request travels in an envelope with that name.
+// Only the owner of a token may expire it, so the request is sent in an Envelope with that principal.
 const expireToken: ControllerCall<{ hmac: Buffer; owner: string }, object> = {
   local: (controller: ControllerApi, { hmac, owner }, reply) =>
     controller.expireToken(
@@ -121,7 +121,7 @@ export async function storeUserChanges(
         (name, mechanism) => known().scramCredential(name, mechanism)?.iterations,
         (request) => send(alterCredentials, request),
       );
-      // Another node may have ended a token just now. The next round sees what is left.
+      // Another node may have just expired a token. The next iteration handles the remaining ones.
       for (const { tokenId, owner } of tokens)
         await send(expireToken, { hmac: tokenHmac(secretKey, tokenId), owner }).catch(() => {});
       sendAtMs = clock.monotonicMs() + REPEAT_MS;

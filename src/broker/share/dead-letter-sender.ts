@@ -17,14 +17,14 @@ export interface DeadLetterOptions extends FromNode<'clock' | 'logger' | 'config
   readonly leaders: BrokerChannel;
 }
 
-/** All letters that were waiting when the last shipment ended. */
+/** All dead letters that were queued when the previous task ended. */
 interface Shipment {
   readonly topic: string;
   readonly letters: DeadLetters;
   readonly end: (problem?: Problem) => void;
 }
 
-/** The reason why dead letters were given up. */
+/** The reason why dead letters were dropped. */
 interface Problem {
   readonly text: string;
   /** True when the topic, its permission for dead letters or the group's config is missing. Any client can see that, too. */
@@ -38,8 +38,8 @@ const PRODUCE_TIMEOUT_MS = 30_000;
 const BACKOFFS_MS = [50, 250, 1000, 2000, 4000, 8000, 15_000];
 
 /**
- * Writes the dead letters of one share partition, one batch at a time. As in Kafka, letters that cannot be written are
- * given up, because their records would stop the group.
+ * Writes the dead letters of one share partition, one batch at a time. As in Kafka, those that cannot be written are
+ * dropped, because their records would block the group.
  */
 export class DeadLetterSender {
   readonly #options: DeadLetterOptions;
@@ -59,7 +59,7 @@ export class DeadLetterSender {
     this.#settings = settings;
   }
 
-  /** The reason why the last letters were given up; undefined when they were written. */
+  /** The reason why the last dead letters were dropped; undefined when they were written. */
   get lastProblem(): Problem | undefined {
     return this.#lastProblem;
   }
@@ -170,7 +170,7 @@ export class DeadLetterSender {
     });
   }
 
-  /** Stops without calling anybody back. The next leader writes the remaining letters. */
+  /** Stops without invoking any callbacks. The next leader writes the remaining dead letters. */
   close(): void {
     this.#isClosed = true;
     this.#timer?.cancel();

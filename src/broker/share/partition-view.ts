@@ -4,10 +4,10 @@ import type { ShareLeader } from './share-leader.ts';
 
 export type SharePartitionView = NonNullable<ReturnType<typeof viewOf>>;
 
-/** The first ranges hold up the others, so they matter most. */
+/** The first ranges block the others, so they matter most. */
 const MAX_RANGES = 50;
 
-/** A copy of a share partition's state for people; undefined while it loads. `nowMs` is monotonic. */
+/** A snapshot of a share partition's state, for display; undefined while it loads. `nowMs` is monotonic. */
 export function viewOf(leader: ShareLeader, settings: DeliverySettings, nowMs: number) {
   const { share, partition, endOffset } = leader;
   if (share === undefined) return undefined;

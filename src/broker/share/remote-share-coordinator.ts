@@ -75,7 +75,7 @@ function onlyError(done: Callback<undefined>): Callback<object> {
   return (result) => done(result instanceof KafkaError ? result : undefined);
 }
 
-/** Joins the calls of one API. A group has one request under way; its calls in that time share the next request. */
+/** Batches the calls of one API. A group has one request in flight; its calls in that time share the next request. */
 function batched<Q, R>(send: Send<Q, R>): (key: SharePartitionKey, fields: Q, done: Callback<R>) => void {
   const waiting = new Map<string, Call<Q, R>[]>();
   const sendNext = (groupId: string): void => {

@@ -23,8 +23,9 @@ interface DeliveryGroup extends LeaderOwner {
 }
 
 /**
- * The share sessions and share partitions of this broker. A group's partitions are loaded by its first fetch, and forgotten
- * after its last session. Offsets can be reset only in a group without members, so the next fetch sees the new state.
+ * The share sessions and share partitions of this broker. A group's partitions are loaded by its first fetch, and
+ * unloaded after its last session. Offsets can be reset only in a group without members, so the next fetch sees the new
+ * state.
  */
 export class ShareDelivery {
   readonly runs = new ShareRuns();
@@ -146,7 +147,7 @@ export class ShareDelivery {
     }
   }
 
-  /** Forgets all share partitions and sessions, and writes nothing. */
+  /** Closes all share partitions and sessions, and writes nothing. */
   clear(): void {
     for (const { leaders, sessions } of this.#groups.values()) {
       for (const leader of leaders.values()) leader.close();

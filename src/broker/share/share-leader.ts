@@ -57,7 +57,10 @@ const FENCING_ERRORS = [
 const MIN_READ_BYTES = 4096;
 const READ_GROWTH = 4;
 
-/** A share partition that this broker leads. It connects the rules with the log, the coordinator and the dead letters. */
+/**
+ * A share partition that this broker leads. It connects the SharePartition state machine to the log, the coordinator
+ * and the dead letter queue.
+ */
 export class ShareLeader {
   readonly partition: Partition;
   readonly deadLetters: DeadLetterSender;
@@ -244,7 +247,7 @@ export class ShareLeader {
         buffers.take,
         cutsLastBatch,
       );
-      // Only the client's limit may cut a batch that is sent, and not the guess.
+      // Only the client's limit may truncate a batch that is sent, not the estimate.
       if ((read.nextOffset >= neededEnd && !isCutAfterOneBatch(read)) || sizeBytes >= maxBytes) return read;
       for (const chunk of read.chunks) buffers.giveBack(chunk);
     }
@@ -258,7 +261,7 @@ export class ShareLeader {
     });
   }
 
-  /** Forgets the state. The next fetch loads it again. */
+  /** Unloads the state. The next fetch loads it again. */
   close(error = new KafkaError('NOT_LEADER_OR_FOLLOWER')): void {
     if (this.#error !== undefined) return;
     this.#error = error;

@@ -1,4 +1,6 @@
-/** A leader's account of the offsets that share groups have worked through. It outlasts their members. `inspect/account` reads it. */
+/**
+ * A leader's record of the offset ranges that share groups have consumed, for diagnostics. It outlives their members.
+ */
 import type { SharePartitionKey } from '../../share/persister.ts';
 
 const MAX_RUNS = 10_000;
@@ -13,26 +15,26 @@ interface ShareDrops {
   readonly timeMs: number;
 }
 
-/** The offsets of a partition that a share group has gone through without a reset. */
+/** The offsets of a partition that a share group has consumed without a reset. */
 export interface ShareRun extends SharePartitionKey {
   /** A reset raises it. */
   readonly stateEpoch: number;
   /** The start offsets of the group and of the log at the beginning. */
   readonly offset: number;
   readonly logStartOffset: number;
-  /** True when the group had no start offset before. */
+  /** True when the group had no start offset, so that `offset` came from share.auto.offset.reset. */
   readonly isChosen: boolean;
   /** The group's start offset when its last session ended; null while it has one. */
   endOffset: number | null;
-  /** The drops since the last reset, also those of earlier runs. A broker of an earlier release tells none. */
+  /** The drops since the last reset, including those of earlier ranges. Brokers of earlier releases omit it. */
   drops?: ShareDrops | undefined;
 }
 
 export class ShareRuns {
-  /** The run that was loaded last comes last. */
+  /** In load order. */
   readonly #runs = new Map<string, ShareRun>();
 
-  /** Called when a share partition is loaded. Returns the earlier run if the group goes on where that has ended. */
+  /** Called when a share partition is loaded. Extends the earlier range if the group continues where that ended. */
   begin(loaded: Omit<ShareRun, 'endOffset'>): ShareRun {
     const key = `${loaded.topicId} ${loaded.partition} ${loaded.groupId}`;
     const earlier = this.#runs.get(key);

@@ -42,7 +42,7 @@ export class ShareSession {
     return this.#epoch;
   }
 
-  /** The partitions; the one that has waited longest for its turn is first. */
+  /** The partitions, least recently served first. */
   get partitions(): Iterable<SessionPartition> {
     return this.#partitions.values();
   }

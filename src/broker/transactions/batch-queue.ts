@@ -47,7 +47,7 @@ export class BatchQueue<K, T extends { readonly topics: readonly TopicPartitions
     this.#send = send;
   }
 
-  /** Sends an item. Its partitions get NETWORK_EXCEPTION when the broker does not answer. */
+  /** Sends an item. Its partitions get NETWORK_EXCEPTION when the broker does not respond. */
   add(brokerId: number, key: K, item: T, done: (errors: PartitionErrors) => void): void {
     const isIdle = !this.#queues.has(brokerId);
     const queue = getOrInsert(this.#queues, brokerId, () => new Set()).add({ key, item, done });

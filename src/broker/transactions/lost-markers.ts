@@ -15,11 +15,11 @@ type Context = FromNode<'nodeId' | 'clock' | 'logger' | 'image'>;
 type Outcome = Transaction | 'unknown';
 
 /**
- * Ends the transactions that are open in a log at the start, although no coordinator will send their marker: the log or
- * `__transaction_state` has lost its unsynced end. The producer's next marker would otherwise decide them.
+ * Ends the transactions that are open in a log at startup, although no coordinator will send their marker: the log or
+ * `__transaction_state` has lost its unsynced tail. The producer's next marker would otherwise decide them.
  *
- * Only this broker's replicas of `__transaction_state` are read, so the result is known before a partition accepts a write. They may
- * lag, but a Complete record always proves that the markers were written.
+ * Only this broker's replicas of `__transaction_state` are read, so the result is known before a partition accepts a
+ * write. They may lag, but a Complete record always proves that the markers were written.
  */
 export class LostMarkers {
   readonly #context: Context;
@@ -65,7 +65,8 @@ export class LostMarkers {
     if (isWhole && first?.isComplete === true && isPrepared(first.record)) {
       if (isCertain(first, open, history, markerMs)) return first.record;
     }
-    // An unfinished candidate is the open transaction, unless the log has lost an end that may have had the marker of another.
+    // An unfinished candidate is the open transaction, unless the log has lost a tail that may have had the marker of
+    // another.
     const mayBeEarlier = first?.isComplete === true && this.#hasLostEnd(log);
     if (!mayBeEarlier && candidates.some(({ isComplete }) => !isComplete)) return undefined;
     return this.#hasAllState || history.latest.producerEpoch > open.producerEpoch ? 'unknown' : undefined;
@@ -130,7 +131,7 @@ export class LostMarkers {
   #endUndecided(partition: Partition, open: OngoingTransaction): void {
     const { log, registration } = partition;
     const isReplicated = registration.replicas.length > 1;
-    // Damage has its own doubtful range, which ends with a repair.
+    // Damage has its own in-doubt range, which a repair removes.
     const coveredOffset = isReplicated ? open.firstOffset : open.nextOffset;
     if (!log.damage.some(({ firstOffset }) => firstOffset >= coveredOffset)) log.markUndecided(open);
     if (this.#logManager.damage.save() && !isReplicated) this.#append(partition, open, false);

@@ -1,4 +1,4 @@
-/** Reads what the logs on this broker tell about past transactions. */
+/** Reconstructs past transactions from the logs on this broker. */
 import { attempt } from '../../base/errors.ts';
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import type { PartitionLog } from '../../log/partition-log.ts';

@@ -50,10 +50,10 @@ export interface WriteToVerify {
 }
 
 /**
- * Makes sure that the coordinator knows a partition before a transaction first writes to it (KIP-890). Otherwise no marker
- * would come, and the last stable offset would never move again.
+ * Makes sure that the coordinator knows a partition before a transaction first writes to it (KIP-890). Otherwise no
+ * marker would come, and the last stable offset would never move again.
  *
- * The transaction can end while the coordinator's answer is on its way. So the log gives out a guard before the question,
+ * The transaction can end while the coordinator's response is in flight. So the log issues a guard before the request,
  * a marker cancels the guard, and the append needs it.
  */
 export class TransactionVerifier {
@@ -153,10 +153,10 @@ function takeGuard({ producerId, producerEpoch, addsPartitions }: TransactionalR
   return write.guard !== undefined;
 }
 
-/** Translates the error of the coordinator into one that the writer understands. */
+/** Translates the error of the coordinator into one that the producer understands. */
 function writerErrorCode(errorCode: number, knowsAbortable: boolean): number {
   if (errorCode === ErrorCode.TRANSACTION_ABORTABLE && !knowsAbortable) return ErrorCode.INVALID_TXN_STATE;
-  // The coordinator has not heard of another partition of the request yet. The writer should try again.
+  // The coordinator does not know another partition of the request yet. The producer should retry.
   if (errorCode === ErrorCode.OPERATION_NOT_ATTEMPTED) return ErrorCode.COORDINATOR_NOT_AVAILABLE;
   return fencedAs(errorCode, false);
 }

@@ -16,7 +16,6 @@ const MARKER_DELAY_MS = 20;
 
 type SendMarkers = TransactionMarkers['send'];
 
-/** The parts of the node that transactions use. */
 export interface TransactionsParts {
   readonly coordinators: CoordinatorHost;
   readonly replicaManager: ReplicaManager;
@@ -26,7 +25,7 @@ export interface TransactionsParts {
   onTimeout(transactionalId: string, timeoutMs: number): void;
 }
 
-/** The transaction coordinator of this broker, with the markers that it sends to partitions and the verifications that they ask of it. */
+/** The transaction coordinator of this broker, with its marker writer and its partition verifier. */
 export class Transactions {
   readonly coordinator: TransactionCoordinator;
   readonly markers: TransactionMarkers;

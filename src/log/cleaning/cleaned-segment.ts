@@ -26,7 +26,7 @@ export function discardUnused(environment: LogEnvironment, cleaned: LogSegment):
   }
 }
 
-/** Writes batches to a cleaned segment in large pieces. */
+/** Writes batches to a cleaned segment in large chunks. */
 export class CleanedWriter {
   readonly #segment: LogSegment;
   readonly #indexIntervalBytes: number;

@@ -15,6 +15,7 @@ import type { AbortedTransactionEntry } from '../segments/transaction-index.ts';
 export class CleanedTransactions {
   /** The aborted transactions that were not passed yet, by producer id, the next one last. */
   readonly #aborted = new Map<number, AbortedTransactionEntry[]>();
+  /** The ranges in which damage hides whether a transaction was committed. */
   readonly #doubtfulRanges: readonly DoubtfulRange[];
   /** The producers that had a batch since their last marker. */
   readonly #withBatches = new Set<number>();

@@ -26,6 +26,7 @@ export interface CleanableLog {
   /** The end of the part that can be compacted. The rest may still change: the active segment and open transactions. */
   readonly firstUncleanableOffset: number;
   readonly lastRecords: ReadonlyMap<number, LastRecord>;
+  /** The ranges in which damage hides whether a transaction was committed. */
   readonly doubtfulRanges: readonly DoubtfulRange[];
   /** True while the segments still belong to the log, and no new damage has hidden the outcome of a transaction. */
   isValid(): boolean;

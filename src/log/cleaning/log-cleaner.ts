@@ -81,7 +81,7 @@ export class LogCleaner {
   /** The offset of a log in cleaner-offset-checkpoint; undefined when the log was never compacted. */
   readonly checkpointOf = (log: PartitionLog): number | undefined => this.#checkpoints.get(log.topicPartition);
 
-  /** Must be called when a log or its checkpoint has changed. The cleaner does not look at other logs before their time. */
+  /** Must be called when a log or its checkpoint has changed. Other logs are not checked until they are due. */
   changed(log: PartitionLog): void {
     this.#due.add(log);
   }
@@ -197,7 +197,10 @@ export class LogCleaner {
     }
   }
 
-  /** Returns the range to compact now. Without one, it notes the time at which the log may have one even if it does not change. */
+  /**
+   * Returns the range to compact now. Without one, it schedules a check for when the log may have one even if it does
+   * not change.
+   */
   #examine(log: PartitionLog): DirtyRange | undefined {
     this.#dirty.delete(log);
     if (log.isClosed) return undefined;

@@ -1,6 +1,6 @@
 /**
- * The limits of retention and compaction, exact to the record. Kafka decides about whole segments; these are its decisions for a
- * log whose segments end at the right places.
+ * The limits of retention and compaction, exact to the record. Kafka decides per segment; these would be its decisions
+ * if the segment boundaries were at the ideal offsets.
  */
 import * as batch from '../../records/record-batch.ts';
 import { RecordCursor } from '../../records/record-cursor.ts';

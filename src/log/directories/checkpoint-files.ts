@@ -63,7 +63,7 @@ export class OffsetCheckpoint {
   #lastLine = '';
   /** True when an offset may differ from that in the file. A missing line, and a missing file, mean offset 0. */
   #hasNews: boolean;
-  /** True when the file has the kept lines. */
+  /** True when the file matches the cached lines. */
   #isWritten = false;
 
   /** @param isSynced true makes each write wait for the disk; else a power failure may leave an older file */
@@ -74,7 +74,7 @@ export class OffsetCheckpoint {
     this.#hasNews = fileSystem.exists(path);
   }
 
-  /** @param isNews false for a change that is no reason for a write */
+  /** @param needsWrite false for a change that does not justify a write by itself */
   changed(block: LogBlock, isNews = true): void {
     this.#stale.add(block);
     this.#hasNews ||= isNews;

@@ -9,7 +9,7 @@ import type { ControllerChannel } from '../../peers/controller-channel.ts';
 /** The ISR that a leader requests for a partition (KIP-497, KIP-903). */
 export interface IsrUpdate {
   readonly leaderEpoch: number;
-  /** The newest partition epoch that the leader knows. The controller refuses a change with an older one. */
+  /** The newest partition epoch that the leader knows. The controller rejects a change with an older one. */
   readonly partitionEpoch: number;
   readonly leaderRecoveryState: number;
   readonly isr: readonly { readonly brokerId: number; readonly brokerEpoch: number }[];
@@ -42,7 +42,10 @@ type PartitionAnswer = NonNullable<
 >;
 
 const RETRY_MS = 50;
-/** A controller refuses a request with too many elements, or one that needs more than 10,000 records, each time that it comes. */
+/**
+ * A controller always rejects a request that has too many elements or needs more than 10,000 records, so retrying would
+ * not help.
+ */
 const MAX_PER_REQUEST = 2000;
 
 /**
@@ -59,7 +62,10 @@ export class AlterPartitionSender {
     this.#options = options;
   }
 
-  /** Requests a change; refuses it when the partition already has one. Calls `done` once, after this function has returned. */
+  /**
+   * Requests a change; rejects it when the partition already has one pending. Calls `done` once, after this function
+   * has returned.
+   */
   submit(topicId: Uuid, partition: number, update: IsrUpdate, done: (outcome: AlterPartitionOutcome) => void): void {
     const key = keyOf(topicId, partition);
     if (this.#items.has(key)) {
@@ -67,7 +73,7 @@ export class AlterPartitionSender {
       return;
     }
     this.#items.set(key, { topicId, partition, update, done });
-    // The request is sent in the next turn, so that the changes from one metadata record or one fetch share it.
+    // The request is sent in the next event loop iteration, to batch the changes from one metadata record or one fetch.
     if (!this.#isInFlight && this.#items.size === 1) this.#options.clock.schedule(0, () => this.#send());
   }
 

@@ -21,7 +21,7 @@ export interface DataLoss {
   readonly description: string;
 }
 
-/** An unclean election whose damage is unknown, because no replica that was in sync before has returned. */
+/** An unclean election whose loss is unknown, because no replica that was in sync before has returned. */
 interface UncleanElection {
   readonly kind: 'election';
   readonly leaderEpoch: number;
@@ -178,7 +178,6 @@ export class DataLossTracker {
     });
   }
 
-  /** Forgets the losses so far. */
   clear(): void {
     if (this.#elections.size + this.#truncations.length === 0) return;
     this.#elections.clear();

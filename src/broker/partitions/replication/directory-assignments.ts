@@ -34,7 +34,7 @@ export class DirectoryAssignments {
     this.#options = options;
   }
 
-  /** Schedules a report for the next turn, together with others. */
+  /** Schedules a report for the next event loop iteration, batched with others. */
   assign(topicId: Uuid, partition: number, directoryId: Uuid): void {
     const key = `${topicId}-${partition}`;
     if (this.#assignments.get(key)?.directoryId === directoryId) return;

@@ -20,9 +20,9 @@ export interface DirectoryMovesOptions extends FromNode<'nodeId' | 'clock' | 'lo
 interface Move {
   readonly partition: Partition;
   readonly path: string;
-  /** The copy; undefined until the move has its first turn. */
+  /** The future log; undefined until the move's first step. */
   future: FutureLog | undefined;
-  /** A move copies, syncs the copy in the background, and then tells the controller. */
+  /** A move copies, syncs the copy in the background, and then notifies the controller. */
   phase: 'copying' | 'syncing' | 'announced';
   /** The monotonic time of the next step; infinite while the disk works. */
   nextMs: number;
@@ -36,13 +36,13 @@ const MAX_UNSYNCED_BYTES = 16 * MAX_STEP_BYTES;
 const POLL_MS = 20;
 const STORAGE_BACKOFF_MS = 5000;
 const MAX_PREFERENCES = 10_000;
-/** Creating a future folder waits for the disk. With more moves than this, each creates its folder in its own turn. */
+/** Creating a future log directory blocks on the disk. Moves beyond this number create theirs in their first step. */
 const MAX_IMMEDIATE_STARTS = 16;
 
 /**
- * Moves replicas between the data dirs of this broker (KIP-113), one step in a turn, and keeps the controller informed about
- * their places (KIP-858). The controller learns the new place before the log uses it. Otherwise a broker that restarts
- * without the new data dir would create an empty log in the old one.
+ * Moves replicas between the data dirs of this broker (KIP-113), one step per event loop iteration, and reports their
+ * directories to the controller (KIP-858). The controller learns the new directory before the log uses it. Otherwise a
+ * broker that restarts without the new data dir would create an empty log in the old one.
  */
 export class DirectoryMoves {
   readonly #options: DirectoryMovesOptions;
@@ -65,7 +65,7 @@ export class DirectoryMoves {
     });
   }
 
-  /** Remembers the data dir for a replica that a reassignment will bring. */
+  /** Stores the preferred data dir for a replica that a reassignment will add. */
   prefer(topicPartition: string, path: string): void {
     this.#preferences.set(topicPartition, path);
     if (this.#preferences.size <= MAX_PREFERENCES) return;
@@ -132,7 +132,9 @@ export class DirectoryMoves {
     }
   }
 
-  /** Tells the controller a replica's data dir, unless the metadata has it. Returns true when there is nothing to tell. */
+  /**
+   * Reports a replica's data dir to the controller, unless the metadata has it. Returns true when no report is needed.
+   */
   report(partition: Partition): boolean {
     const { nodeId, logManager, image, assignments } = this.#options;
     if (!supportsDirectoryAssignment(image.metadataVersion)) return true;
@@ -160,7 +162,7 @@ export class DirectoryMoves {
     const nowMs = this.#options.clock.monotonicMs();
     const move = this.#quota.isExceeded ? undefined : [...this.#moves.values()].find(({ nextMs }) => nextMs <= nowMs);
     if (move !== undefined) {
-      // The moves take turns, because one may never catch up with its producers.
+      // Round-robin, because one move may never catch up with its producers.
       this.#moves.delete(move.partition);
       this.#moves.set(move.partition, move);
       try {

@@ -27,7 +27,7 @@ export interface LedPartition {
   moved(): void;
 }
 
-/** An ISR change that the controller has not answered yet. */
+/** An ISR change that awaits the controller's response. */
 interface PendingIsr {
   readonly update: IsrUpdate;
   /** All replicas that may be in the ISR after the change. Records are committed only when all of them have the records. */
@@ -49,10 +49,11 @@ const RETRY_MS = 50;
 
 /**
  * The leader's state of a partition: the progress of each follower, the ISR and the high watermark (Kafka's Partition
- * with KIP-497, KIP-903, KIP-966). Starts with {@link adopt} and ends with {@link end}.
+ * with KIP-497, KIP-903, KIP-966). Starts with {@link applyRegistration} and ends with {@link end}.
  *
- * The response to AlterPartition may arrive before its metadata record, which must not undo a later change. A follower that is about
- * to join the ISR already holds back the high watermark, or it would join without the records acknowledged in between.
+ * The response to AlterPartition may arrive before its metadata record, which must not undo a later change. A follower
+ * that is about to join the ISR already holds back the high watermark, or it would join without the records
+ * acknowledged in between.
  */
 export class Leadership {
   readonly #partition: LedPartition;
@@ -83,7 +84,7 @@ export class Leadership {
     return this.#pending?.maximalIsr ?? this.#isr;
   }
 
-  /** True while the controller has not answered a change of the ISR. */
+  /** True while an ISR change is in flight. */
   get isChangingIsr(): boolean {
     return this.#pending !== undefined;
   }
@@ -161,8 +162,8 @@ export class Leadership {
   }
 
   /**
-   * The place at which the fetch of a follower can rest; undefined when the same fetch would change something here if it came again, or
-   * would get records.
+   * Where to register a follower's fetch as idle, so that its session can skip the partition; undefined when repeating
+   * the fetch would change state here or return records.
    */
   restingPlace(
     replicaId: number,
@@ -336,7 +337,7 @@ export class Leadership {
   }
 
   /**
-   * The answer for a request that waits until the ISR has all records below `offset`: undefined = not yet; otherwise
+   * The result for a request that waits until the ISR has all records below `offset`: undefined = not yet; otherwise
    * NONE or an error.
    */
   acknowledgement(offset: number): 'NONE' | 'NOT_ENOUGH_REPLICAS_AFTER_APPEND' | undefined {

@@ -15,7 +15,7 @@ import { askReplicaEnds, type ReplicaEnd } from './replica-ends.ts';
 export interface LostReplicasOptions extends FromNode<'nodeId' | 'clock' | 'logger' | 'image'> {
   readonly logManager: LogManager;
   readonly assignments: Pick<DirectoryAssignments, 'assign'>;
-  /** The time limit of a question to another broker, and of the wait for a replica that is only in doubt. */
+  /** The timeout of a request to another broker, and of the verification of a loss that is only suspected. */
   readonly timeoutMs: number;
   brokerEpoch(): number;
   link(clientId: string, brokerId: number): Pick<NodeLink, 'send' | 'close'>;
@@ -28,30 +28,30 @@ export interface ReplicaLoss {
   /** The offset at which its log ended before; undefined when that is not known. */
   readonly formerEndOffset: number | undefined;
   /**
-   * `waiting`: nobody leads the partition. `copying`: it follows a leader. `restored`: it is in sync again. `gone`: no replica
-   * had the records, and the partition goes on without them.
+   * `waiting`: the partition has no leader. `copying`: it follows a leader. `restored`: it is in sync again. `gone`: no
+   * replica had the records, and the partition continues without them.
    */
   readonly state: 'waiting' | 'copying' | 'restored' | 'gone';
-  /** The brokers that must answer before a leader can be chosen. */
+  /** The brokers that must respond before a leader can be chosen. */
   readonly awaited: readonly number[];
 }
 
 interface Case {
   /** `doubtful`: it is empty after an unclean stop, and may always have been. After `lost` it may lead again. */
   phase: 'doubtful' | 'lost' | 'restored' | 'gone';
-  /** True when the loss is news, and not only a mark in the metadata that an earlier case has left. */
+  /** True for a newly detected loss; false for a LOST directory assignment left by an earlier recovery. */
   isReported: boolean;
   readonly formerEndOffset: number | undefined;
   /** True when the controller has had its chance to elect another replica. */
   hasStoodBack: boolean;
   /** True when the replica was outside the ISR since it was last elected. A leader adds it only when it has caught up. */
   wasOutsideIsr: boolean;
-  /** The monotonic time at which a doubt ends without the answers of all replicas. */
+  /** The monotonic time at which a suspected loss is dismissed even if some replicas have not responded. */
   doubtEndMs: number | undefined;
   awaited: readonly number[];
 }
 
-/** The answers of one broker. Its epoch proves that it has not started again since. */
+/** The log ends that one broker reported. Its epoch proves that it has not restarted since. */
 interface Answers {
   readonly brokerEpoch: number;
   readonly ends: ReadonlyMap<Partition, ReplicaEnd>;
@@ -61,18 +61,18 @@ const RETRY_MS = 200;
 const MAX_PER_REQUEST = 10_000;
 
 /**
- * Keeps replicas that have lost records from leading, because their followers would give up those records, too.
+ * Keeps replicas that have lost records from leading, because their followers would truncate those records, too.
  *
- * Such a replica reports its data dir as lost (KIP-858), so the controller elects another one. When the controller knows no other
- * that has all records, this broker asks all replicas for their ends. It lets itself be elected without serving, adds the best
- * of them to the ISR, and stands back again. If its own log is the best, it leads.
+ * Such a replica reports its data dir as lost (KIP-858), so the controller elects another one. When the controller
+ * knows no other that has all records, this broker queries the log ends of all replicas. It lets itself be elected
+ * without serving, adds the best of them to the ISR, and resigns again. If its own log is the best, it leads.
  */
 export class LostReplicas {
-  /** Called when a replica that was held back may lead. */
+  /** Called when a blocked replica may lead again. */
   onReleased: (partition: Partition) => void = () => {};
   readonly #options: LostReplicasOptions;
   readonly #cases = new Map<Partition, Case>();
-  /** The cases that are over, for the doctor. */
+  /** Kept for the doctor. */
   readonly #closed = new Map<Partition, Case>();
   readonly #links = new Map<number, Pick<NodeLink, 'send' | 'close'>>();
   #timer: Timer | undefined;
@@ -84,9 +84,9 @@ export class LostReplicas {
   }
 
   /**
-   * Looks for a loss in a replica that is new to this process.
-   * @param wasMissing true when it had no folder
-   * @param isFromBefore true when the metadata had the replica before this process began
+   * Checks a replica that is new to this process for lost records.
+   * @param wasMissing true when it had no directory
+   * @param existedAtStartup true when the metadata had the replica before this process started
    */
   examine(partition: Partition, wasMissing: boolean, isFromBefore: boolean): void {
     const { logManager, logger } = this.#options;
@@ -120,7 +120,7 @@ export class LostReplicas {
     return phase === 'lost' || phase === 'doubtful';
   }
 
-  /** True while this class decides which data dir the controller is told. */
+  /** True while this class decides which data dir is reported to the controller. */
   decidesDirectory(partition: Partition): boolean {
     return this.#cases.get(partition)?.phase === 'lost';
   }

@@ -28,8 +28,8 @@ const NO_SESSION = -1;
 const FIRST_VERSION_WITH_TOPIC_IDS = 13;
 
 /**
- * Asks a broker where its replicas of partitions end. It need not lead them, and may be one of Apache Kafka. Partitions without
- * an answer are left out of the result.
+ * Queries the log ends of a broker's replicas. It need not lead them, and may be an Apache Kafka broker. Partitions
+ * that fail are omitted from the result.
  */
 export function askReplicaEnds(
   link: Pick<NodeLink, 'send'>,
@@ -58,8 +58,8 @@ export function askReplicaEnds(
   });
 }
 
-// No request asks a follower for its newest epoch. But a fetch beyond the end of a log is told where an epoch ends (KIP-595),
-// and is out of range when that epoch is newer than the log. So each fetch halves the possible epochs.
+// No API returns a follower's latest epoch. But a fetch beyond the log end returns where an epoch ends (KIP-595), and
+// is out of range when that epoch is newer than the log. That allows a binary search.
 function searchEpochs(
   link: Pick<NodeLink, 'send'>,
   searches: readonly EpochSearch[],

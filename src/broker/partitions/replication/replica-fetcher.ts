@@ -64,7 +64,7 @@ export class ReplicaFetcher {
   readonly #options: ReplicaFetcherOptions;
   readonly #followed = new Map<Partition, Followed>();
   readonly #byTopicId = new Map<string, Map<number, Partition>>();
-  /** The partitions whose entry in the session may have to change. A request passes over all others. */
+  /** The partitions whose entry in the session may have to change. A request skips all others. */
   readonly #unsettled = new Set<Partition>();
   readonly #session = new FetchSession<Partition>();
   #isInFlight = false;
@@ -136,7 +136,7 @@ export class ReplicaFetcher {
       return;
     }
     this.#isInFlight = true;
-    // The leader must answer early enough for the next partition that is left out of this request.
+    // The leader must respond before the next partition that is omitted from this request is due.
     const untilNextMs = Math.max(0, nextMs - this.#options.clock.monotonicMs());
     link.send(
       fetchRequest,
@@ -189,7 +189,7 @@ export class ReplicaFetcher {
     return nextMs;
   }
 
-  // Delays all partitions, because the connection broke or the leader does not answer.
+  // Delays all partitions, because the connection broke or the leader is unresponsive.
   #failed(error: KafkaError): void {
     const { logger, leaderId, settings } = this.#options;
     logger.warn(`fetching from broker ${leaderId} failed: ${error.message}`);

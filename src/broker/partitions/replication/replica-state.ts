@@ -1,8 +1,8 @@
 import type { RestingFetch, RestingPlace } from '../resting-fetches.ts';
 
 /**
- * The state of one follower on the leader. It comes from the follower's fetches. While the follower's fetch rests at the log
- * end, each request of its session counts as a fetch from there.
+ * The state of one follower on the leader. It comes from the follower's fetches. While the partition is idle at the log
+ * end in the follower's fetch session, each request of that session counts as a fetch from there.
  */
 export class ReplicaState implements RestingPlace {
   readonly brokerId: number;
@@ -26,7 +26,6 @@ export class ReplicaState implements RestingPlace {
     return Math.max(this.#lastCaughtUpTimeMs, this.#resting?.lastFetchMs ?? 0);
   }
 
-  /** The follower's fetch, if it rests. */
   get resting(): RestingFetch | undefined {
     return this.#resting;
   }

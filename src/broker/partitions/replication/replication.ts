@@ -29,9 +29,10 @@ const LEADER_THROTTLED = 'leader.replication.throttled.replicas';
 const FOLLOWER_THROTTLED = 'follower.replication.throttled.replicas';
 
 /**
- * The parts of replication that all partitions share: fetchers, requests to the controller, repair and quotas.
+ * The replication components that all partitions share: fetchers, requests to the controller, repair and quotas.
  *
- * Unlike Kafka, a move of the log start ends a follower's waiting fetch, so DeleteRecords is answered at once.
+ * Unlike Kafka, a change of the log start offset completes a follower's delayed fetch, so DeleteRecords responds at
+ * once.
  */
 export class Replication {
   readonly fetchers: ReplicaFetchers;
@@ -124,7 +125,7 @@ export class Replication {
     });
   }
 
-  /** Notes the work that a change of a partition's offsets or leadership brings. */
+  /** Called when a partition's offsets or leadership change. Marks it for the next fetch or ISR check. */
   partitionChanged(partition: Partition): void {
     if (!partition.isLeader) this.fetchers.moved(partition);
     else if (partition.isr.length > 1) this.#mayLag.add(partition);

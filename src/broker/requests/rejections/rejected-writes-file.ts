@@ -29,7 +29,10 @@ export class RejectedWritesFile<Entry> {
     this.#entries = entries;
   }
 
-  /** Passes each saved entry to `restore`. An invalid file is dropped: it is not synced, so a power failure may cut it off. */
+  /**
+   * Passes each saved entry to `restore`. An invalid file is dropped: it is not synced, so a power failure may truncate
+   * it.
+   */
   load(restore: (entry: Entry) => void): void {
     const { fileSystem, logger } = this.#options;
     try {

@@ -20,7 +20,7 @@ export interface Rejection extends RejectionKind, Omit<Subject, 'partition'> {
   readonly instanceId: string | null;
   /** The error message of the response, or the broker's own reason. */
   readonly reason: string | null;
-  /** True when `reason` names a missing permission, which is also among the problems of clients. */
+  /** True when `reason` names a missing permission, which is also recorded as a client problem. */
   readonly isDenial: boolean;
 }
 
@@ -36,7 +36,7 @@ export interface RejectionSummary extends Rejection {
   /** The rejections in a row, without a success or a long pause between them. */
   readonly runCount: number;
   readonly runSinceMs: number;
-  /** The number of times that the rejection has come back soon after a success. */
+  /** The number of times that the rejection has recurred soon after a success. */
   readonly relapseCount: number;
   /** The number of producers that were rejected, one soon after the other. */
   readonly producerCount: number;
@@ -63,17 +63,19 @@ interface Watch {
   cleanCount: number;
 }
 
-/** The rejections with an tolerance, and those without one, each have this many entries. So expected errors cannot evict a finding. */
+/**
+ * The limit applies separately to tolerated rejections and to all others, so expected errors cannot evict a finding.
+ */
 const MAX_ENTRIES = 1000;
 const MAX_NAME_LENGTH = 255;
 const MAX_REASON_LENGTH = 400;
 /** A client retries after a failover within this time, unless it has backed off. */
 const RETRY_GAP_MS = 10_000;
-/** Old entries are looked for at most this often. */
+/** The minimum interval between sweeps for expired entries. */
 const SWEEP_MS = 1000;
 /** This many responses without errors after a rejection are all searched for a success. */
 const CLOSE_LOOKS = 32;
-/** Later, only one of this many is searched. It is a prime, so that a client which takes its topics in turns is seen with each. */
+/** Later, only one in this many is searched. It is a prime, so that each topic of a round-robin client gets sampled. */
 const LOOK_INTERVAL = 61;
 
 /** Counts every rejection of a broker in a fixed amount of memory. It has no timer. */
@@ -148,7 +150,7 @@ export class RejectionCounter {
       const { partition } = subject;
       if (partition !== null && seen.partitions.length > 0 && !seen.partitions.includes(partition)) continue;
       if (seen.host !== connection.remoteAddress) continue;
-      // Many programs have the default id of their library, so the success of one says nothing about another.
+      // Many applications use their library's default client id, so the success of one says nothing about another.
       const isSuccessor = !isConnected(entry) && (entry.tolerance !== null || connection.connectedMs >= seen.lastMs);
       if (entry.connection.deref() !== connection && !isSuccessor) continue;
       seen.hasEnded = true;
@@ -261,7 +263,7 @@ function keyOf(rejection: Rejection, host: string): string {
   return `${api} ${error} ${circumstance} ${host} ${clientId}\0${resourceKeyOf(rejection)}`;
 }
 
-/** Clients choose their names. The copy lets go of the long text, which a slice would keep in memory. */
+/** Clients choose their names. The result is a copy, because a slice would keep the long string in memory. */
 export function cut(text: string, maxLength = MAX_NAME_LENGTH): string {
   return text.length > maxLength ? Buffer.from(`${text.slice(0, maxLength - 1)}…`).toString() : text;
 }

@@ -69,7 +69,7 @@ export class RejectionTracker {
   readonly #logger: Logger;
   /** The most recently deleted topics, oldest first. Clients still use their ids. */
   readonly #deletedNames = new Map<Uuid, string>();
-  /** The names of those topics; true for one that was deleted before {@link forget}. */
+  /** The names of those topics; true for one that was deleted before {@link clear}. */
   readonly #deleted = new Map<string, boolean>();
   /** The most recent transactions that timed out, oldest first. */
   readonly #timedOut = new Map<string, { readonly timeMs: number; readonly timeoutMs: number }>();
@@ -102,14 +102,16 @@ export class RejectionTracker {
     dropOldest(this.#deleted);
   }
 
-  /** Its producer will be fenced, and that is no restart. */
+  /** Records the timeout, so that the fencing of its producer is not attributed to a restart. */
   transactionTimedOut(transactionalId: string, timeoutMs: number): void {
     this.#timedOut.delete(transactionalId);
     this.#timedOut.set(transactionalId, { timeMs: this.#clock.nowMs(), timeoutMs });
     dropOldest(this.#timedOut);
   }
 
-  /** Forgets all rejections. Clients that are connected now may still get errors for deleted state; those are expected. */
+  /**
+   * Clears all rejections. Clients that are connected now may still get errors for deleted state; those are expected.
+   */
   forget(): void {
     this.counter.clear();
     this.writes.clear();
@@ -325,6 +327,10 @@ function isOwn(clientId: string, { principal, listener }: ConnectionInfo): boole
   return principal === THIS_NODE || listener.type === 'controller' || classifyClient(clientId) === 'internal';
 }
 
+/**
+ * Classifies the context of an error: injected (`fault`), internal client (`own`), acks=0 (`unanswered`), bulk metadata
+ * request (`survey`), etc.
+ */
 function circumstanceOf(api: string, code: number, context: RequestContext, request: Struct): Circumstance | null {
   if (context.injectedCodes?.includes(code)) return 'fault';
   if (isOwn(context.clientId, context.connection) || isFromNode(api, context.apiVersion, request)) return 'own';

@@ -9,8 +9,8 @@ import type { BrokerServices } from '../services.ts';
 const SIZE_BYTES = 4;
 
 /**
- * The one place where the response to a request leaves the broker, and where its errors are counted. A sender that does not say what it
- * has encoded, such as a fault or another controller, has its bytes decoded again. So no sender can get an error past the counter.
+ * Every response passes through this sink, which counts its errors. Bytes that come without their unencoded response,
+ * e.g. from a fault or another controller, are decoded again. So no error bypasses the counter.
  */
 export class ResponseExit implements ResponseSink {
   readonly #services: BrokerServices;

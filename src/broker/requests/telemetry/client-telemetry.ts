@@ -47,7 +47,7 @@ interface ClientInstance extends ReportingClient {
 
 const JMX_REPORTER = 'org.apache.kafka.common.metrics.JmxReporter';
 const ACCEPTED_CODECS = (['zstd', 'lz4', 'gzip', 'snappy'] as const).map(codecId);
-/** A client is forgotten after three intervals without a request, but not before this time, as in Kafka. */
+/** A client expires after three intervals without a request, but not before this time, as in Kafka. */
 const MIN_LIFE_MS = 60_000;
 const MAX_CLIENTS = 16_384;
 const MAX_SERIES = 50_000;
@@ -85,13 +85,13 @@ export class ClientTelemetry {
     return this.#subscriptions;
   }
 
-  /** The clients that were heard recently. */
+  /** The clients that have not expired. */
   clients(): ReportingClient[] {
     const nowMs = this.#options.clock.monotonicMs();
     return [...this.#instances.values()].filter(({ expiresMs }) => expiresMs > nowMs);
   }
 
-  /** Answers GetTelemetrySubscriptions. Throws THROTTLING_QUOTA_EXCEEDED. */
+  /** Handles GetTelemetrySubscriptions. Throws THROTTLING_QUOTA_EXCEEDED. */
   subscribe(requestedId: Uuid, sender: TelemetrySender): GetTelemetrySubscriptionsResponseInput {
     const { clock, random, config } = this.#options;
     const nowMs = clock.monotonicMs();
@@ -151,7 +151,7 @@ export class ClientTelemetry {
     const source = this.#currentSubscriptions();
     let instance = this.#instances.get(id);
     const connectionId = sender.connection.id;
-    // Kafka forgets a client when its connection closes. Here its values stay for the next scrape.
+    // Kafka evicts a client when its connection closes. Here its values stay for the next scrape.
     if (instance?.source !== source || instance.connectionId !== connectionId || instance.expiresMs <= nowMs) {
       const attributes = attributesOf(id, sender);
       const subscription = subscriptionFor(id, attributes, source);

@@ -10,17 +10,17 @@ import { crc32c } from '../../../records/record-batch.ts';
 const DEFAULT_INTERVAL_MS = 300_000;
 const ALL_METRICS = '*';
 
-/** The facts about a client, by the names that `match` uses: `client_id`, `client_software_name`, … */
+/** The attributes of a client, by the names that `match` uses: `client_id`, `client_software_name`, … */
 export type ClientAttributes = ReadonlyMap<string, string>;
 
 export interface Subscription {
-  /** The beginnings of the names of metrics. */
+  /** Metric name prefixes. */
   readonly metrics: readonly string[];
   readonly intervalMs: number;
   matches(client: ClientAttributes): boolean;
 }
 
-/** The sum of all subscriptions that match a client. */
+/** The union of all subscriptions that match a client. */
 export interface ClientSubscription {
   readonly subscriptionId: number;
   readonly requestedMetrics: readonly string[];
