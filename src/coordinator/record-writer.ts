@@ -31,7 +31,7 @@ export interface RecordWriterOptions {
   readonly run: (operation: () => void) => void;
 }
 
-/** Writes decisions to the log of one partition, applies them and reports when they are committed. */
+/** Appends a coordinator's records to one partition, applies them and reports when they are committed. */
 export class RecordWriter {
   readonly #options: RecordWriterOptions;
   /** Writes that are not committed yet, in the order of their appends. */
@@ -45,8 +45,8 @@ export class RecordWriter {
   }
 
   /**
-   * Appends and applies a decision. Calls `done` once: when the records are committed, when the log refused them, when
-   * they were not committed in time (REQUEST_TIMED_OUT; they may still be committed later), or when this broker lost the
+   * Appends and applies records. Calls `done` once: when they are committed, when the log rejected them, when they were
+   * not committed in time (REQUEST_TIMED_OUT; they may still be committed later), or when this broker lost the
    * partition (NOT_COORDINATOR).
    */
   write(decision: CoordinatorWrite, done?: Done): void {

@@ -2,8 +2,8 @@ import type { Logger } from '../base/logger.ts';
 import type { Reply } from './types.ts';
 
 /**
- * Keeps responses back until the running operation ends. Sending a response can start the connection's next request
- * immediately, and that request must not see a half-changed state.
+ * Defers responses until the current operation ends. Sending a response can start the connection's next request
+ * immediately, and that request must not see partially updated state.
  */
 export class ReplyQueue {
   readonly #logger: Logger;
@@ -26,7 +26,7 @@ export class ReplyQueue {
     };
   }
 
-  /** Runs an operation in this turn, but after the responses of the running one, which need not wait for it. */
+  /** Runs an operation in this event loop iteration, but after the current operation's responses have been sent. */
   runAfterReplies(operation: () => void): void {
     this.#laterOperations.push(() => this.run(operation));
     if (this.#depth === 0) this.#flush();

@@ -15,7 +15,7 @@ export interface PartitionLoader {
   skipDamage(): void;
   /** Completes the loading after everything below the log end offset was replayed. The partition now serves requests. */
   finish(): void;
-  /** Reports that the log cannot be read. The partition answers NOT_COORDINATOR until the next election. */
+  /** Reports that the log cannot be read. Requests get NOT_COORDINATOR until the next election. */
   fail(error: unknown): void;
 }
 
@@ -98,7 +98,7 @@ export class CoordinatorRuntime<S extends CoordinatorState> {
     if (shard?.isActive === true) shard.state.endTransaction(producerId, isCommit);
   }
 
-  /** Answers all waiting requests. Later requests get COORDINATOR_NOT_AVAILABLE. */
+  /** Fails all pending requests. Later requests get COORDINATOR_NOT_AVAILABLE. */
   shutdown(): void {
     this.#isShutDown = true;
     for (const partition of [...this.#shards.keys()]) this.onResignation(partition);

@@ -21,13 +21,14 @@ export interface ShardServices {
   readonly partition: number;
   readonly timers: TimerStarter;
   /**
-   * Writes and applies a decision. Calls `done` when it is committed or failed. Without records, that is when all writes up
-   * to now are committed, because the response may contain their state.
+   * Writes and applies an operation's records. Calls `done` when they are committed or have failed. Without records, it
+   * waits for all earlier writes, because the response may reflect their state.
    */
   perform(decision: Decision, done?: Done): void;
   /**
-   * Writes records that need not be in the same batch, such as offsets and tombstones. They are split, because one batch
-   * with all of them may be too large for the log. Calls `done` when all are committed or refused, with the first error.
+   * Writes records that need not be in the same batch, such as offsets and tombstones. They are split, because one
+   * batch with all of them may be too large for the log. Calls `done` when all are committed or rejected, with the
+   * first error.
    */
   performInParts(records: readonly CoordinatorRecord[], done?: Done): void;
   /** Calls `done` when all writes up to now are committed, or with REQUEST_TIMED_OUT. */
@@ -40,7 +41,7 @@ export interface ShardOptions<S extends CoordinatorState> {
   readonly topic: string;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** The time limit for commits. The request then gets REQUEST_TIMED_OUT; its records may still be committed later. */
+  /** The commit timeout. The request then gets REQUEST_TIMED_OUT; its records may still be committed later. */
   readonly commitTimeoutMs: number;
   /** The current value of `message.max.bytes`; it can change. */
   readonly messageMaxBytes: () => number;
@@ -113,7 +114,7 @@ export class CoordinatorShard<S extends CoordinatorState> implements ShardServic
     }
   }
 
-  /** Splits records into parts that fit into a batch. Returns at least one part, which may be empty. */
+  /** Returns at least one list of records, which may be empty. */
   #splitIntoParts(records: readonly CoordinatorRecord[]): CoordinatorRecord[][] {
     const maxBytes = Math.min(MAX_BATCH_BYTES, this.#options.messageMaxBytes()) - BATCH_OVERHEAD_BYTES;
     let part: CoordinatorRecord[] = [];

@@ -39,7 +39,7 @@ export type AppendRecords = (
   transaction?: VerifiedProducer,
 ) => number;
 
-/** The records that an operation decided to write. */
+/** The records that an operation generated. */
 export interface CoordinatorWrite {
   readonly records: readonly CoordinatorRecord[];
   /** False when the operation has changed the state itself, as classic groups do. The records are then only written. */
@@ -66,6 +66,6 @@ export interface CoordinatorState {
   endTransaction(producerId: number, isCommit: boolean): void;
   /** Starts timers. Called after all records of the log are applied, before the first request. */
   loaded(): void;
-  /** Stops timers and answers waiting requests. Called when the partition moves away or the broker stops. */
+  /** Stops timers and fails pending requests. Called when the partition moves away or the broker stops. */
   unloaded(): void;
 }

@@ -1,4 +1,4 @@
-/** A rebalance and the end of a session, on request of a test. Both take the steps that a real cause takes. */
+/** Forces a rebalance or a session expiry for the test API. Both use the regular code paths. */
 import { KafkaError } from '../base/kafka-error.ts';
 import { safeLine } from '../base/text/escape.ts';
 import type { CoordinatorRecord, CoordinatorWrite, Done } from '../coordinator/types.ts';
@@ -40,7 +40,7 @@ export function membersOf(group: AnyGroup): Member[] {
   });
 }
 
-/** Starts a rebalance of a group that has members. A classic group that waits for its members goes on with that rebalance. */
+/** Starts a rebalance of a group that has members. A classic group in PreparingRebalance continues that rebalance. */
 export function forceRebalance(ctx: ShardContext, group: AnyGroup, done: Done): void {
   const isClassic = group instanceof ClassicGroup;
   ctx.perform(isClassic ? prepareRebalanceOrCompleteJoin(ctx, group, REASON) : decideNextEpoch(ctx, group), done);
@@ -66,7 +66,6 @@ function decideNextEpoch(ctx: ShardContext, group: Exclude<AnyGroup, ClassicGrou
   };
 }
 
-/** Ends the session of a member. */
 export function forceExpiry(ctx: ShardContext, group: AnyGroup, memberId: string, done: Done): void {
   if (!(group instanceof ClassicGroup)) {
     group.expire(ctx, memberId, REASON, done);

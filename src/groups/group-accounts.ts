@@ -1,16 +1,19 @@
-/** The coordinator's account of each group: who came and went, and why. It changes only with a request, and has no timer. */
+/**
+ * An in-memory history of each group, for diagnostics: member sessions and why they ended, rebalances, assignments and
+ * commits. It is updated by group events and requests, and has no timers.
+ */
 import type { Clock } from '../base/clock.ts';
 import type { AssignedPartitions, GroupEvent } from './group-events.ts';
 import { CommitHistory, type CommitSeries } from './offsets/commit-series.ts';
 import type { OffsetSlot } from './offsets/offset-store.ts';
 
-/** The limits of the account. The groups that were not heard of for the longest time are forgotten first. */
+/** Size limits. The least recently active groups are evicted first. */
 const MAX_GROUPS = 5000;
 const MAX_MEMBERS = 2000;
 const MAX_PAST = 24;
 const MAX_TOPICS = 1000;
 
-/** The connection on which a member talks to its coordinator. */
+/** A member's connection to its coordinator. */
 export interface MemberConnection {
   readonly clientId: string;
   readonly remoteAddress: string;
@@ -21,7 +24,7 @@ export interface MemberConnection {
 /** Brokers before release 0.6.0 do not report the time of an assignment. */
 type Assignment = AssignedPartitions & { readonly sinceMs?: number };
 
-/** The time of one member in its group. A member that leaves and joins again has another life. */
+/** One member's session, from joining to leaving the group. A member that joins again starts a new session. */
 export interface Life {
   readonly memberId: string;
   clientId: string;
@@ -33,15 +36,15 @@ export interface Life {
   heardMs: number;
   /** The time of its last JoinGroup; 0 = none. */
   rejoinedMs: number;
-  /** The sequence number of its join; see {@link GroupAccount.rebalanceSequences}. */
+  /** The sequence number of its join; see {@link GroupHistory.rebalanceSequences}. */
   joinedSequence?: number;
   /** The sequence number with which it last began to wait in a rebalance of a classic group. */
   awaitingSequence?: number;
-  /** The time at which it last got partitions, or at which this coordinator first heard of it. */
+  /** The time of its last assignment, or at which this coordinator first saw it. */
   assignedMs: number;
-  /** The last partitions that it had. A long list is cut. */
+  /** Its last non-empty assignment. A long list is truncated. */
   partitions: readonly Assignment[];
-  /** Those of its last earlier assignments, newest first. */
+  /** Its most recent earlier assignments, newest first. */
   formerPartitions: readonly Assignment[];
   /** The time at which its connection closed; null while it is open. */
   closedMs: number | null;
@@ -51,7 +54,7 @@ export interface Life {
 interface LifeEnd {
   readonly timeMs: number;
   readonly sequence?: number;
-  /** `replaced`: another process has taken the place of a static member. */
+  /** `replaced`: another process has joined with a static member's instance id. */
   readonly kind: 'left' | 'expired' | 'replaced';
   readonly text: string;
 }
@@ -66,7 +69,7 @@ interface DeletedTopic {
 
 export interface GroupAccount {
   readonly groupId: string;
-  /** The present members, and those that have ended last. */
+  /** The member sessions: the most recently ended ones, then the active ones. */
   readonly lives: readonly Life[];
   /** The starts of the last rebalances. */
   readonly rebalancesMs: readonly number[];
@@ -76,7 +79,7 @@ export interface GroupAccount {
   readonly topics: readonly string[];
   /** For each of them, the time of the first assignment. */
   readonly topicsSinceMs: readonly number[];
-  /** The last topics that were deleted under the group. Brokers before release 0.6.0 do not report them. */
+  /** The most recently deleted topics that the group used. Brokers before release 0.6.0 do not report them. */
   readonly deletedTopics?: readonly DeletedTopic[];
   /** The client that has last committed without being a member. */
   readonly committer: { readonly clientId: string; readonly host: string } | null;
@@ -107,7 +110,7 @@ class Account {
   /** The time at which a member first got partitions of each topic. */
   readonly topics = new Map<string, number>();
   readonly commits = new CommitHistory();
-  /** The number of its last move to the end of all accounts. */
+  /** The LRU clock value when this entry was last moved to the end of the map. */
   movedAt = 0;
   ended: Life[] = [];
   /** The sequence number of the last event. */
@@ -154,7 +157,7 @@ export class GroupAccounts {
     this.#clock = clock;
   }
 
-  /** Enters an event. `partitions` is the list of an assignment before it was cut. */
+  /** `partitions` is the event's assignment before truncation. */
   enter(event: GroupEvent, partitions: readonly AssignedPartitions[], replacedId: string | null): void {
     const { kind, memberId, timeMs, text } = event;
     if (kind === 'other') return;
@@ -185,7 +188,7 @@ export class GroupAccounts {
     }
   }
 
-  /** Notes a heartbeat. Only one that the group has accepted can make an unknown member known. */
+  /** Only a heartbeat that the group has accepted starts a session for an unknown member. */
   heard(groupId: string, memberId: string, connection: MemberConnection, isAccepted: boolean): Life | undefined {
     const nowMs = this.#clock.nowMs();
     let member = this.#accounts.get(groupId)?.present.get(memberId);
@@ -197,13 +200,16 @@ export class GroupAccounts {
     return member.life;
   }
 
-  /** Notes a JoinGroup, which may wait for the other members. */
+  /** Records a JoinGroup request, which may wait for the other members. */
   rejoins(groupId: string, memberId: string, connection: MemberConnection): void {
     const life = this.heard(groupId, memberId, connection, false);
     if (life !== undefined) life.rejoinedMs = life.heardMs;
   }
 
-  /** Notes that a member waits in a rebalance. If its JoinGroup has started that rebalance, this comes after the start. */
+  /**
+   * Records that a member waits in a rebalance. If its JoinGroup triggered the rebalance, this is sequenced after the
+   * start.
+   */
   awaitsRebalance(groupId: string, memberId: string): void {
     const account = this.#accountOf(groupId);
     const life = account.present.get(memberId)?.life;
@@ -214,7 +220,7 @@ export class GroupAccounts {
     this.#accountOf(groupId).committer = { clientId, host };
   }
 
-  /** Notes one offset of an accepted commit. */
+  /** Records one offset of an accepted commit. */
   committed(
     commit: Commit,
     topic: string,
@@ -228,7 +234,7 @@ export class GroupAccounts {
     const { present, commits } = this.#accountOf(groupId);
     const member =
       memberId !== '' ? present.get(memberId)?.life : isTransactional ? ownerOf(present, topic, partition) : undefined;
-    // A member that this coordinator has not heard of may have read at any time.
+    // A member unknown to this coordinator may have fetched at any time.
     const connectedMs = memberId === '' ? connection.connectedMs : 0;
     const committer = member ?? { memberId, clientId: connection.clientId, connectedMs, assignedMs: 0 };
     commits.add(topic, partition, committer, before?.latest?.offset ?? null, offset, nowMs, before?.peakOffset);
@@ -238,7 +244,7 @@ export class GroupAccounts {
     return this.#accounts.get(groupId)?.commits.of(topic, partition) ?? [];
   }
 
-  /** The present and the past members of all groups that have had partitions of some topics. */
+  /** The current and past members of all groups that were assigned partitions of these topics. */
   ownersOf(topics: ReadonlySet<string>): Owner[] {
     const owners: Owner[] = [];
     for (const [groupId, { ended, present }] of this.#accounts) {
@@ -270,7 +276,7 @@ export class GroupAccounts {
     };
   }
 
-  /** The members of all groups that have got partitions since some time. */
+  /** The members of all groups that received an assignment at or after `timeMs`. */
   *assignedSince(timeMs: number): Generator<Life> {
     for (const { present } of this.#accounts.values())
       for (const member of present.values()) if (member.life.assignedMs >= timeMs) yield lifeOf(member);
@@ -293,7 +299,7 @@ export class GroupAccounts {
     }
   }
 
-  /** Forgets all but the present members, so that one test is not blamed for another. */
+  /** Clears the history but keeps the active members, so that one test's events are not attributed to the next. */
   forgetPast(): void {
     for (const account of this.#accounts.values()) {
       account.ended = [];
@@ -304,7 +310,10 @@ export class GroupAccounts {
     }
   }
 
-  /** Moves an account to the end of the map before it gets old. A move at every commit would be too slow. */
+  /**
+   * Approximate LRU: an entry is moved to the end of the map only as it ages. Moving it at every commit would be too
+   * slow.
+   */
   #accountOf(groupId: string): Account {
     const accounts = this.#accounts;
     const known = accounts.get(groupId);

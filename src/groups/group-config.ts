@@ -1,6 +1,6 @@
 import type { StreamsTaskConfig } from './streams/task-settings.ts';
 
-/** A value of the broker, and the limits for a value that a group sets itself. */
+/** The broker default, and the bounds for a group-level override. */
 export interface BoundedSetting {
   readonly value: number;
   readonly min: number;
@@ -10,7 +10,7 @@ export interface BoundedSetting {
 /** The configurations that consumer, share and streams groups all have: `group.TYPE.session.timeout.ms` and so on. */
 export interface MembershipConfig {
   readonly sessionTimeoutMs: BoundedSetting;
-  /** The interval that the coordinator tells the members. */
+  /** The interval that the coordinator returns to members. */
   readonly heartbeatIntervalMs: BoundedSetting;
   /** The shortest time between two target assignments of a group. */
   readonly assignmentIntervalMs: BoundedSetting;
@@ -62,7 +62,7 @@ export interface GroupCoordinatorConfig {
   readonly hurriesShareAssignments: boolean;
   /** True when patterns are resolved again as soon as there is a new topic. Kafka waits for 10 s after the last search. */
   readonly hurriesPatterns: boolean;
-  /** group.share.initialize.retry.interval.ms: the time after which an unanswered initialisation is started again. */
+  /** group.share.initialize.retry.interval.ms: the time after which a pending state initialisation is retried. */
   readonly shareInitializeRetryIntervalMs: number;
   readonly consumer: MembershipConfig;
   readonly share: MembershipConfig;

@@ -89,9 +89,9 @@ export class GroupCoordinator {
   /** The newest events of the groups. */
   readonly events: GroupEvents;
   readonly recentCommits: RecentCommits;
-  /** The handlers call this before a request with which a member may join. It may throw KafkaError. Only the calls for tests set it. */
+  /** A test API hook, called before a request with which a member may join. It may throw KafkaError. */
   beforeJoin: ((join: Join) => void) | undefined;
-  /** The handlers call this before a heartbeat. Only the calls for tests set it. */
+  /** A test API hook, called before a heartbeat. */
   beforeHeartbeat: ((beat: MemberBeat) => void) | undefined;
   readonly #options: GroupCoordinatorOptions;
   #streams: StreamsRequests | undefined;
@@ -124,7 +124,7 @@ export class GroupCoordinator {
     return this.#share;
   }
 
-  /** Deletes the offsets that groups committed for deleted topics. Share groups forget these topics. */
+  /** Deletes the offsets that groups committed for deleted topics, and removes these topics from share groups. */
   onTopicsDeleted(topics: readonly { readonly id: Uuid; readonly name: string }[]): void {
     const shards = [...this.runtime.activeStates];
     for (const { name, id } of topics) this.events.accounts.topicDeleted(name, id, groupsWithOffsets(shards, name));

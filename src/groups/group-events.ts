@@ -5,7 +5,7 @@ import { GroupAccounts } from './group-accounts.ts';
 
 export type GroupEventKind = 'joined' | 'left' | 'expired' | 'rebalance' | 'assigned' | 'empty' | 'other';
 
-/** An event in the life of a group. */
+/** A membership or rebalance event of a group. */
 export interface GroupEvent {
   /** Grows by one with each event of this coordinator. */
   readonly number: number;
@@ -17,9 +17,9 @@ export interface GroupEvent {
   readonly clientId: string | null;
   /** The generation or epoch of the group; null when it does not matter. */
   readonly generation: number | null;
-  /** The rest of a sentence that begins with the member or the group. */
+  /** The log message without its subject (the member or the group). */
   readonly text: string;
-  /** The partitions of the member, for `assigned`. Long lists are cut. */
+  /** The partitions of the member, for `assigned`. Long lists are truncated. */
   readonly partitions: readonly AssignedPartitions[];
 }
 
@@ -33,25 +33,27 @@ interface Member {
   readonly clientId: string;
 }
 
-/** The parts of an event that not every event has. */
 type Details = Partial<Pick<GroupEvent, 'memberId' | 'clientId' | 'generation' | 'partitions'>> & {
-  /** The static member whose place a joining member takes. */
+  /** The static member that a joining member replaces. */
   readonly replacedId?: string | null;
 };
 
-/** The number of events to remember, for all groups together. */
+/** The number of events to retain, across all groups. */
 const MAX_EVENTS = 2000;
-/** Clients choose these texts and lists, so they are cut. */
+/** Clients control these strings and lists, so they are truncated. */
 const MAX_TEXT_LENGTH = 500;
 const MAX_TOPICS = 20;
 const MAX_PARTITIONS = 50;
 
-/** Logs the events of all groups of a coordinator, remembers the newest ones for the web UI, and enters them in the accounts. */
+/**
+ * Logs the events of a coordinator's groups, retains the newest ones for the web UI, and adds them to the group
+ * histories.
+ */
 export class GroupEvents {
   readonly accounts: GroupAccounts;
   readonly #clock: Clock;
   readonly #logger: Logger;
-  /** A ring: the event with number n is at n % MAX_EVENTS. */
+  /** A ring buffer: the event with number n is at n % MAX_EVENTS. */
   readonly #events: GroupEvent[] = [];
   #count = 0;
 
@@ -61,7 +63,7 @@ export class GroupEvents {
     this.accounts = new GroupAccounts(clock);
   }
 
-  /** Logs and remembers an event. The log line is a sentence: `group GROUP TEXT` or `member MEMBER of group GROUP TEXT`. */
+  /** Logs and records an event. The log line is `group GROUP TEXT` or `member MEMBER of group GROUP TEXT`. */
   add(groupId: string, kind: GroupEventKind, text: string, details: Details = {}): void {
     const { memberId = null } = details;
     this.#logger.info(
@@ -70,13 +72,13 @@ export class GroupEvents {
     this.#remember(groupId, kind, text, details);
   }
 
-  /** Logs and remembers that a member joins, perhaps in the place of a static member. */
+  /** Logs and records that a member joins, possibly replacing a static member. */
   joined(groupId: string, { memberId, clientId }: Member, replacedId: string | null, reason?: string): void {
     const text = replacedId === null ? 'joins' : `replaces ${replacedId}`;
     this.add(groupId, 'joined', reason === undefined ? text : `${text}; ${reason}`, { memberId, clientId, replacedId });
   }
 
-  /** Remembers the partitions that a member has now. They are not logged, because large groups have many of them. */
+  /** Records a member's new assignment. It is not logged, because large groups have many. */
   assigned(groupId: string, member: Member, generation: number, partitions: readonly AssignedPartitions[]): void {
     const count = partitions.reduce((sum, topic) => sum + topic.partitions.length, 0);
     const text = `has ${count === 0 ? 'no partitions' : counted(count, 'partition', String)}`;
@@ -84,7 +86,7 @@ export class GroupEvents {
     this.#remember(groupId, 'assigned', text, { memberId, clientId, generation, partitions });
   }
 
-  /** The remembered events of a group with a number above `after`, oldest first. */
+  /** The retained events of a group with a number above `after`, oldest first. */
   ofGroup(groupId: string, after = -1): GroupEvent[] {
     const found: GroupEvent[] = [];
     for (let number = Math.max(after + 1, this.#count - MAX_EVENTS); number < this.#count; number++) {

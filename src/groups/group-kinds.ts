@@ -1,4 +1,4 @@
-/** The kinds of groups that only their records change. Classic groups are not among them. */
+/** The group types whose state changes only by replaying records: all except classic groups. */
 
 import type { Reader } from '../protocol/reader.ts';
 import { ConsumerGroup } from './consumer/consumer-group.ts';
@@ -22,8 +22,8 @@ type Replay = (groups: Map<string, Group>, keyReader: Reader, value: Buffer | nu
 let replays: ReadonlyMap<number, Replay> | undefined;
 
 /**
- * Returns the function that applies records of a type. All these records have only version 0. The table is built for the first
- * record, so that a start does not load the kinds of groups.
+ * Returns the replay function for a record type. All these records have only version 0. The table is built lazily, so
+ * that startup does not load the group implementations.
  */
 export function replayOf(recordType: number): Replay | undefined {
   replays ??= new Map([

@@ -12,7 +12,7 @@ type GroupType = 'classic' | ModernGroupType;
 export interface Group {
   readonly groupId: string;
   readonly type: GroupType;
-  /** The purpose of the members: `consumer`, `connect`, …; null for a group that has only offsets. */
+  /** `consumer`, `connect`, …; null for a group that has only offsets. */
   readonly protocolType: string | null;
   /** The state, with the name that Kafka uses for this group type. */
   readonly state: string;
@@ -34,7 +34,7 @@ export interface Group {
   tombstones(): CoordinatorRecord[];
   /** Starts the sessions of the members, after the group was loaded. */
   start(ctx: ShardContext): void;
-  /** Ends the timers and answers waiting members, because the partition moved away. */
+  /** Cancels the timers and fails pending requests, because the partition moved away. */
   stop(ctx: ShardContext): void;
   cancelTimers(): void;
 }

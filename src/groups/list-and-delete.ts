@@ -31,7 +31,7 @@ function filterNameOf(state: string): string {
   return state === 'NotReady' ? 'not_ready' : state.toLowerCase();
 }
 
-/** Decides which groups are deleted, with an error code for each. A group with members is not deleted. */
+/** Generates the tombstones for groups, with an error code for each. A group with members is not deleted. */
 export function deleteGroups(
   ctx: ShardContext,
   groupIds: readonly string[],

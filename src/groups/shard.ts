@@ -28,8 +28,8 @@ interface GroupShardOptions extends GroupCoordinatorOptions {
 type OffsetRecord = Extract<DecodedRecord, { kind: 'offsetCommit' }>;
 
 /**
- * The groups and offsets of one partition of `__consumer_offsets`. Records change them, both new records and those of the log. Only
- * classic groups also change themselves.
+ * The groups and offsets of one partition of `__consumer_offsets`. The state changes by replaying records, both newly
+ * written and loaded ones. Only classic groups are also mutated directly.
  */
 export class GroupShard implements ShardContext, CoordinatorState {
   readonly partition: number;

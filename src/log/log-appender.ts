@@ -9,10 +9,10 @@ import type { ProducerOrigin } from './producers/producer-append.ts';
 const MAX_RELATIVE_OFFSET = 0x7fffffff;
 
 /**
- * Appends records to a log. It first checks everything, then writes, then changes the state in memory.
+ * Appends records to a log: validates, writes, then updates the in-memory state.
  *
- * An unknown producer may start at any sequence number. So when a full disk rejects its first batch, its other batches in flight are
- * rejected until the first one is retried.
+ * An unknown producer may start at any sequence number. So when its first batch fails on a full disk, its other
+ * in-flight batches are rejected until the first one is retried.
  */
 export class LogAppender {
   readonly #core: LogCore;

@@ -18,10 +18,13 @@ import type { LogSegment } from './segments/log-segment.ts';
 import { SegmentList } from './segments/segment-list.ts';
 import { validationRules } from './validation-rules.ts';
 
-/** The directory of a log: `found` at its opening, `new`, `deferred` until the first write, or `partial` after a disk error there. */
+/**
+ * A log's directory: `found` on disk, `new`, `deferred` until the first write, or `partial` after a disk error during
+ * creation.
+ */
 type DirectoryState = 'found' | 'new' | 'deferred' | 'partial';
 
-/** The shared state of the parts of one log (append, trim, read): its files, its offsets, and how disk errors are thrown. */
+/** The state that a log's components (append, truncate, read) share: its files, offsets and I/O error handling. */
 export class LogCore {
   readonly topic: string;
   readonly partition: number;
@@ -44,16 +47,14 @@ export class LogCore {
   logEndOffset: number;
   highWatermark: number;
   firstUnstableOffset: number | undefined;
-  /** True when the files differ from those that a clean stop left. */
+  /** True when the files have changed since the last clean shutdown. */
   isChanged: boolean;
   isClosed = false;
-  /** True when a scan has met a transaction. Its producer may have expired. */
+  /** True when a scan has encountered a transaction. Its producer may have expired. */
   hasSeenTransactions = false;
   readonly #wasKilled: boolean;
   #directory: DirectoryState;
-  /** Called when damage is found. */
   onDamage: (() => void) | undefined;
-  /** Called after the log start has moved up. */
   onStartMoved: (() => void) | undefined;
   /** Called before stored bytes change in the segment that has `offset`. */
   onRewrite: ((offset: number) => void) | undefined;
@@ -63,7 +64,6 @@ export class LogCore {
   readonly onRecordsReplaced: ((offset: number) => void) | undefined;
   /** Increases when segments are removed or repaired; a running compaction then stops. */
   generation = 0;
-  /** True when the next change must be reported. */
   isWatched = true;
   onChanged: (() => void) | undefined;
 
@@ -111,7 +111,7 @@ export class LogCore {
     this.firstUnstableOffset = loaded.producers.firstUnstableOffset;
     this.#wasKilled = !options.hadCleanShutdown;
     this.isChanged = directory === 'new' || !options.hadCleanShutdown;
-    // After a kill the names of new files may not be on the disk yet.
+    // After an unclean shutdown, the directory entries of new files may not be synced yet.
     if (this.#wasKilled && this.logEndOffset > loaded.recoveryPoint) this.flusher.filesChanged();
   }
 
@@ -203,7 +203,7 @@ export class LogCore {
     return this.#directory === 'found' || this.#directory === 'new';
   }
 
-  /** Makes a deferred directory and its files. Must be called before an empty log writes anything. */
+  /** Creates a deferred directory and its files. Must be called before an empty log writes anything. */
   makeFolder(): void {
     if (this.#hasFiles) return;
     const { fileSystem } = this.environment;
@@ -260,7 +260,7 @@ export class LogCore {
     this.guarded('flushing', () => this.flusher.flush(this.logEndOffset));
   }
 
-  /** Syncs the log, and writes the indexes and the producer snapshot, for a clean stop. */
+  /** Flushes the log, and writes the indexes and the producer snapshot, for a clean shutdown. */
   writeState(recoveryPoint: number): void {
     // The files of an unchanged log are already on the disk.
     if (!this.isChanged) return;

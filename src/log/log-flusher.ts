@@ -11,7 +11,7 @@ interface FlushedLog {
   reportChange(): void;
 }
 
-/** Syncs a log to the disk, and knows up to which offset it is synced (the recovery point). */
+/** Flushes a log to disk and tracks its recovery point. */
 export class LogFlusher {
   readonly #log: FlushedLog;
   readonly #environment: LogEnvironment;

@@ -21,7 +21,10 @@ export interface LogManagerOptions {
   /** Returns the configuration for a topic's logs. */
   readonly configOf: (topic: string) => LogConfig;
   readonly environment: LogEnvironment;
-  /** With this many logs in a data directory, a further one gets its directory with its first record; default: no limit. */
+  /**
+   * Once a data directory has this many logs, new ones create their directory lazily, on the first append; default: no
+   * limit.
+   */
   readonly maxEagerLogs?: number;
   readonly producerIdExpirationMs?: () => number;
   /** `producer.id.expiration.check.interval.ms`, default: the interval of retention. */
@@ -29,7 +32,9 @@ export interface LogManagerOptions {
   readonly verifyTransactions?: () => boolean;
   /** `log.retention.check.interval.ms`, default 5 min. */
   readonly retentionCheckIntervalMs?: number;
-  /** Gets a function that is to be called again and again while a disk is full. Retention then does not wait for its interval. */
+  /**
+   * Registers a callback that runs repeatedly while a disk is full, so that retention does not wait for its interval.
+   */
   readonly whileDiskIsFull?: (makeRoom: () => void) => void;
   /** `log.initial.task.delay.ms`, default 30 s. */
   readonly initialTaskDelayMs?: number;

@@ -23,8 +23,8 @@ import { syncForStop } from './upkeep/last-syncs.ts';
 import { LogUpkeep } from './upkeep/log-upkeep.ts';
 
 /**
- * All partition logs of a broker in all its data directories: opens, creates and deletes them, writes checkpoints, applies
- * retention and stops cleanly. The raft layer manages `__cluster_metadata-0` itself.
+ * Manages a broker's partition logs across its data directories: loading, creation, deletion, checkpoints, retention
+ * and clean shutdown. The raft layer manages `__cluster_metadata-0` itself.
  */
 export class LogManager {
   readonly #options: LogManagerOptions;
@@ -203,7 +203,7 @@ export class LogManager {
     getOrInsert(this.#logsByTopic, log.topic, () => new Set()).add(log);
     log.onChanged = () => this.#changed(log);
     log.watchChanges();
-    // A log that has never had a record has no work.
+    // A log that has never had a record needs no maintenance.
     if (log.logEndOffset > 0) this.#changed(log);
   }
 
@@ -229,7 +229,7 @@ export class LogManager {
   /** Called when a log that has lost records may lead again, or is no longer needed. */
   forgetLoss(name: string): void {
     if (!this.lost.forget(name)) return;
-    // The old offsets would show the same loss to the next start.
+    // With the old checkpoints, the next startup would detect the same loss again.
     for (const directory of this.#directories.online) this.#checkpointSoon(directory);
   }
 
@@ -255,7 +255,10 @@ export class LogManager {
     this.#checkpointSoon(home);
   }
 
-  /** The broker epoch of the last clean stop; -1 when the directories disagree, or one stopped uncleanly or is offline. */
+  /**
+   * The broker epoch of the last clean shutdown; -1 when the directories disagree, or one was shut down uncleanly or is
+   * offline.
+   */
   get previousBrokerEpoch(): number {
     if (this.hasOfflineDirectories) return -1;
     const epochs = new Set(this.#directories.online.map((directory) => directory.cleanShutdownEpoch));
@@ -354,7 +357,7 @@ export class LogManager {
     return (open.length > 0 ? open : usable).reduce((least, next) => (next.logs.size < least.logs.size ? next : least));
   }
 
-  /** Renames a log's directory for deletion and forgets the log; false when there is no such log. */
+  /** Renames a log's directory for deletion and unregisters the log; false when there is no such log. */
   delete(topic: string, partition: number): boolean {
     const log = this.get(topic, partition);
     if (log !== undefined) this.#retire(log, 'delete');
@@ -362,7 +365,10 @@ export class LogManager {
     return log !== undefined;
   }
 
-  /** Renames a log's directory to `…-stray` and forgets the log. Its files are kept, but never loaded. Returns the new path. */
+  /**
+   * Renames a log's directory to `…-stray` and unregisters the log. Its files are kept, but never loaded. Returns the
+   * new path.
+   */
   setAside(log: PartitionLog): string {
     return this.#retire(log, 'stray');
   }
@@ -424,7 +430,7 @@ export class LogManager {
     this.#upkeep.stop();
   }
 
-  /** Syncs the logs side by side, so that {@link close} need not sync them one by one. */
+  /** Flushes the logs concurrently, so that {@link close} need not flush them one by one. */
   async prepareClose(): Promise<void> {
     this.#stopTimers();
     const { fileSystem, logger } = this.#environment;
@@ -432,7 +438,7 @@ export class LogManager {
       await Promise.all(this.#directories.online.map((directory) => syncForStop(directory, logger)));
   }
 
-  /** Stops cleanly: closes all logs, writes checkpoints and `.kafka_cleanshutdown`, and releases the locks. */
+  /** Clean shutdown: closes all logs, writes checkpoints and `.kafka_cleanshutdown`, and releases the locks. */
   close(brokerEpoch: number): void {
     this.#stopTimers();
     this.#writeLosses();

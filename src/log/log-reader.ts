@@ -7,7 +7,6 @@ import * as batch from '../records/record-batch.ts';
 import type { AbortedTransaction, ReadResult } from './partition-log-types.ts';
 import type { LogSegment } from './segments/log-segment.ts';
 
-/** The limits of a read. */
 export interface ReadLimits {
   readonly fetchOffset: number;
   readonly maxBytes: number;
@@ -22,7 +21,7 @@ export interface ReadLimits {
   readonly allocate?: ((sizeBytes: number) => Buffer) | undefined;
 }
 
-/** The place where the next read of a sequential reader will start. */
+/** The file position at which a sequential reader's next read will start. */
 interface Place {
   readonly offset: number;
   readonly segment: LogSegment;
@@ -32,7 +31,7 @@ interface Place {
 const MAX_PLACES = 32;
 const NO_CHUNKS: readonly Buffer[] = [];
 
-/** A read has met known damage. */
+/** Thrown when a read hits a known damaged range. */
 export class DamagedRecordError extends KafkaError {
   /** The first damaged offset. It is above the requested one when that lies in a gap of compaction. */
   readonly offset: number;
@@ -47,11 +46,11 @@ export function emptyRead(fetchOffset: number): ReadResult {
   return { chunks: NO_CHUNKS, sizeBytes: 0, baseOffset: fetchOffset, nextOffset: fetchOffset };
 }
 
-/** Reads from the files, and remembers where sequential readers stopped. */
+/** Reads from segment files, and caches the positions at which sequential reads ended. */
 export class SegmentReader {
   #places: Place[] = [];
 
-  /** Forgets all places. Must be called when the files have changed. */
+  /** Clears the position cache. Must be called when the files have changed. */
   reset(): void {
     this.#places = [];
   }
@@ -71,7 +70,7 @@ export class SegmentReader {
     return emptyRead(limits.fetchOffset);
   }
 
-  /** Finds the batch that contains `offset`, in `segments[first]` or a later one. The place is remembered for the next read. */
+  /** Finds the batch that contains `offset`, in `segments[first]` or a later one, and caches its position. */
   find(segments: readonly LogSegment[], first: number, offset: number): Place | undefined {
     const known = this.#places.find((place) => place.offset === offset && place.position < place.segment.sizeBytes);
     if (known !== undefined) return known;
@@ -98,7 +97,7 @@ export class SegmentReader {
 
   #readAt(segment: LogSegment, position: number, limits: ReadLimits): ReadResult {
     let available = segment.sizeBytes - position;
-    // The header of a cut batch tells whether it may be sent.
+    // The header of a trailing partial batch is needed to check it against `endOffset`.
     const wantedBytes = limits.maxBytes + (limits.cutsLastBatch === true ? batch.BATCH_HEADER_SIZE : 0);
     const length = Math.min(Math.max(wantedBytes, batch.BATCH_HEADER_SIZE), available);
     let buffer = readBytes(segment, position, length, limits);

@@ -62,7 +62,8 @@ export class LogTrimmer {
     return hasMoved;
   }
 
-  // Kafka keeps such files for `file.delete.delay.ms`, because its reads may still use them. Here no read outlasts its turn.
+  // Kafka keeps such files for `file.delete.delay.ms`, because its reads may still use them. Here all reads are
+  // synchronous.
   #discardSealed(): void {
     const { segments, producers, flusher, logStartOffset } = this.#core;
     const count = segments.floorIndex(logStartOffset);
@@ -77,8 +78,8 @@ export class LogTrimmer {
     if (count > 0) producers.removeSnapshotsBefore(segments.first.baseOffset);
   }
 
-  // The name of the new segment keeps the end offset through a kill, so it is created before the old one goes. It needs no producer
-  // snapshot, because a start ignores one at the log start.
+  // The new segment's name preserves the end offset across a crash, so it is created before the old one is deleted. It
+  // needs no producer snapshot, because loading ignores one at the log start offset.
   #discardActive(): void {
     const { segments, logStartOffset, logEndOffset, config } = this.#core;
     if (logStartOffset < logEndOffset || segments.active.baseOffset >= logEndOffset) return;
@@ -130,7 +131,7 @@ export class LogTrimmer {
       this.#rebuildProducers(hadNone);
       this.#core.flusher.syncTruncation(removed.length > 0);
     });
-    // This also tells the replayed transactions that their markers are replicated.
+    // This also marks the replayed transactions as replicated.
     this.updateHighWatermark(this.#core.highWatermark);
     return true;
   }

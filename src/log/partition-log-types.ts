@@ -28,7 +28,7 @@ export interface AppendResult {
   readonly sizeBytes: number;
 }
 
-/** Proof that the transaction coordinator was asked about a producer's transaction (KIP-890). */
+/** Proof that a producer's transaction was verified with the transaction coordinator (KIP-890). */
 export interface VerificationGuard {
   readonly producerId: number;
 }
@@ -42,7 +42,9 @@ export interface AppendOptions {
   readonly transactionVersion?: number;
 }
 
-/** Batches as they are stored in the log. The first one contains the requested offset. Only on request is the last one cut. */
+/**
+ * Batches as stored in the log. The first one contains the requested offset. The last one is partial only on request.
+ */
 export interface ReadResult {
   /** Views to send unchanged, one after another. They must never be modified. */
   readonly chunks: readonly Buffer[];
@@ -66,7 +68,7 @@ export interface AbortedTransaction {
   readonly firstOffset: number;
 }
 
-/** An answer to ListOffsets. -1 means "none" in each field. */
+/** A ListOffsets result. -1 means "none" in each field. */
 export interface TimestampAndOffset {
   readonly timestamp: number;
   readonly offset: number;
@@ -81,7 +83,7 @@ export const EARLIEST_LOCAL_TIMESTAMP = -4;
 export const LATEST_TIERED_TIMESTAMP = -5;
 export const EARLIEST_PENDING_UPLOAD_TIMESTAMP = -6;
 
-/** A producer in the answer to DescribeProducers. */
+/** A producer in a DescribeProducers response. */
 export interface ActiveProducer {
   readonly producerId: number;
   readonly producerEpoch: number;
@@ -139,8 +141,8 @@ export interface OpenLogOptions {
   /** True when the data directory had a .kafka_cleanshutdown file. Then nothing is scanned. */
   readonly hadCleanShutdown: boolean;
   /**
-   * Decides if damaged bytes after the last whole batch may be cut off; default true. After false the files stay as they
-   * are, and the log must not be appended to.
+   * Decides whether damaged bytes after the last complete batch may be truncated; default true. After false the files
+   * stay as they are, and the log must not be appended to.
    */
   readonly mayCutAt?: (endOffset: number) => boolean;
   /** The current `producer.id.expiration.ms`; default 24 h. */

@@ -44,7 +44,7 @@ export class PartitionLog {
   readonly #trimmer: LogTrimmer;
   readonly #repairer: LogRepairer;
 
-  /** Opens or creates a log, and recovers it after an unclean stop. */
+  /** Opens or creates a log, and recovers it after an unclean shutdown. */
   static open(options: OpenLogOptions): PartitionLog {
     return new PartitionLog(openLogCore(options));
   }
@@ -165,7 +165,7 @@ export class PartitionLog {
     this.#core.onChanged = listener;
   }
 
-  /** Must be called by everybody who takes the log from a list of changed logs. */
+  /** Re-arms the change listener. Must be called whenever the log is removed from a list of changed logs. */
   watchChanges(): void {
     this.#core.isWatched = true;
   }
@@ -174,7 +174,7 @@ export class PartitionLog {
     return this.#core.isClosed;
   }
 
-  /** Sets a listener for a higher log start, which retention can bring at any time. */
+  /** Sets a listener for increments of the log start offset, which retention can cause at any time. */
   set onStartMoved(listener: (() => void) | undefined) {
     this.#core.onStartMoved = listener;
   }
@@ -260,8 +260,8 @@ export class PartitionLog {
   }
 
   /**
-   * Finds the start of the batch that contains `offset`, or the end of the log when there is none. This needs no disk access
-   * for the end of the log, nor for a place that was read or requested before.
+   * Finds the start of the batch that contains `offset`, or the end of the log when there is none. Needs no disk access
+   * for the end of the log or for a cached position.
    */
   placeOf(offset: number): LogPlace {
     const { segments, reader, logEndOffset } = this.#core;
@@ -296,7 +296,9 @@ export class PartitionLog {
 
   // ---- epochs ----
 
-  /** Answers OffsetForLeaderEpoch: the largest epoch at or below `leaderEpoch` and its end; undefined when unknown. */
+  /**
+   * For OffsetForLeaderEpoch: the largest epoch at or below `leaderEpoch` and its end offset; undefined when unknown.
+   */
   endOffsetForEpoch(leaderEpoch: number): EpochAndOffset | undefined {
     return this.#core.epochs.endOffsetFor(leaderEpoch, this.#core.logEndOffset);
   }
@@ -379,8 +381,8 @@ export class PartitionLog {
   // ---- producers ----
 
   /**
-   * Returns a guard for the append, to call before the transaction coordinator is asked about the producer (KIP-890);
-   * undefined when its transaction is known here already. Throws INVALID_PRODUCER_EPOCH when the producer was fenced.
+   * Call before verifying the producer with the transaction coordinator (KIP-890). Returns the guard for the append;
+   * undefined when the transaction is already ongoing here. Throws INVALID_PRODUCER_EPOCH when the producer was fenced.
    */
   startTransactionVerification(
     producerId: number,
@@ -426,7 +428,10 @@ export class PartitionLog {
 
   // ---- closing ----
 
-  /** Writes the indexes for a clean stop. Returns true when the log has records that {@link syncForStop} must sync. */
+  /**
+   * Writes the indexes for a clean shutdown. Returns true when the log has records that {@link flushForShutdown} must
+   * flush.
+   */
   sealForStop(): boolean {
     if (this.isClosed || !this.#core.isChanged) return false;
     this.#core.guarded('closing', () => this.#core.segments.active.seal());

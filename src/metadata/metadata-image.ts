@@ -31,7 +31,7 @@ export interface TopicImage {
   readonly partitions: readonly PartitionRegistration[];
 }
 
-/** The topics and nodes of an image, for those who must not change it. */
+/** A read-only view of the topics and nodes of an image. */
 export type MetadataReader = Pick<
   MetadataImage,
   'topic' | 'topicById' | 'topics' | 'topicCount' | 'partitionCount' | 'partition' | 'brokers' | 'controllers'

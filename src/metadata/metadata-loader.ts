@@ -12,12 +12,12 @@ export interface CommittedMetadataBatch {
   readonly values: readonly Buffer[];
 }
 
-/** Called after records were applied. `changes` says what they changed. */
+/** Called after records were applied, with the resulting delta. */
 export type MetadataPublisher = (image: MetadataImage, changes: MetadataChanges) => void;
 
 /**
  * Applies the committed metadata log to an image. Records between BeginTransactionRecord and EndTransactionRecord are
- * held back and applied together (KIP-866); an AbortTransactionRecord drops them. Changes are published once per call,
+ * buffered and applied atomically (KIP-866); an AbortTransactionRecord drops them. Changes are published once per call,
  * not once per batch.
  */
 export class MetadataLoader {
@@ -28,7 +28,7 @@ export class MetadataLoader {
   #lastAppliedOffset = -1;
   #lastAppliedEpoch = -1;
 
-  /** Offset of the last record that was applied or held back; -1 before the first. */
+  /** Offset of the last record that was applied or buffered; -1 before the first. */
   get lastAppliedOffset(): number {
     return this.#lastAppliedOffset;
   }

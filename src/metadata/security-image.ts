@@ -72,7 +72,7 @@ export class SecurityImage {
     return this.#acls;
   }
 
-  /** It is built at its first use, and then follows each record. */
+  /** Built lazily, then updated with each record. */
   get aclIndex(): Omit<AclIndex<AccessControlEntry>, 'add' | 'delete'> {
     this.#aclIndex ??= new AclIndex(this.#acls.values());
     return this.#aclIndex;

@@ -19,8 +19,8 @@ export interface ResponseLeader {
 const FIRST_BOOTSTRAP_ID = -2;
 
 /**
- * The nodes to ask for the leader: the bootstrap servers and the other voters in the log. Kafka asks only the bootstrap
- * servers, so its nodes cannot find the voters when the bootstrap servers are no longer voters.
+ * The nodes to query for the leader: the bootstrap servers and the other voters in the log. Kafka queries only the
+ * bootstrap servers, so its nodes cannot find the voters when the bootstrap servers are no longer voters.
  */
 export function leaderSources(options: RaftNodeOptions, control: ControlState): () => RaftDestination[] {
   const { nodeId, listenerName, staticVoters } = options;

@@ -30,7 +30,7 @@ import { checkIdentity, checkLoss, openLog } from './storage/start-checks.ts';
 import { ControlState } from './voters/control-state.ts';
 import { SUPPORTED_KRAFT_VERSIONS, type VoterNode, VoterSet } from './voters/voter-set.ts';
 
-/** The largest number of rounds without waiting. No valid chain of transitions is longer, so the loop ends there. */
+/** The maximum number of consecutive polls without waiting. No valid chain of transitions is longer. */
 const MAX_ROUNDS = 100;
 
 /**
@@ -394,7 +394,7 @@ export class RaftCore {
     }
   }
 
-  /** Allows the node to act on its own from now on. */
+  /** Enables polling. */
   start(): void {
     this.#isStarted = true;
   }
@@ -421,7 +421,7 @@ export class RaftCore {
     try {
       this.stop(false);
     } catch {
-      // A failed disk may also refuse to close a file.
+      // On a failed disk, closing a file may fail too.
     }
     this.options.onFatal(error);
   }

@@ -98,7 +98,7 @@ export class RaftDriver {
     });
   }
 
-  /** Sends like #send. A failed request is only repeated later. */
+  /** Like #send, but a transport error only causes a retry after the backoff. */
   #sendPlain<A extends RaftApi>(
     destination: RaftDestination,
     api: A,
@@ -136,7 +136,7 @@ export class RaftDriver {
     const server = core.requests.findReadyBootstrapServer();
     if (server === undefined) return core.requests.backoffBeforeBootstrapServerMs();
     const { epoch, leaderId } = core.leaderAndEpoch;
-    // A server that knows no more than this node must get a back-off. Otherwise it is asked again after every response.
+    // Back off from a server that reports no new leader or epoch. Otherwise it would be queried in a busy loop.
     const hasLearned = (): boolean => core.epoch !== epoch || core.leaderAndEpoch.leaderId !== leaderId;
     return this.#sendPlain(
       server,

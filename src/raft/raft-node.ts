@@ -43,7 +43,7 @@ export type { RaftNodeOptions } from './raft-options.ts';
 /** A node's view of the quorum. */
 export interface QuorumStatus {
   readonly leader: LeaderAndEpoch;
-  /** False while this node hears nothing from the leader that it remembers. */
+  /** False while this node gets no responses from its last known leader. */
   readonly hasLeader: boolean;
   /** The high watermark; -1 while it is unknown. */
   readonly highWatermark: number;
@@ -74,8 +74,8 @@ export class RaftNode {
   #watch: VoterWatch | undefined;
 
   /**
-   * Opens or creates the log in `options.directory` and recovers it after an unclean stop. Throws KAFKA_STORAGE_ERROR or
-   * CORRUPT_MESSAGE when the files cannot be used.
+   * Opens or creates the log in `options.directory` and recovers it after an unclean shutdown. Throws
+   * KAFKA_STORAGE_ERROR or CORRUPT_MESSAGE when the files cannot be used.
    */
   constructor(options: RaftNodeOptions) {
     this.#core = new RaftCore(options);
@@ -98,7 +98,7 @@ export class RaftNode {
     });
   }
 
-  /** Starts to watch the other voters, so that a stop does not wait for a quorum that is gone. */
+  /** Starts probing the other voters, so that shutdown does not wait for a lost quorum. */
   prepareClose(): void {
     this.#watch ??= new VoterWatch(this.#core);
   }
@@ -270,7 +270,7 @@ export class RaftNode {
     return isChange;
   }
 
-  /** Looks whether another program has written to the log. Each append does that, too. */
+  /** Checks whether another process has written to the log. Each append does that, too. */
   lookForForeignWrite(): void {
     this.#core.attempt(() => this.#core.log.lookForForeignWrite());
   }

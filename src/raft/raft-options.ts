@@ -18,7 +18,7 @@ export interface RaftNodeOptions {
   readonly config: RaftConfig;
   /** True when the node has the controller role. Other nodes always stay observers. */
   readonly canBecomeVoter: boolean;
-  /** controller.quorum.bootstrap.servers: the servers to ask while the leader is unknown. */
+  /** controller.quorum.bootstrap.servers: the servers to query while the leader is unknown. */
   readonly bootstrapServers: readonly { readonly host: string; readonly port: number }[];
   /** controller.quorum.voters of a static quorum (kraft.version 0); empty for a dynamic one. */
   readonly staticVoters: readonly { readonly id: number; readonly host: string; readonly port: number }[];
@@ -33,7 +33,7 @@ export interface RaftNodeOptions {
   readonly bootstrap?: (() => void) | undefined;
   /** Called before the log is truncated, because the recorded recovery point must not be above the new end. */
   readonly onTruncation?: () => void;
-  /** Called at the start when damage has cost records of the log. It is already logged. */
+  /** Called at startup when records were lost to damage. The damage is already logged. */
   readonly onDamage?: (damage: DamageReport) => void;
   readonly fileSystem: FileSystem;
   readonly clock: Clock;

@@ -13,8 +13,8 @@ interface ConnectionState {
 }
 
 /**
- * The time for which a silent server is skipped, in request timeouts. A frozen node still accepts connections. Without this
- * pause, each search for a new leader could lose another timeout to it.
+ * How long an unresponsive server is skipped, in request timeouts. A frozen node still accepts connections, so each
+ * leader discovery could otherwise lose another timeout to it.
  */
 const SILENCE_TIMEOUTS = 3;
 
@@ -28,7 +28,7 @@ export interface SendResult {
   readonly waitMs: number;
 }
 
-/** Sends one request at a time to each node, backs off after errors, and selects servers to ask for the leader. */
+/** Sends one request at a time to each node, backs off after errors, and selects servers for leader discovery. */
 export class RequestManager {
   readonly #transport: RaftTransport;
   readonly #bootstrapServers: () => readonly RaftDestination[];
@@ -39,7 +39,7 @@ export class RequestManager {
   /** Called after each handled result, when the connection can be used again. */
   readonly #onSettled: () => void;
   readonly #connections = new Map<number, ConnectionState>();
-  /** The monotonic times until which silent servers are skipped, by address. */
+  /** The monotonic times until which unresponsive servers are skipped, by address. */
   readonly #silentUntilMs = new Map<string, number>();
 
   constructor(
@@ -148,7 +148,7 @@ export class RequestManager {
     return false;
   }
 
-  /** The servers to ask for a leader. Silent ones are left out, unless all are silent. */
+  /** The servers for leader discovery. Unresponsive ones are skipped, unless all are unresponsive. */
   #answeringServers(): readonly RaftDestination[] {
     const servers = this.#bootstrapServers();
     const nowMs = this.#clock.monotonicMs();
@@ -168,7 +168,7 @@ export class RequestManager {
     return undefined;
   }
 
-  /** The ms until a bootstrap server can be asked. */
+  /** The ms until a bootstrap server is ready for a request. */
   backoffBeforeBootstrapServerMs(): number {
     const nowMs = this.#clock.monotonicMs();
     let waitMs = this.#retryBackoffMs;

@@ -25,7 +25,7 @@ export interface StateBatch {
 
 export interface StoredShareState {
   readonly stateEpoch: number;
-  /** The first offset that is not done; -1 until the partition leader has chosen one. */
+  /** The share-partition start offset (SPSO); -1 until the partition leader has chosen one. */
   readonly startOffset: number;
   readonly stateBatches: readonly StateBatch[];
 }
@@ -40,12 +40,12 @@ export interface ShareStateWrite extends StoredShareState {
 export type ShareStateSummary = Omit<ShareStateWrite, 'stateBatches'>;
 
 /**
- * Reads and writes share state at its coordinator, on any broker. Calls of the same turn of the event loop share requests.
- * Calls for one share partition reach the coordinator in their order.
+ * Reads and writes share state at its coordinator, on any broker. Calls in the same event loop iteration are batched.
+ * Calls for one share partition reach the coordinator in order.
  *
- * `done` is called once, never before the method returns, and not at all after the broker has stopped. While the
- * coordinator moves or loads, a call is repeated; then it fails with the last error, such as COORDINATOR_NOT_AVAILABLE.
- * A write that failed in this way may still be stored.
+ * `done` is called once, asynchronously, and not at all after the broker has stopped. While the coordinator moves or
+ * loads, a call is retried; eventually it fails with the last error, such as COORDINATOR_NOT_AVAILABLE. A write that
+ * failed in this way may still be stored.
  */
 export interface Persister {
   /** Replaces the state by an empty one. Error: FENCED_STATE_EPOCH. */

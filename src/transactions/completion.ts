@@ -6,7 +6,10 @@ import type { Marker, MarkerReport, TransactionCoordinatorOptions } from './type
 const FIRST_BACKOFF_MS = 10;
 const MAX_BACKOFF_MS = 1000;
 
-/** Completes a prepared transaction: sends its markers, and then writes its last record. It tries until it is stopped. */
+/**
+ * Completes a prepared transaction: sends its markers, then writes CompleteCommit or CompleteAbort. Retries until
+ * stopped.
+ */
 export class Completion {
   readonly #options: TransactionCoordinatorOptions;
   readonly #timers: TimerStarter;
@@ -14,7 +17,7 @@ export class Completion {
   readonly #writeLastRecord: () => void;
   readonly #retryTimer = new TimerSlot();
   readonly #unmarked: PartitionSet;
-  /** The unmarked partitions whose markers are not on their way. */
+  /** The partitions that need a marker and have none in flight. */
   #unsent: TopicPartitions[];
   #backoffMs = FIRST_BACKOFF_MS;
   #isStopped = false;
@@ -35,7 +38,6 @@ export class Completion {
     this.#unsent = [...topics];
   }
 
-  /** The partitions that still need their marker. */
   get unmarkedTopics(): TopicPartitions[] {
     return this.#unmarked.toTopics();
   }

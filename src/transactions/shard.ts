@@ -20,11 +20,11 @@ export type Outcome = Transaction | number;
 export type Decide = (situation: Situation) => Transition;
 
 interface Entry {
-  /** The newest record, replicated or not. Decisions use it. */
+  /** The newest record, replicated or not. State transitions are based on it. */
   latest: Transaction;
   /** The newest replicated record. Markers and descriptions use it. */
   committed: Transaction | undefined;
-  /** See {@link Situation.lastEpoch}. Kafka's records have no field for it. */
+  /** See {@link TransitionContext.lastEpoch}. Kafka's records have no field for it. */
   lastEpoch: number;
   completion: Completion | undefined;
   /** The requests that wait until the prepared transaction is complete. */
@@ -34,8 +34,8 @@ interface Entry {
 /**
  * The transactional ids of one partition of `__transaction_state`.
  *
- * Decisions use the newest record, but responses and markers wait until it is replicated, also after loading. Otherwise a marker could
- * commit half of a transaction that the next leader does not know.
+ * State transitions are based on the newest record, but responses and markers wait until it is replicated, also after
+ * loading. Otherwise a marker could commit half of a transaction that the next leader does not know.
  */
 export class TransactionShard implements CoordinatorState {
   readonly #services: ShardServices;
@@ -64,8 +64,8 @@ export class TransactionShard implements CoordinatorState {
   }
 
   /**
-   * Makes a decision after the previous transaction is complete, or has had its time for that. Kafka answers
-   * CONCURRENT_TRANSACTIONS at once, and the backoff of the sender is much longer than the markers take.
+   * Runs a transition once the previous transaction is complete, or the wait for it has timed out. Kafka returns
+   * CONCURRENT_TRANSACTIONS immediately, and the sender's backoff is much longer than the markers take.
    */
   decideAfterMarkers(transactionalId: string, decide: Decide, reply: Reply<Outcome>): void {
     const { clock, config } = this.#options;
@@ -81,7 +81,7 @@ export class TransactionShard implements CoordinatorState {
     entry.waiting.timer.set(this.#services.timers, waitMs, () => resumeRequests(entry));
   }
 
-  /** Makes a decision and writes it. Replies when the state that the reply depends on is replicated. */
+  /** Computes a state transition and writes it. Replies when the state that the reply depends on is replicated. */
   decide(transactionalId: string, decide: Decide, reply: Reply<Outcome>, newProducerId?: number): void {
     if (!this.#isActive) {
       reply(ErrorCode.NOT_COORDINATOR);

@@ -17,7 +17,7 @@ import {
 } from './transitions.ts';
 import type { PartitionErrors, TransactionCoordinatorOptions } from './types.ts';
 
-/** The sender of a request, as it names itself. */
+/** The producer identity in a request. */
 export interface TransactionalProducer extends TransactionProducer {
   readonly transactionalId: string;
 }

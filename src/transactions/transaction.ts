@@ -8,7 +8,10 @@ import { TRANSACTION_STATES, transactionLogKey, transactionLogValue } from './re
 
 type TransactionState = (typeof TRANSACTION_STATES)[number];
 
-/** From this `transaction.version` on, writes add their partitions, and every end raises the epoch (KIP-890). */
+/**
+ * From this `transaction.version` on, writes add their partitions implicitly, and every EndTxn bumps the epoch
+ * (KIP-890).
+ */
 export const FIRST_LEVEL_WITH_EPOCH_BUMP = 2;
 
 /** The producer of a transactional id and its newest transaction. */
@@ -22,14 +25,14 @@ export interface Transaction {
   readonly timeoutMs: number;
   readonly state: TransactionState;
   readonly topics: readonly TopicPartitions[];
-  /** The time of the first partition's arrival; -1 in the state Empty. */
+  /** The time at which the first partition was added; -1 in the state Empty. */
   readonly startTimeMs: number;
   readonly updateTimeMs: number;
   /** The `transaction.version` whose rules the client follows: 0 or 2. */
   readonly transactionVersion: number;
 }
 
-/** True when the end is decided, and markers may still be missing. */
+/** True when commit or abort is decided, and markers may still be missing. */
 export function isPrepared({ state }: Transaction): boolean {
   return state === 'PrepareCommit' || state === 'PrepareAbort';
 }

@@ -18,25 +18,25 @@ import { FIRST_LEVEL_WITH_EPOCH_BUMP, isPrepared, type Transaction } from './tra
 const MAX_EPOCH = 0x7fff;
 const LAST_CLIENT_EPOCH = MAX_EPOCH - 1;
 
-/** The facts that a decision is based on. */
+/** The inputs of a state transition. */
 export interface Situation {
   readonly current: Transaction | undefined;
   /** The epoch before the current one, if its producer may continue with the current one; otherwise -1. */
   readonly lastEpoch: number;
   readonly nowMs: number;
   readonly featureLevel: number;
-  /** An unused producer id, after a decision has asked for one. */
+  /** An unused producer id, after a transition has requested one. */
   readonly newProducerId: number | undefined;
 }
 
-/** A decision. Without fields it is a success that changes nothing. */
+/** A state transition. Without fields it is a successful no-op. */
 export interface Transition {
   readonly next?: Transaction;
-  /** The new {@link Situation.lastEpoch}. */
+  /** The new {@link TransitionContext.lastEpoch}. */
   readonly lastEpoch?: number;
-  /** The error to answer with, after `next` is committed. */
+  /** The error to return, after `next` is committed. */
   readonly error?: ErrorName;
-  /** True when the decision must be made again with a new producer id. */
+  /** True when the transition must be computed again with a new producer id. */
   readonly needsProducerId?: boolean;
 }
 
@@ -52,8 +52,8 @@ function changed(current: Transaction, nowMs: number, changes: Partial<Transacti
 }
 
 /**
- * InitProducerId: raises the epoch, which fences earlier producers. An open transaction is aborted first, and the client
- * has to ask again. A producer that continues after an error names itself in `sender`; a new one sends -1.
+ * InitProducerId: bumps the epoch, which fences earlier producers. An ongoing transaction is aborted first, and the
+ * client has to retry. A producer that recovers from an error passes its id and epoch in `sender`; a new one sends -1.
  */
 export function initProducer(situation: Situation, sender: TransactionProducer, timeoutMs: number): Transition {
   const { current, lastEpoch, nowMs, newProducerId } = situation;
@@ -82,7 +82,7 @@ export function initProducer(situation: Situation, sender: TransactionProducer, 
     if (current.producerEpoch >= LAST_CLIENT_EPOCH) return startWithNewId();
     return start(current.producerId, current.producerEpoch + 1);
   }
-  // The sender's epoch was raised for it, and it has not heard of that.
+  // The epoch was already bumped for this producer, which has not learned the new one.
   return sender.producerEpoch === lastEpoch ? start(current.producerId, current.producerEpoch) : FENCED;
 }
 
@@ -121,7 +121,9 @@ function countPartitions(topics: readonly TopicPartitions[]): number {
   return topics.reduce((sum, { partitions }) => sum + partitions.length, 0);
 }
 
-/** EndTxn before KIP-890. The epoch stays, so the same end without an open transaction counts as a retry. */
+/**
+ * EndTxn before KIP-890. The epoch is unchanged, so the same result without an ongoing transaction counts as a retry.
+ */
 export function endInSameEpoch(situation: Situation, sender: TransactionProducer, isCommit: boolean): Transition {
   const { current, nowMs } = situation;
   const checked = checkProducer(situation, sender);
@@ -131,7 +133,7 @@ export function endInSameEpoch(situation: Situation, sender: TransactionProducer
   return { next: changed(current, nowMs, { state, transactionVersion: 0 }) };
 }
 
-/** EndTxn of KIP-890. Every end raises the epoch, so a retry has the previous one. */
+/** EndTxn of KIP-890. Every commit or abort bumps the epoch, so a retry has the previous one. */
 export function endWithEpochBump(situation: Situation, sender: TransactionProducer, isCommit: boolean): Transition {
   const { current } = situation;
   if (current === undefined) return UNKNOWN_PRODUCER;
@@ -173,7 +175,7 @@ function fencingEpoch({ producerEpoch }: Transaction): number {
   return Math.min(producerEpoch + 1, MAX_EPOCH);
 }
 
-/** Aborts an open transaction against the will of its producer. The markers have a higher epoch, which stops its writes. */
+/** A coordinator-initiated abort. The markers have a bumped epoch, which fences the producer. */
 export function abortAndFence(situation: Situation, current: Transaction): Transition {
   if (situation.featureLevel >= FIRST_LEVEL_WITH_EPOCH_BUMP) return prepareWithEpochBump(situation, current, false);
   const producerEpoch = fencingEpoch(current);

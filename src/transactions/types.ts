@@ -44,6 +44,6 @@ export interface TransactionCoordinatorOptions {
   nextProducerId(reply: Callback<number>): void;
   /** Tries once to write a marker to each partition. Calls `report` once for each of them, now or later. */
   sendMarkers(marker: Marker, topics: readonly TopicPartitions[], report: MarkerReport): void;
-  /** Hears of a transaction that was aborted because it was open for too long. */
+  /** Called when a transaction was aborted because it timed out. */
   onTimeout?(transactionalId: string, timeoutMs: number): void;
 }

@@ -5,7 +5,7 @@ import type { Reply } from '../../coordinator/types.ts';
 import type { JoinGroupResponseInput } from '../../protocol/messages/11-join-group.ts';
 import type { SyncGroupResponseInput } from '../../protocol/messages/14-sync-group.ts';
 
-/** An assignment strategy that a member supports, with the member's data for it. A member lists its favourite first. */
+/** An assignment strategy that a member supports, with its metadata. Members list them in order of preference. */
 export interface MemberProtocol {
   readonly name: string;
   readonly metadata: Buffer;
@@ -82,7 +82,7 @@ export class ClassicGroupMember {
     );
   }
 
-  /** The member's favourite among the protocols that all members support. */
+  /** The member's most preferred protocol among those that all members support. */
   vote(candidates: ReadonlySet<string>): string | undefined {
     return this.supportedProtocols.find((protocol) => candidates.has(protocol.name))?.name;
   }
@@ -98,9 +98,9 @@ export function copyProtocols(protocols: readonly MemberProtocol[]): MemberProto
 }
 
 /**
- * Selects the group's protocol by vote. Each member votes for its favourite among `candidates`, the protocols that all
- * members support. Returns null when there are no votes. When two protocols have equal votes, the first one in the iteration
- * order of Java's HashMap wins, as in Kafka.
+ * Selects the group's protocol by vote. Each member votes for its preferred one among `candidates`, the protocols that
+ * all members support. Returns null when there are no votes. Ties are broken by the iteration order of Java's HashMap,
+ * as in Kafka.
  */
 export function selectProtocol(members: Iterable<ClassicGroupMember>, candidates: ReadonlySet<string>): string | null {
   const votes = new Map<string, number>();

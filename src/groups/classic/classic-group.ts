@@ -211,8 +211,8 @@ export class ClassicGroup implements Group {
   }
 
   /**
-   * Makes sure that the leader has joined. A static leader can stay a member while it is away (KIP-345); then a member that
-   * has joined becomes leader. Returns false when no member has joined or the group has no leader.
+   * Ensures that the leader has joined. A static leader stays a member while it is offline (KIP-345); then a member
+   * that has joined becomes leader. Returns false when no member has joined or the group has no leader.
    */
   electJoinedLeader(): boolean {
     if (this.leaderId === null) return false;
@@ -275,7 +275,7 @@ export class ClassicGroup implements Group {
     }));
   }
 
-  /** Answers a waiting JoinGroup. Returns false when none is waiting. */
+  /** Responds to a pending JoinGroup. Returns false when there is none. */
   completeJoin(member: ClassicGroupMember, response: JoinGroupResponseInput): boolean {
     const reply = member.awaitingJoin;
     if (reply === null) return false;
@@ -284,7 +284,7 @@ export class ClassicGroup implements Group {
     return true;
   }
 
-  /** Answers a waiting SyncGroup. Returns false when none is waiting. */
+  /** Responds to a pending SyncGroup. Returns false when there is none. */
   completeSync(member: ClassicGroupMember, response: SyncGroupResponseInput): boolean {
     const reply = member.awaitingSync;
     if (reply === null) return false;
@@ -314,7 +314,7 @@ export class ClassicGroup implements Group {
     if (keepsSession && member !== undefined) rescheduleHeartbeat(ctx, this, member);
   }
 
-  /** Accepts every reader: a classic group does not check who fetches its offsets. */
+  /** A classic group does not validate OffsetFetch requests. */
   validateFetch(): void {}
 
   readonly canExpire = true;
@@ -362,7 +362,7 @@ export class ClassicGroup implements Group {
     if (previous !== null) this.#awaitingJoinCount--;
     if (reply !== null) this.#awaitingJoinCount++;
     member.awaitingJoin = reply;
-    // A second request means that the member gave up the first one. Answer the first, so that it does not wait forever.
+    // A second request supersedes the first one, which is completed so that it does not hang.
     if (previous !== null && reply !== null) {
       previous({ memberId: member.memberId, errorCode: ErrorCode.REBALANCE_IN_PROGRESS });
     }

@@ -115,7 +115,8 @@ function admit(ctx: ShardContext, group: ClassicGroup, join: Join): Decision {
   return memberId === '' ? joinNewMember(ctx, group, join) : joinExistingMember(ctx, group, join);
 }
 
-// During PreparingRebalance only waiting members count, so the members of a too large group compete for the places.
+// During PreparingRebalance only members that have rejoined count, so an oversized group shrinks to those that rejoin
+// first.
 function hasRoomFor(ctx: ShardContext, group: ClassicGroup, memberId: string): boolean {
   const { groupMaxSize } = ctx.config;
   const member = group.members.get(memberId);
@@ -171,8 +172,8 @@ function addMember(ctx: ShardContext, group: ClassicGroup, join: Join, memberId:
   member.isNew = true;
   if (group.state === 'PreparingRebalance' && group.previousState === 'Empty') group.newMemberAdded = true;
   group.add(member, join.reply);
-  // A new member cannot send heartbeats, because it does not know its id yet. The coordinator cannot see whether the client
-  // still waits, so the wait has a time limit. A client that still waits then tries again.
+  // A new member cannot send heartbeats, because it does not know its id yet. The coordinator cannot tell whether the
+  // client is still waiting, so the join times out, and a live client retries.
   rescheduleHeartbeat(ctx, group, member, NEW_MEMBER_JOIN_TIMEOUT_MS);
   ctx.events.joined(group.groupId, member, null, clientReason(request.reason));
   return joinRebalance(ctx, group, memberId, `${memberId} joins`);

@@ -74,7 +74,7 @@ function completeJoin(ctx: ShardContext, group: ClassicGroup): Decision {
   }
   if (group.state === 'Dead') return null;
   if (!group.electJoinedLeader() && group.members.size > 0) {
-    // Only static members are left, and they are away. Wait until they return or their sessions end.
+    // Only static members that have not rejoined are left. Wait until they rejoin or their sessions expire.
     scheduleJoinCompletion(ctx, group);
     return null;
   }
@@ -126,7 +126,7 @@ export function removePendingSync(group: ClassicGroup, memberId: string): void {
   if (group.pendingSyncMembers.size === 0) group.syncTimer.cancel();
 }
 
-/** Removes all assignments and answers waiting SyncGroups with an error. */
+/** Removes all assignments and fails pending SyncGroup requests. */
 export function resetAssignments(ctx: ShardContext, group: ClassicGroup, errorCode: number): void {
   for (const member of group.members.values()) {
     member.assignment = EMPTY_BUFFER;

@@ -18,7 +18,7 @@ import {
 import { newClassicGroupRecord } from './stored-group.ts';
 import { readAssignedPartitions } from './subscription.ts';
 
-/** Answers a member with its assignment, after the leader has sent it and it is stored. */
+/** Responds with the member's assignment, after the leader has sent it and it is stored. */
 export function syncClassicGroup(
   ctx: ShardContext,
   request: SyncGroupRequest,
@@ -65,7 +65,7 @@ function sync(
       reply({ errorCode: ErrorCode.REBALANCE_IN_PROGRESS });
       return null;
     case 'CompletingRebalance':
-      // A second request means that the member gave up the first one. Answer the first, so that it does not wait forever.
+      // A second request supersedes the first one, which is completed so that it does not hang.
       member.awaitingSync?.({ errorCode: ErrorCode.REBALANCE_IN_PROGRESS });
       member.awaitingSync = reply;
       removePendingSync(group, member.memberId);

@@ -50,7 +50,7 @@ export class ConsumerGroup extends ModernGroup<ConsumerGroupMember> implements G
   readonly staticMembers = new Map<string, string>();
   readonly targetAssignments = new Map<string, TopicPartitions>();
   readonly regularExpressions = new Map<string, ResolvedRegularExpression>();
-  /** The timer for resolving the group's patterns; set while a search is planned or running. */
+  /** The timer for resolving the group's regular expressions; set while a resolution is scheduled or running. */
   readonly regexTimer = new TimerSlot();
   /** The value of GroupMetadataView.topicChanges at the last comparison of `metadataHash`; not stored. */
   comparedTopicChanges = -1;
@@ -151,7 +151,7 @@ export class ConsumerGroup extends ModernGroup<ConsumerGroupMember> implements G
     return names.some((name) => (this.#byClassicProtocol.counts.get(name) ?? 0) === this.#classicMemberCount);
   }
 
-  /** True when the member waits for partitions that other members have not given up. */
+  /** True when the member waits for partitions that other members have not revoked yet. */
   waitsForUnreleased({ memberId, state, assignedPartitions }: ConsumerGroupMember): boolean {
     if (state !== 'unreleasedPartitions') return false;
     for (const [topicId, partitions] of this.targetAssignment(memberId)) {
@@ -316,7 +316,7 @@ interface StoredPartitions {
 }
 
 // Versions before 4.3 did not store an epoch for each partition. The member's epoch is a safe value then; it is 0 for a
-// static member that is away.
+// static member that has left temporarily.
 function epochsOf(stored: readonly StoredPartitions[], memberEpoch: number): PartitionEpochs {
   return new Map(
     stored.map(({ topicId, partitions, assignmentEpochs }) => {

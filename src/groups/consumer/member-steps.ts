@@ -1,4 +1,6 @@
-/** The steps that a member's request causes: a new group epoch, a new target assignment and the member's own next step. */
+/**
+ * The effects of a member's request: a subscription update with a group epoch bump, and the member's reconciliation.
+ */
 
 import type { CoordinatorRecord } from '../../coordinator/types.ts';
 import {
@@ -41,7 +43,9 @@ export interface Announced {
   readonly toResolve: readonly string[] | undefined;
 }
 
-/** Decides the records for a member's changes, and a new group epoch if needed. Throws INVALID_REGULAR_EXPRESSION. */
+/**
+ * Generates the records for a member's changes, and bumps the group epoch if needed. Throws INVALID_REGULAR_EXPRESSION.
+ */
 export function announce(ctx: ShardContext, group: ConsumerGroup, step: Step, records: CoordinatorRecord[]): Announced {
   const { member, wanted, replacedId } = step;
   const { groupId } = group;
@@ -101,7 +105,7 @@ function nextEpoch(
   return groupEpoch;
 }
 
-/** Moves the member one step towards `target`. Throws FENCED_MEMBER_EPOCH. */
+/** Reconciles the member's current assignment with `target`. Throws FENCED_MEMBER_EPOCH. */
 export function moveMember(
   ctx: ShardContext,
   { draft, hasSubscriptionChanged }: Announced,

@@ -1,4 +1,4 @@
-/** Members that leave a consumer group, because they ask for it or because they are too late. */
+/** Removes members from a consumer group when they leave or time out. */
 
 import type { CoordinatorRecord, CoordinatorWrite } from '../../coordinator/types.ts';
 import type { ConsumerGroupHeartbeatRequest } from '../../protocol/messages/68-consumer-group-heartbeat.ts';
@@ -10,8 +10,8 @@ import type { ConsumerGroupMember } from './consumer-member.ts';
 import { newCurrentAssignmentRecord, newGroupEpochRecord, newRegularExpressionTombstone } from './consumer-records.ts';
 
 /**
- * Decides the records when a member leaves. A static member can leave temporarily. It then keeps its partitions until its
- * session ends, or until a new member with the same instance id takes them over. Throws UNKNOWN_MEMBER_ID or
+ * Generates the records for a leaving member. A static member can leave temporarily. It then keeps its partitions until
+ * its session expires, or until a new member with the same instance id takes them over. Throws UNKNOWN_MEMBER_ID or
  * FENCED_INSTANCE_ID.
  */
 export function leave(
@@ -34,8 +34,8 @@ export function leave(
 }
 
 /**
- * Decides the records that remove members and start the next group epoch. If only members of the classic protocol are left
- * and the migration policy allows it, the group becomes a classic group.
+ * Generates the records that remove members and bump the group epoch. If only classic-protocol members are left and the
+ * migration policy allows it, the group is downgraded to a classic group.
  */
 export function removeMembers(
   ctx: ShardContext,

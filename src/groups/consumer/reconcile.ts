@@ -14,7 +14,9 @@ export interface ReconcileOptions {
   readonly member: ConsumerGroupMember;
   readonly targetEpoch: number;
   readonly target: TopicPartitions;
-  /** The ids of the topics that the member subscribes to now. It must give up all other topics immediately. */
+  /**
+   * The ids of the topics that the member subscribes to now. Partitions of all other topics are revoked immediately.
+   */
   readonly subscribedTopicIds: ReadonlySet<Uuid>;
   readonly hasSubscriptionChanged: boolean;
   /** The partitions that the member owns; null when the heartbeat does not report them. */
@@ -24,9 +26,10 @@ export interface ReconcileOptions {
 }
 
 /**
- * Returns the member after its next step, or the same object when there is nothing to do. First the member gives up
- * partitions. It gets new partitions only after their old owners gave them up, so that two members never read the same
- * partition. Throws FENCED_MEMBER_EPOCH for a member in an unknown state that still owns partitions.
+ * Returns the member after its next reconciliation step, or the same object when there is nothing to do. Revocation
+ * comes first. The member gets new partitions only after their previous owners have revoked them, so that two members
+ * never consume the same partition. Throws FENCED_MEMBER_EPOCH for a member in an unknown state that still owns
+ * partitions.
  */
 export function reconcile(options: ReconcileOptions): ConsumerGroupMember {
   const { member, targetEpoch, hasSubscriptionChanged, owned } = options;

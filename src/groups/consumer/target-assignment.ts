@@ -24,7 +24,9 @@ export interface GroupDraft {
   readonly groupEpoch: number;
   /** The member that sent the request, with its new fields. A forced rebalance has none. */
   readonly sender: ConsumerGroupMember | undefined;
-  /** The stored members whose place the sender takes: its own former state, and a static member that it replaces. */
+  /**
+   * The stored members that the sender replaces: its own previous version, and a static member with its instance id.
+   */
   readonly former: readonly ConsumerGroupMember[];
   /** The old and the new member id of a static member that is being replaced. */
   readonly replacement: { readonly oldId: string; readonly newId: string } | null;

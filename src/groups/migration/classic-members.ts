@@ -189,7 +189,7 @@ export function syncConsumerGroup(
   const isSameType = protocolType === null || protocolType === CONSUMER_PROTOCOL_TYPE;
   const isSameName = protocolName === null || protocolName === first?.name;
   if (!isSameType || !isSameName) throw new KafkaError('INCONSISTENT_GROUP_PROTOCOL');
-  // A member that must first give up partitions rejoins after that.
+  // A member with partitions to revoke rejoins after revoking them.
   if (group.assignmentEpoch > member.memberEpoch && member.state !== 'unrevokedPartitions') {
     scheduleJoinTimeout(ctx, group, member);
     throw new KafkaError('REBALANCE_IN_PROGRESS');

@@ -27,7 +27,7 @@ export function joinGroup(
   else joinClassicGroup(ctx, request, context, reply);
 }
 
-/** Answers a member with its assignment. */
+/** Responds with the member's assignment. */
 export function syncGroup(ctx: ShardContext, request: SyncGroupRequest, reply: Reply<SyncGroupResponseInput>): void {
   const group = ctx.groups.get(request.groupId);
   if (group instanceof ConsumerGroup) syncConsumerGroup(ctx, group, request, reply);

@@ -46,7 +46,7 @@ export interface DowngradeOptions {
   readonly records: readonly CoordinatorRecord[];
 }
 
-/** Decides the records of the downgrade. The classic group gets the last target assignment. */
+/** Generates the records of the downgrade. The classic group gets the last target assignment. */
 export function downgrade(ctx: ShardContext, group: ConsumerGroup, options: DowngradeOptions): CoordinatorWrite {
   const { joining, rebalanceReason } = options;
   const { groupId } = group;

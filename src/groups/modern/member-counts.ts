@@ -1,4 +1,6 @@
-/** Counts the members of a group by keys, such as their topics. So a request of one member need not look at the others. */
+/**
+ * Counts the members of a group by key, such as subscribed topic, so that a request need not iterate over all members.
+ */
 export class MemberCounts<M> {
   readonly #keysOf: (member: M) => readonly string[];
   readonly #counts = new Map<string, number>();
@@ -12,7 +14,7 @@ export class MemberCounts<M> {
     return this.#counts;
   }
 
-  /** Notes that a member has joined, changed or left. */
+  /** Updates the counts when a member has joined, changed or left. */
   replace(before: M | undefined, after: M | undefined): void {
     this.#add(this.#counts, after, 1);
     this.#add(this.#counts, before, -1);

@@ -13,7 +13,7 @@ interface Member {
   readonly memberEpoch: number;
 }
 
-/** `join` and `sync` are the time limits of a member that uses the classic protocol in a consumer group. */
+/** `join` and `sync` are the timeouts of a classic-protocol member in a consumer group. */
 type MemberTimers = Readonly<Record<'session' | 'rebalance' | 'join' | 'sync', TimerSlot>>;
 
 /** The common part of consumer, share and streams groups: their members, and the steps when one leaves or times out. */
@@ -34,10 +34,12 @@ export abstract class ModernGroup<M extends Member> {
     this.groupId = groupId;
   }
 
-  /** Decides the records that remove a member. It ends with {@link decideRemoval}, unless the group changes its type. */
+  /**
+   * Generates the records that remove a member. It ends with {@link removalRecords}, unless the group changes its type.
+   */
   protected abstract removeMember(ctx: ShardContext, member: M): CoordinatorWrite;
 
-  /** The time in which a member must give up partitions or tasks; undefined when it has none to give up. */
+  /** The timeout for a member to revoke partitions or tasks; undefined when it has none to revoke. */
   protected abstract revocationTimeoutMs(member: M): number | undefined;
 
   get isEmpty(): boolean {
@@ -52,8 +54,9 @@ export abstract class ModernGroup<M extends Member> {
   }
 
   /**
-   * True when a member must give up all partitions or tasks on its way to an epoch. A forced rebalance asks for that, because an
-   * unchanged assignment causes no callback. The target stays, so the member gets them back also from another coordinator.
+   * True when a member must revoke all partitions or tasks before it reaches `targetEpoch`. A forced rebalance needs
+   * that, because an unchanged assignment triggers no rebalance listener. The target assignment is unchanged, so the
+   * member gets them back even after a coordinator failover.
    */
   revokesAll({ memberEpoch }: Member, targetEpoch: number): boolean {
     return memberEpoch < this.forcedEpoch && this.forcedEpoch <= targetEpoch;
@@ -67,13 +70,13 @@ export abstract class ModernGroup<M extends Member> {
     throw new KafkaError('GROUP_MAX_SIZE_REACHED', message);
   }
 
-  /** Decides the records when a member leaves for good. */
+  /** Generates the records for a member that leaves permanently. */
   leave(ctx: ShardContext, member: M): CoordinatorWrite {
     ctx.events.add(this.groupId, 'left', 'leaves', member);
     return this.removeMember(ctx, member);
   }
 
-  /** Removes a member that is too late. If the log rejects the records, the member gets another session. */
+  /** Removes a member that has timed out. If the write fails, its session timer is restarted. */
   expire(ctx: ShardContext, memberId: string, reason: string, done?: Done): void {
     const findMember = () => (Object.is(ctx.groups.get(this.groupId), this) ? this.members.get(memberId) : undefined);
     const member = findMember();
@@ -86,7 +89,7 @@ export abstract class ModernGroup<M extends Member> {
     });
   }
 
-  /** Decides the tombstones of members, followed by `epochRecords`, which start the next group epoch. */
+  /** Generates the tombstones of members, followed by `epochRecords`, which bump the group epoch. */
   decideRemoval(
     ctx: ShardContext,
     leaving: readonly M[],
@@ -110,7 +113,7 @@ export abstract class ModernGroup<M extends Member> {
     this.timersOf(memberId).session.set(ctx.timers, timeoutMs, expire);
   }
 
-  /** Starts the rebalance timer of a member that must give up partitions or tasks; stops it for any other member. */
+  /** Starts the rebalance timer of a member that must revoke partitions or tasks; cancels it for any other member. */
   scheduleRebalanceTimeout(ctx: ShardContext, member: M): void {
     const { memberId, memberEpoch } = member;
     const timer = this.timersOf(memberId).rebalance;

@@ -94,7 +94,7 @@ function mix16(input: Buffer, at: number, secret: number): bigint {
 function hash17to128(input: Buffer): bigint {
   const { length } = input;
   let sum = BigInt(length) * PRIME64_1;
-  // From the outside to the inside, two pieces of 16 bytes at a time.
+  // From both ends towards the middle, two 16-byte chunks at a time.
   for (let i = 0; length > 32 * i; i++) {
     sum += mix16(input, 16 * i, 32 * i) + mix16(input, length - 16 * (i + 1), 32 * i + 16);
   }

@@ -1,4 +1,4 @@
-/** The rejections that consumer, share and streams groups have in common. */
+/** The errors that consumer, share and streams groups have in common. */
 
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Group, ModernGroupType } from '../group.ts';

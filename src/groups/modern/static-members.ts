@@ -10,7 +10,7 @@ interface StaticMember {
   readonly memberEpoch: number;
 }
 
-/** Throws UNRELEASED_INSTANCE_ID when a new member wants the place of a member that has not left. */
+/** Throws UNRELEASED_INSTANCE_ID when a new member uses the instance id of a member that has not left. */
 export function requireReleased(member: StaticMember, newMemberId: string): void {
   if (member.memberEpoch === LEAVE_GROUP_STATIC_MEMBER_EPOCH) return;
   const subject = `Static member ${newMemberId} with instance id ${member.instanceId}`;

@@ -42,7 +42,9 @@ class TopicAnswers {
   }
 }
 
-/** Finds the topics and partitions that exist and that the client may read. The others get their errors in `answers`. */
+/**
+ * Finds the topics and partitions that exist and that the client may read. The others get errors in `responseBuilder`.
+ */
 export function existingTopicsToCommit(
   request: { readonly topics: readonly TopicToCommit[] },
   usesIds: boolean,

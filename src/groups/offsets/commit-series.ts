@@ -1,8 +1,11 @@
-/** The coordinator's account of who has moved each offset of a group. `inspect/account` compares it with the deliveries of the leaders. */
+/**
+ * Records who committed each offset of a group. The consumption analysis compares this with the records that the
+ * partition leaders delivered.
+ */
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import { isOffsetTool } from '../../base/own-clients.ts';
 
-/** A group remembers about this many series, and at least a few for each partition. */
+/** A group retains about this many series, and at least a few for each partition. */
 const TOTAL_SERIES = 2000;
 const MIN_SERIES = 4;
 const MAX_SERIES = 100;
@@ -18,7 +21,7 @@ export interface Committer {
   readonly assignedMs: number;
 }
 
-/** The commits that one committer has made in a row in one partition. */
+/** Consecutive commits by one committer for one partition. */
 export interface CommitSeries extends Committer {
   /** The group's offset before the series; null when it had none. */
   readonly beforeOffset: number | null;
@@ -33,7 +36,7 @@ export interface CommitSeries extends Committer {
 
 function continues(series: CommitSeries, { memberId, connectedMs, clientId }: Committer): boolean {
   if (series.memberId !== memberId) return false;
-  // Each reset by a tool stands alone.
+  // Each offset reset by a tool is a series of its own.
   return (
     memberId !== '' || (series.connectedMs === connectedMs && series.clientId === clientId && !isOffsetTool(clientId))
   );
@@ -60,7 +63,7 @@ export class CommitHistory {
       last.lastMs = nowMs;
       return;
     }
-    // A job that finds nothing to read, again and again, must not push out the history.
+    // Repeated runs of a job that consumes nothing must not evict the history.
     if (last !== undefined && last.beforeOffset === last.highestOffset && offset === last.highestOffset) all.pop();
     const limit = Math.max(MIN_SERIES, Math.min(MAX_SERIES, Math.floor(TOTAL_SERIES / this.#partitionCount)));
     if (all.length >= limit) all.splice(0, all.length - limit + 1);

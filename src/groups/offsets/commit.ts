@@ -1,4 +1,4 @@
-/** OffsetCommit: checks the group and each partition, and decides the records. */
+/** OffsetCommit: validates the group and each partition, and generates the records. */
 
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Uuid } from '../../base/uuid.ts';
@@ -21,7 +21,7 @@ export interface OffsetsToCommit {
   readonly topics: readonly TopicToCommit[];
   /** True for TxnOffsetCommit. Its versions are not those of OffsetCommit, and it does not keep a session alive. */
   readonly isTransactional?: boolean;
-  /** The connection on which the commit came, for the account of the group. */
+  /** The connection on which the commit arrived, for the group history. */
   readonly connection?: MemberConnection | undefined;
 }
 
@@ -59,9 +59,9 @@ const FIRST_VERSION_WITH_GROUP_ID_NOT_FOUND = 9;
 const FIRST_TRANSACTIONAL_VERSION_WITH_GROUP_ID_NOT_FOUND = 6;
 
 /**
- * Decides the records of a commit. Throws KafkaError when the group rejects the whole commit (ILLEGAL_GENERATION,
- * UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID, REBALANCE_IN_PROGRESS, GROUP_ID_NOT_FOUND). A valid commit also keeps the member's
- * session alive.
+ * Generates the records of a commit. Throws KafkaError when the group rejects the whole commit (ILLEGAL_GENERATION,
+ * UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID, REBALANCE_IN_PROGRESS, GROUP_ID_NOT_FOUND). A valid commit also keeps the
+ * member's session alive.
  */
 export function commitOffsets(ctx: ShardContext, commit: OffsetsToCommit, apiVersion: number): CommitDecision {
   const group = ctx.groups.get(commit.groupId);

@@ -1,4 +1,4 @@
-/** Decides the tombstones of offsets: for an OffsetDelete request, a deleted group or a deleted topic. */
+/** Generates offset tombstones: for an OffsetDelete request, a deleted group or a deleted topic. */
 
 import { KafkaError } from '../../base/kafka-error.ts';
 import { type Uuid, ZERO_UUID } from '../../base/uuid.ts';
@@ -19,8 +19,9 @@ export interface DeletedTopicOffsets {
 }
 
 /**
- * Decides the records of OffsetDelete (KIP-496). Topics that members subscribe to keep their offsets. Throws KafkaError
- * GROUP_ID_NOT_FOUND. Throws NON_EMPTY_GROUP when members are not consumers, because their topics are unknown.
+ * Generates the records of OffsetDelete (KIP-496). Topics that members subscribe to keep their offsets. Throws
+ * KafkaError GROUP_ID_NOT_FOUND. Throws NON_EMPTY_GROUP when members are not consumers, because their topics are
+ * unknown.
  */
 export function deleteOffsets(
   ctx: ShardContext,

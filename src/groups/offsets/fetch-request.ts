@@ -33,7 +33,7 @@ export function groupsToFetch(request: OffsetFetchRequest, apiVersion: number): 
   return [{ groupId, memberId: null, memberEpoch: -1, topics }];
 }
 
-/** Adds the names of topics that the request identifies by id. Refuses unknown ids, and topics that the client may not see. */
+/** Resolves topic ids to names. Rejects unknown ids, and topics that the client may not describe. */
 export function resolveTopics(
   topics: readonly TopicToFetch[],
   apiVersion: number,

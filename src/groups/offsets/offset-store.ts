@@ -10,11 +10,11 @@ export interface StoredOffset extends OffsetCommitFields {
 
 /** The offset of one group for one partition. */
 export interface OffsetSlot extends Noted {
-  /** The offset in the newest record, replicated or not. Decisions use this value. Null when there is none. */
+  /** The offset in the newest record, replicated or not. Write operations use this value. Null when there is none. */
   latest: StoredOffset | null;
   /** The newest replicated offset, for readers that do not wait for replication. */
   committed: StoredOffset | null;
-  /** The time and the offset of the last moves of `committed`, in turn. They belong to {@link RecentCommits}. */
+  /** The last changes of `committed` as flattened (timestamp, offset) pairs. Maintained by {@link RecentCommits}. */
   readonly moves: number[];
   /** The highest value of `committed`. A load restores it, as far as compaction has left the records. */
   peakOffset: number;

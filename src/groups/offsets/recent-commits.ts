@@ -2,11 +2,14 @@ import type { Clock } from '../../base/clock.ts';
 import { RecentValues, STEP_COUNT, STEP_MS } from '../../base/recent-values.ts';
 import type { OffsetSlot } from './offset-store.ts';
 
-/** A slot remembers this many moves of its offset. Quicker moves replace each other. */
+/** The number of offset changes retained per partition. Changes in quick succession are coalesced. */
 const MAX_MOVES = 16;
 const MIN_MOVE_DISTANCE_MS = 2500;
 
-/** The last moves of a committed offset as time and offset, oldest first. `isCut`: there may have been earlier ones. */
+/**
+ * `moves`: the last changes of a committed offset as [timestamp, offset], oldest first. `isCut`: the list may be
+ * truncated.
+ */
 export function movesOf({ moves }: OffsetSlot): { moves: [number, number][]; isCut: boolean } {
   const pairs = moves.flatMap((timeMs, i): [number, number][] => (i % 2 === 0 ? [[timeMs, moves[i + 1] ?? 0]] : []));
   return { moves: pairs, isCut: pairs.length === MAX_MOVES };
@@ -23,18 +26,24 @@ function noteMove(moves: number[], timeMs: number, offset: number): void {
   moves[at + 1] = offset;
 }
 
-/** The committed offsets of the last 15 minutes for the charts of the web UI, and the exact last moves for the verdicts. */
+/**
+ * The committed offsets of the last 15 minutes for the web UI's charts, and the exact last changes for a group's health
+ * status.
+ */
 export class RecentCommits {
   readonly values = new RecentValues<OffsetSlot>(({ committed }) => [committed?.offset ?? -1]);
   readonly #clock: Clock;
-  /** A recent time of the clock. It spares the many old records of a load a look at the clock. */
+  /** Avoids reading the clock for each old record while a partition loads. */
   #seenMs = 0;
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  /** Must be called before a slot takes another offset. The time is that of the record, so that a load restores the past. */
+  /**
+   * Must be called before a slot's offset changes. Takes the record's timestamp, so that replaying the log restores the
+   * history.
+   */
   beforeCommit(slot: OffsetSlot, commitTimeMs: number, offset: number): void {
     noteMove(slot.moves, commitTimeMs, offset);
     const maxAgeMs = (STEP_COUNT + 1) * STEP_MS;

@@ -19,7 +19,7 @@ const FIRST_VERSION_WITH_LOADING_ERROR = 2;
 const FIRST_VERSION_WITH_TOPIC_IDS = 6;
 const FIRST_VERSION_WITH_STALE_MEMBER_EPOCH = 6;
 
-/** Asks the transaction coordinator whether the producer may write to a partition of `__consumer_offsets`. */
+/** Verifies with the transaction coordinator that the producer may write to a partition of `__consumer_offsets`. */
 export type VerifyProducer = (partition: number, done: Callback<VerifiedProducer>) => void;
 
 interface CommitEnvironment extends Pick<OffsetsToCommit, 'connection'> {
@@ -84,7 +84,7 @@ export function commitInTransaction(
 
 function errorCodeInVersion(errorCode: number, apiVersion: number): number {
   switch (errorCode) {
-    // The transaction coordinator did not answer. The client should try again without looking for another broker.
+    // The transaction coordinator did not respond. The client should retry without rediscovering the group coordinator.
     case ErrorCode.NETWORK_EXCEPTION:
     case ErrorCode.COORDINATOR_LOAD_IN_PROGRESS:
       return apiVersion >= FIRST_VERSION_WITH_LOADING_ERROR

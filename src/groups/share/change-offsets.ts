@@ -27,7 +27,7 @@ export function alterOffsets(
   const group = findShareGroup(ctx, groupId) ?? new ShareGroup(groupId);
   if (!group.isEmpty) throw new KafkaError('NON_EMPTY_GROUP');
   const requested = topics.map((topic) => ({ ...topic, topicId: ctx.metadata.topicId(topic.topicName) ?? ZERO_UUID }));
-  // Kafka answers for unknown topics first.
+  // Kafka lists unknown topics first.
   requested.sort((a, b) => Number(b.topicId === ZERO_UUID) - Number(a.topicId === ZERO_UUID));
   const startsByTopic = new Map<Uuid, Map<number, Start>>();
   for (const { topicName, topicId, partitions } of requested) {
@@ -66,7 +66,8 @@ export function deleteOffsets(
   const withState = new Set(topicsWithState(group));
   const names = new Map<Uuid, string>();
   const refused: { topicName: string }[] = [];
-  // Kafka answers for no topic when the group never had state (GroupMetadataManager.sharePartitionsEligibleForOffsetDeletion).
+  // Kafka returns no topics when the group never had state
+  // (GroupMetadataManager.sharePartitionsEligibleForOffsetDeletion).
   for (const { topicName } of group.statePartitions === NO_STATE_PARTITIONS ? [] : topics) {
     const topicId = ctx.metadata.topicId(topicName);
     const message = topicId === undefined ? null : 'There is no offset information to delete.';
@@ -85,7 +86,7 @@ function fieldsOf(outcome: KafkaError | undefined) {
   return outcome && errorFields(errorCodeOf(outcome), outcome.detail);
 }
 
-// Clients look for the coordinator and try again only when the whole response has the error.
+// Clients rediscover the coordinator and retry only after a top-level error.
 function coordinatorFailure(outcomes: readonly (KafkaError | undefined)[]) {
   return fieldsOf(
     outcomes.find(

@@ -18,7 +18,7 @@ import type { GroupCoordinatorOptions } from '../types.ts';
 type Services = Pick<GroupCoordinatorOptions, 'metadata' | 'persister' | 'endOffsets'>;
 export type RequestedTopics = readonly { readonly topicName: string; readonly partitions: readonly number[] }[];
 
-/** The facts about one topic. Each is read once, however often a request asks for it. */
+/** The share state and end offsets of one topic. Each is read once, even if a request repeats it. */
 interface TopicFacts {
   /** The state by group id and partition; undefined when it is not known. */
   readonly summaries: Map<string, Map<number, ShareStateSummary | undefined>>;
@@ -60,7 +60,7 @@ export function describeOffsets(
       topicId: metadata.topicId(topicName) ?? ZERO_UUID,
       partitions: partitions.map((partition) => describePartition(facts.get(topicName), group.groupId, partition)),
     }));
-    // Kafka answers for unknown topics last.
+    // Kafka lists unknown topics last.
     return {
       ...group,
       topics: topics.sort((a, b) => Number(a.topicId === ZERO_UUID) - Number(b.topicId === ZERO_UUID)),

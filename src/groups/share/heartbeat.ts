@@ -149,7 +149,7 @@ function validateEpoch({ memberEpoch, previousMemberEpoch }: ShareGroupMember, r
   );
 }
 
-/** Decides a new group epoch, a new target assignment and the partitions to initialise, as far as they are needed. */
+/** Computes, as needed, a new group epoch, a new target assignment and the partitions to initialise. */
 function updateGroup(
   ctx: ShardContext,
   group: ShareGroup,
@@ -203,7 +203,7 @@ function isAllAssigned(group: ShareGroup, assignable: TopicPartitions): boolean 
   });
 }
 
-/** Decides the records of a new target assignment. Returns the targets that change. */
+/** Generates the records of a new target assignment. Returns the targets that change. */
 function assign(
   ctx: ShardContext,
   { groupId, targetAssignments }: ShareGroup,
@@ -251,8 +251,8 @@ function moveMember(
 }
 
 /**
- * A member whose partitions are on their way is asked back early; in Kafka it waits for the whole interval. The interval
- * doubles while the share coordinator does not answer.
+ * A member whose assignment is pending gets a shorter heartbeat interval; in Kafka it waits for the full one. The
+ * interval doubles while the share coordinator does not respond.
  */
 function heartbeatIntervalMs(
   ctx: ShardContext,

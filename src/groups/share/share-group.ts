@@ -37,7 +37,7 @@ export class ShareGroup extends ModernGroup<ShareGroupMember> implements Group {
   readonly byTopic = new MemberCounts((member: ShareGroupMember) => member.subscribedTopicNames);
 
   // The following fields are not stored.
-  /** The initialisations that are under way, by topic id and partition. */
+  /** The in-flight state initialisations, by topic id and partition. */
   readonly initializations = new Map<Uuid, Map<number, { readonly startedMs: number }>>();
   /** The time since which a subscribed partition has no state. */
   uninitializedSinceMs: number | undefined;
@@ -81,7 +81,7 @@ export class ShareGroup extends ModernGroup<ShareGroupMember> implements Group {
     return this.decideRemoval(ctx, [leaving], epoch, [newGroupEpochRecord(this.groupId, epoch, hash)]);
   }
 
-  /** Members share partitions, so none has to give one up. */
+  /** Members share partitions, so nothing is revoked. */
   protected revocationTimeoutMs(): undefined {
     return undefined;
   }

@@ -13,7 +13,7 @@ import { directoryProblem, newDirectoryProblem } from './partition-directories.t
 
 type DirectoriesOptions = Pick<LogManagerOptions, 'environment' | 'offlineDirectories' | 'isFirstForMetadataOnly'>;
 
-/** The time for which a data directory counts as working after a test. */
+/** The minimum time between two write probes of a data directory. */
 const TRUSTED_MS = 5000;
 
 /**
@@ -28,7 +28,7 @@ export class DataDirectories {
   /** The environment for all logs. This class gets every error of its file system. */
   readonly environment: LogEnvironment;
   readonly renames: DirectoryRenames;
-  /** The disk without the watch, for questions that it answers with an error. */
+  /** The unmonitored file system, for probes that are expected to fail. */
   readonly #disk: FileSystem;
   readonly #onFailed: (directory: DataDirectory, error: SystemError) => void;
   readonly #online: DataDirectory[] = [];
@@ -38,7 +38,7 @@ export class DataDirectories {
   #first: DataDirectory | undefined;
   #ids: ReadonlyMap<string, Uuid> | undefined;
 
-  /** @param onFailed called when a disk has failed, in a new turn of the event loop; it must call {@link takeOffline} */
+  /** @param onFailed called asynchronously when a disk has failed; it must call {@link takeOffline} */
   constructor(
     { environment, offlineDirectories = [], isFirstForMetadataOnly = false }: DirectoriesOptions,
     onFailed: (directory: DataDirectory, error: SystemError) => void,
@@ -68,7 +68,7 @@ export class DataDirectories {
 
   /** The ids of the working directories by path, from meta.properties. */
   get ids(): ReadonlyMap<string, Uuid> {
-    // The map is kept, because every change of a partition's metadata needs it.
+    // Cached, because every change of a partition's metadata needs it.
     this.#ids ??= new Map(this.forPartitions.map((directory) => [directory.path, directory.directoryId]));
     return this.#ids;
   }
@@ -78,12 +78,12 @@ export class DataDirectories {
     return this.#first;
   }
 
-  /** True while a sync or a rename is under way, which keeps files open or a directory in its place. */
+  /** True while a sync (which keeps files open) or a directory rename is pending. */
   get isBusy(): boolean {
     return this.#online.some(({ path }) => this.environment.filePool.isSyncing(path) || this.renames.isWaitingIn(path));
   }
 
-  /** The path of a directory whose disk ignores letter case; undefined when there is none. */
+  /** The path of a directory on a case-insensitive file system, if any. */
   caseIgnoringPath(): string | undefined {
     return this.forPartitions.find(({ limits }) => limits.ignoresCase)?.path;
   }
@@ -155,7 +155,7 @@ export class DataDirectories {
       directory.tryOut();
     } catch (thrown) {
       const error = systemErrorOf(thrown);
-      // If the failure is certain, the test's own write has already reported it.
+      // The probe's own write has already reported a fatal error.
       if (error === undefined || directory.hasFailed) return;
       if (isDiskFailure(error)) {
         directory.hasFailed = true;

@@ -22,7 +22,7 @@ import { lockDirectory } from './directory-lock.ts';
 const CLEAN_SHUTDOWN = '.kafka_cleanshutdown';
 const LOGS_PER_BLOCK = 64;
 
-/** The offsets in the files of a data directory when it was opened. */
+/** The contents of a data directory's checkpoint files at startup. */
 export interface FoundOffsets {
   readonly recoveryPoints: OffsetsByPartition;
   readonly logStartOffsets: OffsetsByPartition;
@@ -35,13 +35,13 @@ const highWatermarkOf: OffsetOf = (log) => log.highWatermark;
 const movedStartOf: OffsetOf = ({ logStartOffset, segmentBaseOffsets }) =>
   logStartOffset > (segmentBaseOffsets[0] ?? 0) ? logStartOffset : undefined;
 
-/** A data directory (an entry of `log.dirs`): its lock, id, checkpoints and the mark of a clean stop. */
+/** A data directory (an entry of `log.dirs`): its lock, id, checkpoints and clean shutdown file. */
 export class DataDirectory {
   readonly path: string;
   readonly directoryId: Uuid;
   readonly limits: DirectoryLimits;
-  /** Tells whether the last stop was clean. The next field is the broker epoch of that stop; -1 after an unclean one. */
   readonly hadCleanShutdown: boolean;
+  /** The broker epoch in the clean shutdown file; -1 after an unclean shutdown. */
   readonly cleanShutdownEpoch: number;
   readonly found: FoundOffsets;
   /** True when the disk has failed. Data since the last sync may be lost, so the directory must not be closed cleanly. */
@@ -74,7 +74,7 @@ export class DataDirectory {
       const cleanShutdownEpoch = this.#readCleanShutdown();
       this.hadCleanShutdown = cleanShutdownEpoch !== undefined;
       this.cleanShutdownEpoch = cleanShutdownEpoch ?? -1;
-      // A crash while the logs are loaded must count as an unclean stop.
+      // A crash during log loading must count as an unclean shutdown.
       fileSystem.remove(`${path}/${CLEAN_SHUTDOWN}`);
       this.found = {
         recoveryPoints: readOffsetCheckpoint(fileSystem, `${path}/${RECOVERY_POINT_CHECKPOINT}`, logger),
@@ -113,7 +113,7 @@ export class DataDirectory {
     );
   }
 
-  // Returns undefined after an unclean stop.
+  // Returns the broker epoch; undefined after an unclean shutdown.
   #readCleanShutdown(): number | undefined {
     const { fileSystem, logger } = this.#environment;
     const path = `${this.path}/${CLEAN_SHUTDOWN}`;
@@ -142,7 +142,7 @@ export class DataDirectory {
     return Object.values(this.found).some((offsets: OffsetsByPartition) => offsets.has(name));
   }
 
-  /** The offset up to which the checkpoints say that the log `name` had records. `log` is what was found of it. */
+  /** The end offset of the log `name` according to the checkpoints. `log` is undefined if it is missing on disk. */
   formerEndOffset(name: string, log: PartitionLog | undefined): number {
     if (name === `${METADATA_TOPIC}-0`) return 0;
     // A kill can come between the deletion of a log and the next checkpoint.
@@ -207,7 +207,10 @@ export class DataDirectory {
     this.#cleanerOffsets.write(cleanedOffsetOf);
   }
 
-  /** Writes the checkpoints and the mark of a clean stop, then unlocks the directory. All logs must be closed cleanly before. */
+  /**
+   * Writes the checkpoints and the clean shutdown file, then unlocks the directory. All logs must already be closed
+   * cleanly.
+   */
   closeCleanly(brokerEpoch: number): void {
     // Kafka leaves these files with a line for every log, even if all offsets are 0.
     for (const checkpoint of this.#checkpoints) checkpoint.forget();
@@ -218,7 +221,7 @@ export class DataDirectory {
     this.#unlock();
   }
 
-  /** Unlocks the directory without the mark of a clean stop, so the next start recovers its logs. */
+  /** Unlocks the directory without writing the clean shutdown file, so the next startup recovers its logs. */
   closeUncleanly(): void {
     this.#unlock();
   }

@@ -1,6 +1,6 @@
 /**
- * Locks a data directory. Nothing is opened before the lock, because recovery would cut off what a running broker writes. People
- * delete `.lock` to get past it, so meta.properties is locked too.
+ * Locks a data directory. Nothing is opened before the lock, because recovery would truncate what a running broker
+ * writes.
  */
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { Logger } from '../../base/logger.ts';
@@ -15,7 +15,7 @@ export function lockDirectory(fileSystem: FileSystem, directory: string, logger:
   const path = `${directory}/${LOCK_FILE}`;
   const lock = acquireLock(directory, () => fileSystem.lock(path));
   if (lock.weakness !== undefined) {
-    // Node follows a missing module with the list of its importers.
+    // Node appends the require stack to a module-not-found message.
     const [cause] = lock.weakness.split('\n');
     logger.warn(
       `${path} is locked against other ottla processes only, not against Apache Kafka: file locks do not work (${cause})`,
@@ -34,8 +34,8 @@ export function lockDirectory(fileSystem: FileSystem, directory: string, logger:
   }
 }
 
-// People remove a lock file that is in their way, even if its broker still runs. They do not remove meta.properties, so
-// that file is locked too. If it is read-only, the first lock must be enough.
+// Users delete `.lock` even while its broker is running, so meta.properties is locked too. If that file is read-only,
+// the first lock has to suffice.
 function lockIdentity(fileSystem: FileSystem, directory: string): FileLock | undefined {
   const path = `${directory}/${IDENTITY_FILE}`;
   if (!fileSystem.exists(path)) return undefined;

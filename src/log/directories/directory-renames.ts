@@ -2,9 +2,9 @@ import type { Timer } from '../../base/clock.ts';
 import { isHeldByOthers } from '../../base/system/files/held-files.ts';
 import type { LogEnvironment } from '../partition-log-types.ts';
 
-/** The time between two looks at a directory in which a sync still runs. */
+/** The poll interval while a sync is in progress in the directory. */
 const SYNC_POLL_MS = 5;
-/** Another program may hold a file of the directory for about a minute. */
+/** Retries last about a minute while another process has a file of the directory open. */
 const HELD_BACKOFF_MS = 250;
 const MAX_HELD_ATTEMPTS = 240;
 
@@ -28,7 +28,10 @@ export class DirectoryRenames {
     this.#environment = environment;
   }
 
-  /** Renames a directory whose files were closed, now if possible, and then calls `done`. Throws when the disk refuses it now. */
+  /**
+   * Renames a directory whose files were closed, immediately if possible, then calls `done`. Throws if that attempt
+   * fails for good.
+   */
   rename(topicPartition: string, from: string, to: string, done: () => void): void {
     const key = topicPartition.toLowerCase();
     const rename = { from, to, done, attempts: 0 };
@@ -37,7 +40,7 @@ export class DirectoryRenames {
     else waiting.renames.push(rename);
   }
 
-  /** True while a directory of the partition waits for its new name. */
+  /** True while a rename is pending for the partition. */
   isWaiting(topicPartition: string): boolean {
     return this.#waiting.size > 0 && this.#waiting.has(topicPartition.toLowerCase());
   }
@@ -47,7 +50,7 @@ export class DirectoryRenames {
     return [...this.#waiting.values()].some(({ renames }) => renames.some(isInside));
   }
 
-  /** Stops trying. The next start sets the remaining directories aside. */
+  /** Cancels the retries. The next startup treats the remaining directories as stray. */
   stop(): void {
     for (const { timer } of this.#waiting.values()) timer.cancel();
   }

@@ -1,6 +1,7 @@
 /**
- * Keeps a full disk usable. Deleting a topic writes to the metadata log, and a start writes checkpoints, so a user could never
- * get room back from a disk without any. While a disk is nearly full, a file holds some space for these writes.
+ * Keeps a full disk usable. Deleting a topic writes to the metadata log, and startup writes checkpoints, so space could
+ * never be reclaimed on a completely full disk. While a disk is nearly full, a ballast file (the reserve) holds space
+ * for these writes.
  */
 import { sep } from 'node:path';
 import type { Clock, Timer } from '../../base/clock.ts';
@@ -24,12 +25,12 @@ const RESERVE_BYTES = 4 * MIB;
 /** A disk with more free space than this needs no reserve yet. */
 const NEARLY_FULL_BYTES = 1024 * MIB;
 const CHECK_INTERVAL_MS = 2000;
-/** Other programs need some time to fill a disk with this much free space, so it is checked less often. */
+/** Other processes need some time to fill this much free space, so such a disk is checked less often. */
 const ROOMY_BYTES = 16 * 1024 * MIB;
 const ROOMY_CHECK_INTERVAL_MS = 30_000;
 /** The disk is also checked after so many written bytes, because fast clients can fill it between two checks. */
 const CHECK_INTERVAL_BYTES = 128 * MIB;
-/** A segment with the name of its topic, the file with which a fenced broker tests for room, or that of rejected records. */
+/** Matches a segment (capturing its topic), a fenced broker's free-space probe file, and the rejected-writes file. */
 const RECORDS_FILE =
   /[\\/](?:([^\\/]+)-\d+(?:\.\w+-future)?[\\/]\d+\.log(?:\.cleaned)?|\.room|ottla-rejected-writes\.json\.tmp)$/;
 
@@ -48,9 +49,9 @@ class Reserve {
   readonly #path: string;
   readonly #options: DiskReserveOptions;
   readonly #onShort: () => void;
-  /** True from the use of the reserve until there is room for a new one. Records are rejected meanwhile. */
+  /** True from the release of the reserve until there is space for a new one. Records are rejected meanwhile. */
   isSpent = false;
-  /** True when the last check found less room than the reserve has, or the disk has rejected records since then. */
+  /** True when the last check found less free space than the reserve's size, or a write has hit a full disk since. */
   #isTight = false;
   /** True when files were removed since the last check. */
   hasRemoved = false;
@@ -70,7 +71,7 @@ class Reserve {
     return this.isSpent || this.#isTight;
   }
 
-  /** Makes or removes the file, as the free space asks for. */
+  /** Creates or removes the reserve file, depending on the free space. */
   check(): void {
     const { fileSystem, logger, diskSpace } = this.#options;
     this.#uncheckedBytes = 0;
@@ -84,7 +85,7 @@ class Reserve {
       const exists = fileSystem.exists(this.#path);
       if (exists && usableBytes > 2 * NEARLY_FULL_BYTES) fileSystem.remove(this.#path);
       if (isNeeded && !exists) {
-        // Without some room beside the reserve, the disk would be full again at once.
+        // Without headroom beyond the reserve, the disk would be full again immediately.
         if (usableBytes < sizeBytes * 1.25) {
           this.#spend(Math.min(usableBytes, sizeBytes));
           return;
@@ -121,7 +122,7 @@ class Reserve {
     this.#options.logger.warn(`the disk of ${this.directory} is full: new records are rejected. ${remedy}`);
   }
 
-  /** Gives up the file when `error` says that the disk is full. True when the failed write may be repeated. */
+  /** Deletes the reserve file if `error` is a disk-full error. Returns true when the failed write can be retried. */
   release(error: unknown): boolean {
     const { fileSystem } = this.#options;
     if (!isDiskFull(error) || !fileSystem.exists(this.#path)) return false;
@@ -157,7 +158,7 @@ class Reserve {
 
 /** The reserves of a node's data dirs. */
 export class DiskReserves {
-  /** The node's disk. A write that the node cannot do without takes the reserve when the disk is full. */
+  /** The node's file system, wrapped so that an essential write releases the reserve when the disk is full. */
   readonly fileSystem: FileSystem;
   readonly #clock: Clock;
   readonly #reserves: readonly Reserve[];
@@ -165,7 +166,6 @@ export class DiskReserves {
   readonly #dueRemovals: SlicedWork;
   #timer: Timer | undefined;
   #makeRoom: (() => void) | undefined;
-  /** True while the next check is far away. */
   #isRelaxed = false;
 
   constructor(directories: readonly string[], options: DiskReserveOptions) {
@@ -208,7 +208,7 @@ export class DiskReserves {
     return this.#reserves.some(({ isShort }) => isShort);
   }
 
-  /** Sets a function that each check calls while a disk has too little room. */
+  /** Sets the callback that each check invokes while a disk is low on space. */
   whileShort(makeRoom: () => void): void {
     this.#makeRoom = makeRoom;
   }
@@ -246,7 +246,7 @@ export class DiskReserves {
   readonly scheduleRemoval = (delayMs: number, remove: () => void): void => {
     const run = (): void => {
       timer.cancel();
-      // The removals of a large topic become due in the same turn.
+      // The removals of a large topic become due in the same event loop iteration.
       if (this.#removals.delete(run)) this.#dueRemovals.add(remove);
     };
     const timer = this.#clock.schedule(this.#isShort ? 0 : delayMs, run, true);

@@ -31,8 +31,8 @@ export function isDiskFailure(error: unknown): boolean {
 }
 
 /**
- * Receives every error of a disk. `isCertain` means that the disk did not store what was written. Then nothing on it can
- * be trusted, because a later sync does not tell what an earlier one lost. Other errors may concern only one file.
+ * Receives every disk error. `isFatal` means that a write was lost. Then nothing on the disk can be trusted, because a
+ * later sync does not report what an earlier one lost. Other errors may affect only one file.
  */
 export type DiskErrorListener = (path: string, error: SystemError, isCertain: boolean) => void;
 

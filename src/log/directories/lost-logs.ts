@@ -3,19 +3,20 @@ import type { LogEnvironment } from '../partition-log-types.ts';
 import { readOffsetCheckpoint } from './checkpoint-files.ts';
 import type { DataDirectory } from './data-directory.ts';
 
-/** It has the format of Kafka's checkpoints, and exists only while it has a line. Apache Kafka ignores it. */
+/** Uses Kafka's offset checkpoint format, and exists only while it has entries. Apache Kafka ignores it. */
 const LOST_OFFSET_CHECKPOINT = 'lost-offset-checkpoint';
 
 /**
- * The logs that were found with fewer records than their checkpoints name: a directory or its segments were removed, or the disk lost
- * them. The next checkpoint has the offsets of the short log, so a file of its own remembers the loss until the replica has caught up.
+ * Tracks logs that end below their checkpointed offsets at startup: a directory or its segments were removed, or the
+ * disk lost them. The next checkpoint overwrites those offsets, so a separate file persists the loss until the replica
+ * has caught up.
  */
 export class LostLogs {
   readonly #environment: LogEnvironment;
   readonly #path: string;
   /** The offsets at which the logs ended before, by `topic-partition`. */
   readonly #endOffsets = new Map<string, number>();
-  /** The lines for the broker's log. They wait for the metadata, because a topic may be deleted. */
+  /** Error messages that are deferred until the metadata is loaded, because the topic may have been deleted. */
   readonly #untold = new Map<string, string>();
   #isChanged = false;
 

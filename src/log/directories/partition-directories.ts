@@ -5,7 +5,9 @@ import { type DirectoryLimits, MAX_NAME_LENGTH } from '../../base/system/files/d
 const MARK_LENGTH = 40;
 const LONGEST_FILE = '00000000000000000000.timeindex.cleaned.deleted';
 
-/** The reason why a disk cannot have the directory of a partition, whatever else it holds; undefined when it can. */
+/**
+ * Why the file system cannot hold the partition's directory, regardless of existing directories; undefined when it can.
+ */
 export function directoryProblem(limits: DirectoryLimits, topic: string, partition: number): string | undefined {
   const name = `${topic}-${partition}`;
   const device = limits.deviceOf(name);
@@ -14,7 +16,7 @@ export function directoryProblem(limits: DirectoryLimits, topic: string, partiti
   if (lowerCase !== topic && (lowerCase === METADATA_TOPIC || INTERNAL_TOPICS.has(lowerCase)) && limits.ignoresCase) {
     return `the file system of ${limits.path} is case-insensitive, so it would share its directories with the topic '${lowerCase}'`;
   }
-  // A marked name is cut to the greatest length of a name.
+  // A suffixed name is truncated to the maximum name length.
   const length = Math.max(name.length, Math.min(MAX_NAME_LENGTH, name.length + MARK_LENGTH));
   const excess = length + 1 + LONGEST_FILE.length - limits.maxPathLength;
   if (excess > 0) {

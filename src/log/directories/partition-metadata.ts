@@ -19,7 +19,7 @@ function idIn(content: string): Uuid | undefined {
   return topicId !== undefined && isUuid(topicId) ? topicId : undefined;
 }
 
-/** True when `found` is `whole` with one byte changed, or `whole` without its end. */
+/** True when `actual` is a prefix of `expected` or differs from it in at most one byte. */
 function isDamagedCopy(found: Buffer, whole: Buffer): boolean {
   if (found.length < whole.length) {
     return found.length >= contentOf('').length + MIN_ID_LENGTH && found.equals(whole.subarray(0, found.length));

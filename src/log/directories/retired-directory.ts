@@ -29,8 +29,8 @@ export function scheduleRemoval(environment: LogEnvironment, delayMs: number, re
 }
 
 /**
- * Frees the name of a directory that the failed creation of an earlier topic with the same name has left. Such a directory has no
- * records, and `isInUse` is false for its topic id.
+ * Removes a directory left behind by the failed creation of an earlier topic with the same name. Such a directory has
+ * no records, and `isInUse` is false for its topic id.
  */
 export function removeLeftover(
   environment: LogEnvironment,
@@ -51,7 +51,7 @@ export function removeLeftover(
   removeLater(environment, retired, 0);
 }
 
-/** A new path in a data directory for a directory that is not the current log of its partition. */
+/** A unique path of the form `<topic>-<partition>.<id>-<suffix>` in a data directory. */
 export function markedPath(
   { random }: LogEnvironment,
   dataDirectory: string,

@@ -8,7 +8,7 @@ const QUIET_MS = 5000;
 /** A job that waits for the disk. It calls `done` at once or later, or throws when the disk fails. */
 export type SyncJob = (done: () => void) => void;
 
-/** Runs syncs that nobody waits for, one at a time and only in quiet moments. */
+/** Runs background fsyncs one at a time, once no new job has arrived for a while. */
 export class SyncQueue {
   readonly #clock: Clock;
   readonly #logger: Logger;
@@ -37,7 +37,7 @@ export class SyncQueue {
     );
   }
 
-  /** Syncs recovered logs, so they are not scanned again if the next stop is unclean too. */
+  /** Flushes recovered logs, so they are not scanned again if the next shutdown is unclean too. */
   addRecovered(logs: Iterable<PartitionLog>): void {
     for (const log of logs) {
       if (log.recoveryPoint >= log.logEndOffset) continue;

@@ -17,7 +17,10 @@ export function replaceFile(fileSystem: FileSystem, path: string, text: string):
   fileSystem.rename(temporary, path);
 }
 
-/** Writes a short text over a file with one call. Replacing it takes much longer on ext4, which then starts to write it out. */
+/**
+ * Overwrites a small file in place with one write. Replacing it by rename is much slower on ext4, which then starts
+ * writeback.
+ */
 export function overwriteFile(fileSystem: FileSystem, path: string, text: string): void {
   const bytes = Buffer.from(text);
   const handle = fileSystem.open(path, 'write');

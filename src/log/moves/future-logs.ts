@@ -30,7 +30,7 @@ interface FoundDirectory {
 export class FutureLogs {
   readonly #options: FutureLogsOptions;
   readonly #futures = new Map<PartitionLog, FutureLog>();
-  /** The directories of an earlier process, by `topic-partition`. */
+  /** Future directories left by an interrupted move, by `topic-partition`. */
   readonly #found = new Map<string, FoundDirectory>();
 
   constructor(options: FutureLogsOptions) {
@@ -38,8 +38,8 @@ export class FutureLogs {
   }
 
   /**
-   * Takes a future directory that was found at the start. When its log exists nowhere, the last process ended between the two
-   * renames of {@link complete}. Then the directory gets the log's name, which is returned.
+   * Handles a future directory found at startup. If its log exists nowhere, the previous process died between the two
+   * renames of {@link complete}. Then the directory is renamed to the log's name, which is returned.
    */
   recover(target: DataDirectory, name: string): string | undefined {
     const { online, hasOffline, environment } = this.#options.directories;
@@ -77,7 +77,7 @@ export class FutureLogs {
     if (target === undefined) throw new KafkaError('KAFKA_STORAGE_ERROR', `Log directory ${path} is offline`);
     directories.withRoomFor(log.topic, log.partition, [target]);
     const folder = markedPath(directories.environment, path, log, 'future');
-    // The directory is known before it exists, so that it is removed when the disk rejects its first file.
+    // Registered before it exists, so that it is cleaned up if writing its first file fails.
     this.#found.set(log.topicPartition, { target, folder });
     const future = { target, copy: log.copyTo(folder) };
     this.#found.delete(log.topicPartition);
@@ -106,7 +106,7 @@ export class FutureLogs {
     });
   }
 
-  /** Forgets the copy of a log and keeps its files. */
+  /** Stops tracking a future log without deleting its files. */
   forget(log: PartitionLog): void {
     this.#futures.delete(log);
     this.#found.delete(log.topicPartition);
@@ -132,7 +132,7 @@ export class FutureLogs {
     const directory = `${target.path}/${topicPartition}`;
     target.add(log);
     try {
-      // Recovery needs the log's offsets in the new place: without them, deleted records would come back.
+      // Recovery needs the log's offsets in the target's checkpoints: without them, deleted records would come back.
       target.checkpointAll(cleaner.checkpointOf);
       fileSystem.syncDirectory(target.path);
       fileSystem.rename(former, retired);

@@ -10,7 +10,6 @@ import {
 } from '../segments/log-files.ts';
 import type { LogSegment } from '../segments/log-segment.ts';
 
-/** The files beside a segment's records. */
 const SIDE_FILE = /^\d{20}\.(index|timeindex|txnindex|snapshot)$/;
 
 interface SegmentCopy {
@@ -21,9 +20,9 @@ interface SegmentCopy {
 }
 
 /**
- * A copy of a log's files in another directory, made in steps while the log is in use. It copies bytes, not batches. So the log
- * can continue on the copy with all that it has in memory: producers, open transactions, the positions of readers. At every
- * moment the copy is the beginning of the log, without a hole. All methods throw the errors of the disk.
+ * An incremental copy of a live log's files in another directory. It copies bytes, not batches, so the log can switch
+ * to the copy and keep its in-memory state: producers, open transactions, cached read positions. The copy is always a
+ * gap-free prefix of the log. All methods throw I/O errors.
  */
 export class LogCopy {
   readonly folder: string;
@@ -31,7 +30,7 @@ export class LogCopy {
   readonly #fileSystem: FileSystem;
   /** The copies of the log's first segments, in their order. */
   readonly #copies: SegmentCopy[] = [];
-  /** The size and time that each side file had when it was copied, by its name. */
+  /** The size and mtime of each sidecar file when it was copied, by file name. */
   readonly #stamps = new Map<string, string>();
   readonly #unsynced = new Set<string>();
   #unsyncedBytes = 0;
@@ -175,13 +174,14 @@ export class LogCopy {
   }
 
   /**
-   * Copies the remaining small files, syncs everything, and closes the files of the log. It must follow a complete step
-   * in the same turn. Returns false while a file is being synced: it stays open meanwhile, so its directory cannot be renamed.
+   * Copies the remaining small files, syncs everything, and closes the log's files. Must be called synchronously after
+   * a complete step. Returns false while a file is being synced: it stays open meanwhile, so its directory cannot be
+   * renamed.
    */
   finish(): boolean {
     const { segments, directory, isChanged, environment } = this.#core;
     if (environment.filePool.isSyncing(directory) || environment.filePool.isSyncing(this.folder)) return false;
-    // This cuts the indexes, which are long sparse files. The next append extends them again.
+    // This trims the preallocated indexes. The next append extends them again.
     if (isChanged) segments.active.seal();
     const isSideFile = (name: string): boolean => SIDE_FILE.test(name) || name === LEADER_EPOCH_CHECKPOINT;
     const names = new Set(this.#fileSystem.list(directory).filter(isSideFile).reverse());

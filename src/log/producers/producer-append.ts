@@ -5,7 +5,7 @@ import { RecordCursor } from '../../records/record-cursor.ts';
 import type { AppendOrigin } from '../partition-log-types.ts';
 import type { ProducerStateEntry } from './producer-state-entry.ts';
 
-/** The sender of an append, for the checks of producers. A follower trusts its leader. */
+/** The origin of an append, for producer state validation. A follower trusts its leader. */
 export type ProducerOrigin = AppendOrigin | 'replication';
 
 /** A transaction that a marker ended. */
@@ -71,7 +71,9 @@ export class ProducerAppend {
     this.updated = current.forUpdate();
   }
 
-  /** Applies the batch at `at`, which already has offsets. Throws the producer's error when the batch does not fit. */
+  /**
+   * Applies the batch at `at`, which already has offsets. Throws when epoch, sequence or transaction validation fails.
+   */
   append(bytes: Buffer, at: number): CompletedTransaction | undefined {
     if (batch.isControl(bytes, at)) return this.#appendMarker(bytes, at);
     this.#appendData(bytes, at);

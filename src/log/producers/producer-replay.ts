@@ -75,8 +75,8 @@ export function replayUpTo(
 }
 
 /**
- * Rewrites a segment's index with the aborted transactions that a replay has found. A replay cannot see into damage, so
- * the former entries of transactions that touch damage stay.
+ * Rewrites a segment's transaction index with the aborted transactions from a replay. A replay cannot read damaged
+ * ranges, so the old entries of transactions that overlap one are retained.
  */
 export function rebuildAborted(
   segments: readonly LogSegment[],
@@ -84,7 +84,7 @@ export function rebuildAborted(
   former: readonly AbortedTransactionEntry[],
   replayed: readonly AbortedTransactionEntry[],
 ): void {
-  // Damage at the end of the log is left out, because it is cut off.
+  // Damage at the end of the log is ignored, because it gets truncated.
   const damage = segments.flatMap(({ health }, i) =>
     health.stretches.map(({ firstOffset, nextOffset = segments[i + 1]?.baseOffset ?? -1 }) => ({
       firstOffset,
@@ -94,7 +94,7 @@ export function rebuildAborted(
   const byMarker = new Map(replayed.map((entry) => [entry.lastOffset, entry]));
   for (const entry of former) {
     const found = byMarker.get(entry.lastOffset);
-    // Without a replayed entry, the marker itself must be damaged: it may have been cut off instead.
+    // Without a replayed entry, the marker itself must be damaged: otherwise it may have been truncated.
     const from = found?.producerId === entry.producerId ? found.firstOffset : entry.lastOffset;
     const touchesDamage = damage.some(
       ({ firstOffset, nextOffset }) => firstOffset <= entry.lastOffset && from < nextOffset,

@@ -2,7 +2,7 @@ import { NO_PRODUCER_EPOCH, NO_SEQUENCE, NO_TIMESTAMP } from '../../records/reco
 
 const BATCHES_TO_RETAIN = 5;
 
-/** One of the last batches of a producer, for the answer when the producer sends it again. */
+/** One of a producer's most recent batches, retained to respond to duplicates. */
 export interface BatchMetadata {
   readonly firstSequence: number;
   readonly lastSequence: number;

@@ -27,7 +27,7 @@ export interface LastRecord {
   readonly producerEpoch: number;
 }
 
-/** The producers of one log: sequences, epochs, open transactions and snapshot files (Kafka's ProducerStateManager). */
+/** The producer state of one log: sequences, epochs, open transactions and snapshot files. */
 export class ProducerStates {
   readonly #fileSystem: FileSystem;
   readonly #logger: Logger;
@@ -96,8 +96,8 @@ export class ProducerStates {
   }
 
   /**
-   * Remembers a batch that could not be written because of a disk error. An unknown producer may start with any sequence, so
-   * its next batch would otherwise be written before this one. (Kafka's broker stops instead.)
+   * Records a batch that could not be written because of a disk error. An unknown producer may start with any sequence,
+   * so its next batch would otherwise be written before this one. (Kafka's broker stops instead.)
    */
   notWritten({ updated }: ProducerAppend): void {
     const { producerId, producerEpoch, batches } = updated;

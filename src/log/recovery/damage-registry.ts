@@ -4,7 +4,7 @@ import type { LogEnvironment } from '../partition-log-types.ts';
 
 /** It exists only while it has an entry. Apache Kafka ignores it. */
 const DAMAGE_FILE = 'ottla-damage.json';
-/** A start finds the other kinds again by itself, or they have no lasting effect. */
+/** The other kinds are detected again at startup, or have no lasting effect. */
 const STORED_KINDS: readonly DamageKind[] = ['damaged', 'missing', 'undecided', 'truncated', 'deleted'];
 
 /**
@@ -53,8 +53,8 @@ const NONE: readonly DamageEntry[] = [];
 const keyOf = ({ topic, partition }: LogName): string => `${topic}-${partition}`;
 
 /**
- * The storage damage that a node has found. It is logged from here, and the doctor reads it here. It outlives a restart, because a
- * clean start reads almost no records, and recovery removes the traces of a loss.
+ * Records and logs the storage damage that a node has detected; `ottla doctor` reads it. It is persisted, because a
+ * clean startup reads almost no records, and recovery removes the evidence of data loss.
  */
 export class DamageRegistry {
   readonly #environment: Environment;
@@ -100,7 +100,7 @@ export class DamageRegistry {
     const foundMs = known?.foundMs ?? this.#environment.clock.nowMs();
     const entry = { topic, partition, topicId, ...report, nextOffset: report.nextOffset ?? known?.nextOffset, foundMs };
     this.#entries.set(keyOf(log), [...entries.filter((other) => other !== known), entry]);
-    // One write serves all that a recovery finds.
+    // Coalesces everything that a recovery finds into one write.
     if (this.#path === undefined || this.#isSaveScheduled) return;
     this.#isSaveScheduled = true;
     this.#environment.clock.schedule(0, () => this.save(), true);

@@ -1,4 +1,4 @@
-/** Finds lost segments, and tells them from the gaps that compaction leaves. */
+/** Detects lost segments, and distinguishes them from the offset gaps that compaction leaves. */
 import { attempt } from '../../base/errors.ts';
 import * as batch from '../../records/record-batch.ts';
 import type { LogCore } from '../log-core.ts';
@@ -7,7 +7,7 @@ import type { LogSegment } from '../segments/log-segment.ts';
 import type { DamageReport } from './damage-registry.ts';
 import { noteLostEnd } from './lost-end.ts';
 
-/** The search for traces of compaction reads this much of each segment. */
+/** How much of each segment is scanned for signs of compaction. */
 const MAX_SEARCHED_BYTES = 1024 * 1024;
 const header = Buffer.alloc(batch.BATCH_HEADER_SIZE);
 

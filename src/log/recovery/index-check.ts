@@ -2,7 +2,7 @@ import * as batch from '../../records/record-batch.ts';
 import { hasValidCrc, isOddOneOut, readHead } from '../segments/batch-search.ts';
 import type { LogSegment, SegmentFiles } from '../segments/log-segment.ts';
 
-/** True when offset and time index exist and have a size that a clean stop can leave. */
+/** True when the offset and time indexes exist and pass the sanity checks for a clean shutdown. */
 export function areIndexesWhole(segment: LogSegment, files: SegmentFiles): boolean {
   const { offsetIndex, timeIndex, baseOffset } = segment;
   const { offsetIndexBytes, timeIndexBytes } = files;
@@ -12,7 +12,7 @@ export function areIndexesWhole(segment: LogSegment, files: SegmentFiles): boole
   if (offsetIndexBytes > 0 && offsetIndex.lastOffset <= baseOffset) return false;
   if (timeIndexBytes === 0) return true;
   const { lastTimestamp, lastOffset } = timeIndex;
-  // Zeros after the entries come from a preallocated file that was not cut.
+  // Trailing zeros come from a preallocated file that was not trimmed.
   const isPadded = lastTimestamp === 0 && lastOffset === baseOffset && timeIndexBytes > 12;
   return !isPadded && Number.isSafeInteger(lastTimestamp) && lastTimestamp >= 0 && lastOffset >= baseOffset;
 }

@@ -1,8 +1,9 @@
 /**
- * Corruption costs only the records that it covers. A read inside it gets CORRUPT_MESSAGE, never an empty response, and the cleaner
- * copies it unchanged. Only bad bytes at the very end of the log after a kill are cut off, as an interrupted write. Corruption may
- * hide transaction markers, and a replay would then join a transaction with its producer's next one. So read_committed stops before
- * such a range, and the cleaner treats its records as neither committed nor aborted.
+ * Corruption affects only the records that it covers. A read inside it gets CORRUPT_MESSAGE, never an empty response,
+ * and the cleaner copies it unchanged. Only bad bytes at the very end of the log after a crash are truncated, as a torn
+ * write. Corruption may hide transaction markers, and a replay would then merge a transaction with its producer's next
+ * one. So read_committed stops before such a range, and the cleaner treats its records as neither committed nor
+ * aborted.
  */
 
 /** A part of a log whose records cannot be read: its bytes are damaged, or the file ends before them. */
@@ -12,11 +13,11 @@ export interface LogDamage {
   readonly position: number;
   /** The number of damaged bytes in the file; 0 when the bytes are missing. */
   readonly sizeBytes: number;
-  /** The offsets that may have been there: `firstOffset` up to, but without, `nextOffset`, where valid records continue. */
+  /** The affected offsets are [firstOffset, nextOffset); valid records continue at `nextOffset`. */
   readonly firstOffset: number;
   readonly nextOffset: number;
   readonly kind: 'damaged' | 'missing';
-  /** See {@link DamagedStretch.mayBeCompacted}. */
+  /** See {@link DamagedRange.mayBeCompacted}. */
   readonly mayBeCompacted?: true;
 }
 

@@ -135,7 +135,7 @@ export class LogLoader {
     this.#environment.fileSystem.remove(`${this.#options.directory}/${name}`);
   }
 
-  // Removes leftover files and completes interrupted swaps. Returns the names of the remaining files.
+  // Removes temporary files and completes interrupted swaps. Returns the names of the remaining files.
   #tidy(): string[] {
     const { fileSystem } = this.#environment;
     const { directory } = this.#options;
@@ -271,7 +271,7 @@ export class LogLoader {
       0,
       this.#segments.findLastIndex((segment) => segment.baseOffset <= recoveryPoint),
     );
-    // After a clean stop the recovery point is the end of the log, unless records were missing before.
+    // After a clean shutdown the recovery point is the log end offset, unless records were missing before.
     const isKnown = !hadCleanShutdown || recoveryPoint > 0;
     for (const [i, segment] of this.#segments.entries()) {
       const isUnflushed = i >= holding && isKnown;
@@ -356,7 +356,7 @@ export class LogLoader {
     else this.#damage.push({ kind: 'truncated', firstOffset: endOffset, message });
   }
 
-  // Returns the end of the log at a clean stop. Two files must agree on it, because one of the numbers may be damaged.
+  // Returns the log end offset at a clean shutdown. Two files must agree on it, because one of them may be corrupt.
   #knownEnd(producers: ProducerStates): number | undefined {
     const { recoveryPoint = 0, highWatermark = 0, hadCleanShutdown } = this.#options;
     if (!hadCleanShutdown || this.#segments.length === 0) return undefined;

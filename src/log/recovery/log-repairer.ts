@@ -23,7 +23,7 @@ import { OutcomeCheck } from './outcome-check.ts';
 export class LogRepairer {
   readonly outcomes: OutcomeCheck;
   readonly #core: LogCore;
-  /** The starts of the doubtful ranges by the offsets of their damage, for one generation of the log. */
+  /** The first offset of each in-doubt range by the offset of its damage, for one generation of the log. */
   #doubts: { readonly generation: number; readonly starts: Map<number, number> } | undefined;
 
   constructor(core: LogCore) {
@@ -123,7 +123,8 @@ export class LogRepairer {
     return true;
   }
 
-  // The other replica has compacted the end of the segment. Recovery takes a gap above the recovery point for lost records.
+  // The other replica has compacted the end of the segment. Recovery treats a gap above the recovery point as lost
+  // records.
   #keepGap(): void {
     this.#core.guarded('repairing the log', () => {
       this.#core.flusher.flush(this.#core.logEndOffset);
@@ -180,8 +181,8 @@ export class LogRepairer {
     replayBatch(producers, replication, bytes, 0);
   }
 
-  // A batch of a transaction changes the meaning of later markers, so all that follows it is read again. The state of
-  // the log is replaced only after that, because a disk error must not leave it in the past.
+  // A transactional batch changes the meaning of later markers, so everything after it is replayed. The producer state
+  // is replaced only afterwards, so that a disk error cannot leave it outdated.
   #replayFrom(baseOffset: number): void {
     this.#core.producers.replaceFrom(baseOffset, this.#rebuildAbortedFrom(baseOffset));
     this.#core.environment.fileSystem.syncDirectory(this.#core.directory);

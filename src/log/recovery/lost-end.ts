@@ -7,7 +7,9 @@ export function noteLostEnd({ health, sizeBytes }: LogSegment, firstOffset: numb
   health.add({ position: sizeBytes, endPosition: sizeBytes, firstOffset, nextOffset: undefined, mayBeCompacted });
 }
 
-/** True when zeros fill the file up to a whole number of MiB, as a killed Apache Kafka leaves it with `preallocate=true`. */
+/**
+ * True when the file is zero-padded to a multiple of 1 MiB, as a killed Apache Kafka leaves it with `preallocate=true`.
+ */
 export function isPreallocatedEnd({ health, sizeBytes, file }: LogSegment): boolean {
   const end = health.stretches.at(-1);
   if (end === undefined || sizeBytes % (1024 * 1024) !== 0) return false;

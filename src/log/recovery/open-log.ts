@@ -4,7 +4,7 @@ import type { OpenLogOptions } from '../partition-log-types.ts';
 import { LogLoader } from './log-loader.ts';
 import { noteLostEnd } from './lost-end.ts';
 
-/** Looks where an earlier run has found damage. The files decide, because they may have been restored. */
+/** Rechecks the damage that an earlier run recorded, because the files may have been restored since. */
 function findRecordedDamage(core: LogCore): void {
   const { segments, damageRegistry } = core;
   for (const { kind, firstOffset, nextOffset } of damageRegistry.of(core)) {
@@ -17,7 +17,7 @@ function findRecordedDamage(core: LogCore): void {
   core.forgetObsoleteDamage();
 }
 
-/** Opens or creates the files of a log, and recovers them after an unclean stop. Throws KAFKA_STORAGE_ERROR. */
+/** Opens or creates the files of a log, and recovers them after an unclean shutdown. Throws KAFKA_STORAGE_ERROR. */
 export function openLogCore(options: OpenLogOptions): LogCore {
   const { fileSystem } = options.environment;
   const { directory, topicId } = options;
@@ -39,7 +39,8 @@ export function openLogCore(options: OpenLogOptions): LogCore {
     if (topicId !== undefined) metadata.assign(topicId);
     const core = new LogCore(options, loaded, isNew ? 'new' : 'found', metadata);
     findRecordedDamage(core);
-    // A recovery by Apache Kafka cuts a segment at the first bad bytes. New records go to a new segment, so they are not lost.
+    // Apache Kafka's recovery truncates a segment at the first bad bytes. New records go to a new segment, so they are
+    // not lost.
     if (core.segments.active.health.stretches.at(-1)?.nextOffset !== undefined) core.rollAt(core.logEndOffset);
     return core;
   });

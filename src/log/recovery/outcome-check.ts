@@ -29,9 +29,9 @@ const cursor = new RecordCursor();
 const checkedEndOf = ({ open, nextOffset }: Scan): number => open.values().next().value?.firstOffset ?? nextOffset;
 
 /**
- * Follows each transaction from before this process's start to its marker, before a read_committed consumer or the cleaner gets its
- * records. That finds damage which may hide the marker, and a `.txnindex` that is wrong or gone: the index has no checksum, and a
- * segment without aborts has none.
+ * Scans each transaction written before this process started up to its marker, before a read_committed consumer or the
+ * cleaner gets its records. That detects damage which may hide the marker, and a corrupt or missing `.txnindex`: the
+ * index has no checksum, and a segment without aborts has none.
  */
 export class OutcomeCheck {
   readonly #core: LogCore;
@@ -84,7 +84,7 @@ export class OutcomeCheck {
       while (scanner.next()) {
         const lastOffset = batch.lastOffset(scanner.buffer, scanner.at);
         if (lastOffset < scan.nextOffset) continue;
-        // The doubtful range of the damage covers the transactions that are open before it.
+        // The damage's in-doubt range covers the transactions that are open before it.
         if (scanner.skipped.length > 0) scan.open.clear();
         if (batch.isTransactional(scanner.buffer, scanner.at)) this.#visit(scan, scanner);
         scan.nextOffset = lastOffset + 1;

@@ -25,7 +25,10 @@ const CHUNK_BYTES = 1024 * 1024;
 const ENOUGH_BATCHES = 16;
 const scratch = Buffer.alloc(batch.BATCH_HEADER_SIZE);
 
-/** Reads the header at `at`; the file has `left` bytes from there. Undefined when it cannot be a batch of this segment. */
+/**
+ * Parses the header at `at`; the file has `remainingBytes` from there. Undefined when it cannot be a batch of this
+ * segment.
+ */
 export function headAt(buffer: Buffer, at: number, left: number, baseOffset: number): BatchHead | undefined {
   if (left < batch.BATCH_HEADER_SIZE || batch.magic(buffer, at) !== batch.CURRENT_MAGIC) return undefined;
   const sizeBytes = batch.batchSizeBytes(buffer, at);
@@ -71,8 +74,9 @@ function placeAfter({ range, position, head }: Place): Place | undefined {
 }
 
 /**
- * Tells whether the batch at `position` is the wrong one of two neighbours that contradict each other. The CRC does not
- * cover the base offset and the leader epoch. So the third batch decides, or the expected values if they are known.
+ * When the batch at `position` and its successor are out of order, tells whether this batch is the corrupt one. The CRC
+ * does not cover the base offset and the leader epoch, so the third batch breaks the tie, or the expected values if
+ * they are known.
  */
 export function isOddOneOut(
   range: SearchRange,

@@ -3,12 +3,12 @@ import { asError } from '../../base/errors.ts';
 import type { Descriptors } from '../../base/system/files/descriptors.ts';
 import type { FileHandle, FileSystem } from '../../base/system/files/file-system.ts';
 
-/** More open files bring no speed. */
+/** Keeping more files open does not improve performance. */
 const MAX_OPEN_FILES = 4000;
-/** The limit of the process is not needed for this many files, so a small broker does not have to find it out. */
+/** Up to this many open files, the process's file descriptor limit is not looked up. */
 const FEW_FILES = 32;
 const MIN_OPEN_FILES = 8;
-/** After a shortage, one more file may stay open each time that this many were opened. */
+/** After running out of file descriptors, the capacity grows by one for this many opens. */
 const OPENINGS_PER_GROWTH = 100;
 
 /** A file that is opened when it is used, and may be closed between two uses. */
@@ -81,13 +81,13 @@ export class PooledFile {
   }
 }
 
-/** Limits the number of open files. The files that were unused for the longest time are closed first. */
+/** An LRU set that limits the number of open files. */
 class OpenFiles {
   readonly all = new Set<PooledFile>();
   /** The files that are being synced. */
   readonly pinned = new Set<PooledFile>();
   readonly #limit: () => number;
-  /** The number of files that the process had room for at the last shortage. */
+  /** The reduced limit after the process last ran out of file descriptors. */
   #room = Number.POSITIVE_INFINITY;
   #tick = 0;
 

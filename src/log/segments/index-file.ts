@@ -1,6 +1,6 @@
 /**
- * The indexes of an active segment are sparse files of segment.index.bytes, because Kafka's tools reject an empty index. A roll or a
- * clean stop trims them. After a kill, the trailing zeros show that they must be rebuilt.
+ * The indexes of an active segment are sparse files of segment.index.bytes, because Kafka's tools reject an empty
+ * index. A roll or a clean shutdown trims them. After a crash, the trailing zeros show that they must be rebuilt.
  */
 import { EMPTY_BUFFER } from '../../base/bytes.ts';
 import { writeInt64 } from '../../records/record-batch.ts';
@@ -11,9 +11,8 @@ const FLUSH_BYTES = 4096;
 const BLOCK_BYTES = 4096;
 
 /**
- * A file of sorted entries of the same size. New entries stay in memory and are written in blocks; written entries are
- * searched in the file. So an idle index needs almost no memory. While its segment is active, the file is sparse and
- * longer than its entries, as in Apache Kafka. It is cut when the segment is rolled and on a clean stop.
+ * A file of sorted, fixed-size entries. New entries are buffered and written in blocks; written entries are searched in
+ * the file, so an idle index needs almost no memory.
  */
 class EntryFile {
   readonly file: PooledFile;
@@ -45,7 +44,7 @@ class EntryFile {
     return this.#count;
   }
 
-  /** Reserves room for one more entry. The caller writes the entry to the returned position in {@link pending}. */
+  /** Reserves one entry. The caller writes it at the returned position in {@link pending}. */
   reserve(): number {
     const at = (this.#count - this.#writtenCount) * this.entryBytes;
     if (at + this.entryBytes > this.#pending.length) {
@@ -61,7 +60,7 @@ class EntryFile {
     return at;
   }
 
-  /** Makes room in memory, so that the next {@link reserve} writes nothing to the disk and cannot fail. */
+  /** Flushes a full buffer, so that the next {@link reserve} does no I/O and cannot fail. */
   prepare(): void {
     if ((this.#count - this.#writtenCount + 1) * this.entryBytes > FLUSH_BYTES) this.flush();
   }
@@ -86,7 +85,7 @@ class EntryFile {
   /** The buffer that contains the entry found by {@link locate}. */
   located: Buffer = EMPTY_BUFFER;
 
-  /** Returns the position of an entry in {@link located}. The next calls will ask for entries from `low` to `high`. */
+  /** Returns the position of an entry in {@link entryBuffer}. `low` to `high` is the range to read ahead. */
   locate(index: number, low = index, high = index): number {
     if (index >= this.#writtenCount) {
       this.located = this.#pending;
@@ -121,14 +120,14 @@ class EntryFile {
     return this.#isPreallocated;
   }
 
-  /** Makes the file as long as it may become, rounded down to whole entries. This takes no room on the disk. */
+  /** Extends the sparse file to its maximum size, rounded down to a multiple of the entry size. */
   preallocate(maxBytes: number): void {
     const entries = Math.max(Math.floor(maxBytes / this.entryBytes), this.#writtenCount);
     this.file.handle().truncate(entries * this.entryBytes);
     this.#isPreallocated = true;
   }
 
-  /** Writes the entries that are only in memory, and cuts the file after the last one. */
+  /** Writes the buffered entries, and trims the file to its valid size. */
   seal(): void {
     this.flush();
     if (this.#isPreallocated) this.#cut(this.#writtenCount);
@@ -139,7 +138,7 @@ class EntryFile {
     this.#isPreallocated = false;
   }
 
-  /** Keeps the first `count` entries and cuts the file after them. */
+  /** Truncates the index to its first `count` entries. */
   truncate(count: number): void {
     this.#blockEnd = this.#blockStart;
     this.#writtenCount = Math.min(this.#writtenCount, count);

@@ -34,10 +34,13 @@ export function topicPartitionOfDirectory(name: string): { topic: string; partit
   return partition > 0x7fffffff ? undefined : { topic: match[1], partition };
 }
 
-/** The end of the name of a directory that is not a current log. */
+/** The name suffix of a directory that is not a partition's current log. */
 export type DirectoryMark = 'delete' | 'stray' | 'future';
 
-/** Builds `<topic>-<partition>.<id>-<kind>`, cut to a length that file systems accept. `id` has 32 hex digits. */
+/**
+ * Builds `<topic>-<partition>.<id>-<kind>`, with the topic truncated to fit the name length limit. `id` has 32 hex
+ * digits.
+ */
 export function retiredDirectoryName(topic: string, partition: number, id: string, kind: DirectoryMark): string {
   const suffix = `-${partition}.${id}-${kind}`;
   return topic.slice(0, MAX_NAME_LENGTH - suffix.length) + suffix;
@@ -53,7 +56,7 @@ export function partitionOfFutureDirectory(name: string): { topic: string; parti
   return topicPartitionOfDirectory(/^(.+)\.[0-9a-f]{32}-future$/.exec(name)?.[1] ?? '');
 }
 
-/** True when the name of a future directory has room for the whole topic. */
+/** True when the name of the future directory fits without truncating the topic. */
 export function fitsFutureDirectory(topic: string, partition: number): boolean {
   return `${topic}-${partition}.-future`.length + 32 <= MAX_NAME_LENGTH;
 }

@@ -42,7 +42,6 @@ export class LogSegment implements ScannedSegment {
   readonly file: PooledFile;
   readonly health: SegmentHealth;
   sizeBytes: number;
-  /** The next segment of the log. */
   following: LogSegment | undefined;
   /** The random part of segment.ms, chosen once. */
   readonly rollJitterMs: number;
@@ -107,9 +106,9 @@ export class LogSegment implements ScannedSegment {
   }
 
   /**
-   * Changes the suffix of all files, as the steps of a compaction do. The log file gets a suffix last, because its name shows
-   * that the step is complete. It loses the suffix first: a start that finds a `.log.swap` takes all files of the segment
-   * without a suffix for old ones, and removes them. After a disk error this can be called again.
+   * Changes the suffix of all files, as the steps of a compaction do. The log file gets a suffix last, because its name
+   * shows that the step is complete. It loses the suffix first: when startup finds a `.log.swap`, it treats the
+   * segment's unsuffixed files as old and removes them. Can be retried after a disk error.
    */
   changeSuffix(from: string, to: string): void {
     const { fileSystem } = this.#pool;
@@ -183,7 +182,7 @@ export class LogSegment implements ScannedSegment {
     this.timeIndex.entries.preallocate(segmentIndexBytes);
   }
 
-  /** Writes batches at the end. If this fails, everything that was written is cut off again. */
+  /** Appends batches. A partial write is rolled back. */
   append(chunks: readonly Buffer[], sizeBytes: number): void {
     // The time index must be compared with the old records before new ones are added.
     this.#maxTimestamp ??= this.#loadMaxTimestamp();
@@ -369,7 +368,7 @@ export class LogSegment implements ScannedSegment {
     this.sync(true);
   }
 
-  /** Cuts off the bytes after the last valid batch. Returns their number. */
+  /** Truncates after the last valid batch. Returns the number of bytes removed. */
   cutDamagedEnd(): number {
     const end = this.health.stretches.at(-1);
     if (end === undefined || end.nextOffset !== undefined) return 0;
@@ -379,7 +378,7 @@ export class LogSegment implements ScannedSegment {
 
   // ---- closing ----
 
-  /** Completes the index files, with a last entry for the largest timestamp. Done on a roll and on a clean stop. */
+  /** Completes the index files, with a last entry for the largest timestamp. Called on roll and on clean shutdown. */
   seal(): void {
     this.transactionIndex.write();
     if (this.maxTimestamp >= 0) {
@@ -402,7 +401,7 @@ export class LogSegment implements ScannedSegment {
     if (!this.transactionIndex.isEmpty) this.transactionIndex.file.handle().sync();
   }
 
-  /** Does the same as sync without blocking the event loop. Stops early when the files are closed for good. */
+  /** Like sync, without blocking the event loop. Stops early when the segment is closed. */
   syncInBackground(isSealed: boolean, done: (error: Error | undefined) => void): void {
     const files = [this.file];
     if (isSealed) files.push(this.offsetIndex.entries.file, this.timeIndex.entries.file);
@@ -422,13 +421,13 @@ export class LogSegment implements ScannedSegment {
     this.timeIndex.entries.release();
   }
 
-  /** Closes the files for good. */
+  /** Closes the files permanently. */
   giveUp(): void {
     this.#isGivenUp = true;
     this.release();
   }
 
-  /** Renames the files, so that the next start removes them. Returns their new paths. */
+  /** Adds the `.deleted` suffix to the files, so that the next startup removes them. Returns their new paths. */
   retire(): string[] {
     const { fileSystem } = this.#pool;
     this.giveUp();

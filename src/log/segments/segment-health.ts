@@ -26,8 +26,8 @@ interface Range {
 const MAX_RANGES = 16;
 
 /**
- * Knows which bytes of a segment's file are valid: those that this process has written, and older ones that it has
- * checked. Older bytes are checked when they are first read, so a start does not read everything.
+ * Tracks which bytes of a segment file are valid: those that this process has written, and preexisting ones that it has
+ * verified. These are verified lazily on first read, so startup does not read everything.
  */
 export class SegmentHealth {
   listener: HealthListener | undefined;
@@ -112,13 +112,13 @@ export class SegmentHealth {
     this.#stretches = this.#stretches.filter((other) => other !== stretch);
   }
 
-  /** Must be called when the file was cut to `sizeBytes`. */
+  /** Must be called when the file was truncated to `sizeBytes`. */
   truncateTo(sizeBytes: number): void {
     this.#foundBytes = Math.min(this.#foundBytes, sizeBytes);
     this.#stretches = this.#stretches.filter((stretch) => stretch.position < sizeBytes);
   }
 
-  /** Forgets everything. The first `sizeBytes` must be checked again. */
+  /** Clears all state. The first `sizeBytes` must be verified again. */
   reset(sizeBytes: number): void {
     this.#foundBytes = sizeBytes;
     this.#checked = [];

@@ -28,9 +28,8 @@ export class SegmentList {
   #sealedBytes = 0;
   /** A replacement that is not complete on the disk. */
   #swap: { readonly former: readonly LogSegment[]; readonly cleaned: LogSegment; readonly delayMs: number } | undefined;
-  /** Former first segments whose files still have their names. */
+  /** Segments removed from the head of the log whose files are not renamed yet. */
   #expired: { readonly segments: readonly LogSegment[]; readonly delayMs: number } | undefined;
-  /** Called when damage is found. */
   onDamage: ((segment: LogSegment, stretch: DamagedStretch) => void) | undefined;
 
   constructor(
@@ -166,13 +165,13 @@ export class SegmentList {
     return former;
   }
 
-  /** Starts a new active segment after one that has only deleted records. That needs no byte of the disk. */
+  /** Starts a new active segment after one that has only deleted records. Works on a full disk. */
   startAfterDeleted(baseOffset: number, config: LogConfig): void {
     try {
       this.#startAt(baseOffset, config);
     } catch (error) {
       if (!isDiskFull(error)) throw error;
-      // The disk has no room for another name. The indexes make room, because the segment also works with empty ones.
+      // No space for another directory entry. Delete the indexes to free some; the segment also works with empty ones.
       for (const index of [this.#active.offsetIndex, this.#active.timeIndex]) {
         const { file } = index.entries;
         index.reset();

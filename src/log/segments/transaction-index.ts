@@ -23,7 +23,6 @@ export class TransactionIndex {
   #entries: AbortedTransactionEntry[] | undefined;
   #unwrittenCount = 0;
 
-  /** @param exists true when the file exists */
   constructor(pool: FilePool, path: string, exists: boolean) {
     this.file = new PooledFile(pool, path);
     this.#pool = pool;
@@ -40,7 +39,7 @@ export class TransactionIndex {
     return this.entries.length === 0;
   }
 
-  /** True when a clean stop may have left the file like this: whole entries, known version, in the order of the log. */
+  /** True when the file passes the sanity checks: complete entries, known version, in log order. */
   get isWellFormed(): boolean {
     const bytes = this.#pool.fileSystem.readFile(this.file.path);
     if (bytes.length === 0 || bytes.length % ENTRY_BYTES !== 0) return false;
@@ -69,7 +68,7 @@ export class TransactionIndex {
     });
   }
 
-  /** The entries of the file that was found at the start; none when it is not well-formed. */
+  /** The entries of a preexisting file; none when it is not well-formed. */
   get foundEntries(): readonly AbortedTransactionEntry[] {
     return this.isFound && this.#pool.fileSystem.exists(this.file.path) && this.isWellFormed ? this.entries : [];
   }

@@ -4,7 +4,7 @@ interface Entry<Log> {
   index: number;
 }
 
-/** The logs that one kind of periodic work must visit: those that have changed, and those whose time has come. */
+/** The logs that one periodic task must process: those that have changed, and those whose deadline has passed. */
 export class DueLogs<Log> {
   readonly #changed = new Set<Log>();
   readonly #entries = new Map<Log, Entry<Log>>();
@@ -52,7 +52,6 @@ export class DueLogs<Log> {
     this.#settle(last);
   }
 
-  /** Moves an entry up or down to its place. */
   #settle(entry: Entry<Log>): void {
     for (;;) {
       const parent = entry.index === 0 ? undefined : this.#heap[(entry.index - 1) >> 1];

@@ -6,8 +6,8 @@ import type { PartitionLog } from '../partition-log.ts';
 const SYNCS_AT_ONCE = 64;
 
 /**
- * Does the slow part of a clean stop. It first writes the indexes of all logs, and then syncs many logs at once. A file system can then
- * store them with few commits of its journal.
+ * The slow part of a clean shutdown: writes the indexes of all logs, then flushes many logs concurrently, so that the
+ * file system needs few journal commits.
  */
 export async function syncForStop(directory: DataDirectory, logger: Logger): Promise<void> {
   // A second sync would succeed, although the first one has lost data. So the directory must not be closed cleanly.

@@ -18,8 +18,8 @@ export interface UpkeepHost {
 }
 
 /**
- * The periodic work on logs: retention, the expiry of producers, flushes and checkpoints. Each kind runs at the interval that
- * Kafka's configs give, and visits only the logs that have changed or whose time has come.
+ * The periodic log tasks: retention, producer expiration, flushes and checkpoints. Each runs at the interval from
+ * Kafka's configs, and processes only the logs that have changed or are due.
  */
 export class LogUpkeep {
   readonly #options: LogManagerOptions;
@@ -28,7 +28,9 @@ export class LogUpkeep {
   readonly #timers = new Set<Timer>();
   readonly #visits: SlicedWork;
   readonly #retention = new DueLogs<PartitionLog>();
-  /** These times are those of the oldest producer, because `producer.id.expiration.ms` may change. */
+  /**
+   * Ordered by the oldest producer's timestamp instead of a deadline, because `producer.id.expiration.ms` may change.
+   */
   readonly #producers = new DueLogs<PartitionLog>();
   /** Undefined without `log.flush.scheduler.interval.ms`. */
   readonly #flushes: DueLogs<PartitionLog> | undefined;

@@ -3,7 +3,7 @@ import type { Clock, Timer } from '../../base/clock.ts';
 /** The longest time for which background work on logs blocks the event loop. */
 export const SLICE_MS = 5;
 
-/** Runs jobs in their order. After a few ms it lets the event loop do other work, so any number of jobs delays no client. */
+/** Runs jobs in FIFO order, and yields to the event loop every few ms, so that a backlog does not delay clients. */
 export class SlicedWork {
   readonly #clock: Clock;
   #jobs: (() => void)[] = [];
@@ -15,7 +15,7 @@ export class SlicedWork {
     this.#clock = clock;
   }
 
-  /** Adds a job for the next turn of the event loop, or for {@link run}. It must not throw. */
+  /** Adds a job for the next event loop iteration, or for {@link run}. It must not throw. */
   add(job: () => void): void {
     this.#jobs.push(job);
     this.#runLater();

@@ -27,8 +27,8 @@ type Properties = ReadonlyMap<string, string>;
 const NOTHING: Properties = new Map();
 
 /**
- * The configs of one node: server.properties, overridden by the dynamic configs of all brokers and of this broker.
- * Getters throw RangeError for a name that Kafka does not have, because that is a mistake in the code.
+ * The configs of one node: server.properties, overridden by the cluster-wide and per-broker dynamic configs. Getters
+ * throw RangeError for a name that Kafka does not have, because that is a programming error.
  */
 export class BrokerConfig {
   readonly #static: Map<string, string>;
@@ -73,7 +73,10 @@ export class BrokerConfig {
     this.#values.clear();
   }
 
-  /** Replaces the properties that this node takes from the files of other nodes. Its own win, and invalid values are ignored. */
+  /**
+   * Replaces the properties inherited from other nodes' config files. Local properties take precedence; invalid values
+   * are ignored.
+   */
   updateShared(properties: Properties): void {
     for (const name of this.#shared.keys()) this.#static.delete(name);
     this.#shared = new Map([...properties].filter(([name, value]) => !this.#static.has(name) && isValid(name, value)));
@@ -86,7 +89,10 @@ export class BrokerConfig {
     return this.#localDefaults.has(name);
   }
 
-  /** Fits the defaults for the replication of the internal topics to a cluster. With three brokers they are Kafka's own. */
+  /**
+   * Scales the replication defaults of the internal topics to the cluster size. With three brokers they are Kafka's
+   * defaults.
+   */
   updateBrokerCount(brokerCount: number): void {
     const setDefault = (name: string, value: number): void => {
       if (!this.hasLocalDefault(name)) return;
@@ -120,7 +126,7 @@ export class BrokerConfig {
     return this.#dynamicBroker;
   }
 
-  /** All properties from all sources. The strongest source has priority. */
+  /** The properties from all sources, merged by precedence. */
   allProperties(): Map<string, string> {
     return new Map([...this.#static, ...this.#dynamicDefault, ...this.#dynamicBroker]);
   }
@@ -144,7 +150,7 @@ export class BrokerConfig {
   }
 
   /**
-   * All values of a config, the strongest first and the default last. DescribeConfigs shows them as synonyms. The first
+   * All values of a config in order of precedence, the default last. DescribeConfigs shows them as synonyms. The first
    * value may belong to a synonym of the name; it then has the unit of that synonym.
    */
   sources(name: string): SourcedValue[] {

@@ -20,8 +20,8 @@ import { TopicConfig } from './topic-config.ts';
 type Properties = ReadonlyMap<string, string>;
 
 /**
- * Checks all configs that a topic will have of its own. Throws KafkaError INVALID_CONFIG with Kafka's text.
- * @param existing the topic's own configs before the change
+ * Validates the full set of a topic's config overrides. Throws KafkaError INVALID_CONFIG with Kafka's message.
+ * @param existing the overrides before the change
  */
 export function checkTopicConfigs(configs: Properties, existing: Properties, broker: BrokerConfig): void {
   for (const name of configs.keys()) {
@@ -129,7 +129,7 @@ export function groupConfigValue(name: string, configs: Properties, broker: Brok
   return definition.type !== 'LIST' && value !== null && typeof value === 'object' ? (value[0] ?? null) : value;
 }
 
-/** Checks all configs that a group will have of its own. Throws KafkaError INVALID_CONFIG with Kafka's text. */
+/** Validates the full set of a group's config overrides. Throws KafkaError INVALID_CONFIG with Kafka's message. */
 export function checkGroupConfigs(configs: Properties, broker: BrokerConfig): void {
   for (const name of configs.keys()) {
     if (!GROUP_TABLE.has(name)) throw configError(`Unknown group config name: ${name}`);

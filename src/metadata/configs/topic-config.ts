@@ -17,7 +17,7 @@ export interface EffectiveConfig {
   readonly source: number;
 }
 
-/** The configs of a broker, the strongest source first. BrokerConfig implements this interface. */
+/** The configs of a broker in order of precedence. BrokerConfig implements this interface. */
 export interface BrokerLayers {
   readonly dynamicBrokerProperties: Properties;
   readonly dynamicDefaultProperties: Properties;
@@ -54,8 +54,8 @@ export function effectiveTopicConfig(name: string, topicProperties: Properties, 
 }
 
 /**
- * The effective configs of one topic. Getters throw RangeError for a name that is not a topic config, because that is a
- * mistake in the code.
+ * The effective configs of one topic. Getters throw RangeError for a name that is not a topic config (a programming
+ * error).
  */
 export class TopicConfig {
   readonly #topicProperties: Properties;
@@ -68,7 +68,6 @@ export class TopicConfig {
     this.#broker = broker;
   }
 
-  /** The topic's own configs. */
   get overrides(): Properties {
     return this.#topicProperties;
   }

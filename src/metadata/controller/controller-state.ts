@@ -26,7 +26,7 @@ export interface KRaftVersionAccess {
   readonly raise: (epoch: number, level: number, isValidationOnly: boolean) => void;
 }
 
-/** The state on which the controller decides requests. Only the controller changes it, by applying records. */
+/** The state against which the controller handles requests. Only the controller changes it, by applying records. */
 export interface ControllerState {
   readonly nodeId: number;
   readonly clusterId: string;
@@ -36,7 +36,7 @@ export interface ControllerState {
   /** Configs of the node that the controller runs on. */
   readonly config: BrokerConfig;
   readonly disks: DiskLimits | undefined;
-  /** The result of all decided records, including those that are not committed yet. */
+  /** The result of all appended records, including uncommitted ones. */
   readonly image: MetadataImage;
   readonly sessions: BrokerSessions;
   /** Broker id -> offset of its registration record, for brokers that registered with this active controller. */
@@ -67,7 +67,7 @@ export function addRecords(records: MetadataRecord[], added: readonly MetadataRe
   records.push(...added);
 }
 
-/** A decision: the records to write, and the response to send once they are committed. */
+/** The records to write, and the response to send once they are committed. */
 export interface Decision<T> {
   readonly records: readonly MetadataRecord[];
   readonly response: T;
@@ -75,7 +75,7 @@ export interface Decision<T> {
   readonly isAtomic?: boolean;
 }
 
-/** The error code and message for a response. Throws all errors again that are not a KafkaError. */
+/** The error code and message for a response. Rethrows any error that is not a KafkaError. */
 export function apiError(error: unknown): { errorCode: number; errorMessage: string | null } {
   if (!(error instanceof KafkaError)) throw error;
   return { errorCode: errorCodeOf(error), errorMessage: error.message === error.errorName ? null : error.message };

@@ -55,9 +55,9 @@ interface PendingReply {
 }
 
 /**
- * Runs the active controller. A request is decided on the current state. Its records are appended and applied
- * immediately; the reply is sent when they are committed. A node that is not the active controller answers every
- * request with NOT_CONTROLLER. The other files of this directory decide the requests; controller-api.ts calls them.
+ * The active controller, like Kafka's QuorumController. A `decide*` function turns a request and the current state into
+ * records and a response. The records are appended and applied immediately; the response is sent when they are
+ * committed. An inactive controller responds to every request with NOT_CONTROLLER.
  */
 export class Controller {
   readonly #options: ControllerOptions;
@@ -160,7 +160,7 @@ export class Controller {
     this.#ownIncarnationId = incarnationId;
   }
 
-  /** Stops the active controller. Requests that wait for a commit are answered with NOT_CONTROLLER. */
+  /** Stops the active controller. Requests that wait for a commit fail with NOT_CONTROLLER. */
   deactivate(): void {
     this.#tasks.stop();
     this.#state = undefined;
@@ -187,9 +187,9 @@ export class Controller {
   }
 
   /**
-   * Decides a request. The reply is sent when its records, and all records that it may have read, are committed. A
+   * Handles a request. The reply is sent when its records, and all records that it may have read, are committed. A
    * KafkaError thrown by `decide` is the reply; any other error is logged and the reply is UNKNOWN_SERVER_ERROR.
-   * @param timeoutMs time limit for the commit, after which the reply is REQUEST_TIMED_OUT; default: no limit
+   * @param timeoutMs timeout for the commit, after which the reply is REQUEST_TIMED_OUT; default: none
    */
   handle<T>(
     name: string,
@@ -228,7 +228,7 @@ export class Controller {
   }
 
   #replyWhenCommitted(succeed: () => void, fail: (error: KafkaError) => void, timeoutMs: number | undefined): void {
-    // A decision without records must wait too: it may have read records that are not committed yet.
+    // A result without records must wait too: it may be based on uncommitted records.
     const offset = this.#lastAppendedOffset;
     if (offset <= this.#committedOffset) {
       succeed();

@@ -1,4 +1,7 @@
-/** Decides UpdateFeatures. Feature levels are never raised automatically, because an older release could then no longer open the data. */
+/**
+ * Handles UpdateFeatures. Feature levels are never upgraded automatically, because an older release could then not open
+ * the data.
+ */
 import { KafkaError } from '../../base/kafka-error.ts';
 import {
   ELR_VERSION,
@@ -54,7 +57,7 @@ export function decideUpdateFeatures(
     const errorMessage = `The update failed for all features since the following feature had an error: ${error.message}`;
     return { records: [], response: { errorCode: ErrorCode.INVALID_UPDATE_VERSION, errorMessage, results: [] } };
   }
-  // This step comes last, when no other update can fail: `raise` appends its records immediately.
+  // This step comes last, when no other update can fail: `upgrade` appends its records immediately.
   const kraftUpdate = updates.get(KRAFT_VERSION);
   if (kraftUpdate?.upgradeType === UPGRADE && !request.validateOnly) {
     state.kraftVersion.raise(state.epoch, kraftUpdate.level, false);
@@ -93,7 +96,7 @@ function updateFeature(state: ControllerState, feature: string, level: number, u
       `${feature} could not be set to ${level} because it depends on ${METADATA_VERSION} level ${ELR_METADATA_VERSION}`,
     );
   }
-  // Every node supports level 0, so an unknown feature with level 0 is only refused here.
+  // Every node supports level 0, so an unknown feature with level 0 is only rejected here.
   if (!SUPPORTED_FEATURES.has(feature)) throw refuse(`Feature ${feature} not found.`);
   return [metadataRecord('FeatureLevelRecord', { name: feature, featureLevel: level })];
 }

@@ -101,7 +101,7 @@ export function handleVote(core: RaftCore, request: VoteRequest, context: RaftRe
   const isOther = replicaId !== core.localKey.id;
   const isGranted = isOther && canGrantVote(core.state, candidate, isUpToDate, preVote);
   if (isGranted && !preVote && core.state.votedKey === undefined) core.vote(candidate);
-  // Two nodes that ask each other at the same time would both become candidates, and split the vote. The higher id gives way.
+  // Two nodes that pre-vote at the same time would both become candidates, and split the vote. The higher id backs off.
   if (isGranted && preVote && core.state.name === 'Prospective' && replicaId < core.localKey.id) endPreVote(core);
   core.options.logger.info(
     `${preVote ? 'pre-vote' : 'vote'} for node ${replicaId} in epoch ${replicaEpoch} is ${isGranted ? 'granted' : 'rejected'}`,

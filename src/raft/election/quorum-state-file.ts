@@ -9,7 +9,7 @@ import { crc32c } from '../../records/record-batch.ts';
 import type { ReplicaKey } from '../raft-types.ts';
 import { replicaKey } from '../voters/voter-set.ts';
 
-/** The election data that a node must not forget. */
+/** The election state that a node must persist. */
 export interface ElectionState {
   readonly epoch: number;
   readonly leaderId: number | undefined;
@@ -70,12 +70,11 @@ function parse(path: string, text: string): ElectionState {
 }
 
 /**
- * The file `quorum-state`: one JSON object with data_version 0 (static quorum, or not known yet) or 1 (KIP-853). Kafka's
- * format has no checksum, but a forgotten vote can lead to two leaders in one epoch. So ottla also writes a copy with a
- * checksum.
+ * The file `quorum-state`: one JSON object with data_version 0 (static quorum, or not known yet) or 1 (KIP-853).
  *
- * Kafka's format has no checksum, and one flipped digit could make a controller vote twice in an epoch. So a copy with a checksum is
- * kept. The file wins if it has a later epoch or vote, as after Apache Kafka has used the directory.
+ * Kafka's format has no checksum, and one flipped digit could make a controller vote twice in an epoch. So ottla also
+ * writes a checksummed backup copy. The file wins if it has a later epoch or vote, as after Apache Kafka has used the
+ * directory.
  */
 export class QuorumStateFile {
   readonly #fileSystem: FileSystem;

@@ -136,7 +136,7 @@ export class LeaderProgress {
     return this.#isAlone ? Number.POSITIVE_INFINITY : Math.max(0, this.#checkQuorumDeadlineMs - monotonicMs);
   }
 
-  /** The ms until the leader must remind the other voters of itself; Infinity for a single voter. */
+  /** The ms until the leader must resend BeginQuorumEpoch; Infinity for a single voter. */
   timeUntilBeginQuorumEpochMs(monotonicMs: number): number {
     return this.#isAlone ? Number.POSITIVE_INFINITY : Math.max(0, this.#beginQuorumEpochDeadlineMs - monotonicMs);
   }

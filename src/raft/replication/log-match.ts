@@ -42,7 +42,7 @@ export class LogMatch {
     return log.read(log.endOffset - 1, 1, log.endOffset).chunks[0];
   }
 
-  /** Sees every Fetch response. */
+  /** Called for every Fetch response. */
   checkEpoch({ host, port }: RaftDestination, response: FetchResponse): void {
     const partition = response.responses[0]?.partitions[0];
     if (!this.#isPending || partition?.errorCode !== ErrorCode.UNKNOWN_LEADER_EPOCH) return;
@@ -58,7 +58,10 @@ export class LogMatch {
     if (this.#isPending && offset < (this.#core.log.snapshots.latest?.offset ?? 0)) this.#fail();
   }
 
-  /** Sees the leader's records. Returns true when they answer a {@link probe}, and must not be appended. */
+  /**
+   * Called with the leader's records. Returns true when they are the response to a {@link probe}, and must not be
+   * appended.
+   */
   compare(records: Buffer | null): boolean {
     const own = this.probe;
     if (own === undefined) {

@@ -28,13 +28,12 @@ export interface MetadataLoss {
   readonly offset: number;
   /** A text that names the damaged file and the position in it. */
   readonly what: string;
-  /** The end of the log before the loss. */
   readonly formerEnd: OffsetAndEpoch;
 }
 
 const UNLIMITED = -1;
 const FOREIGN_WRITER_ENDS_MS = 3000;
-/** The number of records to check at the log end. It covers the records of the time in which another program starts. */
+/** The number of records to verify at the log end. It covers those written while another process starts up. */
 const LAST_OFFSETS = 1000;
 
 /** `__cluster_metadata-0` on disk: the partition log and its snapshots. It does not know the node's role. */
@@ -48,9 +47,9 @@ export class MetadataLog {
   readonly #damage: DamageRegistry;
   #loss: MetadataLoss | undefined;
   #formerEnd: OffsetAndEpoch | undefined;
-  /** The active file, with its modification time after the last append or look. */
+  /** The active segment, with its mtime at the last append or check. */
   #lastSeen: { readonly path: string; readonly modifiedMs: number | undefined } | undefined;
-  /** The monotonic time in ms of the last write by another program. */
+  /** The monotonic time in ms of the last write by another process. */
   #foreignWriteMs: number | undefined;
 
   /** @param recoveryPoint the last recorded offset up to which the log was on disk */
@@ -114,7 +113,7 @@ export class MetadataLog {
     return this.#loss;
   }
 
-  /** The damage at which the log was cut when it was opened. */
+  /** The damage at which the log was truncated when it was opened. */
   get truncation(): DamageReport | undefined {
     return this.#damage.all.findLast(({ kind }) => kind === 'truncated');
   }
@@ -241,8 +240,8 @@ export class MetadataLog {
     this.#append(() => this.#log.appendAsFollower(records, epoch));
   }
 
-  // Runs an append and detects writes of other programs. Apache Kafka in combined mode leads the metadata log for a moment
-  // before it requests the directory's lock.
+  // Runs an append and detects writes by other processes. Apache Kafka in combined mode briefly leads the metadata log
+  // before it tries to lock the directory.
   #append(run: () => void): void {
     this.lookForForeignWrite();
     this.#lastSeen = undefined;
@@ -251,7 +250,7 @@ export class MetadataLog {
     this.#lastSeen = { path, modifiedMs: this.#environment.fileSystem.modifiedMs(path) };
   }
 
-  /** Notes a write of another program since the last append or look. See {@link mustStartAnewAt}. */
+  /** Detects a write by another process since the last append or check. See {@link needsResetAt}. */
   lookForForeignWrite(): void {
     const { fileSystem, clock, logger } = this.#environment;
     const path = this.#activePath;
@@ -292,7 +291,9 @@ export class MetadataLog {
     return join(this.#directory, offsetFileName(segmentBaseOffset, LOG_SUFFIX));
   }
 
-  /** True when a snapshot up to `offset` must replace the log, some time after another program has overwritten records. */
+  /**
+   * True when a snapshot up to `offset` must replace the log, some time after another process has overwritten records.
+   */
   mustStartAnewAt(offset: number): boolean {
     if (this.#foreignWriteMs === undefined || offset !== this.endOffset) return false;
     return this.#environment.clock.monotonicMs() - this.#foreignWriteMs >= FOREIGN_WRITER_ENDS_MS;

@@ -1,10 +1,10 @@
 /**
- * The checks of a metadata log that was just opened. Each closes the log and throws KAFKA_STORAGE_ERROR when it fails.
+ * Startup checks of the metadata log. Each closes the log and throws KAFKA_STORAGE_ERROR when it fails.
  *
- * A metadata log that is too short would make topics vanish. The row `__cluster_metadata 0 OFFSET` of the recovery point checkpoint,
- * which Kafka ignores, says how much was on disk. Without a snapshot or another voter that has it, the node does not start. Otherwise
- * it fetches the log again; until then it votes as if it had the old length, and does not count its own vote. Records after a gap were
- * never acknowledged, and are cut off.
+ * A truncated metadata log would make topics vanish. The row `__cluster_metadata 0 OFFSET` of the recovery point
+ * checkpoint, which Kafka ignores, records how much was on disk. Unless a snapshot or another voter has the missing
+ * records, the node does not start. Otherwise it fetches the log again; until then it votes as if it had the old
+ * length, and does not count its own vote. Records after a gap were never acknowledged, and are truncated.
  */
 import { dirname, join } from 'node:path';
 import { KafkaError } from '../../base/kafka-error.ts';

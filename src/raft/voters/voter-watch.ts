@@ -1,13 +1,13 @@
 import type { RaftCore } from '../raft-core.ts';
 
-/** The time between an answer of a voter and the next question. */
+/** The delay between a voter's response and the next probe. */
 const PAUSE_MS = 50;
 const REQUEST = { clientSoftwareName: 'apache-kafka-java', clientSoftwareVersion: '4.4.0' };
 
 /**
- * Tells a stopping node whether a majority of the voters still runs. Raft itself finds that out only by its timeouts, and a follower
- * knows nothing of other followers. So this asks each voter for its versions, again and again, until the node has stopped. The
- * connection to a voter that has stopped fails at once; a voter whose machine is gone fails after the request timeout.
+ * Detects during shutdown whether a majority of the voters is still up. Raft itself finds that out only by its
+ * timeouts, and a follower knows nothing of other followers. So this polls each voter with ApiVersions until the node
+ * has stopped. Connecting to a stopped voter fails immediately; an unreachable host fails after the request timeout.
  */
 export class VoterWatch {
   readonly #core: RaftCore;
@@ -19,7 +19,7 @@ export class VoterWatch {
     for (const { key } of core.control.voters.nodes) if (key.id !== core.localKey.id) this.#probe(key.id);
   }
 
-  /** True when so many voters are gone that the others can neither elect a leader nor commit a record. */
+  /** True when the reachable voters can neither elect a leader nor commit a record. */
   get isMajorityGone(): boolean {
     const { nodes } = this.#core.control.voters;
     const goneCount = nodes.filter(({ key }) => this.#gone.has(key.id)).length;

@@ -11,7 +11,7 @@ export interface AcknowledgementBatch extends OffsetRange {
   readonly acknowledgeTypes: readonly number[];
 }
 
-/** Neighbouring offsets with the same type of acknowledgement. */
+/** Contiguous offsets with the same acknowledge type. */
 export interface Acknowledgement {
   readonly firstOffset: number;
   lastOffset: number;

@@ -4,7 +4,7 @@ import type { LogBatches } from './log-batches.ts';
 import type { DeliverySettings } from './settings.ts';
 import { type DeliveryBatch, isAvailable, type OffsetRange, type RecordRange, sizeOf, type Window } from './window.ts';
 
-/** The wishes of a member that fetches. */
+/** The parameters of a member's share fetch. */
 export interface Demand {
   readonly memberId: string;
   readonly maxRecords: number;
@@ -18,7 +18,7 @@ export interface AcquiredRecords extends OffsetRange {
   readonly deliveryCount: number;
 }
 
-/** Records to deliver. A delivery count of 0 marks the rest of a batch that the record limit has cut off. */
+/** Records to deliver. A delivery count of 0 marks the part of a batch beyond the record limit. */
 export interface Delivery extends AcquiredRecords {
   readonly batch: DeliveryBatch;
 }
@@ -91,8 +91,8 @@ export class Acquisition {
     }
   }
 
-  // A record that makes its consumer crash must not use up the deliveries of its neighbours. So from half of the limit
-  // on, each delivery has half as many records and nothing else, and the last delivery has a single record.
+  // A poison record must not exhaust the delivery attempts of adjacent records. So from half of the limit on, each
+  // delivery has half as many records and nothing else, and the last delivery has a single record.
   #deliverAgain(batch: DeliveryBatch, ranges: readonly RecordRange[]): void {
     const limit = this.#deliveryCountLimit;
     const throttledFrom = Math.max(2, Math.ceil(limit / 2));

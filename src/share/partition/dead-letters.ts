@@ -19,16 +19,16 @@ export interface DeadLetterSource {
   readonly readBatch: ((offset: number) => Buffer | undefined) | undefined;
 }
 
-/** Building a batch holds up all other work, and so does reading the records for it. */
+/** Building a batch and reading its source records block the event loop. */
 const MAX_LETTERS_PER_BATCH = 1000;
 const MAX_READ_BYTES_PER_BATCH = 4 * 1024 * 1024;
 /** The lengths of a header's name and value take at most this many bytes. */
 const HEADER_OVERHEAD = 4;
 
-/** Makes batches with one letter for each dead offset. */
+/** Builds batches with one DLQ record for each offset in the given ranges. */
 export class DeadLetters {
   readonly #source: DeadLetterSource;
-  /** The records without a letter, the first ones at the end. */
+  /** The unprocessed ranges in descending order. */
   readonly #remaining: DeadRecords[];
   readonly #cursor = new RecordCursor();
   #nextOffset = 0;
@@ -42,7 +42,10 @@ export class DeadLetters {
     this.#remaining = [...records].sort((a, b) => b.firstOffset - a.firstOffset);
   }
 
-  /** The next batch; undefined after the last. The letter of a record that is gone or too large has only headers. */
+  /**
+   * The next batch; undefined after the last. If the source record is deleted or too large, the DLQ record has only
+   * headers.
+   */
   nextBatch(timestamp: number, maxBytes: number): Buffer | undefined {
     const builder = new BatchBuilder();
     const cursor = this.#cursor;

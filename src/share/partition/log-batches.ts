@@ -6,7 +6,7 @@ export interface AbortedStart {
   readonly firstOffset: number;
 }
 
-/** One or more whole batches from the log, which a cut one may follow. Only their headers are read. */
+/** One or more complete batches from the log, optionally followed by a partial one. Only their headers are read. */
 export class LogBatches implements OffsetRange {
   readonly firstOffset: number;
   readonly lastOffset: number;
@@ -14,7 +14,7 @@ export class LogBatches implements OffsetRange {
   readonly aborted: OffsetRange[] = [];
   readonly #bytes: Buffer;
   readonly #positions: number[] = [];
-  /** The size of the whole batches. */
+  /** The size of the complete batches. */
   readonly #sizeBytes: number;
 
   /** @param transactions the aborted transactions whose records must not be delivered */
@@ -73,7 +73,10 @@ export class LogBatches implements OffsetRange {
     return at === undefined ? Number.POSITIVE_INFINITY : batch.baseOffset(this.#bytes, at);
   }
 
-  /** A view of the batches that contain the offsets. A single one keeps the cut batch, as in ShareFetchUtils.maybeSliceFetchRecords. */
+  /**
+   * A view of the batches that contain the offsets. A single one keeps the partial batch, as in
+   * ShareFetchUtils.maybeSliceFetchRecords.
+   */
   slice(firstOffset: number, lastOffset: number): Buffer {
     const positions = this.#positions;
     if (positions.length === 1) return this.#bytes;

@@ -2,11 +2,11 @@
 export interface DeliverySettings {
   readonly lockDurationMs: number;
   readonly deliveryCountLimit: number;
-  /** The largest distance between the first record that is not done and the next new one. */
+  /** The maximum number of in-flight offsets: the distance between the share partition's start and end offset. */
   readonly maxRecordLocks: number;
   readonly mayRenew: boolean;
   readonly readsCommitted: boolean;
-  /** The place where a new share partition starts. A number is the age of its first record in ms. */
+  /** Where a new share partition starts. A number is the `by_duration` value in ms. */
   readonly autoOffsetReset: 'earliest' | 'latest' | number;
   /** Undefined when the group has none, or share.version is below 2. */
   readonly deadLetterTopic: string | undefined;

@@ -17,16 +17,16 @@ import {
   type Window,
 } from './window.ts';
 
-/** The surroundings of a share partition. No method calls `done` before it has returned. */
+/** The dependencies of a share partition. All methods call `done` asynchronously. */
 export interface SharePartitionHost {
   readonly clock: Clock;
   settings(): DeliverySettings;
   write(state: Omit<ShareStateWrite, 'stateEpoch' | 'leaderEpoch'>, done: Callback<undefined>): void;
   /** Writes dead letters. Calls `done` also when that is impossible. */
   sendDeadLetters(records: readonly DeadRecords[], done: () => void): void;
-  /** Called for records that have used up their deliveries, and of which no dead letter is kept. */
+  /** Called for records that reached the delivery count limit when the group has no dead-letter topic. */
   dropped(records: OffsetRange): void;
-  /** Called after each write: records may be available again, or the window may have room. */
+  /** Called after each write: records may be available again, or the in-flight window may have capacity. */
   changed(): void;
 }
 
@@ -40,10 +40,8 @@ interface Transition {
 const MAX_INT32 = 0x7fffffff;
 
 /**
- * The delivery of one partition's records to one share group (KIP-932). Locks exist only here. The end of a delivery is
- * first written to the share coordinator, and then applied.
- *
- * The end of a delivery is written first and applied afterwards, so a failed write leaves nothing to undo.
+ * Delivers one partition's records to one share group (KIP-932). Acquisition locks are not persisted. Other state
+ * transitions are first written to the share coordinator and then applied, so a failed write needs no rollback.
  */
 export class SharePartition {
   /** Read only. */
@@ -68,7 +66,7 @@ export class SharePartition {
     );
   }
 
-  /** True when no write and no dead letter is on its way. */
+  /** True when no state write or dead-letter write is in flight. */
   get isSettled(): boolean {
     return this.window.ranges.every(({ state, nextState }) => state !== 'archiving' && nextState === undefined);
   }
@@ -79,7 +77,7 @@ export class SharePartition {
     return nextOffset < endOffset || size < this.#host.settings().maxRecordLocks ? nextOffset : undefined;
   }
 
-  /** Forgets deleted records when one of them would be delivered next. */
+  /** Advances to the log start offset when the next record to deliver has been deleted. */
   followLogStart(logStartOffset: number): void {
     const { window } = this;
     if (logStartOffset <= window.startOffset || logStartOffset <= window.nextOffset) return;
@@ -149,7 +147,7 @@ export class SharePartition {
     this.#expireLocks();
   }
 
-  /** Ends all locks as if their time had passed. Returns the records that were locked. */
+  /** Expires all acquisition locks now. Returns the records that were locked. */
   expireAll(): RecordRange[] {
     const locked = this.window.ranges.filter(isLocked);
     for (const range of locked) range.lockEndMs = 0;
@@ -237,7 +235,7 @@ export class SharePartition {
     this.#write(expired);
   }
 
-  /** Stops the timer. Running acknowledgements are still answered. */
+  /** Stops the timer. Pending acknowledgements still complete. */
   close(): void {
     this.#isClosed = true;
     this.#lockTimer?.cancel();

@@ -16,15 +16,15 @@ export interface DeliveryBatch {
   isSplit: boolean;
 }
 
-/** Neighbouring records that are equal in everything. */
+/** Contiguous records with identical delivery state. */
 export interface RecordRange {
   firstOffset: number;
   lastOffset: number;
   state: RecordState;
-  /** The state that is being written. Nothing else may change or cut the range until the write has ended. */
+  /** The state that is being written. The range must not be changed or split until the write completes. */
   nextState: RecordState | undefined;
   deliveryCount: number;
-  /** The owner of the lock and its monotonic end; valid while the range is acquired. */
+  /** The lock's owner and monotonic deadline; valid while the range is acquired. */
   memberId: string;
   lockEndMs: number;
   /** Undefined for records that count as new. */
@@ -37,11 +37,11 @@ export const isAvailable = ({ state }: RecordRange): boolean => state === 'avail
 export const isLocked = ({ state, nextState }: RecordRange): boolean => state === 'acquired' && nextState === undefined;
 
 /**
- * The records in flight: sorted ranges that cover all offsets from the start to the end. Records before the start are
- * done, and records from the end on are new.
+ * The in-flight records: sorted ranges that cover all offsets from the start offset to the end offset. Earlier records
+ * are acknowledged or archived; later ones have not been delivered.
  *
- * Adjacent ranges with the same state are not merged: Kafka redelivers records in the batches of their first delivery, and halves
- * these if they keep coming back.
+ * Adjacent ranges with the same state are not merged: Kafka redelivers records in the batches of their first delivery,
+ * and halves these after repeated redeliveries.
  */
 export class Window {
   #ranges: RecordRange[] = [];
@@ -86,7 +86,7 @@ export class Window {
     return this.#ranges.find(isAvailable)?.firstOffset ?? this.#endOffset;
   }
 
-  /** The number of records that are done, or will be when the running writes succeed. */
+  /** The number of records that are in a terminal state, or will be when the pending writes succeed. */
   get doneCount(): number {
     let count = 0;
     for (const range of this.#ranges) if (isDone(range.nextState ?? range.state)) count += sizeOf(range);
@@ -129,8 +129,9 @@ export class Window {
   }
 
   /**
-   * Cuts ranges at the borders of `parts`, and calls `visit` with each range inside a part. The parts are sorted, do not
-   * overlap, and cover only available or locked records. All are cut in one pass, because a request can have 100,000.
+   * Splits ranges at the boundaries of `targets`, and calls `visit` with each range inside a target. The targets are
+   * sorted, disjoint, and cover only available or locked records. This takes one pass, because a request can have
+   * 100,000.
    */
   isolate<T extends OffsetRange>(parts: readonly T[], visit: (range: RecordRange, part: T) => void): void {
     if (parts.length === 0) return;
@@ -158,7 +159,7 @@ export class Window {
     this.#ranges = ranges;
   }
 
-  /** Moves the start past the records that are done. */
+  /** Moves the start offset past the leading acknowledged or archived records. */
   dropDone(): void {
     this.dropBefore(this.#ranges.find(({ state }) => !isDone(state))?.firstOffset ?? this.#endOffset);
   }

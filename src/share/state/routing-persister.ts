@@ -33,7 +33,7 @@ export interface RoutingPersisterOptions {
 
 interface Call {
   readonly deadlineMs: number;
-  /** Makes one attempt. It reports its result to `ends`, which returns true when that is the result of the call. */
+  /** Makes one attempt and passes its result to `tryComplete`, which returns true when that result is final. */
   attempt(coordinator: Persister, ends: (result: unknown) => boolean): void;
   fail(error: KafkaError): void;
 }
@@ -44,7 +44,7 @@ interface JoinedWrites {
   readonly callbacks: Callback<undefined>[];
 }
 
-/** The calls for one share partition. Only the first one is under way, so that a retry cannot change their order. */
+/** The calls for one share partition. Only the first one is in flight, so that a retry cannot reorder them. */
 interface Lane {
   readonly name: string;
   readonly key: SharePartitionKey;
@@ -57,7 +57,7 @@ interface Lane {
   backoffMs: number;
 }
 
-/** The persister of a broker. It passes each call to the coordinator of its share partition, and repeats it if needed. */
+/** A broker's persister. Routes each call to the coordinator of its share partition, with retries. */
 export class RoutingPersister implements Persister {
   readonly #options: RoutingPersisterOptions;
   readonly #lanes = new Map<string, Lane>();
@@ -101,7 +101,9 @@ export class RoutingPersister implements Persister {
     this.#add(this.#laneOf(key), done, (coordinator, reply) => coordinator.readSummary(key, reply));
   }
 
-  /** Repeats the calls whose coordinator has changed. They do not wait for their backoff, or for a broker that hangs. */
+  /**
+   * Retries the calls whose coordinator has changed, without waiting for their backoff or for an unresponsive broker.
+   */
   leadersChanged(): void {
     for (const lane of this.#lanes.values()) {
       if (lane.attempt !== undefined && lane.attempt.coordinator !== this.#options.coordinatorOf(lane.name)) {
@@ -164,7 +166,7 @@ export class RoutingPersister implements Persister {
     if (ends(error)) call.fail(error);
   }
 
-  /** Plans the next attempt or the next call. Returns true when the call has ended. */
+  /** Schedules a retry or the next call. Returns true when the call is complete. */
   #settle(lane: Lane, call: Call, result: unknown): boolean {
     const { clock } = this.#options;
     if (result instanceof KafkaError && this.#isRetriable(result, lane.key) && clock.monotonicMs() < call.deadlineMs) {

@@ -34,11 +34,11 @@ const NO_STATE: ShareStateSummary = { stateEpoch: 0, leaderEpoch: 0, startOffset
 const MAX_BATCHES_PER_WRITE = 100_000;
 
 /**
- * The share coordinator of one broker (KIP-932). It has the calls of a persister, but only for the partitions of
- * `__share_group_state` that this broker leads, and it may answer before a call returns.
+ * The share coordinator of one broker (KIP-932). It implements Persister, but only for the partitions of
+ * `__share_group_state` that this broker leads, and may invoke callbacks synchronously.
  *
- * The topic is pruned, not compacted, because all updates of a share partition have one key. Idle share partitions get new snapshots,
- * or their old ones would keep the log from shrinking.
+ * The topic is pruned, not compacted, because all updates of a share partition have one key. Idle share partitions get
+ * new snapshots, or their old ones would keep the log from shrinking.
  */
 export class ShareCoordinator implements Persister {
   readonly runtime: CoordinatorRuntime<ShareShard>;

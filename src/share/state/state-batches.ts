@@ -4,7 +4,7 @@ import type { ShareStateWrite, StateBatch } from '../persister.ts';
 
 type Progress = Pick<ShareStateWrite, 'startOffset' | 'deliveryCompleteCount'>;
 
-/** The progress that is further on. The count refers to the start offset, so the two stay together. */
+/** The more advanced of two. The count is relative to the start offset, so they are chosen together. */
 export function furtherProgress(a: Progress, b: Progress): Progress {
   const isFurther = (b.startOffset - a.startOffset || b.deliveryCompleteCount - a.deliveryCompleteCount) > 0;
   return isFurther ? b : a;

@@ -1,6 +1,6 @@
 /**
- * The subscribers of a topic, sorted by their number of partitions. It selects the next member that gives a partition away
- * and the next one that gets it. Members with equal counts take turns. Each selection counts as if the partition had already
+ * The subscribers of a topic, sorted by their number of partitions. Selects the source and the destination of the next
+ * partition move, round-robin among equally loaded members. Each selection counts as if the partition had already
  * moved.
  */
 export class LoadOrder {

@@ -42,7 +42,7 @@ function inKafkaOrder({ current }: MemberSpec, partitions: TopicPartitions = new
   );
 }
 
-// Members above their quota give up the rest. Then members below their quota get the free partitions.
+// Partitions above a member's quota are revoked. Then members below their quota get the unassigned partitions.
 function assignHomogeneous(group: GroupSpec): GroupAssignment {
   const { members } = group;
   const topicIds = members[0]?.subscribedTopicIds ?? new Set<Uuid>();

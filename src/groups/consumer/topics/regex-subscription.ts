@@ -15,7 +15,7 @@ import { compileTopicRegex, TopicSearch } from './topic-regex.ts';
 
 /** The shortest time between two searches through all topics for a group. The value is a constant in Kafka. */
 const MIN_REFRESH_INTERVAL_MS = 10_000;
-/** The longest time for one part of a search; other work can run between the parts. */
+/** A search yields to the event loop after this time. */
 const MAX_TURN_MS = 10;
 
 type Resolution = Pick<ResolvedRegularExpression, 'version' | 'timestampMs'>;
@@ -30,9 +30,9 @@ export interface RegexUpdate {
 }
 
 /**
- * Decides the changes when a member sets its pattern. Throws INVALID_REGULAR_EXPRESSION when a new pattern is not valid. A
- * search through all topics takes time. As in Kafka, the request does not wait for it; {@link scheduleResolution} runs it
- * later.
+ * Generates the changes when a member sets its pattern. Throws INVALID_REGULAR_EXPRESSION when a new pattern is not
+ * valid. Matching all topics takes time, so, as in Kafka, the request does not wait for it; {@link scheduleResolution}
+ * runs it later.
  */
 export function updateRegularExpressions(
   ctx: ShardContext,

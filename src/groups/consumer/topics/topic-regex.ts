@@ -59,7 +59,7 @@ function expandedLength(regex: string): number {
   return outer.reduce((sum, before) => sum + before, length);
 }
 
-/** Searches for topics that match patterns. The search runs in parts, because thousands of names can take long. */
+/** Searches for topics that match patterns. The search is incremental, because thousands of names can take long. */
 export class TopicSearch {
   /** The sorted names of the matching topics by pattern. A pattern must match the whole name. */
   readonly matching = new Map<string, readonly string[]>();
@@ -69,7 +69,7 @@ export class TopicSearch {
     this.#steps = this.#search(regexes, [...topicNames]);
   }
 
-  /** Continues until `isPaused` returns true. Returns true when the search is complete. */
+  /** Continues until `shouldYield` returns true. Returns true when the search is complete. */
   goOn(isPaused: () => boolean): boolean {
     while (this.#steps.next().done !== true) if (isPaused()) return false;
     return true;

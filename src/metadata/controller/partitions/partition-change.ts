@@ -206,7 +206,7 @@ function chooseLeader(
   return unclean === undefined ? { id: NO_LEADER, isUnclean: false } : { id: unclean, isUnclean: true };
 }
 
-/** Remembers the last leader when the partition loses it, and clears it when a new leader is elected. */
+/** Stores the last known leader when the partition becomes leaderless, and clears it when a new leader is elected. */
 function updateLastKnownLeader(change: Change, partition: PartitionRegistration): void {
   if (change.leader === NO_LEADER && partition.lastKnownElr.length === 0) change.lastKnownElr = [partition.leader];
   else if (change.leader >= 0 && partition.lastKnownElr.length > 0) change.lastKnownElr = [];

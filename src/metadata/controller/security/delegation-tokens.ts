@@ -1,4 +1,4 @@
-/** Decisions about delegation tokens, with the rules of Kafka's DelegationTokenControlManager. */
+/** Delegation token operations, with the rules of Kafka's DelegationTokenControlManager. */
 
 import { createHash } from 'node:crypto';
 import { getOrInsert } from '../../../base/get-or-insert.ts';
@@ -45,7 +45,7 @@ function after(nowMs: number, durationMs: number): number {
   return Number.isSafeInteger(nowMs + durationMs) ? nowMs + durationMs : Number.POSITIVE_INFINITY;
 }
 
-/** A request can only shorten a configured duration; 0 and less ask for the configured one. */
+/** A request can only shorten a configured duration; 0 or less selects the configured one. */
 function atMost(configuredMs: number, requestedMs: number): number {
   return requestedMs > 0 ? Math.min(configuredMs, requestedMs) : configuredMs;
 }
@@ -123,9 +123,9 @@ export function removeExpiredTokens({ image, clock, logger }: ControllerState): 
   return expired.map(({ tokenId }) => metadataRecord('RemoveDelegationTokenRecord', { tokenId }));
 }
 
-/** Decides the requests that name a token by its HMAC. */
+/** Handles the requests that identify a token by its HMAC. */
 export class TokenRenewals {
-  /** The digests of the HMACs. Comparing digests takes a time that tells nothing about an HMAC. */
+  /** The digests of the HMACs by token id. Comparing digests leaks no timing information about an HMAC. */
   readonly #digests = new Map<string, string>();
 
   renew(state: ControllerState, request: RenewDelegationTokenRequest, renewer: KafkaPrincipal): Decision<TokenExpiry> {

@@ -15,7 +15,7 @@ import { type MetadataRecord, metadataRecord } from '../../metadata-record.ts';
 import type { QuotaEntityPart } from '../../security-image.ts';
 import { addRecords, apiError, type ControllerState, type Decision } from '../controller-state.ts';
 
-/** The request, with the host names in it that have an address. */
+/** The request, with those of its host names that resolve. */
 export type QuotaAlterations = AlterClientQuotasRequest & { readonly knownHosts?: ReadonlySet<string> };
 
 /** AlterClientQuotas (KIP-546): an entity gets all of its changes or none. */
@@ -167,8 +167,8 @@ function credentialRecord({ name, mechanism: given, iterations, salt, saltedPass
 }
 
 /**
- * The call `restore` brings back credentials whose passwords nobody knows, also through a controller that serves no HTTP. It sends
- * the negated mechanism, which Apache Kafka rejects, and both keys in place of the salted password.
+ * The test API's `restore` recreates credentials without knowing their passwords, also through a controller that serves
+ * no HTTP. It sends the negated mechanism, which Apache Kafka rejects, and both keys in place of the salted password.
  */
 function storedKeysIn(mechanism: number, bytes: Uint8Array): { storedKey: Buffer; serverKey: Buffer } | undefined {
   const hash = SCRAM_HASHES.get(-mechanism);

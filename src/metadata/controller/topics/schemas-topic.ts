@@ -13,7 +13,10 @@ type CreatableTopic = CreateTopicsRequest['topics'][number];
 const POLICY = 'cleanup.policy';
 const COMPACT = 'compact';
 const BROKER_DEFAULT = -1;
-/** An id that was answered must survive a power failure and an election, or the next schema would get it, too. */
+/**
+ * A schema id that was returned to a client must survive a power failure and an election, or it would be assigned
+ * again.
+ */
 const DEFAULT_CONFIGS = [
   { name: POLICY, value: COMPACT },
   { name: 'flush.messages', value: '1' },
@@ -23,7 +26,10 @@ const DEFAULT_CONFIGS = [
 const isOnlyCompact = (policy: string | undefined): boolean =>
   policy?.split(',').every((part) => part.trim() === COMPACT) === true;
 
-/** Fills in what a request to create the topic leaves open. Other topics stay as they are. */
+/**
+ * Applies defaults to the settings that a CreateTopics request for this topic omits. Other topics are returned
+ * unchanged.
+ */
 export function withSchemasDefaults(state: ControllerState, topic: CreatableTopic): CreatableTopic {
   if (topic.name !== SCHEMAS_TOPIC) return topic;
   const missing = DEFAULT_CONFIGS.filter(({ name }) => !topic.configs.some((config) => config.name === name));

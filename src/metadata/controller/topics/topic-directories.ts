@@ -2,11 +2,11 @@ import { KafkaError } from '../../../base/kafka-error.ts';
 import type { MetadataImage } from '../../metadata-image.ts';
 
 /**
- * The limits of the disks on which topics get their directories. Kafka's protocol does not tell a controller about the disks of the
- * brokers, so it takes its own for theirs. A broker with a stricter disk rejects the partition by itself.
+ * The file system limits for partition directories. Kafka's protocol does not report those of the brokers, so the
+ * controller assumes that they match its own. A broker with a stricter file system rejects the partition itself.
  */
 export interface DiskLimits {
-  /** The path of a data directory whose disk ignores letter case; undefined when there is none. */
+  /** The path of a data directory on a case-insensitive file system, if any. */
   caseIgnoringPath(): string | undefined;
   /** The reason why one of the disks cannot have a partition's directory; undefined when all can. */
   directoryProblem(topic: string, partition: number): string | undefined;
@@ -31,7 +31,7 @@ export class TopicDirectories {
     throw new KafkaError('INVALID_TOPIC_EXCEPTION', `Topic '${topic}' cannot be stored: ${problem}.`);
   }
 
-  /** Notes a topic that the request creates. */
+  /** Records a topic that the request creates. */
   add(topic: string): void {
     this.#added.set(topic.toLowerCase(), topic);
   }

@@ -232,7 +232,7 @@ function placedAssignments(state: ControllerState, topic: CreatableTopic): numbe
   return assignments;
 }
 
-/** The effective configs of a new topic, for the response; `own` are the topic's own configs. */
+/** The effective configs of a new topic, for the response. */
 function shownConfigs(state: ControllerState, own: ReadonlyMap<string, string>): CreatableTopicResult['configs'] {
   const layers = controllerLayers(state);
   return [...TOPIC_TABLE.values()]
