@@ -23,7 +23,7 @@ export interface ConfigOptions {
   readonly updateMode?: UpdateMode;
   /** An internal config is not shown unless it was set. */
   readonly internal?: boolean;
-  /** The names that set this config, the strongest first. */
+  /** The names that set this config, in order of precedence. */
   readonly synonyms?: readonly string[];
   /** The broker config with the default for a topic or group config. */
   readonly brokerName?: string;
@@ -95,7 +95,7 @@ export function configTable(...parts: (readonly ConfigDefinition[])[]): ConfigTa
   return new Map(parts.flat().map((definition) => [definition.name, definition]));
 }
 
-/** Creates an INVALID_CONFIG error with Kafka's text: `Invalid value x for configuration name: why`. */
+/** Creates an INVALID_CONFIG error with Kafka's text: `Invalid value x for configuration name: reason`. */
 export function invalidConfig(name: string, shownValue: string, why: string): KafkaError {
   return new KafkaError('INVALID_CONFIG', `Invalid value ${shownValue} for configuration ${name}: ${why}`);
 }
@@ -132,7 +132,7 @@ export function parseConfig(name: string, text: string, type: ConfigType): Confi
     case 'LIST':
       return trimmed === '' ? [] : trimmed.split(',').map((item) => item.trim());
     case 'CLASS':
-      // This plugin is on by default here, unlike in Kafka, so there must be a way to name none.
+      // This plugin is on by default here, unlike in Kafka, so an empty value must be able to disable it.
       if (trimmed === '' && name === 'group.streams.topology.description.plugin.class') return trimmed;
       // There is no JVM to load classes. Kafka's own class names are accepted: they stand for built-in code.
       if (!trimmed.startsWith('org.apache.kafka.'))

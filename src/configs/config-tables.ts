@@ -58,7 +58,7 @@ export function withoutListenerPrefix(name: string): string | undefined {
 /** Kafka's authorizer reads these properties by itself, so they are not in the table of the broker's configs. */
 const AUTHORIZER_PROPERTIES: readonly string[] = ['super.users', 'allow.everyone.if.no.acl.found'];
 
-/** True when a property means something to a broker of Kafka 4.4. */
+/** True when a Kafka 4.4 broker recognizes the property. */
 export function isBrokerProperty(name: string): boolean {
   return BROKER_TABLE.has(withoutListenerPrefix(name) ?? name) || AUTHORIZER_PROPERTIES.includes(name);
 }

@@ -1,4 +1,7 @@
-/** The listener of `--containers`. It has a port of its own, because a forwarder hides whether a client is in a container. */
+/**
+ * The listener of `--containers`. It needs its own port, because port forwarding hides whether a client is in a
+ * container.
+ */
 import { listOf } from './properties.ts';
 
 export const CONTAINER_LISTENER = 'FOR_CONTAINERS';
@@ -9,7 +12,7 @@ export const CONTAINER_HOSTS: readonly string[] = [CONTAINER_HOST, 'host.contain
 
 const PORT_DISTANCE = 20_000;
 
-/** The usual port for containers beside a broker's port: 29092 for 9092, and any free port for 0. */
+/** The default container port for a broker's port: 29092 for 9092, and an ephemeral port for 0. */
 export function usualContainerPort(port: number): number {
   if (port === 0) return 0;
   return port + PORT_DISTANCE <= 65_535 ? port + PORT_DISTANCE : port - PORT_DISTANCE;
@@ -32,8 +35,8 @@ export function brokerListenersOf(properties: ReadonlyMap<string, string>): Name
 }
 
 /**
- * Adds the listener to the properties of a broker. It gets the protocol and the settings of the listener `model`, and so its
- * protection. It takes the place of the model when both have the same port.
+ * Adds the container listener to a broker's properties. It inherits the security protocol and the configs of the
+ * `template` listener, and replaces it when both have the same port.
  */
 export function withContainerListener(
   given: ReadonlyMap<string, string>,

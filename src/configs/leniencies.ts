@@ -1,12 +1,12 @@
 /**
- * The places where ottla is more lenient than Apache Kafka, so that a program can pass here and fail there. `--like-kafka` turns all
- * of them off. docs/reference/differences.md shows this table.
+ * Leniencies: behaviors in which ottla is more forgiving than Apache Kafka, so that an application can pass here and
+ * fail there. `--like-kafka` turns all of them off. docs/reference/differences.md shows this table.
  */
 
 interface Leniency {
   readonly here: string;
   readonly kafka: string;
-  /** The programs that pass here and fail on Kafka. */
+  /** The applications that pass here and fail on Kafka. */
   readonly noticedBy: string;
   /** The broker properties to which ottla gives a more lenient default. */
   readonly properties?: readonly string[];

@@ -28,9 +28,10 @@ export function metaPropertiesIn(directory: string): Properties | undefined {
 }
 
 /**
- * The directories that the path of a node's data stands for: usually itself. Releases up to 0.5.0 split
- * every path at its commas, so data that lies in the parts stays there.
- * @param holdData tells whether the parts hold this node's data. By default the first one decides, which has the metadata log.
+ * Resolves a node's data path to its log directories: usually the path itself. Releases up to 0.5.0 split every path at
+ * its commas, so existing data in the resulting directories is still used.
+ * @param containNodeData whether the split directories contain this node's data. By default only the first is checked,
+ *   which has the metadata log.
  */
 export function directoriesAt(
   path: string,
@@ -53,7 +54,7 @@ export function directoriesOfOption(given: string, cwd: string): string[] {
 /** False for the directory of a node that has never reached its quorum, or has lost its metadata log. */
 export function hasMetadataRecords(dataDir: string): boolean {
   const directory = join(dataDir, '__cluster_metadata-0');
-  // The snapshot at offset 0 is written by the format.
+  // Formatting the storage writes the snapshot at offset 0, so it does not count.
   const files = attempt(() => readdirSync(directory))?.filter((name) => /\.log$|[1-9].*\.checkpoint$/.test(name));
   return files?.some((name) => attempt(() => statSync(join(directory, name)).size)) === true;
 }

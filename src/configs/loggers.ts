@@ -4,11 +4,11 @@ import { getOrInsert } from '../base/get-or-insert.ts';
 import type { Logger } from '../base/logger.ts';
 import { safeLine } from '../base/text/escape.ts';
 
-/** The levels from the most lines to the fewest. ottla writes no lines of the first and the last level. */
+/** From most to least verbose. ottla logs nothing at TRACE or FATAL. */
 export const LOG_LEVELS: readonly string[] = ['TRACE', 'DEBUG', 'INFO', 'WARN', 'ERROR', 'FATAL'];
 export const ROOT_LOGGER = 'root';
 
-/** The logger of each part of a node, with the name that the same part has in Apache Kafka. */
+/** The logger name of each component, as in Apache Kafka. */
 const NAME_BY_PART = {
   node: 'kafka.server.BrokerServer',
   listeners: 'kafka.network.SocketServer',
@@ -26,7 +26,7 @@ const NAME_BY_PART = {
 
 export type LoggingPart = keyof typeof NAME_BY_PART;
 
-/** Kafka has a logger for each class. The well-known ones are further names for the logger of their part. */
+/** Kafka has a logger for each class. The well-known ones are aliases for their component's logger. */
 const CLASSES_BY_PART: Readonly<Partial<Record<LoggingPart, readonly string[]>>> = {
   node: [
     'kafka.server.ControllerServer',
@@ -90,7 +90,7 @@ const LOGGER_NAMES: readonly string[] = [
   ...PART_NAME_BY_CLASS.keys(),
 ];
 
-/** Passes the lines of one part on, as far as its level allows. A name in a message cannot begin a new line. */
+/** Filters a component's messages by level, and escapes them to prevent log injection. */
 class PartLogger implements Logger {
   debug: Logger['debug'];
   readonly #output: Logger;

@@ -80,7 +80,9 @@ export function parseProperties(text: string, file = 'The properties file'): Pro
   return propertiesOf(entriesOf(text), file);
 }
 
-/** The entries that a person sees in a text. A setting that looks right and would have no effect is rejected. */
+/**
+ * Parses the entries, and rejects a setting that looks right but would be ignored because of an invisible character.
+ */
 function visibleEntries(text: string, file: string): Entry[] {
   // Plain ASCII hides nothing, and the patterns below take long to compile.
   if (!/[^\n\r -~]/.test(text) && !text.includes('\\')) return entriesOf(text);
@@ -131,14 +133,14 @@ function misreading(bytes: Buffer, decoded: DecodedText, properties: Properties)
 }
 
 export interface PropertiesOptions {
-  /** Receives a sentence when Apache Kafka would read the file differently. */
+  /** Called when Apache Kafka would read the file differently. */
   readonly warn?: ((message: string) => void) | undefined;
   readonly fileSystem?: FileSystem | undefined;
 }
 
 /**
- * Decodes a user's .properties file. It means what it means to Java, with the exceptions that `warn` is told: valid UTF-8
- * and UTF-16 are read as such, and byte order marks are skipped. Throws TextError.
+ * Decodes a user's .properties file as Java does, except that valid UTF-8 and UTF-16 are read as such and byte order
+ * marks are skipped. These differences are reported to `warn`. Throws TextError.
  */
 export function decodeProperties(bytes: Buffer, file: string, { warn }: PropertiesOptions = {}): Properties {
   const decoded = decodeTextWithEncoding(bytes, { name: file, invalidUtf8: 'latin1' });
@@ -187,7 +189,10 @@ export function listOf(text: string | undefined): string[] {
   return (text ?? '').split(',').flatMap((part) => part.trim() || []);
 }
 
-/** The property in the name of a variable of Kafka's images. One underscore is a dot, two are an underscore, three are a dash. */
+/**
+ * Converts an environment variable name to a property name, as Kafka's Docker images do. One underscore is a dot, two
+ * are an underscore, three are a dash.
+ */
 export function propertyOfVariable(name: string): string {
   const replacements: Record<string, string> = { ___: '-', __: '_', _: '.' };
   return name.toLowerCase().replaceAll(/_{1,3}/g, (underscores) => replacements[underscores] ?? underscores);

@@ -1,11 +1,14 @@
-/** The defaults with which the groups of a test broker need no sleep. They are the leniency `quick-groups`. */
+/**
+ * Short heartbeat and assignment intervals for a test broker, so that tests need not sleep (the leniency
+ * `quick-groups`).
+ */
 
 /** The time between two heartbeats in consumer, share and streams groups. Kafka's default is 5 s. */
 export const QUICK_HEARTBEAT_MS = 100;
 
 /** Returns defaults that fit the user's own properties: a value lies within the user's bounds, and a bound allows the user's value. */
 export function quickGroupDefaults(own: ReadonlyMap<string, string>): Map<string, string> {
-  // The broker rejects a value that is no number, and names it.
+  // A non-numeric value is left for the broker's validation to report.
   const numberOf = (name: string): number | undefined =>
     /^\s*\+?\d+\s*$/.test(own.get(name) ?? '') ? Number(own.get(name)) : undefined;
   const defaults = new Map<string, string>();

@@ -113,7 +113,7 @@ export const DEFAULT_LOG_CONFIG = Object.fromEntries(
   TOPIC_CONFIGS.map((definition) => [camelCase(definition.name), readConfig(definition, undefined)]),
 ) as LogConfig;
 
-/** Compares a value that was set with a broker's way to write it. */
+/** Compares a requested value with the normalized form that a broker returns. */
 export function isSameTopicConfig(name: string, wanted: string, found: string | null | undefined): boolean {
   const type = TOPIC_TABLE.get(name)?.type;
   if (wanted === found || type === undefined || found === null || found === undefined) return wanted === found;

@@ -13,9 +13,10 @@ export interface TopicSpec {
 }
 
 /**
- * Reads `NAME[:PARTITIONS[:RF[:key=value,...]]]`, e.g. `orders:3`, `audit:1:1:cleanup.policy=compact,segment.ms=60000`. A part
- * may be empty. Throws RangeError with the name of the wrong part and its value.
- * @param what the words for the text in an error
+ * Parses `NAME[:PARTITIONS[:RF[:key=value,...]]]`, e.g. `orders:3`,
+ * `audit:1:1:cleanup.policy=compact,segment.ms=60000`. A part may be empty. Throws RangeError with the name of the
+ * invalid part and its value.
+ * @param label names the input in error messages
  */
 export function parseTopicSpec(text: string, what = '--topic'): TopicSpec {
   const [name = '', partitions = '', replicationFactor = '', ...rest] = text.split(':');
@@ -56,7 +57,7 @@ function parseConfigs(text: string, spec: string): Record<string, string> {
   return configs;
 }
 
-/** Converts typed configs, such as `retention.ms=7d`, to Kafka's plain values. Throws KafkaError INVALID_CONFIG. */
+/** Converts values with units, such as `retention.ms=7d`, to Kafka's raw values. Throws KafkaError INVALID_CONFIG. */
 export function plainConfigs(configs: object, warn: (warning: string) => void): Record<string, string> {
   const plain = Object.entries(configs).map(([name, value]) => {
     const text = String(value);

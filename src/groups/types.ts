@@ -19,7 +19,7 @@ export interface GroupRequestContext {
   readonly access: GroupAccess;
 }
 
-/** The permissions of a client. `may` logs a denial, and `has` does not. */
+/** The permissions of a client. Only `authorize` logs a denial. */
 export interface GroupAccess {
   may(operation: 'READ' | 'DESCRIBE', resourceType: 'TOPIC' | 'GROUP', name: string): boolean;
   has(operation: 'DESCRIBE', resourceType: 'TOPIC', name: string): boolean;
@@ -45,7 +45,7 @@ export interface GroupMetadataView {
   readonly topicChanges: number;
 }
 
-/** Finds the high watermarks of partitions, on any broker. A partition whose leader does not answer is left out. */
+/** Looks up the high watermarks of partitions, on any broker. Omits a partition whose leader does not respond. */
 export type EndOffsets = (
   topic: string,
   partitions: readonly number[],

@@ -1,4 +1,4 @@
-/** The numbers that ACLs have on the wire and in the metadata log, by Kafka's names. */
+/** The codes of ACL fields on the wire and in the metadata log, by Kafka's names. */
 
 export const AclOperation = {
   UNKNOWN: 0,
@@ -34,10 +34,10 @@ export const AclPattern = { UNKNOWN: 0, ANY: 1, MATCH: 2, LITERAL: 3, PREFIXED: 
 
 export const AclPermission = { UNKNOWN: 0, ANY: 1, DENY: 2, ALLOW: 3 } as const;
 
-/** Something that a client can do. */
+/** A concrete ACL operation, without the wildcards. */
 export type Operation = Exclude<keyof typeof AclOperation, 'UNKNOWN' | 'ANY' | 'ALL'>;
 
-/** A kind of thing that ACLs protect. */
+/** A concrete ACL resource type, without the wildcards. */
 export type ResourceType = Exclude<keyof typeof AclResource, 'UNKNOWN' | 'ANY'>;
 
 /** The name of the only resource of type CLUSTER. */
@@ -75,7 +75,7 @@ export interface AclFilter {
   readonly permissionType: number;
 }
 
-/** A text that is equal for equal ACLs, and that sorts them by resource. */
+/** A string key that identifies an ACL and sorts by resource. */
 export function keyOfAcl(acl: AclFilter): string {
   const { resourceType, resourceName, patternType, principal, permissionType, host, operation } = acl;
   return JSON.stringify([resourceType, resourceName, patternType, principal, permissionType, host, operation]);

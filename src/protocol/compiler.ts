@@ -59,7 +59,7 @@ class Compilation {
     return make(...Object.values(RUNTIME), this.#constants);
   }
 
-  // V8 compiles a function in parentheses at once. Without them it reads the text a second time at the first call.
+  // V8 compiles a parenthesized function eagerly. Otherwise it parses the source a second time at the first call.
   #define(name: string, parametersAndBody: string): void {
     this.#functions.push(`const ${name} = (function ${parametersAndBody});`);
   }

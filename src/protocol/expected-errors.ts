@@ -6,7 +6,7 @@ import { isNamedLikeStreamsTopic } from '../base/internal-topics.ts';
 import { isOttlaClient } from '../base/own-clients.ts';
 import type { ErrorName } from './error-codes.ts';
 
-/** A fact about a rejection that its error code does not show. */
+/** Context of a rejected request that its error code does not show. */
 export type Circumstance =
   /** The client is a node, or a part of ottla that watches or controls a broker. */
   | 'own'
@@ -55,9 +55,8 @@ interface Row {
   readonly tolerance: Tolerance | null;
 }
 
-/** Two rejections that are further apart do not come "in a row". */
+/** Two rejections that are further apart do not count as consecutive. */
 export const RUN_GAP_MS = 60_000;
-/** A rejection is forgotten after this time. */
 export const REMEMBERED_MS = 300_000;
 
 export const ALWAYS: Tolerance = { times: Number.POSITIVE_INFINITY, forMs: Number.POSITIVE_INFINITY };
@@ -143,7 +142,7 @@ const TABLE: readonly Row[] = [
   { errors: ['TOPIC_ALREADY_EXISTS', 'ELECTION_NOT_NEEDED', 'NO_REASSIGNMENT_IN_PROGRESS'], tolerance: ALWAYS },
   { apis: /^CreatePartitions$/, errors: ['INVALID_PARTITIONS'], tolerance: ALWAYS },
 
-  // A client may ask for a topic before it is created. ottla's commands report that themselves.
+  // A client may request a topic's metadata before it is created. ottla's commands report that themselves.
   {
     apis: /^Metadata$/,
     errors: MISSING_TOPICS,

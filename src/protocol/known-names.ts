@@ -1,4 +1,4 @@
-/** Reads the names of APIs and errors as users write them. */
+/** Resolves user-supplied API and error names. */
 import { KafkaError } from '../base/kafka-error.ts';
 import { Lazy } from '../base/lazy.ts';
 import { similarName } from '../base/text/closest.ts';
@@ -31,7 +31,7 @@ const OTHER_NAMES: { readonly [Name in ErrorName]?: readonly string[] } = {
   FENCED_INSTANCE_ID: ['FENCED_INSTANCED_ID'],
 };
 
-/** librdkafka marks the errors that it makes itself with an underscore, and gives them codes from -200 to -100. */
+/** librdkafka's client-side errors have a leading underscore and codes from -200 to -100. */
 const ERROR_OF_LIBRDKAFKA = /^(?:(?:RD_KAFKA_RESP_)?ERR_)?_[A-Z]|^-(?:1\d\d|200)$/;
 
 const plain = (name: string): string => name.replaceAll(/[-_ ]/g, '').toLowerCase();
@@ -51,7 +51,7 @@ const errorsByPlainName = new Lazy(() => {
   return new Map(entries);
 });
 
-/** The names that start with a word, or else the one that it misspells. Empty when that would be a guess. */
+/** The names with the input as a prefix, or else the closest match. Empty when the input is too ambiguous. */
 function meantNames(word: string, byPlainName: ReadonlyMap<string, string>): string[] {
   const exact = byPlainName.get(word);
   if (exact !== undefined) return [exact];
@@ -75,11 +75,14 @@ export function checkApiName(received: string, known: readonly string[]): void {
   refuse('API', text, hintAt(meantNames(plain(text), new Map(known.map((name) => [plain(name), name])))));
 }
 
-/** Kafka's present name of an error that is given by its code, or by a name that a client prints. Throws KafkaError INVALID_REQUEST. */
+/**
+ * Kafka's current name for an error given by code, or by a name that a client prints. Throws KafkaError
+ * INVALID_REQUEST.
+ */
 export function presentErrorName(received: string | number): ErrorName {
   const text = String(received);
   const isCode = /^-?\d+$/.test(text);
-  // A package or class may stand in front, as in org.apache.kafka.common.errors.TimeoutException.
+  // The name may be qualified, as in org.apache.kafka.common.errors.TimeoutException.
   const name = text.slice(Math.max(text.lastIndexOf('.'), text.lastIndexOf(':')) + 1);
   if (ERROR_OF_LIBRDKAFKA.test(name)) {
     refuse(

@@ -1,11 +1,14 @@
-/** Finds the error codes of any response, and the things that they are about. It reads only the schema, so a new API needs no line. */
+/**
+ * Finds the error codes in any response, and the resources they apply to. It is schema-driven, so a new API needs no
+ * change here.
+ */
 import { type Uuid, ZERO_UUID } from '../base/uuid.ts';
 import type { Field, Fields, MessageSchema } from './schema.ts';
 import { includesVersion } from './versions.ts';
 
 type Struct = Readonly<Record<string, unknown>>;
 
-/** The thing that an error code is about. */
+/** The resource that an error code applies to. */
 export interface Subject {
   readonly topic: string | null;
   readonly partition: number | null;
@@ -16,7 +19,7 @@ export interface Subject {
 export interface OutcomeVisitor {
   /** Returns the name of a topic; newer responses have only ids. */
   topicName(topicId: Uuid): string;
-  /** Gets each error code, also NONE. */
+  /** Called for each error code, including NONE. */
   outcome(code: number, subject: Subject, message: string | null): void;
 }
 
@@ -30,7 +33,7 @@ export function isErrorCodeField(name: string, { kind }: Field): boolean {
 }
 
 /**
- * Shows each error code of a response to a visitor. A code that only repeats that of the structure around it is left out. A handler may
+ * Visits each error code of a response, except one that only repeats the code of the enclosing struct. A handler may
  * put a `reason` beside a code, for a cause that Kafka's response does not carry.
  */
 export function visitOutcomes(
@@ -83,7 +86,7 @@ function text(value: unknown): string | null {
   return typeof value === 'string' && value !== '' ? value : null;
 }
 
-/** The error codes of a structure, and its members that have some further inside. */
+/** The error code fields of a struct, and its nested structs that contain any. */
 interface Shape {
   readonly codes: readonly (Pick<Field, 'versions'> & { readonly name: string; readonly messageName: string })[];
   readonly inner: readonly (Pick<Field, 'versions'> & { readonly name: string; readonly shape: Shape })[];

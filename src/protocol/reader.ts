@@ -7,8 +7,8 @@ const TWO_32 = 0x1_0000_0000;
 /** The longest string in any version of any message. */
 export const MAX_STRING_BYTES = 0x7fff;
 /**
- * The largest number of array elements and unknown tagged fields in a request. An element of one byte takes hundreds of
- * bytes in memory, and up to 20 microseconds to be refused: 100 MB of them would use up the memory and block the broker
+ * The maximum number of array elements and unknown tagged fields in a request. A one-byte element takes hundreds of
+ * bytes in memory, and up to 20 microseconds to reject: 100 MB of them would exhaust the memory and block the broker
  * for half an hour. The largest requests of real clients have tens of thousands of elements.
  */
 const MAX_REQUEST_ELEMENTS = 100_000;
@@ -140,7 +140,7 @@ export class Reader {
     return length < 0 ? null : this.#compactUtf8(length);
   }
 
-  // The varint allows longer strings, but Kafka refuses them. Older versions could not return them in a response.
+  // The varint allows longer strings, but Kafka rejects them. Older versions could not return them in a response.
   #compactUtf8(length: number): string {
     if (length > MAX_STRING_BYTES) {
       throw new KafkaError('INVALID_REQUEST', `a string of ${length} bytes is longer than ${MAX_STRING_BYTES} bytes`);
@@ -172,7 +172,7 @@ export class Reader {
 
   /**
    * Reads the length of an array whose elements have at least `minElementBytes` each; -1 for null. A length that cannot
-   * fit in the remaining bytes is refused before memory is allocated.
+   * fit in the remaining bytes is rejected before memory is allocated.
    */
   arrayLength(minElementBytes: number): number {
     return this.#checkedLength(this.int32(), minElementBytes);

@@ -1,6 +1,6 @@
 /** The fields in which the requests of clients, and their responses, name groups, transactional ids, topics and partitions. */
 
-/** The names of nested lists, from the outside in. The elements of `outer` are neither groups nor topics. */
+/** The names of nested array fields, outermost first. The elements of `outer` are neither groups nor topics. */
 export interface PartLists {
   readonly outer?: string;
   readonly groups?: string;
@@ -9,12 +9,11 @@ export interface PartLists {
   readonly partitions?: string;
 }
 
-/** The lists of an API. Of several entries, a version has the one whose outermost list it knows. */
+/** The resource arrays of an API. Of several entries, a version uses the one whose outermost array it has. */
 export interface ApiParts {
   readonly request: readonly PartLists[];
-  /** Empty when the response has no error for a single part. */
+  /** Empty when the response has no per-resource error codes. */
   readonly response: readonly PartLists[];
-  /** True when the request changes nothing. */
   readonly onlyReads: boolean;
 }
 
@@ -105,7 +104,6 @@ export function isAbout(api: string, kind: Exclude<keyof PartLists, 'outer'>): b
   return parts !== undefined && [...parts.request, ...parts.response].some((found) => kind in found);
 }
 
-/** The APIs with which nodes talk to each other. */
 export const NODE_APIS: ReadonlySet<string> = new Set([
   ...['LeaderAndIsr', 'StopReplica', 'UpdateMetadata', 'ControlledShutdown', 'WriteTxnMarkers', 'Vote'],
   ...['BeginQuorumEpoch', 'EndQuorumEpoch', 'AlterPartition', 'Envelope', 'FetchSnapshot', 'BrokerRegistration'],

@@ -11,8 +11,8 @@ const ORDINARY: ReadonlySet<number> = new Set([
 const MOST_ERRORS = 5;
 
 /**
- * The errors in a decoded response, each with the name of its topic, group or partition: `UNKNOWN_TOPIC_OR_PARTITION (orders-0)`.
- * Long lists are cut.
+ * The errors in a decoded response, each with the name of its topic, group or partition: `UNKNOWN_TOPIC_OR_PARTITION
+ * (orders-0)`. Long lists are truncated.
  */
 export function errorsIn(response: unknown, topicNameOf: TopicNames = () => undefined): string[] {
   const errors = new Set<string>();

@@ -1,6 +1,6 @@
 /**
- * A string may have 32,767 bytes in every version, so every string that a client sends can be sent back. ShorteningWriter cuts error
- * messages that quote such a string.
+ * A string may have 32,767 bytes in every version, so every string that a client sends can be sent back.
+ * TruncatingWriter truncates error messages that quote such a string.
  */
 import type { ExactInt64 } from '../base/java/exact-int64.ts';
 import { KafkaError } from '../base/kafka-error.ts';
@@ -340,7 +340,6 @@ export class Writer {
   }
 }
 
-/** The error for a text that is too long for a string of the protocol. */
 export class StringTooLongError extends RangeError {}
 
 function stringBytes(value: string): number {
@@ -349,7 +348,7 @@ function stringBytes(value: string): number {
   throw new StringTooLongError(`a string of ${length} bytes is longer than ${MAX_STRING_BYTES} bytes`);
 }
 
-/** Shortens strings that are too long. It is for responses whose error message repeats a text from the peer. */
+/** Truncates oversized strings, for responses whose error message quotes a string from the peer. */
 export class ShorteningWriter extends Writer {
   override string(value: string): void {
     super.string(shortened(value));

@@ -63,7 +63,6 @@ export class BatchBuilder {
   // Reading these two from the source takes as long as a copy.
   #sourceMemory: ArrayBufferLike = EMPTY_VIEW.buffer;
   #sourceOffset = 0;
-  /** The buffer of the batch that was finished last. */
   #lent: Buffer = EMPTY_BUFFER;
 
   /** @param initialBytes the first size of the buffer, e.g. the producer's batch size; it grows as needed */
@@ -298,7 +297,7 @@ export class BatchBuilder {
     return bytes;
   }
 
-  /** Empties the builder, and writes the next batch over the one that was finished last. Nobody may use its bytes any more. */
+  /** Resets the builder and reuses the buffer of the last finished batch, which must no longer be in use. */
   recycle(): void {
     this.reset();
     if (this.#lent.length > this.#buffer.length) this.#use(this.#lent);

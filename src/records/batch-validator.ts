@@ -203,7 +203,7 @@ interface Scan {
   readonly hasExpectedDeltas: boolean;
 }
 
-// One fast pass is enough for records as producers write them. Other records need a second, careful pass.
+// The fast path handles typical producer records. Anything else falls back to a second pass with full validation.
 function scanRecords(bytes: Buffer, rules: ValidationRules, nowMs: number): Scan {
   const earliest = nowMs - rules.timestampBeforeMaxMs;
   const latest = nowMs + rules.timestampAfterMaxMs;

@@ -1,7 +1,7 @@
 /**
- * A conditional batch is appended only at the offset that its writer expects, so a decision that rests on all earlier records is never
- * written after other ones. The condition is a negative base offset, which Kafka refuses from every client. Brokers accept it for
- * the topic of the schema registry only.
+ * A conditional batch is appended only at the offset that its producer expects (a compare-and-swap on the log end
+ * offset). The condition is encoded as a negative base offset, which Kafka rejects from any client. Brokers accept it
+ * only for the schema registry's topic.
  */
 import { KafkaError } from '../base/kafka-error.ts';
 

@@ -1,3 +1,4 @@
+/** Up-converts fetched messages in the legacy formats (magic 0 and 1) to record batches. */
 import { KafkaError } from '../base/kafka-error.ts';
 import { loadDependency } from '../base/system/dependencies.ts';
 import { BatchBuilder } from './batch-builder.ts';
@@ -19,7 +20,7 @@ interface Message {
   readonly value: Buffer | null;
 }
 
-/** The whole entries of fetched bytes. Messages and batches begin alike, with an offset and a size. */
+/** The complete log entries in fetched bytes. Legacy messages and batches both start with an offset and a size. */
 function* entriesOf(bytes: Buffer): Generator<Buffer> {
   for (let at = 0; at + MAGIC_AT < bytes.length; ) {
     const end = at + CRC_AT + bytes.readInt32BE(at + SIZE_AT);
@@ -29,7 +30,6 @@ function* entriesOf(bytes: Buffer): Generator<Buffer> {
   }
 }
 
-/** True when fetched bytes have a message of an old format. */
 export function hasLegacyMessages(bytes: Buffer): boolean {
   for (let at = 0; at + MAGIC_AT < bytes.length; at += CRC_AT + Math.max(1, bytes.readInt32BE(at + SIZE_AT))) {
     if (bytes.readUInt8(at + MAGIC_AT) < batch.CURRENT_MAGIC) return true;
@@ -38,8 +38,8 @@ export function hasLegacyMessages(bytes: Buffer): boolean {
 }
 
 /**
- * Replaces each old message by a batch with the same records and offsets. The result ends before a damaged message. Throws
- * KafkaError CORRUPT_MESSAGE when that is the first one.
+ * Replaces each legacy message with a batch that has the same records and offsets. The result ends before a corrupt
+ * message. Throws KafkaError CORRUPT_MESSAGE when that is the first one.
  */
 export function withoutLegacyMessages(name: string, bytes: Buffer, checksCrcs: boolean): Buffer {
   const crc32: { buf(bytes: Buffer): number } = loadDependency('crc-32');
@@ -83,7 +83,7 @@ function batchOf(outer: Message, read: (entry: Buffer) => Message): Buffer {
     codec === 'none' || outer.value === null
       ? [outer]
       : Array.from(entriesOf(decompress(codec, outer.value, MAX_INNER_BYTES)), read);
-  // The outer message has the offset of the last inner one. In format 1 the inner offsets are relative.
+  // The wrapper message has the offset of the last inner one. With magic 1 the inner offsets are relative.
   const shift = outer.offset - (inner.at(-1)?.offset ?? outer.offset);
   const firstOffset = inner[0]?.offset ?? outer.offset;
   const isAppendTime = outer.magic > 0 && (outer.attributes & batch.LOG_APPEND_TIME_FLAG) !== 0;

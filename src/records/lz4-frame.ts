@@ -33,7 +33,7 @@ export function compressLz4(records: Buffer): Buffer {
   const parts: Buffer[] = [FRAME_HEADER];
   for (let at = 0; at < records.length; at += BLOCK_BYTES) {
     const plain = records.subarray(at, at + BLOCK_BYTES);
-    // The library writes the plain size into the first four bytes, where the frame needs the size of the block.
+    // The library writes the uncompressed size into the first four bytes, where the frame needs the size of the block.
     const block = library().compressSync(plain);
     if (block.length - 4 < plain.length) {
       block.writeUInt32LE(block.length - 4, 0);

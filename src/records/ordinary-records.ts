@@ -1,12 +1,12 @@
-/** The result of {@link scanOrdinaryRecords}: the timestamp deltas of the last batch that was ordinary. */
+/** The timestamp deltas of the last batch that passed {@link fastScanRecords}. */
 export const ordinary = { minTimestampDelta: 0, maxTimestampDelta: 0 };
 
 /** The first number that is too large for a varint of three bytes. */
 const LARGEST_DELTA = 1 << 20;
 
 /**
- * Reads a varint of up to three bytes. Returns its value (still zigzag-encoded) times 4, plus its size; 0 when the varint
- * is longer. One number needs no object. Bytes past the end of the buffer count as 0.
+ * Reads a varint of up to three bytes. Returns its value (still zigzag-encoded) times 4, plus its size; 0 when the
+ * varint is longer. Packing both into one number avoids an allocation. Bytes past the end of the buffer count as 0.
  */
 function varintAndSize(buffer: Buffer, at: number): number {
   const first = buffer[at] ?? 0;
@@ -18,7 +18,7 @@ function varintAndSize(buffer: Buffer, at: number): number {
   return third < 0x80 ? (((firstTwo & 0x3fff) | (third << 14)) << 2) | 3 : 0;
 }
 
-/** The position after a field that starts with its length; -1 when it needs a closer look. A null field has length -1. */
+/** The position after a length-prefixed field; -1 when it needs the slow path. A null field has length -1. */
 function positionAfterField(buffer: Buffer, at: number, isNullable: boolean): number {
   const length = varintAndSize(buffer, at);
   const raw = length >> 2;
@@ -38,10 +38,11 @@ function positionAfterHeaders(buffer: Buffer, from: number, count: number, end: 
 }
 
 /**
- * Tells whether `buffer` has exactly `count` ordinary records between `from` and `end`: well formed, offset deltas 0, 1,
- * 2, …, no field of a MiB or more, and timestamps within 17 minutes of the batch's first. Their smallest and largest
- * timestamp deltas are then in {@link ordinary}. False only means that the records need a closer look (RecordCursor). A
- * broker checks every received record here, ten million per GB, so this code creates no objects and writes nothing.
+ * The fast path of record validation. True when `buffer` has exactly `count` records between `from` and `end` that are
+ * well formed, with offset deltas 0, 1, 2, …, no field of a MiB or more, and timestamps within 17 minutes of the base
+ * timestamp. Their timestamp range is then in {@link fastScanResult}. False only means that the slow path
+ * (RecordCursor) must decide. This runs for every produced record, ten million per GB, so it neither allocates nor
+ * writes.
  */
 export function scanOrdinaryRecords(
   buffer: Buffer,
@@ -92,7 +93,8 @@ export function scanOrdinaryRecords(
       at = positionAfterHeaders(buffer, at, headers >> 1, recordEnd);
     }
     if (at !== recordEnd) return false;
-    // `at` has this value already. But now the processor can start on the next record before it knows the fields above.
+    // `at` has this value already, but the assignment breaks the data dependency, so the CPU can start on the next
+    // record early.
     at = recordEnd;
   }
   if (at !== end) return false;

@@ -185,7 +185,9 @@ export function writeBatchHeader(buffer: Buffer, at: number, sizeBytes: number, 
   writeCrc(buffer, at);
 }
 
-/** Fills `part` with the header of the batch at `at`, and with `count` of its records, which are given uncompressed. */
+/**
+ * Fills `target` with the header of the batch at `at`, and with `count` of its records, which are given uncompressed.
+ */
 export function writePart(part: Buffer, buffer: Buffer, at: number, records: Buffer, count: number): void {
   buffer.copy(part, 0, at, at + BATCH_HEADER_SIZE);
   records.copy(part, BATCH_HEADER_SIZE);

@@ -127,7 +127,7 @@ export class RecordCursor {
     return readVarint(this.buffer, this.start, this.end);
   }
 
-  /** True when all records are ordinary ({@link scanOrdinaryRecords}). May only be called before the first record. */
+  /** True when all records pass {@link fastScanRecords}. May only be called before the first record. */
   areAllOrdinary(needKeys: boolean): boolean {
     return scanOrdinaryRecords(this.buffer, this.end, this.#recordsEnd, this.#remaining, needKeys);
   }
@@ -177,7 +177,6 @@ export class RecordCursor {
     this.#remaining = 0;
   }
 
-  /** Tells who set the timestamps of the batch: the producer (CreateTime) or the broker (LogAppendTime). */
   get timestampType(): batch.TimestampType {
     return this.#appendTime === batch.NO_TIMESTAMP ? 'CreateTime' : 'LogAppendTime';
   }

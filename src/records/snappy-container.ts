@@ -32,7 +32,7 @@ function corrupt(why: string): KafkaError {
   return new KafkaError('CORRUPT_MESSAGE', `Failed to decompress record batch with snappy: ${why}`);
 }
 
-// Raw snappy starts with its plain size. The library trusts this number, so it is checked first.
+// Raw snappy starts with its uncompressed size. The library trusts this number, so it is checked first.
 function plainSize(raw: Buffer): number {
   let size = 0;
   for (let i = 0; i < 5; i++) {

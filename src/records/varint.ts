@@ -1,6 +1,6 @@
 /**
- * Kafka's zigzag varints, as records use them. The write functions return the position after the written bytes. They
- * need room in the buffer: 5 bytes for a varint, 10 for a varlong. The functions that read are in the cursor.
+ * Kafka's zigzag varints, as records use them. The write functions return the position after the written bytes, and
+ * need up to 5 free bytes for a varint, 10 for a varlong. The read functions are with RecordCursor.
  */
 
 /** The size of `value` (an int32) as a varint, in bytes. */

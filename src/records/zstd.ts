@@ -96,7 +96,7 @@ function allocate(module: ZstdModule, sizeBytes: number): number {
   return pointer;
 }
 
-/** Calls `run` with a copy of `data` and `toBytes` of free room in the module's memory, then frees both. */
+/** Calls `run` with a copy of `data` and an output buffer of `toBytes` in the module's memory, then frees both. */
 function withMemory(data: Buffer, toBytes: number, run: (module: ZstdModule, from: number, to: number) => number) {
   const module = loadWasm();
   const from = allocate(module, data.length);
@@ -138,7 +138,7 @@ export function decompressZstd(compressed: Buffer, maxBytes: number): Buffer {
   const native = nodeZstd();
   if (native !== undefined && isSound(native))
     return native.zstdDecompressSync(compressed, { maxOutputLength: maxBytes });
-  // Kafka's frames do not state their decompressed size, so the room grows until it is large enough.
+  // Kafka's frames do not state their decompressed size, so the output buffer grows until it is large enough.
   const limit = Math.min(maxBytes, MAX_WASM_BYTES);
   let room = Math.min(limit, Math.max(FIRST_GUESS_BYTES, compressed.length * 4));
   for (;;) {

@@ -19,7 +19,9 @@ export const UNKNOWN_LEADER = 50004;
 const notFound = (code: number, message: string): RegistryError => new RegistryError(404, code, message);
 const invalid = (code: number, message: string): RegistryError => new RegistryError(422, code, message);
 
-/** The answer for a path that does not exist. Serializers try newer routes and read this text when they are missing. */
+/**
+ * The response for a path that does not exist. Serializers try newer routes and read this text when they are missing.
+ */
 export const unknownRoute = (): RegistryError => notFound(404, 'HTTP 404 Not Found');
 export const wrongMethod = (): RegistryError => new RegistryError(405, 405, 'HTTP 405 Method Not Allowed');
 export const badRequest = (message: string): RegistryError => new RegistryError(400, 400, message);

@@ -1,4 +1,4 @@
-/** The entry for schema files. It loads neither the registry's routes nor its store. */
+/** The entry point for schema files. It loads neither the registry's routes nor its store. */
 
 import { readAvroSchema } from './sources/avro-files.ts';
 import { readProtoSchema } from './sources/proto-files.ts';
@@ -7,7 +7,9 @@ import type { FileSchema } from './sources/source.ts';
 
 export { readWithFile } from './serde/file-records.ts';
 
-/** Reads a `.proto` or `.avsc` file. With another ending, JSON is Avro. Throws Error and TextError. */
+/**
+ * Reads a `.proto` or `.avsc` file. With another extension, JSON content is read as Avro. Throws Error and TextError.
+ */
 export function readSchemaFile(choice: FileChoice): FileSchema {
   const source = readSchemaText(choice.path, choice.cwd);
   checkIsSchema(source);

@@ -40,30 +40,31 @@ export interface RegistryOptions {
   /** The id of the broker in this process. Without it the registry writes by itself, whoever leads the topic. */
   readonly nodeId: number | undefined;
   readonly logger: Logger;
-  /** True for a registry that only tries changes: it starts with the present schemas, and writes nothing. */
+  /** True for a dry run: the registry starts with the current schemas, and writes nothing. */
   readonly isDraft?: boolean;
   /** Sends a request to the registry of another node. */
   passOn?(nodeId: number, request: RegistryRequest): Promise<RegistryResponse>;
 }
 
-/** A decision that holds only if its records get this offset. */
+/** A write that is valid only if its records are appended at this offset. */
 interface Proposal extends Batch {
   readonly offset: number;
   readonly body: unknown;
 }
 
 const CONTENT_TYPE = 'application/vnd.schemaregistry.v1+json';
-/** The time for a request that changes something, while the leader of the topic moves. */
+/** The timeout of a write, including retries while the topic's leader changes. */
 const WRITE_TIMEOUT_MS = 15_000;
 const RETRY_MS = 100;
-/** The time that a lookup by id waits for newer records, before it gets the schema that the node knows. */
+/** How long a lookup by id waits to catch up before it is served from the local state. */
 const FINAL_WAIT_MS = 500;
 const INCOMPATIBLE = 409;
 const MAX_LOGGED_LENGTH = 500;
 
 /**
- * A schema registry with the REST interface of Confluent's. Its state is in the topic `_schemas`, in the same format. Every node of
- * a cluster answers; the leader of the topic decides about changes. The first request connects, and the first change creates the topic.
+ * A schema registry with Confluent's REST API. Its state is in the topic `_schemas`, in the same format. Every node
+ * serves reads; writes are forwarded to the topic's leader. It connects on the first request, and creates the topic on
+ * the first write.
  */
 export class SchemaRegistry {
   readonly decoder: RecordDecoder;
@@ -77,7 +78,7 @@ export class SchemaRegistry {
   readonly #clock: Clock;
   readonly #topic: SchemasTopic;
   readonly #schemas: ParsedSchemas;
-  /** The last change that was asked for. Changes happen one after another, because each one rests on those before it. */
+  /** The tail of the write queue. Writes are serialized, because each depends on the earlier ones. */
   #lastChange: Promise<unknown> = Promise.resolve();
   readonly #steps: Steps;
   #writeCount = 0;
@@ -97,7 +98,7 @@ export class SchemaRegistry {
     this.#topic.close();
   }
 
-  /** Answers a request. Never rejects: every failure becomes a response. */
+  /** Never rejects: every failure becomes a response. */
   async handle(request: RegistryRequest): Promise<RegistryResponse> {
     try {
       const { route, ...target } = findRoute(request);
@@ -111,13 +112,13 @@ export class SchemaRegistry {
     }
   }
 
-  /** The subjects, configs and modes, for {@link returnTo}. */
+  /** The subjects, configs and modes, for {@link restore}. */
   async content(): Promise<Map<string, string>> {
     await this.#catchUp();
     return contentOf(this.#topic.state);
   }
 
-  /** Returns to an earlier content in one write. The ids of removed schemas stay readable. Throws KafkaError. */
+  /** Restores a snapshot in one write. The ids of removed schemas stay readable. Throws KafkaError. */
   async returnTo(content: ReadonlyMap<string, string>): Promise<void> {
     const decide = async (): Promise<Proposal> => {
       await this.#catchUpOrCreate();
@@ -128,7 +129,7 @@ export class SchemaRegistry {
       throw new KafkaError('REQUEST_TIMED_OUT', 'the topic _schemas does not accept records');
   }
 
-  /** Repeats a write with the newest leader until it has a result; undefined when its time is over. */
+  /** Retries a write, refreshing the leader, until it has a result; undefined on timeout. */
   #untilWritten<T extends object>(write: () => Promise<T | undefined>): Promise<T | undefined> {
     return pollUntil({ clock: this.#clock, timeoutMs: WRITE_TIMEOUT_MS, pauseMs: RETRY_MS }, async (_, pauses) => {
       if (pauses > 0) await this.#topic.refreshLeader();
@@ -200,7 +201,7 @@ export class SchemaRegistry {
     await this.#catchUp();
   }
 
-  /** Decides about a change here, or lets the node decide that leads the topic. */
+  /** Executes a write locally, or forwards it to the topic's leader. */
   async #write(sent: RegistryRequest, sentTarget: Target, route: WritingRoute): Promise<RegistryResponse> {
     const { nodeId, passOn } = this.#options;
     // A forwarded request means that another node takes this one for the leader, and its metadata may be newer.
@@ -239,9 +240,9 @@ export class SchemaRegistry {
   }
 
   /**
-   * Decides outside of the queue, so that slow work delays no other change. If another change came between, it decides again with
-   * the cached results. Returns undefined when the request must be tried again: the topic has another leader, or records that
-   * cannot be read yet.
+   * Prepares the write optimistically, outside the queue, so that slow work delays no other write. If another write got
+   * in first, prepares it again with the cached results. Returns undefined when the request must be retried: the topic
+   * has another leader, or records that cannot be read yet.
    */
   async #change(decide: () => Promise<Proposal>): Promise<RegistryResponse | undefined> {
     const writesBefore = this.#writeCount;
@@ -256,13 +257,13 @@ export class SchemaRegistry {
         this.#writeCount++;
       }
       for (const warning of warnings) this.#options.logger.warn(lineOf(warning));
-      // The new records are read at once, so that this node can answer for them even if the cluster fails next.
+      // Read the new records now, so that this node can serve them even if the cluster fails next.
       this.#topic.catchUp().catch(() => {});
       return respond(body);
     });
   }
 
-  /** Returns undefined when there is no leader, or the node that was asked is not the leader. */
+  /** Returns undefined when there is no leader, or the target node is not the leader. */
   async #askLeader(leaderId: number | undefined, request: RegistryRequest): Promise<RegistryResponse | undefined> {
     const { passOn } = this.#options;
     if (leaderId === undefined || passOn === undefined || request.isForwarded) return undefined;
@@ -288,7 +289,6 @@ function jsonResponse(status: number, body: unknown): RegistryResponse {
   return { status, body: JSON.stringify(body), contentType: CONTENT_TYPE };
 }
 
-/** A message as one short line for the log. */
 function lineOf(message: string): string {
   const line = safeLine(message.replaceAll(/\s+/g, ' '));
   return line.length > MAX_LOGGED_LENGTH ? `${line.slice(0, MAX_LOGGED_LENGTH)}…` : line;

@@ -13,7 +13,7 @@ export function stringIn(object: JsonObject, field: string): string | undefined 
   return typeof value === 'string' ? value : undefined;
 }
 
-/** A whole number of 32 bits, which Java calls `Integer`. */
+/** A 32-bit integer. */
 export function integerIn(object: JsonObject, field: string): number | undefined {
   const value = object[field];
   return typeof value === 'number' && (value | 0) === value ? value : undefined;

@@ -9,17 +9,18 @@ import type {
 import { ANONYMOUS, type KafkaPrincipal, principalText } from './principal.ts';
 
 /**
- * The secret of a token. It is never stored: every node computes it from `delegation.token.secret.key`. In Base64 it is the
- * password of the SCRAM login with the token.
+ * The secret of a token. It is never stored: every node computes it from `delegation.token.secret.key`. In Base64 it is
+ * the password for SCRAM authentication with the token.
  */
 export function tokenHmac(secretKey: string, tokenId: string): Buffer {
   return createHmac('sha512', secretKey).update(tokenId).digest();
 }
 
 /**
- * True when a user may create, renew, expire and describe tokens. The user must have proved a name, and not with a token: a
- * token that could make tokens would never end.
- * @param securityProtocol the protocol of the user's listener; undefined when a broker has checked it and forwarded the request
+ * True when a user may create, renew, expire and describe tokens. The user must be authenticated, and not with a token:
+ * otherwise a token could extend its access forever.
+ * @param securityProtocol the protocol of the user's listener; undefined when a broker has checked it and forwarded the
+ *   request
  */
 export function mayManageTokens(principal: KafkaPrincipal, securityProtocol: string | undefined): boolean {
   if (principal.isTokenAuthenticated === true || securityProtocol === 'PLAINTEXT') return false;
@@ -35,7 +36,7 @@ export function requestedOwner(request: CreateDelegationTokenRequest, requester:
   return { type, name };
 }
 
-/** The fields of a response that name the owner of a token, and the user who asked for it. */
+/** The owner and requester fields of a response. */
 export function tokenParties(owner: KafkaPrincipal, requester: KafkaPrincipal) {
   return {
     principalType: owner.type,
@@ -45,7 +46,6 @@ export function tokenParties(owner: KafkaPrincipal, requester: KafkaPrincipal) {
   };
 }
 
-/** The response to a CreateDelegationToken that is rejected. */
 export function refusedToken(
   errorCode: number,
   owner: KafkaPrincipal,

@@ -3,7 +3,7 @@ export interface KafkaPrincipal {
   /** `User`. */
   readonly type: string;
   readonly name: string;
-  /** True after a login with a delegation token; `name` is then the owner of the token. */
+  /** True after authentication with a delegation token; `name` is then the owner of the token. */
   readonly isTokenAuthenticated?: boolean;
 }
 

@@ -1,4 +1,4 @@
-/** The documentation of configs for DescribeConfigs. The texts are read at the first use, so a start pays nothing for them. */
+/** The documentation of configs for DescribeConfigs. Parsed lazily, to keep startup fast. */
 
 import { BROKER_TABLE, GROUP_TABLE, withoutListenerPrefix } from '../config-tables.ts';
 import { TOPIC_CONFIGS } from '../topic-configs.ts';

@@ -23,7 +23,6 @@ import {
 import type { GroupMetadataView } from '../types.ts';
 import type { ShareGroupMember } from './share-member.ts';
 
-/** The record types of a share group. */
 export const ShareRecordType = {
   MemberMetadata: 10,
   GroupMetadata: 11,

@@ -27,7 +27,7 @@ export interface Subscriber {
 /** A member during the assignment. Most members do not change, so the partitions are copied at the first change. */
 class Holder {
   readonly subscriber: Subscriber;
-  /** The number of its partitions in the pool that is being divided, and in the pools before. */
+  /** Its partition count in the pool being assigned, and in the previous pools. */
   count = 0;
   earlierCount = 0;
   #copy: Map<Uuid, Set<number>> | undefined;
@@ -72,8 +72,8 @@ interface OpenSlot {
 }
 
 /**
- * Returns the targets that differ from the current ones, by member id. As in Kafka, topics are balanced together only if
- * all members have them all.
+ * Returns the target assignments that changed, by member id. As in Kafka, topics are balanced together only if the
+ * subscriptions are homogeneous.
  */
 export function assignSimple(
   subscribers: readonly Subscriber[],
@@ -93,7 +93,10 @@ export function assignSimple(
   return new Map(changed.map(({ subscriber, target }) => [subscriber.memberId, target]));
 }
 
-/** Each holder gets its quota of the pool, and some get one partition more. */
+/**
+ * Assigns a pool of partitions that are balanced together. Each member gets its quota, and some get one extra
+ * partition.
+ */
 function divide(holders: readonly Holder[], pool: TopicPartitions): void {
   const partitionCount = [...pool.values()].reduce((sum, { size }) => sum + size, 0);
   if (partitionCount === 0 || holders.length === 0) return;
@@ -134,7 +137,8 @@ function keepCurrent(holder: Holder, { topicId, byPartition }: TopicVacancies, l
   }
 }
 
-// Holders and slots both take turns. This spreads each topic over the members, and the members over the partitions.
+// Round-robin over both members and slots. This spreads each topic over the members, and the members over the
+// partitions.
 function fill(holders: readonly Holder[], slots: readonly OpenSlot[], limit: number): void {
   const waitingHolders = holders.filter(({ count }) => count < limit);
   const waitingSlots = slots.filter(({ vacancies }) => vacancies > 0).sort((a, b) => b.vacancies - a.vacancies);

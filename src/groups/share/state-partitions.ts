@@ -50,7 +50,7 @@ export function isBeingInitialized({ clock, config }: ShardContext, group: Share
   return attempt !== undefined && clock.monotonicMs() - attempt.startedMs < config.shareInitializeRetryIntervalMs;
 }
 
-/** Decides to initialise partitions. The group epoch after the decision becomes the epoch of their state. */
+/** Builds the write that initializes partitions. The group epoch after it is applied becomes their state epoch. */
 export function initializeState(
   ctx: ShardContext,
   draft: ShareGroup,
@@ -186,7 +186,7 @@ export function deleteStateOfGroups(
   );
 }
 
-/** The records that make the share groups of a shard forget deleted topics. */
+/** The records that remove deleted topics from the share groups of a shard. */
 export function recordsWithoutDeletedTopics(ctx: ShardContext): CoordinatorRecord[] {
   const isDeleted = (topicId: Uuid): boolean => ctx.metadata.topicName(topicId) === undefined;
   return [...ctx.groups.values()].flatMap((group) =>

@@ -54,7 +54,8 @@ function validateJoin(request: StreamsGroupHeartbeatRequest): void {
   validateTopology(request.topology);
 }
 
-// Kafka checks only the changelog topics. The other mistakes end there in an exception and UNKNOWN_SERVER_ERROR.
+// Kafka validates only the changelog topics. The other invalid topologies cause an exception and UNKNOWN_SERVER_ERROR
+// there.
 function validateTopology({ epoch, subtopologies }: Topology): void {
   for (const { name, partitions } of subtopologies.flatMap((sub) => sub.stateChangelogTopics)) {
     if (partitions === 0) continue;

@@ -56,12 +56,12 @@ interface Step extends GroupDraft {
   readonly target: Target;
   readonly taskOffsets: TaskOffsets | undefined;
   readonly taskEndOffsets: TaskOffsets | undefined;
-  /** True when the member has got other tasks, or has not yet heard of its epoch. */
+  /** True when the member's tasks changed, or it has not received its current epoch yet. */
   readonly hasNewTasks: boolean;
   readonly endpointInformationEpoch: number;
 }
 
-/** Decides a valid heartbeat. Throws KafkaError when the group does not accept it. */
+/** Computes the records and the response for a validated heartbeat. Throws KafkaError when the group rejects it. */
 export function decideHeartbeat(
   ctx: ShardContext,
   request: StreamsGroupHeartbeatRequest,
@@ -121,7 +121,7 @@ function decideStep(ctx: ShardContext, request: StreamsGroupHeartbeatRequest, co
   };
 }
 
-// An application changes from the classic protocol while it is stopped. Its offsets stay.
+// Offline migration from the classic protocol: the empty group is replaced and its offsets are kept.
 function findGroup(
   ctx: ShardContext,
   { groupId, memberEpoch }: StreamsGroupHeartbeatRequest,
@@ -163,7 +163,7 @@ function responseOf(ctx: ShardContext, step: Step, apiVersion: number): Heartbea
     acceptableRecoveryLag: settings.acceptableRecoveryLag,
     status: statusesOf(step, apiVersion),
     topologyDescriptionRequired: canDescribe && group.description.isDue(ctx),
-    // The number starts to count when the group exists.
+    // The epoch stays 0 until the group exists.
     endpointInformationEpoch: ctx.groups.get(group.groupId) === group ? endpointInformationEpoch : 0,
     partitionsByUserEndpoint:
       endpointInformationEpoch === request.endpointInformationEpoch ? null : endpointsOf(ctx, step),
@@ -173,8 +173,9 @@ function responseOf(ctx: ShardContext, step: Step, apiVersion: number): Heartbea
 }
 
 /**
- * Tasks can also change within an epoch, and then only a member's report shows that the response was lost. A member that has heard the
- * last change gets no repetition, whatever it reports: it may take the next response with tasks for a new assignment.
+ * Tasks can also change within an epoch, and then only the member's owned tasks show that a response was lost. Tasks
+ * are not resent to a member that received the last change, whatever it reports: it could mistake them for a new
+ * assignment.
  */
 function hasMissedTasks({ request, before, after }: Step): boolean {
   const owned = ownedTasks(request);
@@ -262,7 +263,7 @@ function addEvents(ctx: ShardContext, step: Step): void {
     ctx.events.assigned(groupId, after, after.memberEpoch, partitionsOf(ctx, step, after, 'active'));
 }
 
-/** Changes the state that no record has, after the records are applied. */
+/** Updates the soft (non-persisted) state after the records are applied. */
 function updateSession(ctx: ShardContext, step: Step, response: HeartbeatResult): void {
   const { request, before, after, settings, taskOffsets, taskEndOffsets } = step;
   // The records may have created a new group object.

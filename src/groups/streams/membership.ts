@@ -1,4 +1,4 @@
-/** Members that enter a streams group, and members that leave it on their own. */
+/** Joining and leaving a streams group. */
 import type { CoordinatorRecord, CoordinatorWrite } from '../../coordinator/types.ts';
 import type { StreamsGroupHeartbeatRequest } from '../../protocol/messages/88-streams-group-heartbeat.ts';
 import { fencedEpochError } from '../modern/refusals.ts';
@@ -15,10 +15,12 @@ import {
 } from './streams-records.ts';
 import { inRole, NO_TASKS, someTask } from './tasks.ts';
 
-/** The sender of a heartbeat. */
 export interface Sender {
   readonly member: StreamsGroupMember;
-  /** The id under which the group knows the member's tasks. It differs when a static member takes the place of another. */
+  /**
+   * The member id that owns the tasks so far. It differs from the member's id when a static member replaces its
+   * previous incarnation.
+   */
   readonly formerId: string;
 }
 
@@ -65,9 +67,12 @@ function validateEpoch(member: StreamsGroupMember, request: StreamsGroupHeartbea
   throw fencedEpochError('streams', memberEpoch, member.memberEpoch);
 }
 
-/** Decides the records when a member leaves. A static member can leave for a while; it keeps its tasks until its session ends. */
+/**
+ * Builds the records for a leaving member. A static member can leave temporarily; it keeps its tasks until its session
+ * expires.
+ */
 export function leave(ctx: ShardContext, group: StreamsGroup, request: StreamsGroupHeartbeatRequest): CoordinatorWrite {
-  // The request counts also when the member has been removed already: its error is as fatal as before.
+  // Honor the shutdown request even if the member was already removed: its error is still fatal.
   if (request.shutdownApplication && !group.isEmpty) requestShutdown(ctx, group, request.memberId);
   const member = knownMember(group, request);
   const { memberEpoch } = request;

@@ -1,14 +1,15 @@
 /**
- * Moves a member towards its target: it first gives up tasks, and then gets those that the other members have released.
+ * Reconciles a member with its target assignment: it first revokes tasks, and then gets those that other members have
+ * released.
  *
- * Two threads of one process never hold the same task, because they share its state directory. A task that changes its role within a
- * member is never revoked in between, or the member would drop its state.
+ * Two threads of one process never own the same task, because they share its state directory. A task that changes its
+ * role within a member is never revoked in between, or the member would drop its state.
  */
 import { KafkaError } from '../../base/kafka-error.ts';
 import { MemberState, type StreamsGroupMember } from './streams-member.ts';
 import { type AssignedTask, inRole, NO_TASKS, someTask, type TaskLists, type TaskRole, type Tasks } from './tasks.ts';
 
-/** A member that has a task, or has not yet given it up. */
+/** A member that owns a task, as assigned or pending revocation. */
 export interface TaskHolder {
   readonly memberId: string;
   readonly processId: string;

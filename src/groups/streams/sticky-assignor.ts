@@ -1,6 +1,6 @@
 /**
- * The task assignor `sticky`. A task goes to a member that has its state, as long as that member has no more than its share.
- * Other tasks go to the process with the fewest tasks for each thread. No process gets two copies of a task.
+ * The task assignor `sticky`. A task goes to a member that has its state, as long as that member is below its quota.
+ * Other tasks go to the process with the fewest tasks per thread. No process gets two replicas of a task.
  */
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import { inBucketOrder, inHashMapOrder, javaStringHash } from '../../base/java/hash.ts';
@@ -105,8 +105,9 @@ function tasksOf(subtopologies: readonly SubtopologySpec[]): KnownTask[] {
   return tasks.sort((a, b) => a.partition - b.partition || compareTasks(a, b));
 }
 
-// This order decides between equal loads. Kafka has the processes in a HashMap with room for the members. It fills the
-// map with computeIfAbsent, which adds at the front of a bucket and grows the map only in the next call.
+// This order breaks ties between equal loads. Kafka keeps the processes in a HashMap whose initial capacity is the
+// member count. It fills the map with computeIfAbsent, which inserts at the head of a bucket and resizes only in the
+// next call.
 function inKafkaOrder(processes: ReadonlyMap<string, Process>, threads: readonly Thread[]): Process[] {
   const capacity = 2 ** Math.ceil(Math.log2(threads.length));
   const sizeAtLastCall = processes.size - Number(threads.at(-1)?.process.threads.length === 1);
@@ -171,7 +172,7 @@ class Placement {
     return best;
   }
 
-  /** Gives the task to the thread if it has room. Returns false otherwise. */
+  /** Assigns the task to the thread if it is below its quota and its process does not have the task yet. */
   #offer(slot: Slot, role: Role, thread: Thread | undefined): boolean {
     if (thread === undefined || slot.processes.includes(thread.process)) return false;
     if (threadLoad(thread) >= (role === 'active' ? this.#activeShare : this.#totalShare).size) return false;
@@ -235,7 +236,7 @@ class Share {
   }
 }
 
-/** A binary heap with the lightest item on top. Equal loads come in the order of Java's PriorityQueue. */
+/** A binary min-heap by load. Ties are broken as in Java's PriorityQueue. */
 class LoadQueue<T> {
   readonly #heap: Weighed<T>[] = [];
   readonly #load: (item: T) => number;
@@ -245,7 +246,9 @@ class LoadQueue<T> {
     for (const item of items) this.#add({ item, load: load(item) });
   }
 
-  /** Calls `use` with the items from the lightest on, until it returns true. It may change the load of its item. */
+  /**
+   * Calls `use` with the items in ascending order of load, until it returns true. It may change the load of its item.
+   */
   useLightest(use: (item: T) => boolean): void {
     const removed: Weighed<T>[] = [];
     for (let entry = this.#removeTop(); entry !== undefined; entry = this.#removeTop()) {

@@ -26,13 +26,13 @@ import { readTasks, type TaskOffsets, type Tasks, taskId } from './tasks.ts';
 import { type ConfiguredTopology, configureTopology, inputTopics, requiredTopics, type Topology } from './topology.ts';
 import { DescriptionSlot } from './topology-description.ts';
 
-/** The offsets of its tasks that a member has reported. No record has them. */
+/** The task offsets that a member has reported. Not persisted. */
 interface ReportedOffsets {
   readonly taskOffsets: TaskOffsets | undefined;
   readonly taskEndOffsets: TaskOffsets | undefined;
 }
 
-/** A topology, fitted to the topics that have this hash. */
+/** A topology configured against the topic metadata with the given hash. */
 export interface FittedTopology extends ConfiguredTopology {
   readonly topology: Topology;
   readonly metadataHash: string;
@@ -65,9 +65,9 @@ export class StreamsGroup extends ModernGroup<StreamsGroupMember> implements Gro
   // These fields are lost when the coordinator moves, as in Kafka.
   /** The member that asked all members to stop. */
   shutdownMemberId: string | undefined;
-  /** Grows when an endpoint or its tasks change. A member with another number gets all endpoints. */
+  /** Bumped when an endpoint or its tasks change. A member that sends a different epoch gets all endpoints. */
   endpointInformationEpoch = 0;
-  /** The result of the last {@link fit}. */
+  /** The result of the last {@link resolveTopology}. */
   fitted: FittedTopology | undefined;
   readonly initialDelayTimer = new TimerSlot();
   readonly description = new DescriptionSlot();
@@ -92,7 +92,10 @@ export class StreamsGroup extends ModernGroup<StreamsGroupMember> implements Gro
     return this.#holders.get(id) ?? [];
   }
 
-  /** Fits the topology to the present topics. The result is kept until they change. Throws STREAMS_INVALID_TOPOLOGY. */
+  /**
+   * Configures the topology against the current topic metadata. Cached until that changes. Throws
+   * STREAMS_INVALID_TOPOLOGY.
+   */
   fit({ metadata, topicHashes }: ShardContext, topology: Topology): FittedTopology {
     if (this.fitted?.topology === topology && this.#fittedTopicChanges === metadata.topicChanges) return this.fitted;
     const metadataHash = topicHashes.groupHash(requiredTopics(topology));

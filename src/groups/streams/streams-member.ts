@@ -1,10 +1,10 @@
 import type { StreamsGroupMemberMetadataValue } from '../records/streams.ts';
 import { hasSameTasks, NO_TASKS, type Tasks } from './tasks.ts';
 
-/** The states of a member, with the numbers of its record. */
+/** Member states, numbered as in the current assignment record. */
 export const MemberState = {
   Stable: 1,
-  /** The member must give up tasks before it reaches the next epoch. */
+  /** The member must revoke tasks before it transitions to the next epoch. */
   UnrevokedTasks: 2,
   /** The member waits for tasks that other members still have. */
   UnreleasedTasks: 3,
@@ -19,7 +19,7 @@ export interface MemberAssignment {
   readonly tasksPendingRevocation: Tasks;
 }
 
-/** One stream thread of an application. The object never changes. Its client tags are sorted by key. */
+/** One stream thread of an application. Immutable. Its client tags are sorted by key. */
 export interface StreamsGroupMember extends Readonly<StreamsGroupMemberMetadataValue>, MemberAssignment {
   readonly memberId: string;
 }

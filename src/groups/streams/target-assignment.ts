@@ -13,7 +13,7 @@ import {
 import { assignmentConfigs, type TaskSettings, taskSettingsOf } from './task-settings.ts';
 import { NO_TASKS, type TaskOffsets, type Tasks } from './tasks.ts';
 
-/** A group while a decision about it is made. The steps of the decision add their records. */
+/** A pending update of a group. Each step appends its records. */
 export interface GroupDraft {
   readonly group: StreamsGroup;
   readonly fitted: FittedTopology;
@@ -26,7 +26,6 @@ interface UpdatedSender extends Sender {
   readonly taskOffsets: TaskOffsets | undefined;
 }
 
-/** The tasks that one member is to have. */
 export interface Target {
   readonly epoch: number;
   readonly tasks: Tasks;
@@ -34,7 +33,7 @@ export interface Target {
   readonly delayedBy?: 'initial rebalance delay' | 'assignment interval';
 }
 
-/** Returns the group's epoch. It grows when a member, a topic or a setting has changed. */
+/** Returns the group epoch, bumped if a member, a topic or a config has changed. */
 export function nextEpoch(draft: GroupDraft, hasMemberChanged: boolean): number {
   const { groupId, metadata } = draft.group;
   const { metadataHash, problem, topology } = draft.fitted;

@@ -23,11 +23,11 @@ export interface StreamsTaskConfig extends TaskSettings {
   readonly minTaskOffsetIntervalMs: number;
   /** True when group.streams.topology.description.plugin.class is set. */
   readonly keepsDescriptions: boolean;
-  /** True to tell a member its tasks again when it has missed a change within its epoch (the leniency `repeated-tasks`). */
+  /** True to resend a member's tasks when it has missed a change within its epoch (the leniency `repeated-tasks`). */
   readonly repeatsTasks: boolean;
 }
 
-/** The group's own configs within the broker's bounds, or the broker's if the group has none. */
+/** The group-level configs, clamped to the broker's bounds, with the broker's configs as defaults. */
 export function taskSettingsOf({ config, metadata }: ShardContext, groupId: string): TaskSettings {
   const broker = config.streamsTasks;
   const configs = metadata.groupConfigs(groupId);
@@ -41,7 +41,7 @@ export function taskSettingsOf({ config, metadata }: ShardContext, groupId: stri
     standbyReplicas: Math.min(standbyReplicas, broker.maxStandbyReplicas),
     rackAwareTags: tags?.map((tag) => tag.trim()).filter((tag) => tag !== '') ?? broker.rackAwareTags,
     taskOffsetIntervalMs: Math.max(intervalMs, broker.minTaskOffsetIntervalMs),
-    // People write the largest long for "any lag".
+    // Users set Long.MAX_VALUE for "any lag".
     acceptableRecoveryLag: Number.isSafeInteger(lag) ? lag : Number.POSITIVE_INFINITY,
   };
 }

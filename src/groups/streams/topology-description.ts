@@ -1,4 +1,4 @@
-/** The description of a topology (KIP-1331): its sources, processors and sinks. It is only for people who look at a group. */
+/** The description of a topology (KIP-1331): its sources, processors and sinks. It is informational only. */
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { CoordinatorWrite } from '../../coordinator/types.ts';
 import type { StreamsGroupTopologyDescriptionUpdateRequest } from '../../protocol/messages/93-streams-group-topology-description-update.ts';
@@ -24,7 +24,10 @@ export class DescriptionSlot {
   #nextRequestMs = 0;
   #backoffMs = FIRST_BACKOFF_MS;
 
-  /** True when a member should be asked now. Members may be set not to answer, so the pauses grow. */
+  /**
+   * True when the description should be requested from a member now. Members may be configured not to send it, hence
+   * the exponential backoff.
+   */
   isDue({ config, clock }: ShardContext): boolean {
     return config.streamsTasks.keepsDescriptions && this.value === undefined && clock.nowMs() >= this.#nextRequestMs;
   }
@@ -35,7 +38,7 @@ export class DescriptionSlot {
   }
 }
 
-/** Decides to store a description. Throws KafkaError when its sender, its epoch or its content is wrong. */
+/** Builds the write that stores a description. Throws KafkaError when its sender, epoch or content is invalid. */
 export function storeDescription(
   group: StreamsGroup,
   request: StreamsGroupTopologyDescriptionUpdateRequest,

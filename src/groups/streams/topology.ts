@@ -1,4 +1,7 @@
-/** Fits the topology of a streams group to the topics of the cluster: the number of tasks, and the internal topics. */
+/**
+ * Configures the topology of a streams group against the cluster's topics: the number of tasks, and the internal
+ * topics.
+ */
 import { inHashMapOrder } from '../../base/java/hash.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
 import type { StreamsGroupTopologyValue } from '../records/streams.ts';
@@ -68,7 +71,7 @@ export function sortedById<T extends Subtopology>(subtopologies: readonly T[]): 
 
 /** Throws STREAMS_INVALID_TOPOLOGY when no change of topics can make the topology work. */
 export function configureTopology(topology: Topology, existingCount: PartitionCount): ConfiguredTopology {
-  // The order can decide a number of partitions, and topics that Kafka made must fit here, too.
+  // The order can affect partition counts, which must match the internal topics that Kafka created.
   const subtopologies = inHashMapOrder(topology.subtopologies, (sub) => sub.subtopologyId);
   const sources = new Set(subtopologies.flatMap((sub) => sub.sourceTopics));
   const missingSources = [...sources].filter((topic) => existingCount(topic) === 0).sort();

@@ -1,9 +1,9 @@
 /**
  * Produce, key 0: versions 3-13, flexible from 9 on.
  * Appends record batches to partitions.
- * By version: 3 transactional id, message format 2 only; 7 zstd (KIP-110); 8 lists refused records (KIP-467); 10 names
- * a new leader (KIP-951); 11 TRANSACTION_ABORTABLE and 12 transactions without AddPartitionsToTxn (KIP-890); 13 topic
- * ids instead of names (KIP-516). Kafka also advertises versions 0-2, for librdkafka, but refuses them (KAFKA-18659).
+ * By version: 3 transactional id, message format 2 only; 7 zstd (KIP-110); 8 per-record errors (KIP-467); 10 current
+ * leader (KIP-951); 11 TRANSACTION_ABORTABLE and 12 transactions without AddPartitionsToTxn (KIP-890); 13 topic ids
+ * instead of names (KIP-516). Kafka also advertises versions 0-2, for librdkafka, but rejects them (KAFKA-18659).
  */
 import {
   array,

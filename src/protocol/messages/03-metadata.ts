@@ -1,9 +1,9 @@
 /**
  * Metadata, key 3: versions 0-13, flexible from 9 on.
  * Lists brokers, topics, partitions and leaders.
- * By version: 1 null means all topics, racks, controller id; 2 cluster id; 4 clients can refuse automatic topic
- * creation; 5 offline replicas; 7 leader epochs; 8 authorized operations (KIP-430); 10 topic ids (KIP-516); 11 removes
- * the cluster operations, which DescribeCluster has (KIP-700); 12 lookup by id; 13 an error for the whole response.
+ * By version: 1 null means all topics, racks, controller id; 2 cluster id; 4 clients can disable auto topic creation; 5
+ * offline replicas; 7 leader epochs; 8 authorized operations (KIP-430); 10 topic ids (KIP-516); 11 removes the cluster
+ * operations, which DescribeCluster has (KIP-700); 12 lookup by id; 13 top-level error code.
  */
 import { array, boolean, type Decoded, type Input, int16, int32, request, response, string, uuid } from '../schema.ts';
 

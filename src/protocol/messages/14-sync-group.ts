@@ -1,6 +1,6 @@
 /**
  * SyncGroup, key 14: versions 0-5, flexible from 4 on.
- * Sends the leader's assignment, and returns the part of the member.
+ * The leader sends the group's assignment, and each member receives its own.
  * By version: 3 group instance id (KIP-345); 5 protocol type and name are checked (KIP-559).
  */
 import { array, bytes, type Decoded, type Input, int16, int32, request, response, string } from '../schema.ts';

@@ -2,8 +2,8 @@ import { EMPTY_BUFFER } from '../../base/bytes.ts';
 import { copyBytes, findMatches } from './matches.ts';
 
 /**
- * LZ4 blocks, with the functions of lz4-napi: four bytes with the plain size come first. A block is a list of sequences: a token
- * with two lengths, literal bytes, and the distance of a match. The last sequence has no match.
+ * The LZ4 block format, with the API of lz4-napi: four bytes with the uncompressed size come first. A block is a list
+ * of sequences: a token with two lengths, literal bytes, and the distance of a match. The last sequence has no match.
  */
 
 const SIZE_BYTES = 4;

@@ -1,8 +1,8 @@
 /**
- * The parts that snappy and LZ4 have in common: both replace repeated bytes with their distance and length.
+ * The LZ77 match finding that snappy and LZ4 share.
  *
- * The code in this folder runs when the native packages are missing. It is not from npm, because the decoders there (snappyjs,
- * lz4js) trust their input, and a broker decodes the bytes of any client.
+ * These codecs are the fallback when the native packages are missing. They are not from npm, because the decoders there
+ * (snappyjs, lz4js) trust their input, and a broker decodes the bytes of any client.
  */
 
 /** The largest input. Every distance in it fits into two bytes. */

@@ -1,8 +1,8 @@
 import { copyBytes, findMatches } from './matches.ts';
 
 /**
- * Raw snappy, with the functions of the package snappy: the plain size as a varint, then elements. The two low bits of an
- * element's first byte tell its kind.
+ * Raw snappy, with the API of the snappy package: the uncompressed size as a varint, then elements. The two low bits of
+ * an element's tag byte give its type.
  */
 
 const LITERAL = 0;
@@ -38,7 +38,7 @@ export function compressSync(plain: Buffer): Buffer {
   return block.subarray(0, to);
 }
 
-/** Decompresses a block. The caller has checked its plain size. */
+/** The caller must have checked the block's uncompressed size. */
 export function uncompressSync(block: Buffer): Buffer {
   let at = 0;
   const readNumber = (bytes: number): number => {

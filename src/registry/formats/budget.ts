@@ -1,8 +1,8 @@
-/** Room for two schemas of the largest size, in about a third of a second. */
+/** Enough for two schemas of the maximum size; about a third of a second. */
 const MAX_STEPS = 1_000_000;
 const TOO_COMPLEX = 'The schemas are too complex to be compared';
 
-/** Limits the work of one comparison, which runs in one turn of the event loop. Choices among many types can make it quadratic. */
+/** Bounds the steps of one schema comparison, which blocks the event loop. Large unions can make it quadratic. */
 export class Budget {
   #steps = MAX_STEPS;
 

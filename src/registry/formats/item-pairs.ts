@@ -9,8 +9,9 @@ export interface EarlierItem {
 }
 
 /**
- * Finds for each item of an edited list the index of the item that it was made from; undefined when that cannot be told. An unchanged
- * item is found wherever it has moved. A changed item is found when the list has kept its length and no item has moved.
+ * Maps each item of an edited list to the index of its original; undefined when that is unknown or ambiguous. An
+ * unchanged item is found wherever it has moved. A changed item is found when the list has kept its length and no item
+ * has moved.
  */
 export function pairItems(items: readonly string[], earlier: readonly EarlierItem[]): (number | undefined)[] {
   const alike = new Map<string, { index: number; isCertain: boolean }>();

@@ -5,7 +5,7 @@ import { type JsonOptions, JsonReader } from '../../base/text/json-reader.ts';
 import { type Json, printString, readJson } from '../../base/text/json-values.ts';
 import { InvalidSchemaError, MAX_TEXT_LENGTH } from '../types.ts';
 
-/** A text is parsed and encoded in one turn of the event loop. The web UI lets people edit texts of up to 1 MB. */
+/** Parsing and encoding block the event loop. The web UI lets users edit values of up to 1 MB. */
 const MAX_RECORD_LENGTH = 2 * 1024 * 1024;
 
 function readAll(text: string, options?: JsonOptions, onRepeatedName?: (name: string) => void): Json {

@@ -5,14 +5,14 @@ import { AS_WRITTEN, type Json, printJson } from '../../base/text/json-values.ts
 
 const MAX_SHOWN_LENGTH = 100;
 
-/** The place of a value within a JSON text; undefined for the whole text. */
+/** The path to a value within a JSON document; undefined for the root. */
 export interface Place {
   readonly parent: Place | undefined;
   /** The name of a member, or the index of an item. */
   readonly name: string | number;
 }
 
-/** What the JSON schema `false` needs, as for a property that `additionalProperties` forbids. */
+/** What the JSON schema `false` expects, as for a property that `additionalProperties` forbids. */
 export const NO_VALUE = 'no value';
 
 /** An error like `items[2].total: a number is needed, received "x"`. */

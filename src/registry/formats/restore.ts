@@ -1,6 +1,6 @@
 /**
- * Programs that edit JSON change parts that nobody asked them to: jq 1.6 and JavaScript round 202601180000000014, write 1.10 as 1.1,
- * and can move members. The text before the edit tells what these parts were.
+ * Undoes the side effects of JSON editing tools, using the text before the edit: jq 1.6 and JavaScript round
+ * 202601180000000014, write 1.10 as 1.1, and can reorder keys.
  */
 
 import { getOrInsert } from '../../base/get-or-insert.ts';
@@ -10,11 +10,13 @@ import { tryParseJson } from './json-text.ts';
 import { type Place, pathOf } from './mismatch.ts';
 
 export interface RestoreOptions {
-  /** A copy of the original that went through the same program; a number that is whole there was not rounded by it. */
+  /**
+   * An unedited copy of the original that passed through the same tool; a number that is intact there was not rounded.
+   */
   readonly witness?: string | undefined;
   /** False when numbers stay as the edited text has them. */
   readonly restoreNumbers?: boolean | undefined;
-  /** Is called when a number gets another value, not only another spelling. Somebody may have typed the rounded one. */
+  /** Called when restoring changes a number's value, not only its notation. The user may have meant the rounded one. */
   readonly onNewValue?: ((written: string, restored: string) => void) | undefined;
 }
 
@@ -37,7 +39,7 @@ export function restoreUnedited(edited: string, original: string, options: Resto
 
 const print = (value: Json): string => printJson(value, AS_WRITTEN);
 
-/** The same text for values that differ only as such programs change them. */
+/** Gives the same text for values that differ only by rounding or key order. */
 const printRoughly = (value: Json): string =>
   printJson(value, {
     number: (text) => String(Math.max(-Number.MAX_VALUE, Math.min(Number(text), Number.MAX_VALUE))),
@@ -50,14 +52,14 @@ function numbersIn(value: Json | undefined, found = new Set<string>()): Set<stri
   return found;
 }
 
-/** The numbers that a program with doubles writes for a number, in canonical form. */
+/** The canonical forms that a number can have after a round trip through a double. */
 function roundedForms(text: string): string[] {
   const double = Math.max(-Number.MAX_VALUE, Math.min(Number(text), Number.MAX_VALUE));
   return [String(double), double.toPrecision(17)].map(canonicalNumber);
 }
 
 class Restorer {
-  /** The original numbers that the program is known to keep. */
+  /** The original numbers that the tool is known to preserve. */
   readonly #kept: ReadonlySet<string>;
   /** The original numbers by the forms that they may have become. */
   readonly #sources = new Map<string, Map<string, string>>();
@@ -116,7 +118,7 @@ class Restorer {
     if (sources === undefined) return value;
     const isFromHere = original instanceof JsonNumber && sources.has(canonicalNumber(original.text));
     if (isFromHere && (isInPlace || sources.size === 1)) return this.#kept.has(original.text) ? value : original;
-    // A short number in another place was typed there, even if a long one is rounded to it.
+    // A short number at another path is a deliberate edit, even if a long one rounds to it.
     const [first = value.text, second] = sources.values();
     if (!isFromHere && own.replace(/^-|e.*/g, '').length < 10 && Math.abs(Number(value.text)) < 2 ** 53) return value;
     if (second === undefined) return sources.has(own) ? value : new JsonNumber(first);

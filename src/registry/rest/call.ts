@@ -15,7 +15,7 @@ export interface RegistryRequest {
   readonly path: string;
   readonly query: URLSearchParams;
   readonly body: Buffer;
-  /** True when another node passed the request on. It is never passed on again. */
+  /** True when another node forwarded the request. It is never forwarded again. */
   readonly isForwarded: boolean;
 }
 
@@ -42,9 +42,9 @@ export interface Target {
   readonly context: string;
 }
 
-/** Room for the largest schema, whose quotes JSON escapes. */
+/** Large enough for the largest schema with JSON escaping. */
 const MAX_BODY_BYTES = 3 * 1024 * 1024;
-/** Newer versions of Node can store deeper JSON than older ones can answer with. */
+/** Newer versions of Node can store deeper JSON than older ones can serialize. */
 const MAX_BODY_DEPTH = 500;
 const MAX_INTEGER = 2 ** 31 - 1;
 
@@ -53,7 +53,7 @@ export class Call {
   readonly state: SchemaState;
   readonly schemas: ParsedSchemas;
   readonly clusterId: string;
-  /** Runs long work, in a later turn of the event loop when this one has taken long. */
+  /** Runs CPU-heavy work, first yielding to the event loop if this iteration has taken long. */
   readonly step: Steps['run'];
   readonly steps: Steps['runAll'];
   readonly #results: Map<string, unknown>;
@@ -78,7 +78,9 @@ export class Call {
     this.#results = results;
   }
 
-  /** Does long work once for a request, however often it is decided. The key names everything that the result depends on. */
+  /**
+   * Caches an expensive result across retries of the request. The key must cover everything that the result depends on.
+   */
   once<T>(key: string, work: () => T): T {
     if (!this.#results.has(key)) this.#results.set(key, work());
     return this.#results.get(key) as T;

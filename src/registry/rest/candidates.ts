@@ -20,9 +20,12 @@ import {
 /** A schema that a client sent to register it, to find it, or to compare it. */
 export interface Candidate extends Omit<StoredSchema, 'isDeleted' | 'guid'> {
   readonly parsed: ParsedSchema;
-  /** The key for `Call.once`. Two candidates of a request have the same key when their parsed schemas are the same. */
+  /**
+   * The key for `RestCall.memoize`. Two candidates of a request have the same key when their parsed schemas are the
+   * same.
+   */
   readonly key: string;
-  /** True when the request has the field, even an empty one. Then nothing is taken over from the latest version. */
+  /** True when the request has the field, even an empty one. It is then not inherited from the latest version. */
   readonly hasOwn: Readonly<Record<'metadata' | 'ruleSet', boolean>>;
 }
 

@@ -105,7 +105,9 @@ function idFor({ state }: Call, { subject, guid, id, type }: StoredSchema): numb
   return id;
 }
 
-/** The records that belong to a new version: its context, and the end of deleted versions with the same schema. */
+/**
+ * The records that precede a new version: its context, and tombstones for soft-deleted versions with the same schema.
+ */
 function recordsBefore({ state }: Call, schema: StoredSchema, versions: readonly StoredSchema[]): SchemasRecord[] {
   const context = contextOf(schema.subject);
   const overwritten = versions.find(({ version }) => version === schema.version);
@@ -125,7 +127,10 @@ function recordsBefore({ state }: Call, schema: StoredSchema, versions: readonly
   ];
 }
 
-/** Serializers take the rules from this answer, and use its text in place of their own. So Protobuf in base64 is answered in base64. */
+/**
+ * Serializers take the rules from this response, and use its text in place of their own. So base64 Protobuf is returned
+ * in base64.
+ */
 async function answerOf(call: Call, schema: StoredSchema): Promise<JsonObject> {
   const sent = call.body['schema'];
   const isSerialized = schema.type === 'PROTOBUF' && typeof sent === 'string' && /^[A-Za-z0-9+/]+=*$/.test(sent.trim());

@@ -1,4 +1,7 @@
-/** Reads the fields of a request's body as Confluent's registry does. A value of another type is rejected by name, never passed over. */
+/**
+ * Reads the fields of a request body as Confluent's registry does. A value of the wrong type is rejected, never
+ * ignored.
+ */
 import { isObject, type JsonObject } from '../../base/json-object.ts';
 import { badRequest, invalidRuleSet, invalidSchema, type RegistryError } from '../errors.ts';
 import { withoutMissing } from '../json.ts';
@@ -90,7 +93,10 @@ export const asSchemaText: FieldReader<string> = (value) => {
   return value.replace(/^\uFEFF/, '');
 };
 
-/** Numbers and flags among the properties become texts, because only texts count for the GUID and for groups. */
+/**
+ * Numeric and boolean properties are converted to strings, because only strings count for the GUID and for
+ * compatibility groups.
+ */
 export const asMetadata: FieldReader<JsonObject> = (value, name) => {
   const metadata = asObject(value, name);
   return withoutMissing({

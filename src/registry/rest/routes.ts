@@ -10,16 +10,16 @@ import * as settings from './settings.ts';
 /** A route that only reads. Its result is the body of the response. */
 export interface ReadingRoute {
   readonly read: (call: Call) => unknown;
-  /** True when an answer never becomes wrong, so that a node may give it while it cannot read newer records. */
+  /** True when the response never changes, so that a node may serve it without having caught up. */
   readonly isFinal?: boolean;
 }
 
-/** A route that changes something. Only one node of a cluster decides about it. */
+/** A route that writes. It runs only on the leader; `decide` computes the records to append and the response. */
 export interface WritingRoute {
   readonly decide: (call: Call) => Decision | Promise<Decision>;
   /**
-   * The last part of the path in a form that keeps its meaning. A request is decided again when its outcome is not known, and
-   * `latest` would then name another version.
+   * Resolves the last path segment to a fixed value. A request is retried when its outcome is unknown, and `latest`
+   * would then name another version.
    */
   readonly pin?: (call: Call) => string;
 }

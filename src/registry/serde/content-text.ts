@@ -1,4 +1,4 @@
-/** Finds the JSON text that a key or value of `ottla produce` stands for, whichever source its schema has. */
+/** Converts a key or value of `ottla produce` to JSON text, whatever the source of its schema. */
 
 import { isUtf8 } from 'node:buffer';
 import type { PartNotes } from '../../client/record-json.ts';
@@ -37,7 +37,7 @@ export interface Given {
   readonly header: Buffer | undefined;
 }
 
-/** Gives an edited text the digits and the order of members that an editing program has lost. */
+/** Restores the number precision and key order that an editing tool such as jq has lost. */
 export function restoredText(
   text: string,
   original: string,
@@ -57,7 +57,10 @@ export function restoredText(
   return result;
 }
 
-/** The content as JSON. A plain text needs no quotes when the schema speaks of strings; broken JSON is never taken for one. */
+/**
+ * The content as JSON. Plain text needs no quotes when the schema allows strings; malformed JSON is never treated as a
+ * string.
+ */
 export function jsonOf(
   { content, notes }: Given,
   shapes: ReadonlySet<ValueShape>,

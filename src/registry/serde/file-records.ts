@@ -1,4 +1,4 @@
-/** Reads and writes the keys and values whose schema is in a user's file. They need no prefix that names it. */
+/** Decodes and encodes keys and values with a schema from a local file. They need no schema id prefix. */
 
 import { attempt, messageOf } from '../../base/errors.ts';
 import { tryParseJson } from '../formats/json-text.ts';
@@ -19,7 +19,7 @@ export interface FileContent {
   readonly prefixBytes: number;
 }
 
-/** Bytes that do not fit as they are get a second try without a registry's prefix. Throws Error when both fail. */
+/** If decoding fails, retries after skipping a schema id prefix. Throws Error when both fail. */
 export function readWithFile(schema: FileSchema, bytes: Buffer, onUnknownFields?: () => void): FileContent {
   try {
     return { json: schema.toJson(bytes, onUnknownFields), prefixBytes: 0 };
@@ -38,7 +38,10 @@ export function readWithFile(schema: FileSchema, bytes: Buffer, onUnknownFields?
   }
 }
 
-/** Encodes a key or value. One that was read and not edited keeps its very bytes. Throws Error when it does not fit. */
+/**
+ * Encodes a key or value. An unedited one keeps its exact original bytes. Throws Error when it does not match the
+ * schema.
+ */
 export function encodeWithFile(schema: FileSchema, given: Given, options: EncoderOptions): Buffer {
   try {
     return encode(schema, given, options);
@@ -77,7 +80,7 @@ function isEncoded(schema: FileSchema, { content, notes }: Given, { isFromJson }
   const fits = (): boolean => attempt(() => readWithFile(schema, content)) !== undefined;
   if (notes?.form === 'base64') return !schema.shapes.has('bytes') || fits();
   const isText = schema.shapes.has('string') || schema.shapes.has('bytes');
-  // Typed text has no control characters, and nearly every payload has some.
+  // Hand-written text has no control characters, and nearly every binary payload has some.
   const isBinary = content.length === 0 || content.some((byte) => byte < 0x20);
   return notes === undefined && !isText && isBinary && tryParseJson(content.toString()) === undefined && fits();
 }

@@ -1,4 +1,4 @@
-/** Finds the reasons why the readers of a record would not see the content that its line of JSON shows. */
+/** Warns when consumers of a record would not see the content that its JSON input line shows. */
 
 import type { PartNotes, RecordHeader } from '../../client/record-json.ts';
 import { restoreUnedited } from '../formats/restore.ts';
@@ -12,6 +12,9 @@ export interface RecordToEncode {
   readonly key: Buffer | null;
   readonly value: Buffer | null;
   readonly headers: readonly RecordHeader[];
+  /**
+   * The schema, original bytes and decoded content that the JSON input line gives for the key; likewise for the value.
+   */
   readonly keyNotes?: PartNotes | undefined;
   readonly valueNotes?: PartNotes | undefined;
 }
@@ -21,12 +24,11 @@ export type KnownSchemas = RecordDecoder | 'none' | 'hidden';
 
 export const DECODED_FIELD = { key: 'decodedKey', value: 'decodedValue' } as const;
 
-/** The header that names the schema of a key or value. */
 export function headerOf({ headers }: RecordToEncode, part: Part): Buffer | undefined {
   return schemaHeaderIn(headers, part);
 }
 
-/** True when two texts of JSON differ in more than the rounding and the order that an editing program brings. */
+/** True when two JSON texts differ in more than the rounding and key order that a tool such as jq may change. */
 export function isEdited(text: string, original: string): boolean {
   return restoreUnedited(text, original, { witness: text }) !== original;
 }
@@ -36,7 +38,10 @@ export function remarkOnChangedBytes(part: Part, remark: OnRemark): void {
   remark(`bytes ${part}`, `the bytes of its ${part} were changed, and may not fit their schema; ${remedy}`);
 }
 
-/** Tells when an id means another schema to the readers of a topic: each cluster and each context counts its own ids. */
+/**
+ * Warns, and returns true, when the topic's consumers would resolve the id to another schema or to none. Ids are local
+ * to a cluster and a context.
+ */
 export async function remarkOnReaders(
   decoder: RecordDecoder | 'none',
   { topic, part }: { readonly topic: string; readonly part: Part },

@@ -25,7 +25,7 @@ export interface DecodedRecord {
   readonly message?: string | undefined;
   /** Returns the JSON of Protobuf with the fields that are zero or empty, for searches. The bytes must still be valid. */
   readonly withDefaults?: (() => string | undefined) | undefined;
-  /** True when the bytes may as well be a number of 8 bytes: the schema is that of another topic. */
+  /** True when the bytes may just as well be an 8-byte number, because the schema belongs to another topic. */
   readonly mayBeNumber?: true | undefined;
 }
 
@@ -97,7 +97,9 @@ export class RecordDecoder {
     return schema && this.#decodeWith(schema, topic, whole, whole !== bytes);
   }
 
-  /** True when the registry has denied a lookup for bytes of this kind that {@link decode} has left as they are. */
+  /**
+   * True when {@link decode} has left keys or values of this topic undecoded because the registry denied the lookup.
+   */
   isDenied(topic: string, part: Part): boolean {
     return this.source.hasDeniedGuess?.(inContext(this.#context, `${topic}-${part}`)) === true;
   }
@@ -125,7 +127,7 @@ export class RecordDecoder {
     return /-(?:key|value)$/.test(found.subject) ? { ...found, mayBeNumber: true } : found;
   }
 
-  /** Decodes a payload with the name of its schema in front. Undefined when the bytes do not name a schema that exists. */
+  /** Decodes a payload with a schema id or GUID prefix. Undefined when there is no such schema. */
   async read(bytes: Buffer, subject = ''): Promise<DecodedRecord | undefined> {
     const schema = await this.schemaOf(bytes, subject);
     return schema && this.#read(schema, bytes);
@@ -152,9 +154,9 @@ export class RecordDecoder {
   }
 
   /**
-   * Encodes JSON text in the form of {@link decode} as serializers do: with the name of the schema in front. The example is the key or
-   * value before an edit, with its id or GUID. It decides all that the text leaves open, and an unchanged text gives its very bytes.
-   * Throws Error when the text does not fit, or there is no such schema.
+   * Encodes JSON in the form of {@link decode} as serializers do, with the schema id prefix. `original` is the key or
+   * value before an edit, with its prefix. It resolves whatever the JSON leaves ambiguous, and unchanged JSON gives its
+   * exact bytes. Throws Error when the JSON does not match, or there is no such schema.
    */
   async encode(schemaId: number, text: string, example?: Buffer, choices?: EncodingChoices): Promise<Buffer> {
     const schema = await this.#get(schemaId);
@@ -176,7 +178,10 @@ export class RecordDecoder {
     return Buffer.concat([isSame ? example.subarray(0, nameBytes) : idName(schemaId), encoded]);
   }
 
-  /** Splits the result of {@link encode} into a header and a payload. The header has an id or a GUID, as `like` has. */
+  /**
+   * Splits the result of {@link encode} into a header value and a payload. The header has an id or a GUID, like
+   * `originalHeader`.
+   */
   apart(encoded: Buffer, like: Buffer): { name: Buffer; payload: Buffer } {
     const nameBytes = lengthOfName(encoded) ?? 0;
     const schema = this.#lookUp(encoded);
@@ -225,7 +230,7 @@ export class RecordDecoder {
     return name !== undefined && this.source.isLikely(name, bytes.length === NUMBER_BYTES) ? name : undefined;
   }
 
-  /** @param whole the payload with the name of its schema in front */
+  /** @param framed the payload with its schema id or GUID prefix */
   #read(schema: StoredSchema, whole: Buffer): DecodedRecord {
     const { id: schemaId, guid, type, subject, version } = schema;
     const payload = whole.subarray(lengthOfName(whole));
@@ -276,7 +281,7 @@ export function withHeader(bytes: Buffer, headers: readonly RecordHeader[], part
   return header === undefined ? bytes : Buffer.concat([header, bytes]);
 }
 
-/** True when bytes may well be other data that begins like a name. Keys are often numbers or UUIDs. */
+/** True when the bytes may only look like a schema id prefix. Keys are often numbers or UUIDs. */
 function isGuess(part: Part, bytes: Buffer, name: SchemaName): boolean {
   return part === 'key' || bytes.length === NUMBER_BYTES || typeof name === 'string' || name >= UNUSUAL_ID;
 }

@@ -1,3 +1,4 @@
+/** Confluent's wire format: the schema id or GUID is a prefix of the key or value, or is in a record header. */
 import type { RecordFromJson } from '../../client/record-json.ts';
 
 const SCHEMA_HEADER = /^__(?:key|value)_schema_id$/;
@@ -14,7 +15,7 @@ export function schemaHeader(part: Part): string {
   return `__${part}${SCHEMA_HEADER_ENDING}`;
 }
 
-/** The value of the header that names the schema of a key or value. Readers look at the last one. */
+/** The value of the schema id header of a key or value. Deserializers use the last one. */
 export function schemaHeaderIn<Bytes extends Uint8Array>(
   headers: readonly { readonly key: string; readonly value: Bytes | null }[],
   part: Part,
@@ -24,13 +25,13 @@ export function schemaHeaderIn<Bytes extends Uint8Array>(
   return headers.findLast(({ key }) => key === name)?.value ?? undefined;
 }
 
-/** The number of bytes that name a schema; undefined when the bytes do not begin with a name. */
+/** The length of the schema id or GUID prefix; undefined when there is none. */
 export function lengthOfName(bytes: Uint8Array): number | undefined {
   if (bytes[0] === 0 && bytes.length >= ID_BYTES) return ID_BYTES;
   return bytes[0] === 1 && bytes.length >= GUID_BYTES ? GUID_BYTES : undefined;
 }
 
-/** Replaces the name of a schema in the header that readers look at, which is the last one. */
+/** Replaces the value of the last schema id header, which is the one that deserializers use. */
 export function withSchemaHeader<T extends { readonly key: string }>(
   headers: readonly T[],
   part: Part,
@@ -46,7 +47,7 @@ interface WrittenRecord {
   readonly headers: readonly { readonly key: string }[];
 }
 
-/** True for bytes that begin as serializers write them: with 0 or 1 and the name of a schema. */
+/** True for bytes that begin with the magic byte 0 or 1 and a schema id or GUID. */
 export function hasSchema(bytes: Uint8Array | null): boolean {
   return bytes !== null && hasSchemaAt(bytes, 0, bytes.length);
 }
@@ -61,7 +62,9 @@ export function mayHaveSchema({ key, value, headers }: WrittenRecord): boolean {
   return hasSchema(value) || hasSchema(key) || headers.some((header) => SCHEMA_HEADER.test(header.key));
 }
 
-/** The decoded content of Avro or Protobuf is sent as plain text. A header that names its schema would make readers misread it. */
+/**
+ * Drops the schema id header when decoded Avro or Protobuf is sent as plain text, because consumers would misread it.
+ */
 export function withoutWrongHeaders(record: RecordFromJson): RecordFromJson {
   let { headers } = record;
   for (const part of ['key', 'value'] as const) {

@@ -14,15 +14,18 @@ import { DECODED_FIELD, headerOf, type RecordToEncode, remarkOnChangedBytes, rem
 import type { DecodedRecord, RecordDecoder } from './record-decoder.ts';
 import { hasSchema, type Part, withSchemaHeader } from './schema-marks.ts';
 
-/** The schema that wrote a key or value, in the terms of this cluster. The id in a line may be that of another cluster or context. */
+/**
+ * The writer schema of a key or value, resolved in this cluster. The id in an input line may be from another cluster or
+ * context.
+ */
 interface Origin {
-  /** The decoder for the context that is written in. */
+  /** The decoder for the target context. */
   readonly decoder: RecordDecoder;
   /** Undefined when that context lacks the schema. */
   readonly schemaId: number | undefined;
   /** The bytes before the edit, with the id or GUID that their schema has for this decoder; undefined when the cluster lacks the schema. */
   readonly original: Buffer | undefined;
-  /** The bytes that supply the facts that JSON lacks: the types of unions, the Protobuf message, unknown fields. */
+  /** The bytes that supply what JSON lacks: union branches, the Protobuf message type, unknown fields. */
   readonly example: Buffer | undefined;
 }
 
@@ -118,7 +121,6 @@ export class TopicEncoder {
     return { decoder, schemaId: decoder === home ? schema.id : undefined, original, example };
   }
 
-  /** `named` is the result of encoding. */
   async #remarkOn(given: Given, origin: Origin, named: Buffer | undefined): Promise<void> {
     const { part, notes } = given;
     const remark = this.#options.onRemark;
@@ -140,21 +142,21 @@ export class TopicEncoder {
     await remarkOnReaders(this.#readers, { topic: this.#topic, part }, bytes, meant, remark);
   }
 
-  /** Returns the payload with the name of its schema in front; undefined when the content stays as it is. */
+  /** Returns the payload with its schema id prefix; undefined when the content is sent unchanged. */
   async #encodePart(given: Given, origin: Origin): Promise<Buffer | undefined> {
     const { part, content, notes, header } = given;
     const { decoder, original } = origin;
     const whole = wholeOf(given);
     const source = original && (await decoder.read(original));
     const isOriginal = notes?.form !== 'json' && notes?.original?.equals(whole) === true;
-    // Bytes can stay only when their id can name their schema here.
+    // The original bytes can be reused only when their schema has an id in the target context.
     const canStay = isOriginal && (notes?.guid === undefined || origin.schemaId !== undefined);
     const decoded = notes?.decoded ?? source?.json;
     if (canStay && notes?.decoded === undefined) return original?.equals(whole) ? undefined : original;
     if (isOriginal && decoded === undefined) {
       throw new Error(`the schema of the ${part} is not in this cluster, and the line has no "${DECODED_FIELD[part]}"`);
     }
-    // A string beside a named schema is decoded content, whatever it looks like, unless it is the original.
+    // A string in a line that names its schema is decoded content, whatever it looks like, unless it is the original.
     const mayBeEncoded = !isOriginal && (notes === undefined || notes.form === 'base64');
     const encoded = mayBeEncoded ? await decoder.read(whole) : undefined;
     const [id, ...fallbacks] = await this.#idsFor(part, origin.schemaId);

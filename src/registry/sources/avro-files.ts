@@ -37,7 +37,7 @@ class AvroFiles {
   readonly #main: SchemaText;
   readonly #choice: FileChoice;
   readonly #lines = new Lines();
-  /** The strings in each JSON object and array. Each has an object that stands for it in {@link Lines}. */
+  /** A marker object for each string in a JSON object or array, under which its source location is recorded. */
   readonly #words = new Map<object, Map<string, object>>();
   /** The files that may define a name and are not used yet, with the names that they define. */
   #candidates: Map<string, readonly string[]> | undefined;

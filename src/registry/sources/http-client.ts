@@ -13,14 +13,14 @@ import { type Tunnel, tunnelTo } from '../../network/tunnels.ts';
 import { BackPressure, MAX_WAIT_MS, retryAfterMsOf } from './back-pressure.ts';
 import { SourceFailure } from './source.ts';
 
-/** One address of a registry, with the login that belongs to it. */
+/** One URL of a registry, with its credentials. */
 export interface RegistryEndpoint {
-  /** The URL without a login, a query or a slash at its end. */
+  /** The URL without credentials, query or trailing slash. */
   readonly url: string;
   readonly login: { readonly user: string; readonly password: string } | undefined;
-  /** Says how to give a login, for the error when there is none. */
+  /** Explains how to supply credentials, for the error when there are none. */
   readonly loginAdvice: string;
-  /** True when a login or a client certificate proves a user to this address. */
+  /** True when basic auth or a client certificate is configured for this endpoint. */
   readonly hasProof: boolean;
   readonly tls: ConnectionOptions | undefined;
   readonly tunnels?: readonly Tunnel[];
@@ -28,17 +28,17 @@ export interface RegistryEndpoint {
 
 /** The addresses of one registry. */
 export interface RegistryAccess {
-  /** The registry in words, such as `the schema registry at https://example.com`. */
+  /** For messages, such as `the schema registry at https://example.com`. */
   readonly place: string;
   /** The context of a URL that ends in `/contexts/NAME`. */
   readonly context?: string | undefined;
   /** True for the URL in a file of client settings. Such a file may be an application's, with a URL that only a container reaches. */
   readonly isFromFile?: boolean;
-  /** Reads the login and the certificates. Rejects with Error when the settings are wrong. */
+  /** Reads the credentials and the certificates. Rejects with Error when the settings are invalid. */
   endpoints(): Promise<readonly RegistryEndpoint[]>;
 }
 
-/** An answer of a registry: the JSON that was asked for, or its word that there is no such thing. */
+/** A regular response of a registry: the requested JSON, or an API error such as "not found". */
 export interface RegistryAnswer {
   readonly status: number;
   readonly body: string;
@@ -49,7 +49,7 @@ export interface RegistryCall {
   /** The path with its query. */
   readonly path: string;
   readonly body?: object;
-  /** A change is not sent again once it may have arrived. */
+  /** A mutation is not retried once it may have reached the registry. */
   readonly isChange?: true;
   /** Not every registry has this route, so {@link UNKNOWN_ROUTE_STATUSES} are no failures. */
   readonly isOptional?: true;
@@ -69,15 +69,14 @@ const TIMEOUT_MS = 10_000;
 const MAX_ANSWER_BYTES = 16 * 1024 * 1024;
 const MAX_REDIRECTS = 5;
 const MAX_SHOWN_LENGTH = 200;
-/** The pauses before further attempts, after a failure that may pass. */
 const RETRY_PAUSES_MS = [100, 400];
 
-/** The failure of one address. The message continues a sentence that begins with the registry. */
+/** The failure of one endpoint. The caller prefixes the message with the registry's URL. */
 class Refusal extends Error {
   readonly mayPass: boolean;
-  /** True when the registry may have carried the request out. */
+  /** True when the registry may have executed the request. */
   readonly isInDoubt: boolean;
-  /** Set when the registry asks for a later attempt; 0 when it names no time. */
+  /** Set when the registry is throttling; 0 without a Retry-After header. */
   retryAfterMs?: number;
 
   constructor(message: string, mayPass = false, isInDoubt = mayPass) {
@@ -93,13 +92,13 @@ export class ErrorResponse extends SourceFailure {}
 /** No address of the registry has responded. */
 export class Unreachable extends SourceFailure {}
 
-/** The registry has asked for later attempts until the time ran out. */
+/** The registry kept throttling until the timeout. */
 export class RateLimited extends SourceFailure {}
 
 /** The registry has rejected one request, because the user may not read this subject. */
 export class Forbidden extends ErrorResponse {}
 
-/** A change has got no clear response, so it may have been made. */
+/** A mutation got no definite response, so it may have been applied. */
 export class ChangeInDoubt extends SourceFailure {}
 
 export class RegistryClient {
@@ -108,7 +107,7 @@ export class RegistryClient {
   readonly #closing = new AbortController();
   readonly #backPressure: BackPressure;
   #endpoints: Promise<readonly RegistryEndpoint[]> | undefined;
-  /** The address that has answered last. It is asked first. */
+  /** The endpoint that responded last. It is tried first. */
   #preferred = 0;
 
   constructor(access: RegistryAccess, clock: Clock) {
@@ -127,7 +126,7 @@ export class RegistryClient {
     return this.send({ method: 'GET', path });
   }
 
-  /** Asks each address until one answers. Rejects with {@link SourceFailure}. */
+  /** Tries each endpoint until one responds. Rejects with {@link SourceFailure}. */
   async send(call: RegistryCall): Promise<RegistryAnswer> {
     this.#endpoints ??= this.#access.endpoints();
     const endpoints = await this.#endpoints.catch((error: unknown) => {
@@ -164,7 +163,7 @@ export class RegistryClient {
     throw all.some(({ cause }) => Number(cause) >= 500) ? new ErrorResponse(text) : new SourceFailure(text);
   }
 
-  /** Pauses before another attempt. Back pressure uses up none of `pausesMs`. */
+  /** Backs off before a retry. Throttled attempts use up none of `backoffsMs`. */
   async #mayRetry(refusals: readonly Refusal[], startMs: number, pausesMs: number[]): Promise<boolean> {
     const askedMs = refusals.flatMap(({ retryAfterMs }) => retryAfterMs ?? []);
     if (askedMs.length > 0) return this.#backPressure.pause(startMs, Math.min(...askedMs));
@@ -182,7 +181,7 @@ export class RegistryClient {
       if (answer.status < 300 || answer.status >= 400) return checked(answer, endpoint, call);
       if (location === undefined || !URL.canParse(location, url.href)) break;
       const next = new URL(location, url);
-      // The login and the client's certificate are only for the origin that the user has named.
+      // The credentials and the client certificate are only for the origin that the user has configured.
       if (next.origin !== url.origin)
         throw new Refusal(
           `redirects to ${next.origin}, which is not followed; if the registry is there, name that address`,
@@ -253,7 +252,7 @@ function basicToken({ user, password }: NonNullable<RegistryEndpoint['login']>):
   return Buffer.from(`${user}:${password}`).toString('base64');
 }
 
-/** Throws Refusal unless the answer is one that a working registry gives. */
+/** Throws EndpointError unless the response is one that a working registry gives. */
 function checked(
   { status, body, retryAfterMs }: HttpResponse,
   { login, loginAdvice }: RegistryEndpoint,
@@ -267,7 +266,7 @@ function checked(
   if (call.method === 'DELETE' && (status === 204 || (status === 200 && /^\s*\d+\s*$/.test(body)))) return answer;
   const errorStatuses = call.method === 'GET' ? [404, 422] : [400, 404, 405, 409, 413, 422];
   if (errorStatuses.includes(status) && typeof code === 'number') return answer;
-  // A server may quote the request in its answer.
+  // A server may echo the request in its response.
   const secrets = login === undefined ? [] : [basicToken(login), login.password].filter((secret) => secret !== '');
   const hidden = secrets.reduce(
     (text, secret) => text.replaceAll(secret, '*'),

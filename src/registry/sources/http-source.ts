@@ -16,7 +16,7 @@ import { type SchemaName, type SchemaSource, SourceFailure } from './source.ts';
 
 /** A schema is registered before its first record is written, so a missing one rarely appears later. */
 const MISSING_FOR_MS = 60_000;
-/** The time in which a failure is repeated without a request. Each record of a page would otherwise wait for the time limit. */
+/** How long a failure is cached. Each record of a page would otherwise wait for the timeout. */
 const FAILED_FOR_MS = 3000;
 /** After so many misses, the bytes of a topic are probably binary data. Only likely ids are then looked up. */
 const MAX_MISSES_OF_SUBJECT = 50;
@@ -32,11 +32,11 @@ export class HttpSource implements SchemaSource {
   readonly subjects: SubjectsClient;
   readonly #clock: Clock;
   readonly #parsed: ParsedSchemas;
-  /** The results of lookups, by their subject and the name of the schema. */
+  /** Lookup results by subject, then by schema id or GUID. */
   readonly #found = new Map<string, Map<SchemaName, StoredSchema>>();
   /** The versions that references name, by their subject. */
   readonly #versions = new Map<string, Map<number, StoredSchema>>();
-  /** The full names of subjects, by the names that were asked for. */
+  /** The qualified names of subjects, by requested name. */
   readonly #fullNames = new Map<string, { readonly subject: string; readonly isFallback: boolean }>();
   readonly #running = new Map<string, Promise<StoredSchema | undefined>>();
   readonly #misses: RecentMisses;
@@ -91,7 +91,10 @@ export class HttpSource implements SchemaSource {
     return id !== undefined && (await this.find(id, '')) !== undefined ? [id] : [];
   }
 
-  /** Rejects with SourceFailure unless a registry answers and takes the login. A user need not be allowed to read every schema. */
+  /**
+   * Rejects with SourceFailure unless a registry responds and accepts the credentials. A user need not be allowed to
+   * read every schema.
+   */
   async check(): Promise<void> {
     await this.#get('/schemas/ids/1').catch((error: unknown) => {
       if (!(error instanceof Forbidden)) throw error;
@@ -165,7 +168,8 @@ export class HttpSource implements SchemaSource {
   }
 
   async #withId(id: number, subject: string): Promise<StoredSchema | undefined> {
-    // Some registries find an id only in the subject that is named. Other strategies than that of topics have other subjects.
+    // Some registries find an id only in the given subject, and strategies other than TopicNameStrategy use other
+    // subjects.
     for (const scope of new Set([subject, qualified(contextOf(subject), '')])) {
       const answer = await this.#get(`/schemas/ids/${id}${queryOf(scope)}`);
       if (answer !== undefined) return this.#schemaIn(answer, await this.#placeOf(id, scope, answer, subject));
@@ -184,7 +188,10 @@ export class HttpSource implements SchemaSource {
     return { ...this.#schemaIn(answer, place), guid };
   }
 
-  /** Older registries leave the subject out of the answer for an id. A schema is still usable when they do not tell it at all. */
+  /**
+   * Older registries omit the subject from the response for an id. A schema is still usable when its subject stays
+   * unknown.
+   */
   async #placeOf(id: number, scope: string, answer: JsonObject, wanted: string): Promise<Place> {
     const isTold = stringIn(answer, 'subject') !== undefined || id === 0;
     const places = isTold ? [answer] : await this.#details(`/schemas/ids/${id}/versions${queryOf(scope)}`);
@@ -199,7 +206,7 @@ export class HttpSource implements SchemaSource {
     if (answer === undefined) return undefined;
     const id = integerIn(answer, 'id');
     if (id === undefined && version === LATEST) throw this.#noRegistry('its response has no id');
-    // A URL with a context in its path gives answers with the full name.
+    // With a context in the URL's path, the response has the qualified subject.
     const place = { id: id ?? 0, subject: stringIn(answer, 'subject') ?? subject };
     return this.#schemaIn(answer, { ...place, version: integerIn(answer, 'version') ?? version });
   }

@@ -1,10 +1,10 @@
-/** Registries count ids upwards. Many records only look as if they had an id, and it is much higher than all others. */
+/** Registries assign ids sequentially. Bytes that only look like a schema id usually give a much higher number. */
 export const MAX_ID_GAP = 1000;
-/** The one key for all such ids. */
+/** The shared cache key for all such ids. */
 export const UNLIKELY = 'unlikely';
 const MAX_MISSES = 10_000;
 
-/** The lookups that have found nothing a moment ago, so that they are not repeated for each record. */
+/** A negative cache of schema lookups, so that they are not repeated for each record. */
 export class RecentMisses {
   readonly #timesMs = new Map<string | number, number>();
   readonly #monotonicMs: () => number;

@@ -32,7 +32,7 @@ import type { FileSchema } from './source.ts';
 
 const CUSTOM_OPTION = /(?:\boption|[[,])\s*\(/;
 
-/** A directory and all directories around it, the nearest first. */
+/** A directory and its ancestors, the nearest first. */
 function ancestorsOf(directory: string): string[] {
   return dirname(directory) === directory ? [directory] : [directory, ...ancestorsOf(dirname(directory))];
 }
@@ -105,7 +105,7 @@ class ProtoTree {
   #import(imported: Import, importer: SchemaText, packageName: string): string | undefined {
     const { path } = imported;
     const isWellKnown = findWellKnownFile(path) !== undefined;
-    // The JSON form of Google's own types rests on their known fields.
+    // The JSON mapping of the well-known types depends on their built-in definitions.
     if (isWellKnown && path.startsWith('google/protobuf/')) return path;
     const { importDirectories, cwd } = this.#choice;
     const filesIn = (directories: readonly string[]) =>
@@ -113,7 +113,7 @@ class ProtoTree {
     const named = filesIn(importDirectories);
     const guessed = [...rootOfPackage(importer.path, packageName), ...ancestorsOf(dirname(importer.path))];
     const found = [...named, ...filesIn([...guessed, ...this.#roots, cwd])];
-    // A file may import one of the same name in a directory around it.
+    // A file may import one of the same name from a parent directory.
     const chosen = found.find((one) => !this.#open.includes(realpathSync(one))) ?? found[0];
     if (chosen === undefined) return isWellKnown ? path : undefined;
     const key = realpathSync(chosen);
@@ -138,7 +138,10 @@ function messageNamesOf(file: ProtoFile): string[] {
   return messagesIn(file.messages, file.package, []).map(({ name }) => name);
 }
 
-/** Without a name, the file must have one message at its top. Most bytes fit a wrong message, so a guess would not be noticed. */
+/**
+ * Without a name, the file must have exactly one top-level message. Most payloads also decode as a wrong message, so a
+ * wrong guess would go unnoticed.
+ */
 function chooseMessage({ file, imports }: LinkedFile, choice: FileChoice): string {
   const { message, messageOption, path } = choice;
   if (message !== undefined)

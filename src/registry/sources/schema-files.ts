@@ -114,20 +114,20 @@ export class Lines {
     this.#places.set(declaration, { file, line });
   }
 
-  /** Gives a declaration the place of the one that it was made from. */
+  /** Gives a declaration the location of the node that it was parsed from. */
   copy(declaration: object, from: object): void {
     const place = this.#places.get(from);
     if (place !== undefined) this.#places.set(declaration, place);
   }
 
-  /** A place such as `order.proto, line 3`. A culprit without a line is at the start of `file`. */
+  /** A location such as `order.proto, line 3`. An unknown node maps to the start of `file`. */
   placeOf(culprit: object | undefined, file: SchemaText): string {
     const place = culprit && this.#places.get(culprit);
     const line = place?.line() ?? lineAt(file.text, Math.max(file.text.search(/\S/), 0));
     return `${(place?.file ?? file).name}, line ${line}`;
   }
 
-  /** Does some work on a file, and puts the place in front of its InvalidSchemaError. */
+  /** Runs `action`, and prefixes its InvalidSchemaError with the source location. */
   checking<T>(file: SchemaText, work: () => T): T {
     try {
       return work();
@@ -152,8 +152,8 @@ export function listed(names: readonly string[]): string {
 }
 
 /**
- * Finds a type by its full name, or by an end of it that no other type has. Throws Error.
- * @param own the full names of the file's own types, which come before those of other files
+ * Finds a type by its full name, or by a unique suffix. Throws Error.
+ * @param localNames the full names of the file's own types, which take precedence
  */
 export function findTypeName(
   name: string,

@@ -30,7 +30,7 @@ export function operationBit(operation: Operation): number {
 const EVERYTHING = 0xffff;
 const EVERY_USER = 'User:*';
 const IMPLY_DESCRIBE = operationBit('READ') | operationBit('WRITE') | operationBit('DELETE') | operationBit('ALTER');
-/** The number of decisions that are remembered. Clients choose the names, so there has to be a limit. */
+/** The size of the authorization cache. Clients choose the resource names, so it must be bounded. */
 const MAX_REMEMBERED = 50_000;
 const MAX_REMEMBERED_NAME_LENGTH = 256;
 
@@ -61,7 +61,7 @@ export class Authorizer {
   readonly #byCaller = new Map<string, Permissions>();
   /** All requests of a connection have the same principal object. Finding it here is faster than making a key of its name. */
   #byPrincipal = new WeakMap<KafkaPrincipal, { readonly address: string; readonly permissions: Permissions }>();
-  /** The remembered results of {@link Permissions.on}, of all callers. */
+  /** The cached results of {@link Permissions.on}, for all callers. */
   readonly #decisions = new Set<Map<string, number>>();
   #rememberedCount = 0;
 

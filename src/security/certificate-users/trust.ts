@@ -5,8 +5,8 @@ import { subjectName } from './x500-name.ts';
 const USAGE_IDS = { server: '1.3.6.1.5.5.7.3.1', client: '1.3.6.1.5.5.7.3.2' };
 
 /**
- * Foresees why a peer with these trusted certificates would refuse a key store; undefined when it would not. Kafka tries a
- * handshake for this, which Node.js cannot do within one turn. Only configs are checked here: OpenSSL checks connections.
+ * Predicts why a peer with this trust store would reject a key store; undefined when it would not. Kafka runs a test
+ * handshake for this, which Node.js cannot do synchronously. This only validates configs: OpenSSL verifies connections.
  */
 export function whyDistrusted(
   { certificate, chain }: Identity,
@@ -17,7 +17,8 @@ export function whyDistrusted(
   const subject = `the certificate ${subjectName(certificate)}`;
   // Java accepts a certificate that is itself in the trust store without further checks, but OpenSSL does not.
   if (Date.parse(certificate.validTo) < nowMs) return `${subject} expired on ${certificate.validTo}`;
-  // Node lists the ids of the extended usages. Deno lists the names of the basic ones instead, which say nothing here.
+  // Node lists the OIDs of the extended key usages. Deno lists the names of the basic ones instead, which are
+  // irrelevant here.
   const usages = (certificate.keyUsage as readonly string[] | undefined)?.filter((usage) => /^\d/.test(usage)) ?? [];
   if (usages.length > 0 && !usages.includes(USAGE_IDS[side])) {
     return `${subject} lacks the extended key usage ${side}Auth`;

@@ -15,11 +15,11 @@ export interface CertifiedKey {
 export interface CertificateOptions {
   /** A name in the form of Kafka's principals, e.g. `CN=alice,OU=shop,O=Example\, Inc.,C=DE`. */
   readonly subject: string;
-  /** The host names and IP addresses for which a server may show the certificate. */
+  /** The host names and IP addresses for the subject alternative names. */
   readonly hosts?: readonly string[];
   readonly nowMs: number;
   readonly random: Random;
-  /** Default: 20 years for an authority, else 820 days, because Apple's systems reject more than 825. */
+  /** Default: 20 years for a CA, else 820 days, because Apple's systems reject more than 825. */
   readonly validDays?: number;
 }
 
@@ -55,7 +55,7 @@ const ATTRIBUTES: ReadonlyMap<string, readonly [id: string, stringTag: number]> 
   ['EMAILADDRESS', ['1.2.840.113549.1.9.1', IA5_STRING]],
 ]);
 
-/** Encodes a name of RFC 2253. Its text begins with the part that a certificate has last. */
+/** Encodes an RFC 2253 distinguished name. The string form lists the RDNs in reverse order. */
 function encodeName(name: string): Buffer {
   const parts = (name.match(/(?:\\.|[^,\\])+/gs) ?? ['']).map((part) => {
     const [, type = '', value = ''] = /^\s*(\w+)=(.*)$/s.exec(part) ?? [];
@@ -113,7 +113,7 @@ function certify(options: CertificateOptions, validDays: number, extensions: Buf
   };
 }
 
-/** Makes a certificate authority. Throws KafkaError INVALID_CONFIG for a wrong subject. */
+/** Throws KafkaError INVALID_CONFIG for an invalid subject. */
 export function makeAuthority(options: CertificateOptions): CertifiedKey {
   return certify(options, options.validDays ?? AUTHORITY_DAYS, [
     extension('basicConstraints', sequence(TRUE, integer(Buffer.of(0)))),
@@ -124,8 +124,8 @@ export function makeAuthority(options: CertificateOptions): CertifiedKey {
 const SUBJECT_FIELD = 5;
 
 /**
- * Makes a certificate for a server or a client, signed by an authority of {@link makeAuthority}. Throws KafkaError
- * INVALID_CONFIG for a wrong subject.
+ * Issues a server or client certificate, signed by a CA from {@link createCa}. Throws KafkaError INVALID_CONFIG for an
+ * invalid subject.
  */
 export function makeCertificate(authority: CertifiedKey, options: CertificateOptions): CertifiedKey {
   const { raw, publicKey } = new X509Certificate(authority.certificate);

@@ -13,15 +13,18 @@ export interface KeepCertificatesOptions {
   readonly fileSystem: FileSystem;
   readonly random: Random;
   readonly nowMs: number;
-  /** An existing directory. The files lie directly in it, because Apache Kafka refuses unknown directories in `log.dirs`. */
+  /**
+   * An existing directory. The files go directly into it, because Apache Kafka rejects unknown subdirectories in
+   * `log.dirs`.
+   */
   readonly directory: string;
-  /** More hosts than localhost, the loopback addresses and the name of this machine. */
+  /** Hosts in addition to localhost, the loopback addresses and this machine's hostname. */
   readonly hosts: readonly string[];
 }
 
 /** The paths of two PEM files. */
 export interface KeptCertificates {
-  /** The certificate of the authority: a trust store for clients and nodes. */
+  /** The CA certificate: a trust store for clients and nodes. */
   readonly caFile: string;
   /** The key of the server with its certificate chain: a key store for nodes. */
   readonly keyStoreFile: string;
@@ -32,9 +35,9 @@ const MIN_DAYS_LEFT = 180;
 const SERVER_SUBJECT = 'CN=ottla';
 
 /**
- * Gives a directory an authority and a server certificate, unless it has them. The server certificate is made again when the
- * hosts have changed or its end is near; the authority stays, so clients notice nothing. Throws KafkaError INVALID_CONFIG
- * when the authority's key is damaged.
+ * Generates a CA and a server certificate in a directory, unless they exist. The server certificate is reissued when
+ * the hosts have changed or it expires soon; the CA stays, so clients are unaffected. Throws KafkaError INVALID_CONFIG
+ * when the CA's key is corrupt.
  */
 export function keepCertificates(options: KeepCertificatesOptions): KeptCertificates {
   const { fileSystem, directory } = options;
@@ -57,7 +60,9 @@ export function keepCertificates(options: KeepCertificatesOptions): KeptCertific
   return { caFile, keyStoreFile };
 }
 
-/** The authority of a directory. Its key and certificate are in one file, so that a crash cannot leave half of it. */
+/**
+ * Loads or generates the directory's CA. Its key and certificate share one file, so that they are written atomically.
+ */
 export function keepAuthority(options: Omit<KeepCertificatesOptions, 'hosts'>): CertifiedKey {
   const { fileSystem, random, nowMs } = options;
   const path = join(options.directory, SECURITY_FILE_NAMES.caKey);
@@ -69,7 +74,7 @@ export function keepAuthority(options: Omit<KeepCertificatesOptions, 'hosts'>): 
   }
   if (text !== undefined && present !== undefined && lastsLongEnough(present, nowMs))
     return { certificate: present.toString(), key: text };
-  // Programs look an authority up by its name, so each directory's authority has a name of its own.
+  // TLS libraries look a CA up by subject, so each CA gets a unique one.
   const made = makeAuthority({ subject: `CN=ottla authority ${random.bytes(4).toString('hex')}`, nowMs, random });
   fileSystem.writeFileAtomically(path, made.key + made.certificate, OWNER_ONLY);
   return made;

@@ -1,4 +1,7 @@
-/** The settings that name a cluster, or look as if they did. Every command that connects loads this file, so it has no tables. */
+/**
+ * Finds the bootstrap servers in client properties, and detects misnamed attempts to set them. Every command that
+ * connects loads this file, so it avoids large tables.
+ */
 import { plainName, similarName } from '../../base/text/closest.ts';
 
 const USUAL_NAMES = ['bootstrap.servers', 'metadata.broker.list', 'brokers'];
@@ -7,7 +10,10 @@ export const ADDRESS_NAMES: readonly string[] = [...USUAL_NAMES, 'kafka_api.brok
 
 const DEFAULT_PORT = 9092;
 
-/** Adds the port that librdkafka and rpk take for a bare host. A bare number stays, so that it is refused. */
+/**
+ * Adds the default port of librdkafka and rpk to a bare host. A bare number is left as is, so that it is rejected
+ * later.
+ */
 function withPort(address: string): string {
   const isBareHost = /^(?:\w+:\/\/)?(?:\[[^\]]+\]|[\d_%-]*[a-z.][\w.%-]*)$/i.test(address);
   return isBareHost ? `${address}:${DEFAULT_PORT}` : address;
@@ -31,7 +37,7 @@ export function addressIn(properties: ReadonlyMap<string, string>): string | und
 /** Settings whose value is never the address of a broker, whatever it looks like. */
 const OTHER_SUBJECT =
   /^(?:ottla|enable|sasl|ssl|tls|topic|log|metrics?|jmx|otel)[._]|regist|proxy|auth|token|pass|secret|user|(?:^|[._-])id$|rack|serializer|class|in\.flight/i;
-/** The last word of a name that says "address". */
+/** Name suffixes that suggest an address. */
 const ADDRESS_WORD =
   /(?:bootstrap|broker|server|host(?:name)?|addr(?:ess(?:es)?)?|endpoint|url|uri|seed|listener|controller|node|cluster|connect(?:ion)?|(?<!re|sup|ex|im|trans)port|kafka|profile|context)s?(?:list|string|config)?$/;
 const LOOKS_LIKE_ADDRESS = /(?:^|[\s,"'[/=])(?:[a-z][\w.-]*|\d+(?:\.\d+){3}|\[[\da-f:.]+\]):\d{2,5}(?:$|[\s,"'\]/])/i;
@@ -39,7 +45,7 @@ const LOOKS_LIKE_ADDRESS = /(?:^|[\s,"'[/=])(?:[a-z][\w.-]*|\d+(?:\.\d+){3}|\[[\
 const ADDRESS_IN_VALUE = /[\s,;](?:bootstrap\.servers|metadata\.broker\.list|brokers)\s*=/;
 const MISSPELLABLE = [...ADDRESS_NAMES, 'bootstrap', 'broker.list'];
 
-/** Two slips of the fingers change at most this many letters. */
+/** Two typos change at most this many letters. */
 const MAX_DIFFERENT_LETTERS = 4;
 const NUMBER_SETTING = /(?:ms|seconds|bytes|size|memory|records|messages|retries|level|count|cnt)$/;
 

@@ -2,7 +2,7 @@ import { decodeText, readUserFile } from '../../base/text/decode.ts';
 import { decodeProperties, MAX_PROPERTIES_BYTES, type Properties } from '../../configs/properties.ts';
 import { isJavaStoreName, isLibrdkafkaName } from './spellings.ts';
 
-/** A file with such a name was written by Java's rules. kcat takes a JAAS line only in order to read such files. */
+/** A file with such a property uses Java's syntax. kcat accepts a JAAS line only in order to read such files. */
 const isOfJava = (name: string): boolean => name === 'sasl.jaas.config' || isJavaStoreName(name);
 
 /** Reads lines as kcat does: blanks around a value are dropped, and a backslash escapes only `:` and `=`. Undefined for another form. */
@@ -18,9 +18,9 @@ function kcatLines(text: string): Properties | undefined {
 }
 
 /**
- * Reads a file of client settings. A file that kcat can read, with a name that only librdkafka has, is read by kcat's rules, and
- * every other file by Java's. Throws TextError.
- * @param warn receives a sentence when Apache Kafka would read a Java file differently
+ * Reads a client config file. A file that kcat can parse and that has a librdkafka-only property is parsed by kcat's
+ * rules, any other by Java's. Throws TextError.
+ * @param warn called when Apache Kafka would read a Java file differently
  */
 export function readClientFile(path: string, cwd: string, warn?: (message: string) => void): Properties {
   const bytes = readUserFile(path, { cwd, maxBytes: MAX_PROPERTIES_BYTES });

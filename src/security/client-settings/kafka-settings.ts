@@ -25,7 +25,10 @@ function compressionLevel(settings: Settings): Record<string, string> {
   return { [`compression.${codec}.level`]: codec === 'gzip' && /^1[0-2]$/.test(level) ? '9' : level };
 }
 
-/** librdkafka's `ssl.cipher.suites` is in OpenSSL's notation, such as `HIGH:!aNULL`. Java's names have no such signs. */
+/**
+ * librdkafka's `ssl.cipher.suites` is in OpenSSL's notation, such as `HIGH:!aNULL`. Java's names have no such
+ * characters.
+ */
 function openSslCiphers(settings: Settings): Record<string, string | undefined> {
   const suites = settings.get('ssl.cipher.suites')?.value.trim() ?? '';
   if (!/[-:!@+]|^(?:ALL|DEFAULT|HIGH)$/.test(suites)) return {};

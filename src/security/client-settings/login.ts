@@ -1,4 +1,4 @@
-/** Turns the logins of librdkafka and rpk into Kafka's `sasl.jaas.config`. */
+/** Translates the SASL credentials of librdkafka and rpk into Kafka's `sasl.jaas.config`. */
 import { KafkaError } from '../../base/kafka-error.ts';
 import { jaasConfigText, OAUTH_BEARER_MODULE, PLAIN_MODULE, parseJaasConfig, SCRAM_MODULE } from '../sasl/jaas.ts';
 import { placeOf } from './merging.ts';
@@ -83,12 +83,15 @@ function tokenLogin(settings: Settings): Record<string, string> {
   return { 'sasl.jaas.config': jaasConfigText({ className: OAUTH_BEARER_MODULE, options }) };
 }
 
-/** Kafka's settings for a login that is given in parts; none for credentials in Kafka's own form. Throws KafkaError INVALID_CONFIG. */
+/**
+ * Kafka's settings for credentials given as separate properties; empty if they are in Kafka's form. Throws KafkaError
+ * INVALID_CONFIG.
+ */
 export function loginSettings(settings: Settings): Record<string, string> {
   const hasToken = settings.get('sasl.mechanism')?.value.trim() === 'OAUTHBEARER';
   const login = hasToken ? tokenLogin(settings) : passwordLogin(settings);
   const mechanism = settings.get('sasl.mechanism');
-  // With Kafka's own name, the login may be in a JAAS file.
+  // With Kafka's own property name, the credentials may be in a JAAS file.
   const isMissing = !settings.has('sasl.jaas.config') && login['sasl.jaas.config'] === undefined;
   if (!isMissing || mechanism === undefined || mechanism.givenName === mechanism.name) return login;
   if (mechanism.value === 'GSSAPI') throw invalid(mechanism, 'asks for Kerberos, which ottla does not implement');

@@ -1,4 +1,6 @@
-/** Merges layers of settings by their meaning. It reads no file and rejects nothing, so that warnings can use it, too. */
+/**
+ * Merges layers of settings, resolving aliases. It reads no file and rejects nothing, so that warnings can use it, too.
+ */
 import type { SettingsLayer } from './layers.ts';
 import { isRpkName, preferred, type Setting, settingsOf } from './spellings.ts';
 
@@ -7,7 +9,7 @@ const KEY_STORE = ['ssl.keystore.location', 'ssl.keystore.key', 'ssl.keystore.ce
 const AUTHORITIES = ['ssl.ca.location', 'ssl.ca.pem'];
 const KEY_PAIR = ['ssl.key.location', 'ssl.key.pem', 'ssl.certificate.location', 'ssl.certificate.pem'];
 
-/** Two ways to say one thing. The first wins inside a layer, and each replaces the other one of a lower layer. */
+/** Mutually exclusive alternatives. The first wins within a layer, and each overrides the other from a lower layer. */
 const RIVALS: readonly (readonly [readonly string[], readonly string[]])[] = [
   [TRUST_STORE, AUTHORITIES],
   [KEY_STORE, KEY_PAIR],
@@ -19,9 +21,9 @@ const RIVALS: readonly (readonly [readonly string[], readonly string[]])[] = [
 const LOGIN_PARTS = ['sasl.username', 'sasl.password', 'sasl.oauthbearer.config', 'sasl.oauthbearer.extensions'];
 
 export interface MergedSettings {
-  /** The settings that count, by their common names. */
+  /** The effective settings, by canonical name. */
   readonly settings: ReadonlyMap<string, Setting>;
-  /** The settings that lost against another one of their own layer, each with the winner. */
+  /** Maps each setting that is overridden within its own layer to the one that overrides it. */
   readonly outvoted: ReadonlyMap<Setting, Setting>;
 }
 
@@ -94,7 +96,7 @@ export function protocolOf(settings: ReadonlyMap<string, Setting>): string {
   return settings.get('security.protocol')?.value.trim().toUpperCase() ?? 'PLAINTEXT';
 }
 
-/** Names a setting as the user wrote it, with its place. */
+/** Names a setting as the user wrote it, with its source. */
 export function placeOf({ givenName, layer }: Pick<Setting, 'givenName' | 'layer'>): string {
   return layer.origin === '-X'
     ? `${layer.options?.get(givenName) ?? '-X'} ${givenName}`

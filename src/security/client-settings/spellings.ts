@@ -1,11 +1,10 @@
 /**
- * Gives each setting of a layer one name and one form of its value: Kafka's where Kafka has the setting, and else librdkafka's.
- * The sources are librdkafka's CONFIGURATION.md and rpk's `pkg/config/params.go`.
+ * Normalizes the name and value of each setting: to Kafka's form where Kafka has the setting, else to librdkafka's. The
+ * sources are librdkafka's CONFIGURATION.md and rpk's `pkg/config/params.go`.
  */
 import { ADDRESS_NAMES, addressList } from './addresses.ts';
 import type { SettingsLayer } from './layers.ts';
 
-/** One setting of a layer. */
 export interface Setting {
   readonly layer: SettingsLayer;
   /** The name as the user wrote it. */
@@ -14,7 +13,7 @@ export interface Setting {
   readonly value: string;
 }
 
-/** Settings that Kafka does not have. Each becomes a part of the Kafka setting beside it. */
+/** Settings that Kafka does not have, each with the Kafka setting that it is folded into. */
 export const PARTS: ReadonlyMap<string, string> = new Map(
   Object.entries({
     'sasl.username': 'sasl.jaas.config',
@@ -80,14 +79,13 @@ const RPK_NAMES: ReadonlyMap<string, string> = new Map(
   ),
 );
 
-/** The names of other tools that have an effect. */
+/** The supported property names of librdkafka and rpk. */
 export const OTHER_NAMES: readonly string[] = [...PARTS.keys(), ...LIBRDKAFKA_NAMES.keys(), ...RPK_NAMES.keys()];
 
 export function isRpkName(name: string): boolean {
   return RPK_NAMES.has(name);
 }
 
-/** The name under which a setting is known, whichever tool's name it was given by. */
 export function commonName(givenName: string): string {
   const name = givenName.replace(TOPIC_SETTING, '');
   return LIBRDKAFKA_NAMES.get(name) ?? RPK_NAMES.get(name) ?? name;
@@ -115,7 +113,7 @@ const INT_MAX = '2147483647';
 const BOOLEAN_SETTING = /^enable\.|^tls\.enabled$|^check\.crcs$|^allow\./;
 const NUMBER_SETTING =
   /\.(?:ms|bytes)$|^(?:acks|retries|batch\.size|buffer\.memory|max\.request\.size|compression\.level)$|^max\.in\.flight/;
-/** librdkafka compares the words of these settings in any case. */
+/** librdkafka compares the values of these settings case-insensitively. */
 const ENUM_WORDS: Readonly<Record<string, RegExp>> = {
   acks: /^all$/i,
   'auto.offset.reset': /^(?:earliest|latest)$/i,
@@ -124,7 +122,7 @@ const ENUM_WORDS: Readonly<Record<string, RegExp>> = {
   'isolation.level': /^read_(?:un)?committed$/i,
 };
 
-/** Looks a word up in any case. An unknown word stays as it is, so that the client refuses it. */
+/** A case-insensitive lookup. An unknown value is left as is, so that the client rejects it. */
 function wordIn(words: Readonly<Record<string, string>>, word: string): string {
   const key = word.trim().toLowerCase();
   return (Object.hasOwn(words, key) ? words[key] : undefined) ?? word;
@@ -150,7 +148,10 @@ function cNumber(name: string, text: string): { readonly value: string; readonly
     : { value: String(Math.round(Number(digits))), rest: text.slice(digits.length) };
 }
 
-/** True for a value that librdkafka takes and Kafka's clients reject. A unit such as `30s` is a mistake, which librdkafka reads as 30 ms. */
+/**
+ * True for a value that librdkafka accepts and Kafka's clients reject. Not for a unit such as `30s`, which librdkafka
+ * misreads as 30 ms.
+ */
 function isOnlyForLibrdkafka(name: string, value: string): boolean {
   const text = value.trim();
   if (BOOLEAN_SETTING.test(name)) return /^[tf01]$/i.test(text);
@@ -202,7 +203,7 @@ export function settingsOf(layer: SettingsLayer): Setting[] {
   });
 }
 
-/** Decides between two spellings of a setting in one layer. Kafka's wins, because earlier releases knew no other. */
+/** Chooses between two aliases of a setting in one layer. Kafka's name wins, for backward compatibility. */
 export function preferred(earlier: Setting, later: Setting): Setting {
   if (earlier.name !== 'bootstrap.servers') return earlier.givenName === earlier.name ? earlier : later;
   const rank = ({ givenName }: Setting): number => ADDRESS_NAMES.indexOf(givenName);

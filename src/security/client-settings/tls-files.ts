@@ -65,7 +65,7 @@ function trustStore(settings: Settings, cwd: string): Changes {
   const authorities = firstOf(settings, 'ssl.ca.pem', 'ssl.ca.location');
   if (authorities === undefined) return {};
   const cleared = { 'ssl.truststore.password': undefined, 'ssl.truststore.location': undefined };
-  // librdkafka looks for the public authorities with this word, and they are trusted without a store.
+  // With `probe`, librdkafka uses the system's CAs, which are trusted without a store.
   if (authorities.value.trim() === 'probe') return cleared;
   const certificates = certificatesOf(authorities, cwd);
   const path = resolve(cwd, authorities.value.trim());

@@ -10,7 +10,7 @@ const CONSTRUCTED = 0x20;
 const INDEFINITE_LENGTH = 0x80;
 const MAX_DEPTH = 16;
 
-/** The error for a store that cannot be used. `why` continues a sentence that begins with the store. */
+/** The error for an unusable store. The caller prefixes `reason` with the store's name. */
 export function storeError(why: string): KafkaError {
   return new KafkaError('INVALID_CONFIG', why);
 }
@@ -77,12 +77,12 @@ export class Der {
     return child;
   }
 
-  /** The bytes of an octet string, which BER may cut into pieces. */
+  /** The bytes of an octet string, which BER may split into chunks. */
   octets(): Buffer {
     return (this.tag & CONSTRUCTED) === 0 ? this.content : Buffer.concat(this.children.map((piece) => piece.octets()));
   }
 
-  /** A whole number from 0 to 2^32. */
+  /** An unsigned integer of up to 32 bits. */
   integer(): number {
     const { tag, content } = this;
     if (tag !== INTEGER || content.length === 0 || content.length > 4) throw damaged();

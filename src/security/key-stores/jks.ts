@@ -13,7 +13,7 @@ import {
 const KEY_ENTRY = 1;
 const CERTIFICATE_ENTRY = 2;
 const SHA1_BYTES = 20;
-/** Java hashes these words between the password and the content. */
+/** Java hashes this phrase between the password and the content. */
 const CHECKSUM_WORDS = Buffer.from('Mighty Aphrodite');
 
 function sha1(...parts: Buffer[]): Buffer {

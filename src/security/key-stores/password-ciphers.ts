@@ -2,7 +2,9 @@ import crypto, { createDecipheriv, createHash, createHmac, pbkdf2Sync, timingSaf
 import { type Der, damaged, SEQUENCE, storeError } from './der-reader.ts';
 import { decryptRc2 } from './rc2.ts';
 
-/** The rounds of hashing that one store may ask for. A store can arrive in a request, and the broker has one thread. */
+/**
+ * The total hash iterations allowed for one store. A store can arrive in a request, and the broker is single-threaded.
+ */
 const MAX_ITERATIONS = 1_500_000;
 const MAX_SALT_BYTES = 1024;
 
@@ -144,7 +146,7 @@ export class PasswordCiphers {
   }
 }
 
-// Java 8 asks for 350,000 rounds. crypto.hash (since Node.js 20.12) with text as its result takes a sixth of the time.
+// Java 8 uses 350,000 iterations. crypto.hash (since Node.js 20.12) with string output takes a sixth of the time.
 function hashRepeatedly(hash: string, input: Buffer, count: number): Buffer {
   const digest = createHash(hash).update(input).digest();
   const hashOnce = crypto.hash ?? (() => createHash(hash).update(digest).digest('binary'));

@@ -12,7 +12,7 @@ import { readPemKeyStore, readPemTrustStore } from './pem.ts';
 import { readPkcs12 } from './pkcs12.ts';
 import { privateKeyOf, type StoreContent, wrongPassword } from './store-content.ts';
 
-/** The key of one side of a connection. */
+/** A private key with its certificate chain. */
 export interface Identity {
   readonly key: KeyObject;
   readonly certificate: X509Certificate;
@@ -22,7 +22,7 @@ export interface Identity {
 
 export interface Stores {
   readonly identity: Identity | undefined;
-  /** Undefined without a trust store: the public authorities are trusted then. */
+  /** Undefined without a trust store, in which case the public CAs are trusted. */
   readonly trusted: readonly X509Certificate[] | undefined;
 }
 
@@ -41,7 +41,7 @@ const WIDE_PEM_START = [...PEM_START].join('\0');
 const JKS_MAGIC = 'feedfeed';
 const JCEKS_MAGIC = 'cececece';
 
-/** Reads both stores. Throws KafkaError INVALID_CONFIG with one sentence that says what is wrong. */
+/** Throws KafkaError INVALID_CONFIG. */
 export function readStores(configs: Configs): Stores {
   return {
     identity: readingSettings([...KEY_STORE, 'ssl.key.password'], () => readKeyStore(configs)),
@@ -49,7 +49,7 @@ export function readStores(configs: Configs): Stores {
   };
 }
 
-/** Reads stores, and remembers the last ones: checking a password is slow on purpose, and the broker stands still meanwhile. */
+/** Reads and caches stores: checking a password is slow by design, and blocks the event loop. */
 export class StoreReader {
   readonly #remembered = new Map<string, Stores>();
 
@@ -119,7 +119,7 @@ function about<T>(store: string, read: () => T): T {
   try {
     return read();
   } catch (error) {
-    // OpenSSL finds some damage only when a part of a certificate is used.
+    // OpenSSL detects some corruption only when a certificate field is accessed.
     const why = error instanceof KafkaError ? error.message : 'is damaged';
     throw new KafkaError('INVALID_CONFIG', `${store} ${why}`, error instanceof KafkaError ? {} : { cause: error });
   }
@@ -180,7 +180,7 @@ function pemText(file: Buffer): string | undefined {
   }
 }
 
-/** A sentence for each store that ottla has read and Apache Kafka could not. */
+/** A warning for each store that ottla can read and Apache Kafka cannot. */
 export function storeWarnings(configs: Configs): string[] {
   return (['ssl.keystore', 'ssl.truststore'] as const)
     .map((kind) => (configs(`${kind}.type`) === 'PEM' ? configs(`${kind}.location`) : ''))

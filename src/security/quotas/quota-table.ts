@@ -29,13 +29,13 @@ export interface Quota {
   readonly limit: number;
 }
 
-/** A quota with the pauses that it has caused on this node. */
+/** A quota with its throttling statistics on this node. */
 export interface CountedQuota extends Quota {
   throttleCount: number;
   throttleTimeMs: number;
 }
 
-/** The quota of a client, and the use of it by all who share it. */
+/** The quota of a client, and the combined usage of all clients that share it. */
 export interface Allowance {
   readonly quota: CountedQuota;
   readonly usage: Usage;
@@ -45,7 +45,7 @@ export interface Allowance {
 const USAGES_PER_GENERATION = 5000;
 const MAX_KEY_LENGTH = 200;
 
-/** The quotas with one key, and their use. */
+/** The quotas of one type, and their usage. */
 export class QuotaTable {
   readonly #newUsage: () => Usage;
   /** Quotas by user or address, and then by client id. */
@@ -62,7 +62,7 @@ export class QuotaTable {
     return this.#quotas.size === 0;
   }
 
-  /** Replaces all quotas. The measured use stays, so it is compared with the new limits at once. */
+  /** Replaces all quotas. The recorded usage is kept, so the new limits apply to it immediately. */
   replace(quotas: readonly Quota[]): void {
     const before = this.#quotas;
     this.#quotas = new Map();
@@ -87,8 +87,8 @@ export class QuotaTable {
   }
 
   /**
-   * Finds the most specific quota of a client (KIP-55). Clients share an allowance when they are equal in the parts that
-   * the entity of the quota has. So a default gives each user, client id or address an allowance of its own.
+   * Finds the most specific quota of a client (KIP-55). Clients share a sensor when they are equal in the components of
+   * the quota's entity. So a default gives each user, client id or address its own sensor.
    * @param owner a user, or an address
    */
   allowanceOf(owner: string, clientId = ''): Allowance | undefined {
@@ -126,7 +126,6 @@ function ownerOf({ entity: { user, ip }, address }: Quota): EntityName {
   return ip === undefined ? user : (address ?? ip);
 }
 
-/** Counts an amount, and returns the pause that the allowance then asks for. */
 export function charge({ quota, usage }: Allowance, amount: number, nowMs: number): number {
   usage.record(amount, quota.limit, nowMs);
   return usage.throttleTimeMs(quota.limit, nowMs);

@@ -1,4 +1,4 @@
-/** The two ways in which Kafka measures the use of a quota. */
+/** The two ways in which Kafka measures quota usage. */
 
 /** The windows of a measurement: `quota.window.num` and `quota.window.size.seconds`, or those of the controller. */
 export interface QuotaWindows {
@@ -6,11 +6,11 @@ export interface QuotaWindows {
   readonly sizeMs: number;
 }
 
-/** The use of a quota by those who share it. Limits are amounts per second. */
+/** The combined usage of the clients that share a quota. Limits are amounts per second. */
 export interface Usage {
-  /** Counts an amount; a negative one takes an earlier amount back. */
+  /** A negative amount unrecords an earlier one. */
   record(amount: number, limit: number, nowMs: number): void;
-  /** The pause after which the use is within the limit again; 0 when it is within it now. */
+  /** The delay after which the usage is within the limit again; 0 when it already is. */
   throttleTimeMs(limit: number, nowMs: number): number;
 }
 

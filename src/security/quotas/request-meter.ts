@@ -7,7 +7,6 @@ const MAX_THROTTLE_TIME_MS = 0x7fffffff;
 /** 10 ms of work in a second are one percent. */
 const MS_PER_PERCENT = 10;
 
-/** A pause that a client has to make. */
 export interface Throttle {
   readonly timeMs: number;
   readonly quota: CountedQuota;
@@ -15,16 +14,16 @@ export interface Throttle {
   readonly isHopeless: boolean;
 }
 
-/** Charges one request to the quotas of its client, and finds the longest pause that they ask for. */
+/** Records one request against its client's quotas, and computes the maximum throttle time. */
 export class RequestMeter {
-  /** True when the request's time is not charged: it is work of the cluster, or has no response. */
+  /** True when the request is exempt from the request quota: it is cluster-internal, or has no response. */
   isExempt = false;
   readonly #quotas: ClientQuotas;
   readonly #clock: Clock;
   readonly #user: string;
   readonly #clientId: string;
   #workingSinceMs: number | undefined;
-  /** The time of work that is not charged yet. */
+  /** The processing time that is not recorded yet. */
   #workedMs = 0;
   #throttle: Throttle | undefined;
   #throttledAtMs = 0;
@@ -39,7 +38,7 @@ export class RequestMeter {
     this.#workingSinceMs = startedMs;
   }
 
-  /** Called when the work continues. The time in which a request only waits costs nothing. */
+  /** Called when processing resumes. Time spent waiting does not count. */
   resume(): void {
     this.#workingSinceMs ??= this.#clock.monotonicMs();
   }
@@ -61,7 +60,7 @@ export class RequestMeter {
     return Number.isFinite(limit) ? Math.floor((limit * (count - 1) * sizeMs) / 1000) : limit;
   }
 
-  /** False when the client has to pause. It then gets a response without records, which is not charged. */
+  /** False when the client is throttled. It then gets an empty response, which does not count against the quota. */
   mayFetch(sizeBytes: number): boolean {
     this.#ask(...this.#chargeTime());
     const allowance = this.#allowance('consumer_byte_rate');
@@ -78,8 +77,8 @@ export class RequestMeter {
   }
 
   /**
-   * Charges partitions that are created or deleted (KIP-599). When `isStrict`, throws KafkaError THROTTLING_QUOTA_EXCEEDED
-   * while the bucket is overdrawn. Otherwise the change is made, and the client pauses afterwards.
+   * Records created or deleted partitions (KIP-599). When `isStrict`, throws KafkaError THROTTLING_QUOTA_EXCEEDED while
+   * the token bucket is negative. Otherwise the mutation is accepted, and the client is throttled afterwards.
    */
   mutate(partitionCount: number, isStrict: boolean): void {
     const allowance = this.#allowance('controller_mutation_rate');
@@ -92,7 +91,7 @@ export class RequestMeter {
     charge(allowance, partitionCount, nowMs);
   }
 
-  /** Charges a topic that is created automatically. False while the bucket is overdrawn; the client does not have to pause. */
+  /** Records an auto-created topic. False while the token bucket is negative; the client is not throttled. */
   mayMutate(partitionCount: number): boolean {
     const allowance = this.#allowance('controller_mutation_rate');
     if (allowance === undefined) return true;
@@ -102,7 +101,7 @@ export class RequestMeter {
     return true;
   }
 
-  /** Called before the response is encoded. Returns the pause that the client has to make now, if any. */
+  /** Called before the response is encoded. Returns the throttle to apply, if any. */
   settle(): Throttle | undefined {
     this.resume();
     const earlier = this.#throttle;
@@ -116,7 +115,9 @@ export class RequestMeter {
     return this.#throttle;
   }
 
-  /** Called with the encoded response. Charges the rest, which can slow down only the client's next request. */
+  /**
+   * Called with the encoded response. Records the remaining usage, which can only throttle the client's next request.
+   */
   finish(response: readonly Uint8Array[]): void {
     this.#chargeTime();
     this.#workingSinceMs = undefined;
@@ -126,7 +127,7 @@ export class RequestMeter {
     allowance.usage.record(sizeBytes, allowance.quota.limit, this.#clock.monotonicMs());
   }
 
-  // The pause is one window at most: a single slow request may be the fault of the broker (KIP-124).
+  // The throttle time is capped at one window: a single slow request may be the broker's fault (KIP-124).
   #chargeTime(): [allowance: Allowance | undefined, timeMs: number] {
     const allowance = this.isExempt ? undefined : this.#allowance('request_percentage');
     if (allowance === undefined) return [undefined, 0];

@@ -1,6 +1,6 @@
 /**
- * Reads JAAS configurations as Java does: the value of `sasl.jaas.config`, and files with sections. An error names a place and
- * never a word of the text, because a misplaced quote turns a part of a password into a word.
+ * Parses JAAS configurations as Java does: the value of `sasl.jaas.config`, and files with sections. Errors give a
+ * position and never quote a token, because a misplaced quote turns part of a password into a token.
  */
 
 import { KafkaError } from '../../base/kafka-error.ts';
@@ -19,8 +19,8 @@ export interface JaasFile {
 }
 
 /**
- * An option of PlainLoginModule that `--user` sets, and that Apache Kafka ignores. With it, the password of a user counts only
- * while both SCRAM credentials of the user have it, too.
+ * An option of PlainLoginModule that `--user` sets, and that Apache Kafka ignores. With it, a user's PLAIN password is
+ * valid only while it matches both of the user's SCRAM credentials.
  */
 export const FOLLOWS_SCRAM_OPTION = 'ottla_follows_scram';
 
@@ -38,7 +38,7 @@ const CONTROL_FLAG = /^(?:required|requisite|sufficient|optional)$/i;
 const ESCAPES: Readonly<Record<string, string>> = { a: '\x07', b: '\b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v' };
 
 interface Token {
-  /** The word, or the text without its quotes; undefined for numbers and signs. */
+  /** The word, or the string without its quotes; undefined for numbers and punctuation. */
   readonly text: string | undefined;
   readonly source: string;
   readonly index: number;
@@ -67,7 +67,7 @@ class JaasReader {
     return this.#at >= this.#tokens.length;
   }
 
-  /** Skips a sign if it comes next. */
+  /** Consumes the symbol if it comes next. */
   skips(sign: string): boolean {
     const isNext = this.#tokens[this.#at]?.source === sign;
     if (isNext) this.#at++;

@@ -18,15 +18,16 @@ export interface KeySetOptions {
   readonly load: () => Promise<string>;
   /** The age at which the keys are read again. */
   readonly refreshMs: number;
-  /** The shortest time between two attempts that unknown keys or failures cause. */
+  /** The minimum interval between reloads caused by unknown keys or failures. */
   readonly pauseMs: number;
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
 /**
- * The keys of an identity provider (JWKS, RFC 7517). A login reads them again when they are old, or when its token names an
- * unknown key; so an idle broker has no timer. The old keys stay while the provider cannot be reached.
+ * The keys of an identity provider (JWKS, RFC 7517). They are reloaded during authentication, when they are stale or a
+ * token names an unknown key, so an idle broker needs no timer. The old keys are kept while the provider is
+ * unreachable.
  */
 export class KeySet {
   readonly #options: KeySetOptions;
@@ -47,7 +48,7 @@ export class KeySet {
     this.#loadedAtMs = options.clock.monotonicMs();
   }
 
-  /** Finds the first key that fits. `done` may be called at once. */
+  /** Finds the first matching key. `done` may be called synchronously. */
   find(fits: (key: SigningKey) => boolean, done: (key: SigningKey | undefined) => void): void {
     const { clock, refreshMs, pauseMs } = this.#options;
     const nowMs = clock.monotonicMs();

@@ -11,14 +11,13 @@ export interface EnabledMechanism {
   readonly maxSessionMs: number;
 }
 
-/** The answer to a client's token. */
 export interface LoginAnswer {
   readonly authBytes: Uint8Array;
-  /** The time after which the client must have authenticated again; 0 = never, or the login is not complete. */
+  /** The time within which the client must re-authenticate; 0 = never, or authentication is not complete. */
   readonly sessionLifetimeMs: number;
 }
 
-/** The reason of a failed authentication, for the broker's log. It continues a sentence that begins with the client. */
+/** The reason for a failed authentication. The broker logs it after the client's name. */
 export interface LoginProblem {
   readonly kind: 'missing-login' | 'wrong-mechanism' | 'wrong-password';
   readonly reason: string;
@@ -27,17 +26,14 @@ export interface LoginProblem {
 /** The message that a client must send next. `versions`: ApiVersions or SaslHandshake. `bare token`: no request header. */
 export type LoginState = 'versions' | 'handshake' | 'token' | 'bare token' | 'complete' | 'refused';
 
-/** Kafka lets a connection log in again once a second (KafkaChannel.maybeBeginServerReauthentication). */
+/** Kafka lets a connection re-authenticate once a second (KafkaChannel.maybeBeginServerReauthentication). */
 const MIN_RENEWAL_INTERVAL_MS = 1000;
 /** A hundred years. Java clients fail on a lifetime that does not fit into an int64 of nanoseconds. */
 const MAX_SESSION_MS = 100 * 365 * 86_400_000;
-/** RFC 4422 limits the names of mechanisms. Other texts of a client do not go to the log. */
+/** The syntax of mechanism names (RFC 4422). Other client-supplied strings are not logged. */
 const MECHANISM_NAME = /^[\w-]{1,20}$/;
 
-/**
- * The logins of one connection, as Kafka's SaslServerAuthenticator has them: the first one, and those that renew its session
- * (KIP-368). A refusal is final.
- */
+/** The SASL state machine of one connection: authentication and re-authentication (KIP-368). A failure is final. */
 export class Login {
   readonly #enabled: ReadonlyMap<string, EnabledMechanism>;
   readonly #clock: Clock;
@@ -59,7 +55,7 @@ export class Login {
     return this.#state;
   }
 
-  /** The user; undefined before the first login is complete. */
+  /** Undefined until the first authentication is complete. */
   get principal(): KafkaPrincipal | undefined {
     return this.#principal;
   }
@@ -76,17 +72,19 @@ export class Login {
     return this.#endsAtMs !== undefined && this.#clock.monotonicMs() > this.#endsAtMs;
   }
 
-  /** True when a SaslHandshake would begin a new login on a connection that has authenticated. */
+  /** True when a SaslHandshake would start a re-authentication. */
   get mayRenew(): boolean {
     return this.#endsAtMs !== undefined && this.#clock.monotonicMs() - this.#renewedAtMs >= MIN_RENEWAL_INTERVAL_MS;
   }
 
-  /** Notes that the client has got its ApiVersions. It may not ask again before it has authenticated. */
+  /** The client may not send another ApiVersions request before it has authenticated. */
   versionsSent(): void {
     if (this.#state === 'versions') this.#state = 'handshake';
   }
 
-  /** Begins a login. Throws KafkaError UNSUPPORTED_SASL_MECHANISM, or ILLEGAL_SASL_STATE when none may begin. */
+  /**
+   * Handles a SaslHandshake. Throws KafkaError UNSUPPORTED_SASL_MECHANISM, or ILLEGAL_SASL_STATE when none is expected.
+   */
   begin(mechanismName: string, hasBareTokens: boolean): void {
     const isRenewal = this.#state === 'complete' && this.mayRenew;
     if (!isRenewal && this.#state !== 'versions' && this.#state !== 'handshake') {
@@ -100,7 +98,7 @@ export class Login {
       throw new KafkaError('UNSUPPORTED_SASL_MECHANISM');
     }
     if (isRenewal && mechanismName !== this.#mechanismName) {
-      // Kafka answers the handshake, and then closes the connection.
+      // Kafka responds to the handshake, and then closes the connection.
       this.refuse({
         kind: 'wrong-mechanism',
         reason: `authenticated with ${this.#mechanismName} and now requests ${mechanismName}`,
@@ -113,7 +111,10 @@ export class Login {
     this.#exchange = enabled.mechanism.begin();
   }
 
-  /** Answers a token, maybe at once. Errors: SASL_AUTHENTICATION_FAILED; ILLEGAL_SASL_STATE when no login has begun. */
+  /**
+   * Evaluates a token; `done` may be called synchronously. Errors: SASL_AUTHENTICATION_FAILED, or ILLEGAL_SASL_STATE
+   * without a handshake.
+   */
   authenticate(token: Buffer, done: Callback<LoginAnswer>): void {
     if (this.#exchange === undefined) {
       done(new KafkaError('ILLEGAL_SASL_STATE', 'SaslAuthenticate request received after successful authentication'));
@@ -127,7 +128,10 @@ export class Login {
     }
   }
 
-  /** Ends the login. An earlier problem stays, because some clients carry on after OAUTHBEARER has rejected their token. */
+  /**
+   * Fails the authentication. An earlier problem is kept, because some clients continue after OAUTHBEARER has rejected
+   * their token.
+   */
   refuse(problem: LoginProblem): void {
     this.#state = 'refused';
     this.#exchange = undefined;

@@ -5,16 +5,14 @@ import type { KafkaPrincipal } from '../principal.ts';
 export const MECHANISMS = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', 'OAUTHBEARER'] as const;
 export type MechanismName = (typeof MECHANISMS)[number];
 
-/** The user whom a login has proved. */
 export interface Identity {
   readonly principal: KafkaPrincipal;
-  /** The wall-clock time at which the token of the login expires. */
+  /** The wall-clock time at which the bearer or delegation token expires. */
   readonly expiresAtMs?: number;
 }
 
-/** A login that has failed. */
 export class Refusal {
-  /** The reason for the broker's log. It continues a sentence that begins with the client, and the client never gets it. */
+  /** The broker logs this after the client's name. It is never sent to the client. */
   readonly reason: string;
   /** Kafka's text for the client; undefined when Kafka says only that the credentials are invalid. */
   readonly message: string | undefined;
@@ -25,16 +23,16 @@ export class Refusal {
   }
 }
 
-/** The broker's answer to one token of a client. */
+/** The broker's response to one client token. */
 export interface Challenge {
   readonly token: Uint8Array;
-  /** Set when the login is complete. */
+  /** Set when authentication is complete. */
   readonly identity?: Identity;
   /** Set when the token tells the client that it is rejected, as OAUTHBEARER does. */
   readonly reason?: string;
 }
 
-/** Answers the tokens of one login, one after the other. `done` may be called at once. */
+/** Evaluates the tokens of one SASL exchange in order. `done` may be called synchronously. */
 export type TokenExchange = (token: Buffer, done: (answer: Challenge | Refusal) => void) => void;
 
 /** The credentials of an HTTP request. */
@@ -43,7 +41,10 @@ export type Credentials = { readonly user: string; readonly password: string } |
 /** The broker's side of a SASL mechanism on one listener. */
 export interface Mechanism {
   begin(): TokenExchange;
-  /** Checks credentials without SASL. `done` gets undefined when they are wrong or of another kind; it may be called at once. */
+  /**
+   * Checks credentials without SASL. `done` gets undefined when they are wrong or of another kind; it may be called
+   * synchronously.
+   */
   check(credentials: Credentials, done: (principal: KafkaPrincipal | undefined) => void): void;
 }
 
@@ -59,7 +60,6 @@ export function userNamed(name: string): KafkaPrincipal {
   return { type: 'User', name };
 }
 
-/** Compares two secrets in a time that tells nothing about their contents. */
 export function isSameSecret(one: string | Uint8Array, other: string | Uint8Array): boolean {
   const digest = (secret: string | Uint8Array): Buffer => createHash('sha256').update(secret).digest();
   return timingSafeEqual(digest(one), digest(other));

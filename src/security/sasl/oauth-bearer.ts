@@ -1,6 +1,5 @@
 import { type Identity, type Mechanism, NO_TOKEN, Refusal } from './mechanism.ts';
 
-/** A token that is not accepted. */
 export class InvalidToken {
   /** The reason for the broker's log: `has expired`. It contains no part of the token. */
   readonly reason: string;
@@ -13,7 +12,7 @@ export class InvalidToken {
   }
 }
 
-/** Checks a bearer token. `done` may be called at once. */
+/** Validates a bearer token. `done` may be called synchronously. */
 export type TokenValidator = (token: string, done: (result: Identity | InvalidToken) => void) => void;
 
 /** Identity providers keep their tokens far smaller, because they must fit into an HTTP header. */
@@ -40,7 +39,9 @@ function errorText({ requiredScope }: InvalidToken): string {
   return `{"status":"insufficient_scope", "scope":"[${requiredScope.join(', ')}]"}`;
 }
 
-/** SASL/OAUTHBEARER (RFC 7628, KIP-255). A wrong token is answered with an error in JSON, which the client must confirm. */
+/**
+ * SASL/OAUTHBEARER (RFC 7628, KIP-255). An invalid token gets a JSON error response, which the client must acknowledge.
+ */
 export function oauthBearerMechanism(validate: TokenValidator): Mechanism {
   return {
     begin() {

@@ -35,7 +35,7 @@ export function outdatedCheck(modules: readonly LoginModule[], scramUsers: () =>
 
 /**
  * SASL/PLAIN (RFC 4616). The only token is `[authorization id] NUL user NUL password`.
- * @param isOutdated is asked only about the passwords in `users`
+ * @param isOutdated called only with the passwords in `users`
  */
 export function plainMechanism(users: ReadonlyMap<string, string>, isOutdated: PasswordCheck = () => false): Mechanism {
   // An unknown user takes as long as a wrong password.

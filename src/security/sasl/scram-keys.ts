@@ -1,4 +1,4 @@
-/** The arithmetic of SCRAM (RFC 5802), for both sides of a login. */
+/** SCRAM key derivation (RFC 5802), for both client and server. */
 import { createHash, createHmac, pbkdf2, pbkdf2Sync } from 'node:crypto';
 import { promisify } from 'node:util';
 
@@ -49,7 +49,7 @@ export function storedKeyOf({ algorithm }: ScramHash, clientKey: Uint8Array): Bu
   return createHash(algorithm).update(clientKey).digest();
 }
 
-/** Turns the client key into the proof for a conversation, and the proof back into the client key. */
+/** XORs with the ClientSignature. This turns the ClientKey into the ClientProof, and back. */
 export function masked(hash: ScramHash, bytes: Uint8Array, storedKey: Uint8Array, conversation: string): Buffer {
   const mask = signature(hash, storedKey, conversation);
   return Buffer.from(bytes.map((byte, i) => byte ^ (mask[i] ?? 0)));

@@ -80,9 +80,9 @@ interface Conversation {
   readonly beginning: string;
 }
 
-/** Real messages have about 100 bytes. The first one is kept until the login ends. */
+/** Real messages have about 100 bytes. The first one is kept until the exchange ends. */
 const MAX_MESSAGE_BYTES = 16 * 1024;
-/** The passwords of HTTP clients that may wait for their check; further ones are rejected. */
+/** The limit for queued password checks of HTTP clients; further ones are rejected. */
 const MAX_WAITING_CHECKS = 64;
 const SALT_BYTES = 24;
 

@@ -6,7 +6,7 @@ export interface User {
   readonly password: string;
 }
 
-/** The protection that `--user`, `--tls` and `--acls` ask for. */
+/** The options `--user`, `--tls` and `--acls`. */
 export interface SecurityChoice {
   /** The first user is a super user. Without users there is no authentication. */
   readonly users: readonly User[];
@@ -44,7 +44,7 @@ export function checkChoice({ users, acls }: SecurityChoice): void {
   }
 }
 
-/** The line for a user whose credentials a start has replaced. */
+/** The message for a user whose credentials were replaced at startup. */
 export function passwordResetText(name: string): string {
   return `${name} had another password or none, and now has that of --user`;
 }

@@ -7,12 +7,12 @@ import { propertiesText } from '../../configs/properties.ts';
 import { jaasConfig, type User } from './choice.ts';
 import { protocolName } from './node-properties.ts';
 
-/** The logins and the TLS settings that a client needs for a listener. */
+/** The credentials and the TLS settings that a client needs for a listener. */
 export interface Access {
   /** Empty when the listener has no authentication. */
   readonly users: readonly User[];
   readonly tls: boolean;
-  /** The certificate of ottla's own authority; undefined when the listener has another certificate, or none. */
+  /** The certificate of ottla's generated CA; undefined when the listener has another certificate, or none. */
   readonly caFile?: string | undefined;
 }
 
@@ -67,8 +67,9 @@ export function clientFilesIn(directory: string): ClientFiles {
 }
 
 /**
- * The environment variables with which a test in any language gets in as the first user. A value that the listener does not need
- * is undefined. The names do not begin with KAFKA_, because `ottla serve` reads such variables as its properties.
+ * The environment variables with which a test in any language authenticates as the first user. A value that the
+ * listener does not need is undefined. The names do not begin with KAFKA_, because `ottla serve` reads such variables
+ * as its properties.
  */
 export function clientVariables(access: Access, directory: string): Record<string, string | undefined> {
   const properties = librdkafkaProperties(access);
@@ -101,7 +102,7 @@ export function writeClientFiles(
   checkClientFiles(fileSystem, directory);
   const { commandConfig, kcatConfig } = clientFilesIn(directory);
   const head = `${OWN_FILE_MARK} at each start. Change a copy, not this file.\n`;
-  // Without an address, a tool could take the login to another broker on this machine.
+  // Without an address, a tool could send the credentials to another broker on this machine.
   const address = { 'bootstrap.servers': access.bootstrapServers.replace(/^(?:0\.0\.0\.0|\[::\]):/, 'localhost:') };
   const forTools = propertiesText({ ...address, ...clientProperties(access, access.mechanism) });
   fileSystem.writeFileAtomically(commandConfig, head + forTools, OWNER_ONLY);

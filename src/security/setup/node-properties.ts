@@ -28,7 +28,7 @@ export function hostsOf(properties: Properties): string[] {
   return [...hosts, ...interfaces.flatMap(({ address, scopeid }) => (scopeid ? [] : address))];
 }
 
-/** The `sasl.jaas.config` of PLAIN: the node's own login, and all who may authenticate. */
+/** The `sasl.jaas.config` of PLAIN: the node's own credentials, and all users who may authenticate. */
 export function plainJaasConfig(users: readonly User[], nodePassword: string): string {
   const all = [{ name: NODE_USER, password: nodePassword }, ...users];
   const known = all.map(({ name, password }) => [`user_${name}`, password] as const);
@@ -63,8 +63,8 @@ export interface NodeSecurity extends SecurityChoice {
 }
 
 /**
- * Protects all listeners of a node, also those of the controller. A listener keeps the protection that it has. Throws
- * KafkaError INVALID_CONFIG when the properties have other users or another key store.
+ * Secures all listeners of a node, including the controller's. A listener keeps any SASL or TLS that it already has.
+ * Throws KafkaError INVALID_CONFIG when the properties have other users or another key store.
  */
 export function securedProperties(given: Properties, security: NodeSecurity): Map<string, string> {
   const { users, nodePassword, certificates } = security;

@@ -9,7 +9,7 @@ export interface UserChanges {
   readonly users: readonly ScramUser[];
   /** The user in the generated client settings. A warning says when these no longer work. */
   readonly clientUser?: ScramUser | undefined;
-  /** Users who must not get in. Their credentials and delegation tokens are removed. */
+  /** Users whose credentials and delegation tokens are removed. */
   readonly droppedNames: readonly string[];
   /** Users whose passwords were stored before. A warning says when one of them is replaced. */
   readonly storedNames: readonly string[];

@@ -46,7 +46,9 @@ export function problemsOfReading(reader: AvroType, writer: AvroType): readonly 
 }
 
 class Comparison {
-  /** The results of pairs. A pair that is still being compared has no problems, so that recursive types come to an end. */
+  /**
+   * Memoized results by reader and writer. A pair in progress counts as compatible, so that recursive types terminate.
+   */
   readonly #results = new Map<AvroType, Map<AvroType, readonly Problem[]>>();
   #depth = 0;
   readonly #budget = new Budget();
@@ -73,7 +75,7 @@ class Comparison {
     if (reader.kind === 'union') {
       const fits = (branch: AvroType): boolean => this.compare(branch, writer, '').length === 0;
       const byName = this.#branchesOf(reader);
-      // A named type needs its name, so a large union is not searched. The same namespace fits most likely.
+      // A named type must match by name, so a large union need not be scanned. The full name is the likeliest match.
       const names = isNamed(writer) ? [writer.fullName, writer.name.name] : [''];
       return names.some((name) => byName.get(name)?.some(fits)) ? [] : [missingBranch(writer, path)];
     }

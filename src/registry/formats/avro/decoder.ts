@@ -11,8 +11,9 @@ const BOOLEANS = ['false', 'true'];
 const MAX_TEXT_LENGTH = 16 * 1024 * 1024;
 
 /**
- * Decodes a payload to JSON text. A value of a union is written without the name of its type, bytes with one character for
- * each byte as in Avro's JSON encoding, and logical types as people read them. Throws Error when the payload does not fit.
+ * Decodes a payload to JSON text. Union values are written without their type name, bytes with one character per byte
+ * as in Avro's JSON encoding, and logical types in human-readable form. Throws Error when the payload does not match
+ * the schema.
  */
 export function decodeToJson(type: AvroType, payload: Buffer): string {
   return new Decoder(payload, 'plain').decode(type);
@@ -172,7 +173,7 @@ class Decoder {
     return Number(value);
   }
 
-  /** Numbers have 7 bits in each byte, the lowest first. The sign is in the lowest bit. */
+  /** A zigzag varint. */
   #long(): bigint {
     let low = 0;
     for (let shift = 0; shift < 28; shift += 7) {

@@ -7,7 +7,6 @@ import type { AvroType, Field } from './types.ts';
 const MAX_STEPS = 2_000_000;
 const MAX_DEPTH = 500;
 
-/** Checks the defaults of one schema. */
 export class DefaultCheck {
   #steps = 0;
 

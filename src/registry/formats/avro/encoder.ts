@@ -13,10 +13,11 @@ const MAX_DEPTH = 500;
 const MAX_STEPS = 5_000_000;
 
 /**
- * Encodes the text that `decodeToJson` returns, a changed one, or the JSON encoding of Avro's specification. A missing field gets its
- * default. A value of a union gets the type that it names, as in `{"int":1}`, or else the type that fits best. When several do, it is
- * that of the example, otherwise the first; but text is a string rather than bytes, and two records are never chosen between.
- * Throws Error when the text does not fit.
+ * Encodes the (possibly edited) output of `decodeToJson`, or Avro's standard JSON encoding. A missing field gets its
+ * default. A union value uses the branch that it names, as in `{"int":1}`, or else the best match. Ties go to the
+ * branch in `original`, otherwise to the first; but string is preferred to bytes, and a tie between records is an
+ * error. Throws Error when the text does not match the schema.
+ * @param original the payload before the edit
  */
 export function encodeJson(
   type: AvroType,
@@ -32,19 +33,19 @@ export function encodeJson(
   );
 }
 
-/** The value of the example, where those of unions are arrays with the index of their type. */
+/** Decodes the original payload, with each union value as `[branchIndex, value]`. */
 function branchesOf(type: AvroType, example: Buffer): Json | undefined {
   try {
     return tryParseJson(decodeWithBranches(type, example));
   } catch {
-    // A person may replace a payload that does not fit the schema.
+    // The payload being replaced may not match the schema.
     return undefined;
   }
 }
 
 class Encoder {
   readonly #output = new ByteOutput();
-  /** The results for objects and arrays, which would otherwise be looked at again for each union around them. */
+  /** Match scores of objects and arrays, which would otherwise be recomputed for each enclosing union. */
   readonly #fits = new Map<Json, Map<AvroType, number>>();
   #stepsLeft = MAX_STEPS;
   #form: Form;
@@ -97,7 +98,10 @@ class Encoder {
     }
   }
 
-  /** An edit may move, add or remove items. A new scalar follows its neighbour; a new record must tell its type itself. */
+  /**
+   * An edit may move, add or remove items. A new scalar takes its neighbor's union branch; a new record must identify
+   * its own.
+   */
   #examplesOfItems(type: AvroType, items: readonly Json[], examples: readonly Json[]): (Json | undefined)[] {
     const print = (item: Json): string => {
       const text = printJson(item, AS_WRITTEN);
@@ -183,7 +187,7 @@ class Encoder {
       const text = branches.findIndex((branch) => branch.kind === 'string' && this.#fit(branch, value) === EXACT);
       return text < 0 ? found : text;
     }
-    // When a single type is possible, its error tells more.
+    // With a single candidate branch, that branch's error is more specific.
     const alike = branches.filter(({ kind }) => kind === shapeOf(value) || (kind === 'record' && value instanceof Map));
     const possible = alike.length > 0 ? alike : branches.filter(({ kind }) => kind !== 'null');
     const [only, second] = possible;
@@ -277,7 +281,7 @@ function namedBranch({ branches }: UnionType, value: Json): { branch: AvroType; 
   return branch && { branch, value: member };
 }
 
-/** A part of the example as its JSON showed it, without the indexes of unions. */
+/** Strips the union branch indexes from a part of the original value. */
 function withoutBranches(type: AvroType, example: Json): Json {
   if (Array.isArray(example)) {
     if (type.kind === 'array') return example.map((item) => withoutBranches(type.items, item));

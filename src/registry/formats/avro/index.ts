@@ -1,12 +1,15 @@
 /**
  * Avro schemas and their records.
  *
- * `avsc` 5.7 cannot replace this directory, and is only a second opinion in the tests:
- * - Its JSON changes values without an error: NaN and Infinity become null, -0.0 becomes 0, the float 0.1 is 0.10000000149011612, and
- *   map keys such as "1" move to the front. It drops a misspelled field, and writes the default.
- * - It rejects a long beyond 2^53, and has no logical types, such as decimals. Its hooks for both would need our code anyway.
- * - It prints a schema without `logicalType` and custom properties, but the registry must keep them in the text that Java prints.
- * - It stops at the first incompatibility, where the registry lists each one with its place.
+ * `avsc` 5.7 cannot replace this directory, and serves only as a test oracle:
+ * - Its JSON silently changes values: NaN and Infinity become null, -0.0 becomes 0, the float 0.1 is
+ *   0.10000000149011612, and map keys such as "1" move to the front. It drops a misspelled field, and writes the
+ *   default.
+ * - It rejects a long beyond 2^53, and has no logical types, such as decimals. Its hooks for both would need our code
+ *   anyway.
+ * - It prints a schema without `logicalType` and custom properties, but the registry must keep them in the text that
+ *   Java prints.
+ * - It stops at the first incompatibility, where the registry lists each one with its path.
  * - Its error for a wrong value does not name the field, such as `items[2].total`.
  */
 
@@ -110,7 +113,7 @@ class AvroSchema implements ParsedSchema {
 
 type Describe = (problem: Problem, reader: string, writer: string) => string;
 
-/** The sentences of Confluent's registry. */
+/** The messages of Confluent's registry. */
 const DESCRIPTIONS: Readonly<Record<ProblemType, Describe>> = {
   FIXED_SIZE_MISMATCH: ({ path }, reader, writer) =>
     `The size of FIXED type field at path '${path}' in the ${reader} schema does not match with the ${writer} schema`,

@@ -1,4 +1,4 @@
-/** Logical types in JSON: as people read them, not as they are stored. */
+/** The human-readable JSON form of logical types. */
 
 import { scaledInteger } from '../../../base/text/decimal.ts';
 import { type Json, JsonNumber } from '../../../base/text/json-values.ts';
@@ -78,7 +78,6 @@ const FORMS: readonly [RegExp, string][] = [
   [/^duration$/, 'a duration like "P1M2DT0.004S"'],
 ];
 
-/** The form of the type's values, for errors. */
 export function describeForm({ name, scale }: LogicalType): string {
   if (name === 'decimal') return scale === 0 ? 'a whole number' : `a number with up to ${scale} digits after the point`;
   return FORMS.find(([pattern]) => pattern.test(name))?.[1] ?? 'a text';

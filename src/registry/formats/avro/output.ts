@@ -6,7 +6,7 @@ export class ByteOutput {
   /** The number of bytes written. Lowering it discards the last ones. */
   length = 0;
 
-  /** Makes room for a number of bytes and returns the position of the first one. */
+  /** Reserves `count` bytes and returns their position. */
   #reserve(count: number): number {
     const start = this.length;
     this.length += count;
@@ -23,7 +23,7 @@ export class ByteOutput {
     this.#bytes[at] = value;
   }
 
-  /** An `int` or `long`: 7 bits in each byte, the lowest first. The sign is in the lowest bit. */
+  /** An `int` or `long`, as a zigzag varint. */
   long(value: bigint): void {
     let rest = BigInt.asUintN(64, (value << 1n) ^ (value >> 63n));
     while (rest >= 0x80n) {
@@ -48,7 +48,6 @@ export class ByteOutput {
     value.copy(this.#bytes, at);
   }
 
-  /** A value with its length in front. */
   sized(value: Buffer): void {
     this.long(BigInt(value.length));
     this.raw(value);

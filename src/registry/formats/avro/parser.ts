@@ -38,10 +38,10 @@ const MAX_FIXED_SIZE = 2 ** 31 - 1;
 /** Receives a type, at once or when the name that the schema uses is defined. */
 type Assign = (type: AvroType) => void;
 
-/** Stands in the place of a type that is defined later. */
+/** The placeholder for a forward reference. */
 const UNRESOLVED: AvroType = { kind: 'null', properties: new Map() };
 
-/** A name that no schema defines. The culprit is the JSON object or array that has the name as a member. */
+/** A name that no schema defines. `invalidNode` is the JSON object or array that contains the reference. */
 export class UndefinedType extends InvalidSchemaError {
   readonly fullName: string;
   readonly writtenName: string;
@@ -54,8 +54,9 @@ export class UndefinedType extends InvalidSchemaError {
 }
 
 /**
- * Reads schemas with the rules of Apache Avro's Java library 1.12. Names and defaults are checked apart, because registries
- * hold schemas that break those rules. Later schemas can use the names of earlier ones. Throws {@link InvalidSchemaError}.
+ * Parses schemas by the rules of Apache Avro's Java library 1.12. Names and defaults are validated separately, because
+ * registries hold schemas that break those rules. Later schemas can use the names of earlier ones. Throws
+ * {@link InvalidSchemaError}.
  */
 export class AvroParser {
   readonly #types = new Map<string, NamedType>();

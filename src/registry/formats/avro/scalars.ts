@@ -17,9 +17,8 @@ import type { AvroType } from './types.ts';
 
 export type ScalarType = Exclude<AvroType, { kind: 'array' | 'map' | 'record' | 'union' }>;
 
-/** The value does not fit the type. */
 export const NONE = 0;
-/** The value fits, but it would not be shown like this: a number loses digits, or a field has its default. */
+/** The value is valid but does not round-trip: a number loses digits, or a field gets its default. */
 export const ROUGH = 1;
 export const EXACT = 2;
 
@@ -34,7 +33,7 @@ export type Form = 'default' | 'avro' | 'unchecked' | 'any';
 const TYPED_TEXT = /^[\x20-\x7e]*$|^[\u00a3\u00a5][\d .,]+$|^[\d .,]+[\u00a3\u00a5]$/;
 const SPECIAL_NUMBERS = ['NaN', 'Infinity', '-Infinity'];
 
-/** Returns how well the value fits. When it does not fit, nothing is written, and the result is a text about what is needed. */
+/** Returns the match score. On a mismatch it writes nothing, and returns a description of the expected value. */
 export function writeScalar(output: ByteOutput, type: ScalarType, value: Json, form: Form): number | string {
   const logicalType = form !== 'default' && type.properties.size > 0 ? logicalTypeOf(type) : undefined;
   if (logicalType && form === 'unchecked' && writeScalar(output, type, value, 'default') === EXACT) return EXACT;

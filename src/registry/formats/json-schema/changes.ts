@@ -4,7 +4,7 @@ import type { Limits, OthersRule, SchemaNode } from './nodes.ts';
 export interface Change {
   /** The name in Confluent's registry, e.g. `TYPE_CHANGED`. */
   readonly type: string;
-  /** The place below the compared schemas, e.g. `/properties/name`; "" for the schemas themselves. */
+  /** The path relative to the compared schemas, e.g. `/properties/name`; "" for the schemas themselves. */
   readonly path: string;
 }
 
@@ -14,7 +14,7 @@ export type Compare = (before: SchemaNode | undefined, after: SchemaNode | undef
 /** The running comparison, as the rules for objects see it. */
 export interface ObjectContext {
   readonly compare: Compare;
-  /** True for the policy LENIENT: properties may come and go, as long as no new one is required. */
+  /** True for the policy LENIENT: properties may be added and removed, as long as no new one is required. */
   readonly isLenient: boolean;
   matches(pattern: string, name: string): boolean;
 }

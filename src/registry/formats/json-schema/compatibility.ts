@@ -18,7 +18,7 @@ const MAX_DEPTH = 500;
  */
 export function breakingChanges(before: SchemaNode, after: SchemaNode, isLenient = false): readonly Change[] {
   const shared: Shared = { budget: new Budget(), isLenient, patterns: new Map() };
-  // Recursive schemas are compared until the result stays the same, because the first time some results are only assumed.
+  // Recursive schemas are compared until a fixed point, because the first pass assumes some results.
   let known = new Comparison(shared, undefined);
   let changes = known.compare(before, after);
   while (known.hasAssumed) {

@@ -2,7 +2,7 @@ import type { Change } from './changes.ts';
 
 type Describe = (path: string, reader: string, writer: string) => string;
 
-/** The sentences that clients of Confluent's registry show, by the types of changes that share them. */
+/** The messages of Confluent's registry, by change type. */
 const KNOWN_SENTENCES: readonly [RegExp, Describe][] = [
   [
     /_ADDED_TO_OPEN_CONTENT_MODEL$/,
@@ -34,7 +34,7 @@ const KNOWN_SENTENCES: readonly [RegExp, Describe][] = [
 const describeOther: Describe = (path, reader, writer) =>
   `The ${reader} schema does not allow everything at path '${path}' that the ${writer} schema allows`;
 
-/** Describes a change as clients show it. The quotes are as uneven in the answers of Confluent's registry. */
+/** The mismatched quotes are deliberate: Confluent's registry has them too. */
 export function describe({ type, path }: Change, reader: 'new' | 'old'): string {
   const sentence = KNOWN_SENTENCES.find(([pattern]) => pattern.test(type))?.[1] ?? describeOther;
   return `{errorType:"${type}", description:"${sentence(`#${path || '/'}`, reader, reader === 'new' ? 'old' : 'new')}'}`;

@@ -2,9 +2,9 @@ import { attempt } from '../../../base/errors.ts';
 import type { Json } from '../../../base/text/json-values.ts';
 import { InvalidSchemaError } from '../../types.ts';
 
-/** The address of schemas that do not name their own. */
+/** The base URI of schemas without an `$id`. */
 const DEFAULT_ADDRESS = 'mem://input/';
-/** Each relative address repeats its base, so the length of an address needs a limit. */
+/** Each resolved URI repeats its base, so the length needs a limit. */
 const MAX_BASE_LENGTH = 500;
 const META_SCHEMA = /^https?:\/\/json-schema\.org\//;
 
@@ -12,16 +12,16 @@ const META_SCHEMA = /^https?:\/\/json-schema\.org\//;
 export interface Located {
   readonly json: Json;
   readonly document: Json;
-  /** The address that references are relative to. */
+  /** The base URI for references. */
   readonly base: string;
-  /** The place in the document, for errors, e.g. `#/properties/name`. */
+  /** The JSON pointer, for errors, e.g. `#/properties/name`. */
   readonly path: string;
 }
 
 /** Finds the targets of `$ref` in a schema and in those that were registered as its references. Nothing is ever downloaded. */
 export class Documents {
   readonly root: Located;
-  /** The schemas that have an address: whole documents, and parts with an `$id` or an `$anchor`. */
+  /** Schemas by URI: whole documents, and subschemas with an `$id` or an `$anchor`. */
   readonly #schemas = new Map<string, Located>();
   readonly #references = new Map<string, Located>();
 
@@ -34,13 +34,13 @@ export class Documents {
     this.#references.set(name, this.#addDocument(json, withoutFragment(address), `${name}#`));
   }
 
-  /** Is undefined for the schemas of JSON Schema itself, which describe any schema. */
+  /** Undefined for the JSON Schema meta-schemas. */
   find(reference: string, from: Located): Located | undefined {
     const address = resolve(reference, baseOf(from)) ?? reference;
     const schema = this.#schemas.get(address);
     if (schema !== undefined) return schema;
     const name = withoutFragment(reference);
-    // Many schemas have parts with an address of their own, and still refer to the definitions of the whole document.
+    // Many schemas have subschemas with their own `$id` that still refer to the definitions of the whole document.
     const ownDocument = name === '' ? { ...from, json: from.document, path: '#' } : undefined;
     const documents = [this.#schemas.get(withoutFragment(address)), this.#references.get(name), ownDocument];
     for (const document of documents) {
@@ -61,7 +61,7 @@ export class Documents {
     return META_SCHEMA.test(reference) && this.find(reference, from) === undefined;
   }
 
-  /** Draft 4 calls the address of a document `id`. */
+  /** Draft 4 has `id` instead of `$id`. */
   #addDocument(json: Json, address: string, path: string): Located {
     const id = json instanceof Map ? json.get('id') : undefined;
     const ownAddress = typeof id === 'string' ? resolve(id, address) : undefined;
@@ -84,7 +84,7 @@ export class Documents {
       typeof id === 'string' ? resolve(id, schema.base) : undefined,
       ...anchors.map((anchor) => `${base}#${anchor}`),
     ];
-    // Draft 4 has `id` for all of these. It is also a usual name for data, so it never takes the address of another schema.
+    // Draft 4 uses `id` for all of these. It is also a common key in data, so it never overrides another schema's URI.
     const oldAddress = typeof oldId === 'string' ? resolve(oldId, base) : undefined;
     if (oldAddress !== undefined && !this.#schemas.has(oldAddress)) addresses.push(oldAddress);
     for (const address of addresses) if (address !== undefined) this.#schemas.set(address, schema);
@@ -118,10 +118,9 @@ export function child(schema: Located, key: string): Located | undefined {
     : { json: value, document: schema.document, base: baseOf(schema), path: `${path}/${key}` };
 }
 
-/** Addresses are remembered, because every subschema looks its own up. */
+/** A cache, because every subschema looks up its base URI. */
 const bases = new WeakMap<Located, string>();
 
-/** The address that the references in a schema are relative to: its own when it has one. */
 export function baseOf(schema: Located): string {
   const { json, base } = schema;
   const id = json instanceof Map ? json.get('$id') : undefined;
@@ -131,7 +130,7 @@ export function baseOf(schema: Located): string {
   return own;
 }
 
-/** Is undefined for texts that are not addresses. */
+/** Undefined for an invalid URI. */
 function resolve(reference: string, base: string): string | undefined {
   const start = [base, DEFAULT_ADDRESS].find((address) => URL.canParse(reference, address));
   return start === undefined ? undefined : new URL(reference, start).href.replace(/#$/, '');

@@ -125,7 +125,7 @@ class JsonSchema implements ParsedSchema {
 function printDecimal(text: string): string {
   const [mantissa = '', exponentText] = text.toLowerCase().split('e');
   const [whole = '', fraction = ''] = mantissa.replace('-', '').split('.');
-  // Whole numbers without an exponent are integers.
+  // A plain integer keeps its text.
   if (exponentText === undefined && !mantissa.includes('.')) return text === '-0' ? '0' : text;
   const digits = `${whole}${fraction}`.replace(/^0+(?=.)/, '');
   const sign = text.startsWith('-') && !/^0+$/.test(digits) ? '-' : '';

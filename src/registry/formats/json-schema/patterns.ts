@@ -1,4 +1,4 @@
-/** The patterns of JSON Schema are those of JavaScript. They come from clients, so they must not hold up the process. */
+/** JSON Schema patterns use JavaScript's syntax. They come from clients, so they must not block the event loop. */
 
 import type { RE2JS } from 're2js';
 import { RegexBudget } from '../../../base/system/bounded-regex.ts';
@@ -56,7 +56,7 @@ export class Patterns {
   readonly #compiled = new Map<string, RE2JS | RegExp>();
   #budget = new RegexBudget(MAX_BACKTRACKING_MS);
 
-  /** Resets the time limit for the next value. */
+  /** Resets the timeout for the next value. */
   restart(): void {
     this.#budget = new RegexBudget(MAX_BACKTRACKING_MS);
   }

@@ -243,7 +243,7 @@ class SchemaReader {
   }
 }
 
-/** Gives equal values the same number. Every value is looked at once, also when it is deep inside others. */
+/** Gives structurally equal values the same id. Each value is visited once, however deeply it is nested. */
 class Identities {
   readonly #numbers = new Map<string, number>();
   readonly #known = new Map<Json, number>();

@@ -17,18 +17,18 @@ interface Problem {
   readonly received: Json | undefined;
 }
 
-/** A value under check. */
+/** The value being validated. */
 interface Subject {
   readonly value: Json;
   readonly place: Place | undefined;
-  /** The members or items that some keyword has looked at; only kept for `unevaluatedProperties` and `unevaluatedItems`. */
+  /** The evaluated properties or items; tracked only for `unevaluatedProperties` and `unevaluatedItems`. */
   readonly seen?: Set<string | number> | undefined;
 }
 
 export class ValueCheck {
   readonly #root: Rule;
   readonly #patterns = new Patterns();
-  /** The resources that the check has entered, the outermost first. */
+  /** The dynamic scope: the schema resources entered so far, outermost first. */
   #scope: Rule[] = [];
   #stepsLeft = 0;
 
@@ -82,7 +82,7 @@ export class ValueCheck {
     return problem;
   }
 
-  /** Checks a subschema whose failure is no error yet, as in `anyOf`. It adds to `seen` only when the value fits. */
+  /** Validates against a subschema that may fail, as in `anyOf`. It adds to `evaluated` only on success. */
   #try(rule: Rule, { value, place, seen }: Subject): Problem | undefined {
     const own = seen && new Set<string | number>();
     const problem = this.#find(rule, { value, place, seen: own });
@@ -259,7 +259,7 @@ const REFERENCES = ['$ref', '$dynamicRef', '$recursiveRef'];
 const DEPENDENCIES = ['dependencies', 'dependentRequired', 'dependentSchemas'];
 const MAX_ALTERNATIVES = 10;
 
-/** The problem that is deepest inside the value belongs to the schema that the person most likely meant. */
+/** The deepest violation belongs to the alternative that the user most likely intended. */
 function closestOf(problems: readonly Problem[], place: Place | undefined): Problem | undefined {
   const depthOf = (problem: Problem): number => {
     let depth = 0;

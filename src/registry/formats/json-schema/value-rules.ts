@@ -1,4 +1,4 @@
-/** One schema object, prepared for checking values: its parts, and the keywords that need no other schema. */
+/** A JSON schema compiled for validation: its subschemas, and the assertions that need no other schema. */
 
 import { canonicalNumber, compareNumbers, isMultiple, isWhole } from '../../../base/text/decimal.ts';
 import { AS_WRITTEN, type Json, JsonNumber, printJson } from '../../../base/text/json-values.ts';
@@ -40,7 +40,7 @@ const NUMBER_LIMITS: readonly [string, string, number, string, string][] = [
 const MAX_SHOWN_LENGTH = 300;
 const NO_RULES: readonly Rule[] = [];
 
-/** The schemas of one registered text and its references. Each is prepared once. */
+/** Compiles and caches the subschemas of one registered schema and its references. */
 export class Rules {
   readonly documents: Documents;
   readonly #rules = new Map<Json, Rule>();
@@ -58,7 +58,7 @@ export class Rules {
 
 export class Rule {
   readonly isNever: boolean;
-  /** The address of the resource that the schema belongs to. */
+  /** The base URI of the enclosing schema resource. */
   readonly base: string;
   /** The keywords that have a meaning in the schema's draft. */
   readonly keywords: ReadonlyMap<string, Json>;
@@ -128,7 +128,7 @@ export class Rule {
     return parts;
   }
 
-  /** The target of a reference; undefined for the schemas of JSON Schema itself. Throws Error when there is none. */
+  /** The target of a reference; undefined for the meta-schemas. Throws Error when there is none. */
   target(reference: string): Rule | undefined {
     if (this.#targets.has(reference)) return this.#targets.get(reference);
     const found = this.#rules.documents.find(reference, this.#schema);
@@ -154,7 +154,10 @@ export class Rule {
     return limit instanceof JsonNumber ? Number(limit.text) : undefined;
   }
 
-  /** Describes the value that is needed when one of the simple keywords is broken. `spend` is told about long work. */
+  /**
+   * Returns a description of the expected value if an assertion fails. `spend` counts long strings against the step
+   * limit.
+   */
   needed(value: Json, patterns: Patterns, spend: (characters: number) => void): string | undefined {
     const general = this.#neededType(value) ?? this.#neededValue(value, spend);
     if (general !== undefined) return general;

@@ -12,7 +12,7 @@ interface DifferencePlace {
   readonly writer: SchemaAge;
 }
 
-/** Texts of Confluent's registry (two spaces after "A required field" included), with the place of the difference. */
+/** The messages of Confluent's registry, including the two spaces after "A required field". */
 const DESCRIPTIONS = {
   PACKAGE_CHANGED: ({ path, reader, writer }) =>
     `The package at '${path}' in the ${reader} schema does not match the package in the ${writer} schema`,
@@ -71,7 +71,6 @@ interface FieldPlace {
   readonly oneof: string | undefined;
 }
 
-/** A message with its place in the schema. */
 interface Located {
   readonly message: Message;
   readonly scope: string;

@@ -113,7 +113,7 @@ class DescriptorWriter {
       visibility: visibilityName(message),
       field: fields,
       extension: this.#createExtensions(message.extends, scope),
-      // Declared messages come first: records name their type by its place among them.
+      // Declared messages come first, because records identify their type by message index.
       nested_type: [
         ...message.messages.map((nested) => this.#createMessage(nested, scope)),
         ...[...allFields(message), ...extendedFields(message.extends)].flatMap((field) =>

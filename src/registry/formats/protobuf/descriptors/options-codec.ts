@@ -20,7 +20,7 @@ const SPECIAL_NUMBERS: Readonly<Record<string, number>> = {
   '-nan': Number.NaN,
 };
 
-/** Finds the full name of an extension as seen from where the option stands. */
+/** Resolves an extension's full name in the scope of the option. */
 export type FindExtension = (name: string) => string | undefined;
 
 /** Options that no imported file defines are left out, as in Confluent's registry. */

@@ -149,7 +149,7 @@ function resolve<T>(name: string, scope: string, find: (fullName: string) => T |
   }
 }
 
-/** An import that nobody knows is no error here: Confluent's registry refuses the schema only when it uses a type of it. */
+/** An unresolved import is not an error: Confluent's registry rejects the schema only when it uses a type from it. */
 function collectImports(file: ProtoFile, references: ReadonlyMap<string, ProtoFile>): NamedFile[] {
   const collected = new Map<string, NamedFile | undefined>();
   const visit = (importer: ProtoFile): void => {

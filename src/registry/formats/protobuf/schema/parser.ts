@@ -1,4 +1,4 @@
-/** The parser of `.proto` texts. It checks the form; `linker.ts` checks what the names mean. */
+/** The parser of `.proto` files. It checks the syntax; the linker resolves names. */
 
 import {
   type Enum,

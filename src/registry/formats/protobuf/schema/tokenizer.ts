@@ -1,4 +1,4 @@
-/** The words and signs of a `.proto` text. */
+/** The tokenizer of `.proto` files. */
 
 import { InvalidSchemaError } from '../../../types.ts';
 import { bytesOfText } from './model.ts';
@@ -63,7 +63,7 @@ export class Tokenizer {
     return token;
   }
 
-  /** Takes the sign or name if it comes next. */
+  /** Consumes the symbol or name if it comes next. */
   takeIf(text: string): boolean {
     if (this.#next.text !== text || this.#next.kind === 'string') return false;
     this.take();
@@ -100,7 +100,7 @@ export class Tokenizer {
     return sign * value;
   }
 
-  /** Strings that follow each other are one. */
+  /** Adjacent string literals are concatenated. */
   takeString(meaning: string): string {
     if (this.#next.kind !== 'string') this.fail(`expected ${meaning}`);
     const parts: string[] = [];
@@ -108,7 +108,7 @@ export class Tokenizer {
     return parts.join('');
   }
 
-  /** Says where in the text the problem is, and what stands there. */
+  /** Throws a syntax error with the position and the unexpected token. */
   fail(problem: string, token: Token = this.#next): never {
     const found = token.kind === 'end' ? 'the end of the text' : `"${token.text.slice(0, 40)}"`;
     this.#failAt(`${problem}, found ${found}`, token.position);

@@ -1,6 +1,6 @@
 /**
- * Prints messages in Protobuf's JSON mapping: 64-bit integers as strings, bytes in base64, enums by name. Some types of Google have a
- * form of their own, e.g. `"2024-02-29T12:00:00Z"` for a Timestamp.
+ * Prints messages in Protobuf's JSON mapping: 64-bit integers as strings, bytes in base64, enums by name. Well-known
+ * types have a special representation, e.g. `"2024-02-29T12:00:00Z"` for a Timestamp.
  */
 
 import { javaDouble, javaFloat } from '../../../../base/java/numbers.ts';

@@ -162,7 +162,7 @@ export class JsonReader {
     return { [name]: this.#readValue(field, value, place, depth) };
   }
 
-  /** The bytes of an `Any` are a message. Its members are beside `@type`, or it is in `value` when it has a form of its own. */
+  /** The bytes of an `Any` are a message. Its fields are beside `@type`, or in `value` for a well-known type. */
   #readAny(value: JsonObject, place: Place | undefined, depth: number): MessageObject {
     const typeUrl = value.get('@type');
     if (typeof typeUrl !== 'string') throw mismatch({ parent: place, name: '@type' }, 'the URL of a type', typeUrl);

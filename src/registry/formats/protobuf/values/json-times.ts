@@ -1,4 +1,4 @@
-/** The types of Google that are strings in JSON. */
+/** The well-known types that are strings in JSON. */
 
 import type { Json } from '../../../../base/text/json-values.ts';
 import { parseInstant } from '../../../../base/text/moments.ts';
@@ -26,7 +26,7 @@ export function readDuration(value: Json, place: Place | undefined): MessageObje
   return withoutZeros({ seconds: BigInt(`${sign}${seconds}`), nanos: sign === '' ? nanos : -nanos });
 }
 
-/** The names of fields, which have capital letters in JSON and underscores in a message. */
+/** Field paths are camelCase in JSON and snake_case in a message. */
 export function readFieldMask(value: Json, place: Place | undefined): MessageObject {
   if (typeof value !== 'string') throw mismatch(place, 'the names of fields with commas between them', value);
   const paths = value.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);

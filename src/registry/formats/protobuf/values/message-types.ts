@@ -12,7 +12,7 @@ export interface FieldType {
   readonly jsonName: string;
   readonly number: number;
   readonly isMessage: boolean;
-  /** True for a message between two tags, which stands without its length. */
+  /** True for a message that is delimited by group tags instead of a length prefix. */
   readonly isGroup: boolean;
   /** The name of the scalar, e.g. `int32`; otherwise the full name of the type. */
   readonly type: string;

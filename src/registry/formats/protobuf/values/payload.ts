@@ -1,11 +1,12 @@
 /**
  * Decodes records to JSON, and encodes them again.
  *
- * `@bufbuild/protobuf` 2.17 cannot replace this directory, because it changes values without an error:
- * - It prints -0.0 as 0, so it fails the comparison with Confluent's serializers in test/foreign/clients/schema-values.test.ts.
+ * `@bufbuild/protobuf` 2.17 cannot replace this directory, because it silently changes values:
+ * - It prints -0.0 as 0, unlike Confluent's serializers.
  * - It rounds an int64 that JSON gives as a number: 9007199254740993 is written as 9007199254740992.
- * - It does not check wire types, so a payload of another schema is shown as a wrong message and not refused.
- * - Its JSON differs: the float 0.1 is 0.10000000149011612, fields and map entries are reordered, and an `Any` of an unknown type fails.
+ * - It does not check wire types, so a payload of another schema is misread instead of rejected.
+ * - Its JSON differs: the float 0.1 is 0.10000000149011612, fields and map entries are reordered, and an `Any` of an
+ *   unknown type fails.
  * - Its errors name a field, but not the path to it, such as `items[2].total`.
  * The descriptors are read and written by the same code, because their custom options are such messages.
  */
@@ -28,7 +29,7 @@ const MAX_INDEX_COUNT = 32;
 const FIRST_MESSAGE = Buffer.from([0]);
 const MAX_LISTED = 20;
 
-/** The payload begins with the place of the message's type in the schema; Confluent calls it the message indexes. */
+/** The payload begins with Confluent's message indexes, which identify the message type within the schema. */
 export function decodePayload(payload: Buffer, file: ProtoFile, types: MessageTypes, options?: PrintOptions): string {
   const { name, length } = namedMessage(payload, file);
   const type = types.get(name);
@@ -44,7 +45,7 @@ export function namedMessage(payload: Buffer, file: ProtoFile): { name: string; 
   return { name: findMessageName(file, indexes), length };
 }
 
-/** The message has the named type, or else that of the example, or else the first type of the schema. */
+/** The type is `messageName`, or else that of `original` (the payload before the edit), or else the schema's first. */
 export function encodePayload(
   text: string,
   file: ProtoFile,
@@ -52,7 +53,7 @@ export function encodePayload(
   example?: Buffer,
   named?: string,
 ): Buffer {
-  // A person may replace a payload that does not fit the schema.
+  // The payload being replaced may not match the schema.
   const earlier = example && attempt(() => namedMessage(example, file));
   const chosen = named === undefined || named === earlier?.name ? undefined : findMessage(file, named);
   const name = chosen?.name ?? earlier?.name ?? findMessageName(file, [0]);
@@ -88,7 +89,7 @@ export function messagesIn(messages: readonly Message[], scope: string, outer: r
   });
 }
 
-/** Finds a message by its full name, or by an end of it that no other message has. */
+/** Finds a message by its full name, or by a unique suffix. */
 function findMessage(file: ProtoFile, named: string): PlacedMessage {
   const all = messagesIn(file.messages, file.package, []);
   const alike = all.filter(({ name }) => name.endsWith(`.${named}`));
@@ -102,7 +103,7 @@ function findMessage(file: ProtoFile, named: string): PlacedMessage {
   );
 }
 
-/** The indexes have Avro's form of numbers, not Protobuf's. */
+/** The indexes are zigzag varints, as in Avro. */
 function writeMessageIndexes(indexes: readonly number[]): Buffer {
   if (indexes.length === 1 && indexes[0] === 0) return FIRST_MESSAGE;
   const output = new ByteOutput();

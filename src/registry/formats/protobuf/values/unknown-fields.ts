@@ -1,4 +1,4 @@
-/** JSON does not show the fields that a schema lacks. An edited message gets them back from the message that it was made from. */
+/** JSON omits unknown fields, so they are copied from the original message into the edited one. */
 
 import { pairItems } from '../../item-pairs.ts';
 import { JsonPrinter } from './json-printer.ts';
