@@ -1,12 +1,12 @@
 import type { Clock } from '../base/clock.ts';
 
-/** No step begins in a turn of the event loop in which steps have taken this long. */
+/** The time budget per event loop iteration. No further step starts once it is used up. */
 const MAX_TURN_MS = 10;
 
-/** Work that yields where others may have a turn. */
+/** A CPU-bound task that yields wherever it can be paused for the event loop. */
 export type Work<T> = Generator<void, T, void>;
 
-/** Does work at once. */
+/** Runs all steps synchronously. */
 export function finish<T>(work: Work<T>): T {
   for (;;) {
     const next = work.next();
@@ -14,7 +14,9 @@ export function finish<T>(work: Work<T>): T {
   }
 }
 
-/** Spreads the long steps of all requests over turns of the event loop, so that other clients are served between any two of them. */
+/**
+ * Spreads the CPU-bound steps of all requests over event loop iterations, so that other clients are served in between.
+ */
 export class Steps {
   readonly #clock: Clock;
   #turn: { readonly startMs: number; readonly ended: Promise<void> } | undefined;
@@ -32,7 +34,7 @@ export class Steps {
     }
   };
 
-  /** Runs each part of some work as a step. */
+  /** Runs a task to completion, one step at a time. */
   readonly runAll = async <T>(work: Work<T>): Promise<T> => {
     for (;;) {
       const next = await this.run(() => work.next());

@@ -5,7 +5,9 @@ export const GLOBAL_SCOPE = ':.__GLOBAL:';
 /** A prefix that matches the subjects of all contexts. */
 const ANY_CONTEXT = ':*:';
 
-/** Splits `:.staging:orders` into its context `.staging` and the name `orders`. Ids are counted in each context. */
+/**
+ * Splits `:.staging:orders` into its context `.staging` and the name `orders`. Each context has its own id sequence.
+ */
 function split(subject: string): { context: string; name: string } {
   if (!subject.startsWith(':.')) return { context: DEFAULT_CONTEXT, name: subject };
   const end = subject.indexOf(':', 1);
@@ -43,7 +45,7 @@ export function isWithin(subject: string, scope: string | undefined): boolean {
   );
 }
 
-/** The scopes from which a scope inherits its settings, the nearest one first. The default context is the empty text. */
+/** The scopes from which a scope inherits its settings, nearest first. The default context is the empty string. */
 export function scopesAround(scope = ''): string[] {
   return [...new Set([scope, qualified(contextOf(scope), ''), GLOBAL_SCOPE])];
 }
@@ -68,7 +70,7 @@ export function startsWith(prefix: string): (schema: { readonly subject: string 
   };
 }
 
-/** False for names that Confluent's registry rejects: empty ones, control characters, and names of its own. */
+/** False for names that Confluent's registry rejects: empty, with control characters, or reserved. */
 export function isValidSubject(subject: string, { mayBeContext = false } = {}): boolean {
   const { context, name } = split(subject);
   for (const character of subject) {

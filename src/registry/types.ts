@@ -18,7 +18,9 @@ export interface ReferencedSchema {
   readonly text: string;
 }
 
-/** The rules for new schemas. The usual ones accept what some version of Confluent's registry accepts by default. */
+/**
+ * Validation level for new schemas. `usual` accepts whatever some version of Confluent's registry accepts by default.
+ */
 export type Strictness = 'usual' | 'strict';
 
 export interface ComparisonOptions {
@@ -33,15 +35,15 @@ export interface ParsedSchema {
   readonly canonicalText: string;
   /** The text for requests with `normalize=true`: equivalent schemas have the same one. */
   readonly normalizedText: string;
-  /** The same in steps, for formats in which it takes long. */
+  /** Time-sliced variant, for formats in which it is slow. */
   normalizedInSteps?(): Work<string>;
   /** The names of the fields at the top level. */
   readonly fieldNames: readonly string[];
-  /** Applies the rules that stored and imported schemas need not keep. Throws {@link InvalidSchemaError}. */
+  /** Extra validation for new schemas; stored and imported ones are exempt. Throws {@link InvalidSchemaError}. */
   validate?(strictness: Strictness): void;
   /** The text in the form that `?format=` names, e.g. `serialized`; an unknown form gives the canonical text. */
   formatted(format: string): string;
-  /** The same in steps, for formats in which it takes long. */
+  /** Time-sliced variant, for formats in which it is slow. */
   formattedInSteps?(format: string): Work<string>;
   /**
    * The reasons why readers with this schema cannot read all data that was written with `writer`; empty when they can. The
@@ -50,15 +52,15 @@ export interface ParsedSchema {
    */
   problemsReading(writer: ParsedSchema, reader?: 'new' | 'old', options?: ComparisonOptions): string[];
   /**
-   * Decodes the payload of a record, without the bytes that name the schema, to JSON text. Numbers keep all their digits. Throws
-   * Error when the payload does not fit.
+   * Decodes a record's payload, without the schema id prefix, to JSON text. Numbers keep all their digits. Throws when
+   * the payload does not match the schema.
    */
   toJson(payload: Buffer): string;
   /** Protobuf only: the same with the fields that writers leave out because they are zero or empty. */
   toJsonWithDefaults?(payload: Buffer): string;
   /**
-   * Encodes JSON text in the form of `toJson`. The text does not say everything: the example, the payload before an edit, decides
-   * the rest. Throws Error, with the path of the value, when the text does not fit.
+   * Encodes JSON text in the format of `toJson`. `example`, the payload before an edit, resolves ambiguities. Throws,
+   * with the path of the value, when the text does not match the schema.
    */
   fromJson(text: string, example?: Buffer, choices?: EncodingChoices): Buffer;
   /** The same as `toJson`, in the form of Confluent's console consumers. */
@@ -67,16 +69,19 @@ export interface ParsedSchema {
   fromConsoleJson(text: string, options: ConsoleOptions): Buffer | null;
   /** The name for subject name strategies: that of an Avro record or of the first Protobuf message, or a JSON Schema's title. */
   readonly recordName: string | undefined;
-  /** The shapes that the schema states for a whole value. */
+  /** The JSON types that the schema allows at the top level. */
   readonly shapes: ReadonlySet<ValueShape>;
-  /** Protobuf only: the message type of a payload, and the number of bytes that name it. Throws Error when there is no such type. */
+  /**
+   * Protobuf only: the message type of a payload, and the size of its message indexes. Throws when there is no such
+   * type.
+   */
   messageOf?(payload: Buffer): { readonly name: string; readonly length: number };
 }
 
 /** `bytes` is a string with one character for each byte. `other` is a number, true or false. */
 export type ValueShape = 'object' | 'array' | 'string' | 'bytes' | 'null' | 'other';
 
-/** The user's answers to questions that JSON text leaves open. */
+/** Options that resolve ambiguities when encoding JSON text. */
 export interface EncodingChoices {
   /** The name of a Protobuf message; the package may be left out. */
   readonly message?: string | undefined;
@@ -87,7 +92,7 @@ export interface EncodingChoices {
 export interface ConsoleOptions extends Pick<EncodingChoices, 'message'> {
   /** True to print Protobuf fields by their names in the schema, not in camel case. */
   readonly keepsFieldNames?: boolean;
-  /** True to take JSON that does not fit its JSON Schema. */
+  /** True to accept JSON that does not match its JSON Schema. */
   readonly skipsValidation?: boolean;
 }
 
@@ -95,12 +100,12 @@ export interface SchemaFormat {
   readonly type: SchemaType;
   /** Throws {@link InvalidSchemaError}. */
   parse(text: string, references: readonly ReferencedSchema[]): ParsedSchema;
-  /** The same for a broker, which has other clients to serve. */
+  /** Time-sliced variant, which does not block a broker's event loop. */
   parseInSteps(text: string, references: readonly ReferencedSchema[]): Work<ParsedSchema>;
 }
 
 export class InvalidSchemaError extends Error {
-  /** The declaration or the JSON value that is wrong. The reader of a file knows its line. */
+  /** The invalid declaration or JSON value. The schema file reader maps it to a line. */
   culprit: object | undefined;
 
   constructor(message: string, culprit?: object) {
@@ -109,7 +114,7 @@ export class InvalidSchemaError extends Error {
   }
 }
 
-/** Does some work, and gives its {@link InvalidSchemaError} a culprit unless it has a nearer one. */
+/** Runs `action`, and sets `invalidNode` on its {@link InvalidSchemaError} unless an inner call already has. */
 export function blaming<T>(culprit: object, work: () => T): T {
   try {
     return work();
@@ -119,5 +124,5 @@ export function blaming<T>(culprit: object, work: () => T): T {
   }
 }
 
-/** The characters of a schema as it is stored, which can be more than a client has sent. */
+/** The maximum length of a schema's stored text, which can be longer than what the client sent. */
 export const MAX_TEXT_LENGTH = 2_000_000;

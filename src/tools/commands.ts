@@ -116,7 +116,7 @@ export const SECTIONS: Readonly<Record<string, Loaders>> = {
 
 export const COMMANDS: ReadonlyMap<string, Loaders[string]> = new Map(Object.values(SECTIONS).flatMap(Object.entries));
 
-/** True for the name of one of Kafka's scripts, which is also a program of the package. */
+/** True for the name of one of Kafka's scripts, each of which is also a `bin` entry of the package. */
 export function isScriptName(name: string): boolean {
   return /^(?:kafka|zookeeper)-/.test(name);
 }

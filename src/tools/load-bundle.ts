@@ -1,6 +1,5 @@
 /**
- * Loads a bundle with the compiled code of an earlier run. Compiling would double the time of a start.
- *
+ * Loads a bundle with the V8 code cache of an earlier run. Compiling would double the startup time.
  * Node 22's own compile cache stays off, because it is in a temporary directory that all users share.
  */
 import { isAscii } from 'node:buffer';
@@ -17,7 +16,7 @@ const KEEP_AFTER_MS = 2000;
 
 export interface LoadedBundle {
   readonly exports: unknown;
-  /** Stores the compiled code now, unless it is stored already. */
+  /** Writes the code cache now, unless it is already written. */
   keepCode(): void;
 }
 
@@ -50,7 +49,10 @@ function readAsFunction(filename: string): string {
   return text.toString(isAscii(text) ? 'latin1' : 'utf8');
 }
 
-/** Stores the code after a successful run or after a while, when the functions in use are compiled. Returns a way to do it sooner. */
+/**
+ * Writes the code cache after a successful run or a delay, once the functions in use are compiled. Returns a function
+ * that does it at once.
+ */
 function keepLater(cache: CodeCache, script: Script): () => void {
   let isKept = false;
   const keep = (): void => {

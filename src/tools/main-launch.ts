@@ -11,7 +11,8 @@ declare const CLIENT_COMMANDS: readonly string[];
 export async function launch(name: string): Promise<void> {
   const argv = process.argv.slice(2);
   const command = name === 'ottla' && /^[a-z][a-z\d-]*$/.test(argv[0] ?? '') ? `ottla-${argv[0]}` : name;
-  // The compiled code of a launcher has no broker in it, so it would slow every later broker down.
+  // A process that only spawns a detached broker compiles no broker code, so sharing its cache would slow later broker
+  // starts.
   const isLauncher = /serve/.test(command) && argv.some((word) => ['--detach', '-d', '-daemon'].includes(word));
   const use = isLauncher ? `${command}-detach` : command;
   const bundle = CLIENT_COMMANDS.includes(command) ? 'client-bundle.js' : 'commands-bundle.js';

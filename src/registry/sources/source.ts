@@ -1,22 +1,26 @@
-/** The places that schemas come from. The code in `serde/` knows only these interfaces. */
+/** Schema sources. The serializers and deserializers depend only on these interfaces. */
 
 import type { StoredSchema } from '../store/state.ts';
 import type { ParsedSchema, ValueShape } from '../types.ts';
 
-/** The id or the GUID by which a record names its schema. */
+/** The schema id or GUID that a record carries. */
 export type SchemaName = number | string;
 
-/** A registry, for records that name their schema. Each context counts its own ids, so lookups have a subject with its context. */
+/**
+ * A schema registry, for records that carry a schema id. Ids are scoped to a context, so lookups take a qualified
+ * subject.
+ */
 export interface SchemaSource {
   /** The name of the source in messages, such as `_schemas`. */
   readonly place: string;
-  /** True when the last lookup was rejected. A schema that is not found may then exist. */
+  /** True when the last lookup failed authorization, so a schema that was not found may still exist. */
   readonly isRefused: boolean;
-  /** Answers without a request: `missing` when the schema was not found a moment ago, and undefined when `find` must look for it. */
+  /** Cache lookup, without a request: `missing` after a recent miss, undefined when `find` must be called. */
   known(name: SchemaName, subject: string): StoredSchema | 'missing' | undefined;
   /**
-   * Rejects with {@link SourceFailure} when a registry over HTTP gives no answer.
-   * @param isGuess true when the bytes may only look like a name. Redpanda answers 403 for unknown ids, so that is a miss then.
+   * Rejects with {@link SchemaSourceError} when an HTTP registry gives no usable response.
+   * @param isGuess true when the bytes may not be a schema id. Redpanda returns 403 for unknown ids, which then counts
+   *   as a miss.
    */
   find(name: SchemaName, subject: string, isGuess?: boolean): Promise<StoredSchema | undefined>;
   /** True when a guess for this subject got an authorization failure. */
@@ -25,21 +29,27 @@ export interface SchemaSource {
   idsOf(subjectOrId: string): Promise<number[]>;
   /** The full name of the subject that serializers get for a name. `idsOf` must have seen the name. */
   subjectFor(name: string): string;
-  /** True when the name is no subject or alias, and `subjectFor` gives its namesake in another context. */
+  /**
+   * True when the name is neither a subject nor an alias, and `subjectFor` falls back to the same name in another
+   * context.
+   */
   isFallback(name: string): boolean;
   /** Throws InvalidSchemaError. */
   parsed(schema: StoredSchema): ParsedSchema;
-  /** False when bytes probably only look as if they had this name. They `mayBeNumber` when they are as long as a long. */
+  /** False when the bytes are probably not a schema id. `mayBeNumber`: the data has the size of an int64. */
   isLikely(name: SchemaName, mayBeNumber: boolean): boolean;
   /** A subject of another context in which the id means another schema, unless only the given schema belongs to the subject. */
   rivalOf?(schema: Pick<StoredSchema, 'id' | 'guid'>, subject: string): string | undefined;
   close(): void;
 }
 
-/** A source that cannot say whether it has a schema. The message names the source and the cause. */
+/** A lookup failed, so it is unknown whether the schema exists. The message has the source and the cause. */
 export class SourceFailure extends Error {}
 
-/** One type of a user's file, for records that do not name their schema. Its methods throw Error when their input does not fit. */
+/**
+ * A type from a local schema file, for records without a schema id. Its methods throw when the input does not match the
+ * schema.
+ */
 export interface FileSchema {
   readonly type: 'AVRO' | 'PROTOBUF';
   /** The path as the user wrote it. */
@@ -51,8 +61,8 @@ export interface FileSchema {
   toJson(payload: Buffer, onUnknownFields?: () => void): string;
   /** Protobuf only: the same with the fields that writers leave out because they are zero or empty. */
   toJsonWithDefaults?(payload: Buffer): string;
-  /** The example is the payload before an edit, and must fit. It decides all that the text leaves open. */
+  /** `example` is the payload before an edit, and must match the schema. It resolves ambiguities in the JSON text. */
   fromJson(text: string, example: Buffer | undefined, isAvroJson: boolean | undefined): Buffer;
-  /** The number of bytes that serializers write between the name of the schema and the payload. `rest` begins with them. */
+  /** The size in bytes of the message indexes between the schema id and the payload. `rest` starts with them. */
   lengthOfIndexes(rest: Buffer): number;
 }

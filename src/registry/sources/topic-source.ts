@@ -8,7 +8,7 @@ import type { ParsedSchema } from '../types.ts';
 import { MAX_ID_GAP, RecentMisses, UNLIKELY } from './misses.ts';
 import type { SchemaName, SchemaSource } from './source.ts';
 
-/** The time before the topic is read again for an id that nobody knows. */
+/** How long a miss is cached before the topic is read again for that id. */
 const MISSING_FOR_MS = 2000;
 
 /** The schemas in the topic `_schemas` of any Kafka. No registry has to run. When the topic cannot be read, no schema is found. */

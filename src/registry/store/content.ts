@@ -1,11 +1,12 @@
-/** The content of the registry as records by their keys, and the records that return to an earlier content. */
+/** Snapshots of the registry as `_schemas` records by key, and the records that restore a snapshot. */
 import { contextOf, qualified, referencedSubject } from '../subject-names.ts';
 import { configRecord, modeRecord, type SchemasRecord, schemaRecord, schemaTombstone } from './records.ts';
 import { SchemaState, type StoredSchema } from './state.ts';
 
 /**
- * Serializers remember ids, and keep writing them after the test that has registered them. So a removed schema moves to this subject
- * of its context, as a deleted version with the number of its id. There it stays readable by that id, and no other schema gets the id.
+ * Serializers cache ids and keep using them after the test that registered them. So a removed schema moves to this
+ * subject of its context, as a soft-deleted version whose number is its id. It stays readable by that id, and the id is
+ * not reused.
  */
 const RETIRED = '_ottla-retired';
 
@@ -25,7 +26,7 @@ export function recordsToReturn(state: SchemaState, content: ReadonlyMap<string,
   const wanted = new SchemaState();
   for (const [key, value] of content) wanted.apply({ key, value });
   const ownerOf = ({ id, subject }: StoredSchema) => wanted.withId(id, contextOf(subject))[0];
-  // After `clear({ schemas: true })` an id of the content may belong to another schema.
+  // After `clear({ schemas: true })`, an id in the snapshot may belong to another schema.
   const hasTakenId = (schema: StoredSchema): boolean => (ownerOf(schema)?.text ?? schema.text) !== schema.text;
   const retired = new Map<string, SchemasRecord>();
   const retire = (schema: StoredSchema): { subject: string; version: number } => {

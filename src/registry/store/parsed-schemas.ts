@@ -18,7 +18,9 @@ const FORMATS = new Map<string, SchemaFormat>(
 /** The types in the order in which Confluent's registry lists them. */
 export const FORMAT_TYPES: readonly string[] = [...FORMATS.keys()];
 
-/** The texts of the schemas that are kept, with those that they refer to. Parsed schemas need many times as much memory. */
+/**
+ * Limits the total text length of cached schemas, references included. Parsed schemas need many times as much memory.
+ */
 const MAX_CACHED_CHARACTERS = 5_000_000;
 export const MAX_REFERENCED_SCHEMAS = 1000;
 const MAX_LENGTH_WITH_REFERENCES = 5_000_000;
@@ -31,7 +33,7 @@ interface CachedSchema {
   readonly characters: number;
 }
 
-/** Parses schemas together with those that they refer to, and keeps the last ones. */
+/** Parses schemas with their references, behind an LRU cache. */
 export class ParsedSchemas {
   readonly #state: () => Versions;
   readonly #cache = new Map<StoredSchema, CachedSchema>();
@@ -41,7 +43,7 @@ export class ParsedSchemas {
     this.#state = state;
   }
 
-  /** Parses the text of a client. Throws {@link InvalidSchemaError}. */
+  /** Parses a schema sent by a client. Throws {@link InvalidSchemaError}. */
   *parse(type: string, text: string, subject: string, references: readonly SchemaReference[]): Work<ParsedSchema> {
     return (yield* this.#parse(type, text, subject, references, MAX_LENGTH_WITH_REFERENCES)).parsed;
   }
@@ -82,7 +84,7 @@ export class ParsedSchemas {
     const cached =
       this.#cache.get(schema) ?? (yield* this.#parse(schema.type, schema.text, schema.subject, schema.references));
     if (!this.#cache.has(schema)) this.#cachedCharacters += cached.characters;
-    // The map has the order of the last use.
+    // Reinsert to keep the map in LRU order.
     this.#cache.delete(schema);
     this.#cache.set(schema, cached);
     for (const [oldest, { characters }] of this.#cache) {

@@ -6,7 +6,7 @@ import type { StoredSchema } from './state.ts';
 export interface SchemasRecord {
   readonly key: string;
   readonly value: string | null;
-  /** The version that the record removes for good. */
+  /** The version that the record hard-deletes. */
   readonly removes?: Pick<StoredSchema, 'subject' | 'version'>;
 }
 
@@ -60,7 +60,7 @@ export function schemaRecord(schema: Omit<StoredSchema, 'guid'>): SchemasRecord 
   return record('SCHEMA', subject, value, version);
 }
 
-/** Removes a version for good. */
+/** Hard-deletes a version. */
 export const schemaTombstone = (schema: Pick<StoredSchema, 'subject' | 'version'>): SchemasRecord => ({
   ...record('SCHEMA', schema.subject, null, schema.version),
   removes: schema,
@@ -88,7 +88,7 @@ export const deleteSubjectRecord = (subject: string, version: number): SchemasRe
 /** Removes the versions that are marked as deleted. */
 export const clearSubjectRecord = (subject: string | undefined): SchemasRecord => record('CLEAR_SUBJECT', subject, {});
 
-/** Lists the context of subjects such as `:.staging:orders-value`. */
+/** Registers a context, for subjects such as `:.staging:orders-value`. */
 export function contextRecord(context: string): SchemasRecord {
   const value = { tenant: 'default', context };
   return { key: JSON.stringify({ keytype: 'CONTEXT', ...value, magic: 0 }), value: JSON.stringify(value) };

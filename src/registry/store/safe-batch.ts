@@ -2,7 +2,7 @@ import { contextOf } from '../subject-names.ts';
 import { highestIdsRecord, type SchemasRecord, schemaRecord, schemaTombstone } from './records.ts';
 import type { Conflict, SchemaState } from './state.ts';
 
-/** The records of a change with those that must come before them, and the lines for the log when they are written. */
+/** The records of a change, preceded by any repair records, and the warnings to log once they are written. */
 export interface Batch {
   readonly records: readonly SchemasRecord[];
   readonly warnings: readonly string[];

@@ -1,6 +1,7 @@
 /**
- * A write that timed out can still be committed, and the next decision would reuse its id, so each batch names its expected offset.
- * After an offset gap the whole topic is read again, because compaction may have removed unseen tombstones.
+ * A write that timed out can still be committed, and the next registration would reuse its id, so each batch carries
+ * its expected base offset. After an offset gap the whole topic is read again, because compaction may have removed
+ * unseen tombstones.
  */
 import { SCHEMAS_TOPIC as TOPIC } from '../../base/internal-topics.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
@@ -31,12 +32,14 @@ export interface SchemasTopicOptions {
   readonly metadata?: MetadataResponse | undefined;
 }
 
-/** The outcome of a write. It was `refused` when the log had other records than the writer knew, or there was no leader for it. */
+/** `refused`: the log end offset was not the expected one, or the partition had no leader. */
 export type Outcome = 'written' | 'refused';
 
 /** Brokers accept batches of 1 MB by default. Larger schemas fit when they are compressed. */
 const MAX_PLAIN_BYTES = 500_000;
-/** Others are served after this many bytes of records. One compressed response can hold hundreds of large schemas. */
+/**
+ * Yield to the event loop after this many bytes of records. One compressed response can hold hundreds of large schemas.
+ */
 const MAX_TURN_BYTES = 1_000_000;
 const TIMEOUT_MS = 10_000;
 const CONNECT_TIMEOUT_MS = 500;
@@ -65,8 +68,8 @@ interface Clients {
 }
 
 /**
- * Follows the topic `_schemas` of any Kafka, and writes to it. It knows nothing about requests: tools use it to decode records,
- * also those of Confluent's registry. The first call connects.
+ * Consumes and produces to the `_schemas` topic of any Kafka cluster. It is independent of the REST API: the CLI also
+ * uses it to decode records, including those of Confluent's registry. Connects lazily.
  */
 export class SchemasTopic {
   readonly #options: SchemasTopicOptions;
@@ -79,7 +82,7 @@ export class SchemasTopic {
   #topicId = ZERO_UUID;
   #connecting: Promise<Clients> | undefined;
   #clients: Clients | undefined;
-  /** The reading that runs, and the one that starts after it for everybody who asks meanwhile. */
+  /** The read in progress, and the next one, which is shared by all callers that arrive meanwhile. */
   #reading: Promise<boolean> = Promise.resolve(false);
   #nextReading: Promise<boolean> | undefined;
   #isClosed = false;
@@ -232,7 +235,7 @@ export class SchemasTopic {
 
   async #open(): Promise<Clients> {
     const { properties, environment, metadata } = this.#options;
-    // A fetch waits for seconds here, so only longer timeouts are taken over.
+    // Fetches long-poll for seconds, so configured timeouts apply only if they are longer than the defaults.
     const isTooShort = ([name, value]: [string, string]): boolean =>
       TIMEOUTS.some(([own]) => own === name) && Number(value) < TIMEOUT_MS;
     const given = [...properties].filter((setting) => !isTooShort(setting));
@@ -245,7 +248,7 @@ export class SchemasTopic {
       for (const each of [client, fetcher.client]) each.takeMetadata(metadata);
       fetcher.markMetadataFresh();
       const leader = client.metadata.leader(TOPIC, 0);
-      // The first fetch meets a failure again, and handles it.
+      // On failure, the first fetch reconnects and handles the error.
       if (leader !== undefined) fetcher.client.network.connect(leader).catch(() => {});
     }
     return this.#clients;
@@ -259,19 +262,21 @@ export class SchemasTopic {
     return true;
   }
 
-  /** Asks a broker again who leads the topic. */
   async refreshLeader(): Promise<void> {
     const { client } = await this.#connect();
     await client.fetchMetadata([TOPIC], client.environment.clock.nowMs() + client.config.defaultApiTimeoutMs);
   }
 
-  /** Creates the topic. The controller chooses the replicas. The rest is stated, because the controller may be Apache Kafka's. */
+  /**
+   * The controller chooses the replicas. The other settings are explicit, because the controller may be Apache Kafka's.
+   */
   async create(): Promise<void> {
     const { client } = await this.#connect();
     const configs = new Map([['cleanup.policy', 'compact']]);
     const result = (await createTopics(client, [{ name: TOPIC, numPartitions: 1, configs }])).get(TOPIC);
     if (result instanceof KafkaError && result.errorName !== 'TOPIC_ALREADY_EXISTS') throw result;
-    // A node whose broker does not know the topic says that there are no schemas. A broker that is late must not stop the write.
+    // A node without metadata for the topic reports no schemas, so wait for it. A lagging broker must not fail the
+    // write.
     await waitUntilTopicsKnown(client, [TOPIC], { timeoutMs: KNOWN_TIMEOUT_MS }).catch(() => {});
     await this.refreshLeader();
   }
@@ -300,12 +305,12 @@ export class SchemasTopic {
     }
   }
 
-  // The time is short, because a leader that does not answer will soon be replaced.
+  // The timeout is short, because an unresponsive leader will soon be replaced.
   #connectTo(brokerId: number, client: KafkaClient): Promise<Connection> {
     return client.assign(brokerId, client.environment.clock.nowMs() + CONNECT_TIMEOUT_MS, 'schema registry');
   }
 
-  /** Runs `attempt` at the leader, again while there is no leader or another one. */
+  /** Runs `attempt` against the leader, and retries while the leader is unavailable or has changed. */
   async #atLeader<T>(client: KafkaClient, attempt: (connection: Connection) => Promise<T>): Promise<T> {
     let lastError: unknown;
     const polling = client.polling(client.config.defaultApiTimeoutMs, (tries) => client.retryBackoffMs(tries));
@@ -326,7 +331,7 @@ export class SchemasTopic {
   }
 }
 
-/** A copy of the topic `_schemas` for trying changes. It reads the topic once, and keeps all writes to itself. */
+/** A `_schemas` topic for dry runs. It reads the topic once, and applies writes only in memory. */
 export class DraftTopic extends SchemasTopic {
   #firstReading: Promise<boolean> | undefined;
 

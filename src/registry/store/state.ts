@@ -34,7 +34,6 @@ class Context {
   /** `highestId` is the highest id that was ever given; `savedId` is the one in the NOOP record, which survives compaction. */
   highestId = 0;
   savedId = 0;
-  /** True while the context has a record of its own. */
   isListed = false;
 }
 
@@ -45,15 +44,15 @@ export type Conflict = Pick<StoredSchema, 'subject' | 'version' | 'id' | 'text'>
 const NO_SUBJECT = '';
 
 /**
- * Everything that the records of `_schemas` say. Only {@link SchemaState.apply} changes it. The state of a node that has
- * read the whole topic is the state of every other node.
+ * The state materialized from the records of `_schemas`. Only {@link SchemaState.apply} changes it, so all nodes that
+ * have read the whole topic have the same state.
  */
 export class SchemaState {
   readonly #subjects = new Map<string, Map<number, StoredSchema>>();
   readonly #contexts = new Map<string, Context>([[DEFAULT_CONTEXT, new Context()]]);
   readonly #configs = new Map<string, JsonObject>();
   readonly #modes = new Map<string, string>();
-  /** The versions that use a version, by `subject version`. */
+  /** The versions that reference a version, keyed by `subject version`. */
   readonly #users = new Map<string, Set<StoredSchema>>();
   /** The size of all schema texts, in characters. */
   textLength = 0;
@@ -233,7 +232,7 @@ export class SchemaState {
     return this.contexts.map((context) => qualified(context, subject));
   }
 
-  /** The versions with an id, in the context that a client means by this subject. Each context counts its own ids. */
+  /** The versions with an id, in the context that this subject resolves to. Ids are scoped to a context. */
   withIdFor(id: number, subject: string): readonly StoredSchema[] {
     const inContext = this.withId(id, contextOf(subject));
     if (this.#contexts.size === 1) return inContext;
@@ -290,7 +289,7 @@ export class SchemaState {
     return this.#configs.get(subject ?? NO_SUBJECT);
   }
 
-  /** The config that counts for a subject. Each field comes from the nearest scope that has it. */
+  /** Each field comes from the nearest scope that sets it. */
   effectiveConfig(subject?: string): JsonObject {
     const configs = scopesAround(subject).map((scope) => this.config(scope));
     return Object.assign({ compatibilityLevel: 'BACKWARD' }, ...configs.reverse());
@@ -300,7 +299,6 @@ export class SchemaState {
     return this.#modes.get(subject ?? NO_SUBJECT);
   }
 
-  /** The mode that counts for a subject. */
   effectiveMode(subject?: string): string {
     const modes = scopesAround(subject).map((scope) => this.mode(scope));
     return (

@@ -1,4 +1,4 @@
-/** Finds out whether a registry would accept a schema, without a change. */
+/** Checks whether a registry would accept a schema, without registering it. */
 import { getOrInsert } from '../../base/get-or-insert.ts';
 import type { JsonObject } from '../../base/json-object.ts';
 import { avroFormat } from '../formats/avro/index.ts';
@@ -79,7 +79,7 @@ async function askRegistry(client: SubjectsClient, subject: string, schema: Sche
   // Only some registries validate a first version. The others report that there is nothing to compare it with.
   if (latest === undefined) return (await client.problemsWithSubject(subject, schema)) ?? [];
   let configError: unknown;
-  // An alias has its own config, but that of its target counts.
+  // An alias has its own config, but that of its target applies.
   const config = await client.configOf(latest.subject).catch((error: unknown) => {
     if (!isErrorResponse(error)) throw error;
     configError = error;

@@ -23,7 +23,7 @@ const DATA_KEYWORDS = new Set(['const', 'default', 'enum', 'examples']);
 const MAP_KEYWORDS = new Set(['properties', 'patternProperties', 'definitions', '$defs', 'dependentSchemas']);
 const META_SCHEMA = /^https?:\/\/json-schema\.org\//;
 
-/** The texts of a keyword in a schema and its subschemas, without their fragments. */
+/** The URIs under a keyword in a schema and its subschemas, without fragments. */
 function addressesIn(json: Json, keyword: string): string[] {
   if (Array.isArray(json)) return json.flatMap((item) => addressesIn(item, keyword));
   if (!(json instanceof Map)) return [];

@@ -21,7 +21,7 @@ import type { SchemaReference } from '../types.ts';
 export interface SubjectVersion {
   readonly subject: string;
   readonly version: number;
-  /** The id with which records name the schema. */
+  /** The schema id that records carry. */
   readonly id: number;
   /** `AVRO`, `JSON` or `PROTOBUF`. */
   readonly type: string;
@@ -93,7 +93,7 @@ export const isErrorResponse = (error: unknown): boolean =>
 
 /** Its methods reject with RegistryError for an error response, and with SourceFailure when they get no usable response. */
 export class SubjectsClient {
-  /** The registry in words. */
+  /** The name of the registry in messages. */
   readonly place: string;
   readonly #send: (call: RegistryCall) => Promise<RegistryAnswer>;
   readonly #context: string;
@@ -149,8 +149,9 @@ export class SubjectsClient {
   }
 
   /**
-   * True when the response for a version of `subject` is about it. One with another name is about an alias's target, or comes from
-   * another context, in which the registry looks when the subject lacks the version. The list of versions follows only aliases.
+   * True when a returned version belongs to `subject`. A response with another subject is for an alias's target, or
+   * from another context that the registry fell back to. The version list tells them apart, because it follows only
+   * aliases.
    */
   async isAbout(
     subject: string,
@@ -176,7 +177,7 @@ export class SubjectsClient {
     return own?.subject === found.subject ? found : undefined;
   }
 
-  /** Not every registry tells the version. It is then looked up, and is undefined if that fails. */
+  /** Not every registry returns the version. It is then looked up, and is undefined if that fails. */
   async register(subject: string, schema: SchemaRequest): Promise<{ id: number; version: number | undefined }> {
     const body = await this.#object({ ...post(`${pathOf(subject)}/versions`, schema), isChange: true });
     const id = integerIn(body, 'id') ?? this.#fail('its response has no id');
@@ -200,7 +201,7 @@ export class SubjectsClient {
     return this.#problemsIn(await this.#json(post(path, schema)));
   }
 
-  /** The config that holds for a subject. */
+  /** The effective config of a subject. */
   async configOf(subject: string): Promise<JsonObject & { readonly compatibilityLevel: string }> {
     const path = `/config/${encodeURIComponent(subject)}?defaultToGlobal=true`;
     const own = await unlessMissing(this.#object({ method: 'GET', path }));

@@ -1,4 +1,4 @@
-/** Reads a user's file of any format for a registration. */
+/** Reads a schema file of any format, with its imports, for registration. */
 import { attempt } from '../../base/errors.ts';
 import type { Json } from '../../base/text/json-values.ts';
 import { AvroParser } from '../formats/avro/parser.ts';

@@ -9,9 +9,9 @@ import { LOCAL_HOST } from '../instances/local-broker.ts';
 import { authenticationErrorText } from './security/authentication-errors.ts';
 import { localExportLine } from './security/local-settings.ts';
 
-/** Nothing is shown about a broker that answers within this time. */
+/** No status is shown for a broker that responds within this time. */
 const QUIET_MS = 600;
-/** A line beside a pipe stays on the screen, so a broker on another machine gets more time. */
+/** When stdout is piped the message cannot be erased, so a remote broker gets more time. */
 const DISTANT_QUIET_MS = 5000;
 const UPDATE_MS = 1000;
 /** An address where nothing listens is retried for this long, because a broker may be starting there. */
@@ -24,21 +24,20 @@ interface Address extends NodeNews {
 }
 
 /**
- * Tells a person at a terminal about the state of the broker. It replaces the warnings that Kafka's clients log at every attempt.
- * Until a broker answers, one status line describes the address and is updated. The tool ends when it is clear that no broker
- * will answer. Later, one line is printed when a broker is lost and another when it is back.
+ * Reports the broker's connection state at a terminal, in place of the warnings that Kafka's clients log on every
+ * attempt. Until a broker responds, one status line is kept up to date. The tool exits once it is clear that no broker
+ * will respond. After bootstrap, one line is printed when a broker is lost and another when it is back.
  */
 export class BrokerWatch {
   readonly #io: CommandContext;
   /** The last event about each address, by `host:port`. */
   readonly #addresses = new Map<string, Address>();
   readonly #lostBrokers = new Set<string>();
-  /** The lost brokers that have been named as stopped nodes of a local cluster. */
+  /** The lost brokers already reported as stopped nodes of a local cluster. */
   readonly #namedNodes = new Set<string>();
   #sinceMs = 0;
   #timer: Timer | undefined;
   #isSettled = false;
-  /** True when the status line has been shown. */
   #isShown = false;
 
   constructor(io: CommandContext) {
@@ -65,7 +64,7 @@ export class BrokerWatch {
     }
   };
 
-  /** Ends the watch when its client closes. If no broker has answered by then, the reason stays on the screen. */
+  /** Called when the client closes. If no broker has responded by then, the reason stays on the screen. */
   readonly end = (): void => {
     this.#timer?.cancel();
     const addresses = [...this.#addresses.values()];
@@ -157,7 +156,7 @@ export class BrokerWatch {
     return texts.join(texts.some((text) => text.includes('\n')) ? '\n' : '; ');
   }
 
-  /** Stops the search for a broker and prints the reason. */
+  /** Stops waiting for a broker and prints the reason. */
   #settle(): void {
     this.#isSettled = true;
     for (const name of this.#addresses.keys()) {
@@ -170,7 +169,7 @@ export class BrokerWatch {
     if (line !== undefined) this.#printLine(`This broker runs here, and has written such a file:\n  ${line}`);
   }
 
-  // A port that accepts connections but does not answer may belong to any program, so its protocol is tested.
+  // A port that accepts connections but does not respond may belong to any process, so probe its protocol.
   async #examine(address: Address): Promise<void> {
     const { host, port, state, isTls, isBroker = false, isExamined = false, error } = address;
     if (state === 'connecting' || isTls || isBroker || isExamined || isUnreachable(error)) return;
@@ -183,8 +182,8 @@ export class BrokerWatch {
 }
 
 /**
- * True when a broker has answered the handshake and kept the next request, as it does while no controller leads. A broker that has frozen
- * since fails the next handshake.
+ * True when a broker completed the handshake but has not responded to the next request, as happens without an active
+ * controller. A broker that has frozen since then fails the next handshake.
  */
 export function keepsRequest({ isBroker, error }: NodeNews): boolean {
   return isBroker === true && error instanceof PeerError && error.kind === 'silent';
@@ -207,18 +206,18 @@ function isUnreachable(error: KafkaError | undefined): boolean {
 
 interface Finding {
   readonly text: string;
-  /** Tells whether waiting may help: 'some' = the program may become ready, 'little' = a broker may start there. */
+  /** Whether waiting may help: 'some' = the process may become ready, 'little' = a broker may start there. */
   readonly hope: 'some' | 'little' | 'none';
-  /** True when a file with the client's settings would help. */
+  /** True when a client properties file would help. */
   readonly lacksSettings?: boolean;
 }
 
-/** Returns `host:port`. Brokers announce 127.0.0.1 where people type localhost, so both get the same name. */
+/** Returns `host:port`. Brokers advertise 127.0.0.1 where users type localhost, so both get the same name. */
 function nameOf({ host, port }: NodeNews): string {
   return `${LOCAL_HOST.test(host) ? 'localhost' : host}:${port}`;
 }
 
-/** The other protocol that the client recognised in the answer of a port; it does not try that port again. */
+/** The non-Kafka protocol that the client detected in a response. The client does not retry such a port. */
 function protocolFrom(error: KafkaError | undefined): Address['protocol'] {
   if (hasReason(error, 'speaks-http')) return 'HTTP';
   return hasReason(error, 'speaks-tls') ? 'TLS' : undefined;

@@ -14,7 +14,9 @@ const LOGGERS: Partial<Record<LogEvent, string>> = {
   'topics-denied': 'Metadata',
   'partition-denied': 'consumer.internals.FetchCollector',
 };
-/** Warnings that come at every attempt. People get {@link BrokerWatch} and the tools' own messages instead. */
+/**
+ * Warnings logged on every retry. At a terminal, {@link BrokerStatusReporter} and the tools' own messages replace them.
+ */
 const REPEATED = new Set<LogEvent | undefined>([
   'connection-failed',
   'topic-errors',
@@ -64,7 +66,7 @@ export function clientEnvironment(io: CommandContext): ClientEnvironment {
   };
 }
 
-/** Requests that tools send on their own. They do without the answer, so a denial needs no advice. */
+/** Requests that tools send implicitly and can do without, so an authorization failure needs no hint. */
 const OPTIONAL_REQUESTS: ReadonlySet<string> = new Set(['ListPartitionReassignments', 'ListConfigResources']);
 
 function adviser(io: CommandContext): (exchange: Exchange) => void {

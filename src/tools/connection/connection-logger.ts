@@ -5,12 +5,12 @@ import type { CommandContext } from '../framework/context.ts';
 import { keepsRequest } from './broker-watch.ts';
 import { clientLogger } from './client-logger.ts';
 
-/** While a broker is away there is a warning every second. After a longer pause the broker was back in between. */
+/** During an outage there is a failure every second. A longer gap means that the broker was back in between. */
 const OUTAGE_GAP_MS = 5000;
 
 /**
- * The logger of ottla's own commands. It reports a lost broker once, while Kafka's clients log two warnings a second. At a
- * terminal it tells more.
+ * The logger of ottla's own commands. It reports a lost broker once, where Kafka's clients log two warnings a second.
+ * At a terminal it gives more detail.
  */
 export function connectionLogger(io: CommandContext): ClientLogger {
   if (io.terminal.stderr) return clientLogger(io);

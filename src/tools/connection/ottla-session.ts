@@ -1,3 +1,4 @@
+/** Resolves the target cluster of ottla's own commands, checks that it is reachable, and creates the admin client. */
 import { attempt } from '../../base/errors.ts';
 import { silentLogger } from '../../base/logger.ts';
 import { quotedAddress } from '../../base/text/secret-names.ts';
@@ -17,7 +18,9 @@ import { clientLogger } from './client-logger.ts';
 import { localExportLine } from './security/local-settings.ts';
 import { WaitReporter } from './wait-reporter.ts';
 
-/** A running broker answers within milliseconds, so a minute would be too long to wait for a missing one. */
+/**
+ * A running broker responds within milliseconds, so Kafka's default of a minute is too long to wait for a missing one.
+ */
 const TIMEOUT_MS = 10_000;
 
 /** The addresses of a list, or the local ends of their tunnels. */
@@ -35,9 +38,9 @@ async function hasKnownHost(endpoints: readonly { host: string }[], io: CommandC
 }
 
 /**
- * False when no broker can be at these addresses. Only ports of this machine are tried, which takes no time. For others that would cost
- * a round trip, so the command's clients end at their own refused connection instead.
- * @param hasClient false when the command does not begin with a call of a Kafka client
+ * False when no broker can be at these addresses. Only local ports are probed, which is instant. Probing remote ones
+ * would cost a round trip, so the command's clients fail fast on a refused connection instead.
+ * @param hasClient false when the command does not start with a Kafka client call
  */
 export async function mayBeListening(addresses: string, io: CommandContext, hasClient = true): Promise<boolean> {
   const endpoints = endpointsOf(addresses, io);
@@ -84,13 +87,13 @@ async function noBrokerError(addresses: string, io: CommandContext): Promise<Err
 /** A target with the settings of its clients. */
 export interface OpenTarget {
   readonly target: Target;
-  /** The settings by Kafka's names, with the address. */
+  /** Kafka client properties, including `bootstrap.servers`. */
   readonly settings: Properties;
 }
 
 /**
- * Finds the target of one of ottla's own commands, and tells the user about it.
- * @param purpose with `takesUrl`, OTTLA_URL may name the target
+ * Resolves the target cluster of one of ottla's own commands, and reports it to the user.
+ * @param purpose with `takesUrl`, OTTLA_URL may specify the target
  */
 export async function openTarget(
   io: CommandContext,
@@ -105,7 +108,7 @@ async function openNamedTarget(io: CommandContext, purpose?: Purpose): Promise<O
   return { target, settings: new Map([['client.id', io.name.replace(' ', '-')], ...settings]) };
 }
 
-/** Does the same as {@link openTarget}, and rejects a target where nothing listens. The clients get the command's name. */
+/** Like {@link openTarget}, but rejects a target where nothing listens. `client.id` defaults to the command's name. */
 export async function reachTarget(io: CommandContext, purpose?: Purpose): Promise<OpenTarget> {
   const open = await openNamedTarget(io, purpose);
   await checkReachable(open.target.bootstrapServers, io, true);
@@ -129,7 +132,8 @@ export async function withTargetAdmin<T>(
 }
 
 /**
- * Runs `use` with an admin client for one of ottla's own commands. A call that waits says why. A timeout gets its cause.
+ * Runs `use` with an admin client for one of ottla's own commands. Slow calls print why they wait, and timeouts include
+ * their cause.
  */
 export async function withOttlaAdmin<T>(
   { settings }: OpenTarget,
@@ -145,7 +149,7 @@ export async function withOttlaAdmin<T>(
     return await use(admin);
   } catch (error) {
     const classified = await (await import('../framework/classify-error.ts')).classifyError(error);
-    // At a terminal, BrokerWatch gives this advice.
+    // At a terminal, BrokerStatusReporter prints this hint.
     const lacksCredentials = !io.terminal.stderr && hasReason(error, 'needs-login');
     const line = lacksCredentials ? localExportLine(admin?.config.bootstrapServers ?? [], io) : undefined;
     throw line === undefined
@@ -156,7 +160,6 @@ export async function withOttlaAdmin<T>(
   }
 }
 
-/** The settings that end the calls of an admin client after a time. */
 export function timeoutsOf(timeoutMs: number): Properties {
   return new Map(['default.api.timeout.ms', 'request.timeout.ms'].map((name) => [name, String(timeoutMs)]));
 }

@@ -11,7 +11,7 @@ import { LOCAL_HOST } from '../instances/local-broker.ts';
 const LOCAL_PATIENCE_MS = 1000;
 const DISTANT_PATIENCE_MS = 5000;
 
-/** Finds out the protocol of a port that does not answer like a broker; undefined when it cannot be recognised. */
+/** Detects the protocol of a port that does not respond like a broker; undefined when it is not recognised. */
 export async function protocolAt(
   name: string,
   namedPort: number,
@@ -25,7 +25,7 @@ export async function protocolAt(
     answersHttp(host, port, clock, patienceMs),
   ]);
   if (isTls) return 'TLS';
-  // A node serves HTTP too, and at the end of its start that answer can be the first.
+  // An ottla node serves HTTP too, and at the end of its startup the HTTP response can arrive first.
   const isNode = isHttp && LOCAL_HOST.test(host) && nodeOnPort(port, env) !== undefined;
   return isHttp && !isNode ? 'HTTP' : undefined;
 }

@@ -5,27 +5,27 @@ import type { Wait } from '../../client/waits.ts';
 import type { Reason } from '../../inspect/problems/reasons.ts';
 import type { CommandContext } from '../framework/context.ts';
 
-/** An election, or the move of a leader, takes less time. */
+/** Longer than a normal election or leader change. */
 const QUIET_MS = 2500;
 const CHECK_MS = 500;
-/** The pause between two looks at the cluster doubles up to this. */
+/** The interval between two diagnoses of the cluster doubles up to this. */
 const LONGEST_PAUSE_MS = 8000;
-/** A reason that has not held for this long is reported again. */
+/** A reason that has not been observed for this long is reported again. */
 const FORGET_MS = 30_000;
 
-/** Watches the waits of a command's clients, and says each new reason once. */
+/** Monitors the pending calls of a command's clients, and prints each new reason for a delay once. */
 export class WaitReporter {
   /** Prints a line. A command with a prompt replaces it. */
   print: (text: string) => void;
   /** The reason that was found last; undefined when no wait was long. */
   lastReason: string | undefined;
   readonly #io: CommandContext;
-  /** The monotonic time at which each reason held last. */
+  /** The monotonic time at which each reason was last observed. */
   readonly #seenMs = new Map<string, number>();
 
   readonly #reportedElsewhere: Reason['kind'];
 
-  /** @param reportedElsewhere a kind of reason that the command tells itself */
+  /** @param reportedElsewhere a kind of reason that the command reports itself */
   constructor(io: CommandContext, reportedElsewhere?: Reason['kind']) {
     this.#reportedElsewhere = reportedElsewhere;
     this.#io = io;

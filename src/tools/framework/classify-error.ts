@@ -1,4 +1,4 @@
-/** Gives the errors of lower layers their codes. Only a command that has failed loads this file. */
+/** Maps errors from lower layers to CLI error codes. Loaded only after a command has failed. */
 import { InvalidArgumentError } from 'commander';
 import { causesOf, messageOf } from '../../base/errors.ts';
 import { KafkaError } from '../../base/kafka-error.ts';
@@ -41,7 +41,7 @@ function explainedError(error: unknown): CommandError | undefined {
   return error instanceof TlsError ? new CommandError(code, `${message}: ${messageOf(error.cause)}`) : undefined;
 }
 
-/** Converts any thrown value. A client's timeout gets its cause, so call this before the client is closed. */
+/** Converts any thrown value. Diagnosing the cause of a timeout uses the client, so call this before it is closed. */
 export async function classifyError(error: unknown): Promise<CommandError> {
   if (error instanceof CommandError) return error;
   if (error instanceof InstanceError) return new CommandError(error.code as ErrorCode, error.message, error.details);

@@ -7,7 +7,7 @@ import type { TargetState } from '../targeting/target.ts';
 import type { Progress } from '../terminal/progress.ts';
 import type { Warnings } from './warnings.ts';
 
-/** An output stream of a tool. Small writes are collected. When the reader is gone, all further output is dropped. */
+/** A buffered output stream of a tool. Once the reader has closed the pipe, further output is dropped. */
 export interface ToolOutput {
   /**
    * Queues text (UTF-8) or bytes. Never throws. A terminal gets the control characters of a text escaped, and bytes as they are;
@@ -25,7 +25,7 @@ export interface ToolOutput {
   readonly failure?: Error | undefined;
 }
 
-/** Tells for each standard stream if it is a terminal. */
+/** Whether each standard stream is a terminal. */
 export interface TerminalFlags {
   readonly stdin: boolean;
   readonly stdout: boolean;
@@ -45,7 +45,7 @@ export interface ProcessIo {
   /** The directory for relative file names. */
   readonly cwd: string;
   readonly terminal: TerminalFlags;
-  /** The command as it was typed, for advice that can be pasted: `kafka-topics`, `kafka-topics.sh` or `ottla topics`. */
+  /** The command as it was typed, for hints that can be pasted: `kafka-topics`, `kafka-topics.sh` or `ottla topics`. */
   readonly calledAs: string;
   /** The current width of the terminal in characters; 80 when there is no terminal. */
   readonly columns: number;
@@ -59,20 +59,19 @@ export interface ProcessIo {
   readonly showStatus?: (line: string) => void;
   /** The progress bar on stderr. Other output must clear its line first. */
   readonly progress: { shown?: Progress };
-  /** Ends the process at once, after printing all output; for a tool that waits for something that will never happen. */
+  /** Flushes all output and exits at once; for a tool that waits for something that will never happen. */
   readonly end?: (exitCode: number) => void;
-  /** Stores the compiled code for the next start now; for a tool that expects to be killed. */
+  /** Flushes the V8 compile cache now; for a tool that expects to be killed. */
   readonly keepCompiledCode?: () => void;
   /**
-   * Calls `run` on Ctrl-C (SIGINT), SIGTERM or the end of the terminal (SIGHUP); returns a function that removes the hook.
-   * Without a hook the signal ends the process with {@link EXIT_CODE_OF}.
-   * The tool then has two seconds to end, and a second signal ends it at once. A tool that may need longer for a clean stop names
-   * what it waits for, such as `the broker to stop`. It then gets the time, and the user is told.
+   * Calls `run` on SIGINT, SIGTERM or SIGHUP; returns a function that removes the hook. Without a hook, the process
+   * exits with {@link SIGNAL_EXIT_CODES}. With one, the tool has two seconds to exit, and a second signal ends it at
+   * once. A tool that may need longer for a clean shutdown passes `waitsFor`, such as `the broker to stop`, which lifts
+   * the timeout and is shown to the user.
    */
   onInterrupt(run: (signal: Interrupt) => void, waitsFor?: string): () => void;
 }
 
-/** A signal that asks a tool to end. */
 export type Interrupt = 'SIGHUP' | 'SIGINT' | 'SIGTERM';
 
 /** The exit code that a shell reports for a process that the signal ended. */

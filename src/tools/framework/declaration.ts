@@ -18,9 +18,14 @@ export interface CommandDeclaration<Options = never, Json = unknown> {
   readonly examples: Examples;
   /** Adds the options that choose a cluster, also to the subcommands. They arrive in `io.target`. */
   readonly connects?: true;
-  /** The command changes data: it names a target that a script cannot see, and its JSON errors have an outcome. */
+  /**
+   * The command modifies data: it prints its target cluster if that is implicit, and its JSON errors have an `outcome`.
+   */
   readonly writes?: true;
-  /** The command deletes data. Where ottla chooses the cluster, a terminal is asked and a script is told. It also needs `writes`. */
+  /**
+   * The command deletes data. If ottla picked the cluster, it prompts at a terminal and prints a notice otherwise.
+   * Requires `writes`.
+   */
   readonly destroys?: true;
   /** Adds `--watch`, which repeats the action every second. */
   readonly watch?: true | 'hidden';
@@ -31,13 +36,15 @@ export interface CommandDeclaration<Options = never, Json = unknown> {
   /** The hints for options and subcommands that only other tools have. A key may have several words. */
   readonly hints?: Readonly<Record<string, string>>;
   readonly hidden?: true;
-  /** The arguments are any text, so none of them is checked as a stray word. */
+  /** The arguments are free-form, so they are not checked for stray arguments. */
   readonly takesCommandLine?: true;
   /** Each export of these modules is a subcommand. */
   readonly subcommands?: readonly (() => Promise<Readonly<Record<string, CommandDeclaration>>>)[];
   /** The Kafka tools that take over a command line with one of these options. */
   readonly kafkaTools?: Readonly<Record<string, readonly string[]>>;
-  /** Returns the command's own form of a line with such an option; undefined leaves the line to Kafka's tool. */
+  /**
+   * Translates a command line with such an option to this command's syntax; undefined delegates it to the Kafka tool.
+   */
   readonly ownForm?: (argv: readonly string[]) => readonly string[] | undefined;
   /** Sets other features of commander, such as `passThroughOptions`. */
   readonly configure?: (command: Command) => unknown;

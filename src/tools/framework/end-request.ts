@@ -1,6 +1,6 @@
 import { type CommandContext, EXIT_CODE_OF } from './context.ts';
 
-/** The time that clients have to finish their work after a signal, or after a time limit that the user has set. */
+/** The time that clients get to close after a signal or a user-specified timeout. */
 export const CLOSE_MS = 1500;
 
 /** Stops a tool when a signal arrives, and limits the time that its clients may still take. */
@@ -12,7 +12,7 @@ export class EndRequest {
 
   /**
    * @param stop called on the signal; the tool must not start new work after it
-   * @param abandon called when the tool has not ended after {@link CLOSE_MS}; closes its clients at once
+   * @param forceClose called when the tool has not ended after {@link CLOSE_TIMEOUT_MS}; closes its clients at once
    */
   constructor(io: CommandContext, stop: () => void, abandon: () => void) {
     this.release = io.onInterrupt((signal) => {

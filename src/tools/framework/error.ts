@@ -1,7 +1,7 @@
 /** The one error type of the commands. */
 import type { ErrorName } from '../../network/errors.ts';
 
-/** The codes beside the error names of Kafka's protocol. They are stable, and the reference lists them. */
+/** Error codes in addition to Kafka's protocol error names. They are stable and documented. */
 export const ERROR_CODES = {
   USAGE_ERROR: 'The command line is invalid or incomplete.',
   INVALID_TARGET: 'The options, variables or profile do not name a usable cluster.',
@@ -35,7 +35,7 @@ export interface ErrorDetails {
   readonly kafka?: KafkaText | undefined;
   /** The next step, in complete sentences. One that ends with a command has no full stop. */
   readonly hint?: string | undefined;
-  /** For a change: `refused` when nothing has changed. */
+  /** For a write: `refused` when it was definitely not applied, `unknown` when it may have been. */
   readonly outcome?: 'refused' | 'unknown' | undefined;
   /** 1 by default. */
   readonly exitCode?: number | undefined;

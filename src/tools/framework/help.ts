@@ -2,7 +2,7 @@
 import { Help, type HelpConfiguration } from 'commander';
 import { wrapped } from '../terminal/table-width.ts';
 
-/** The part of the window's width for the option names. A longer option has its description on the next line. */
+/** The fraction of the terminal width for option names. A longer option has its description on the next line. */
 const TERM_PART = 0.35;
 
 /** Formats one option and its description. */

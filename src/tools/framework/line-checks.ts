@@ -14,7 +14,10 @@ import type { CommandParser } from './parser.ts';
 import { printLine } from './render.ts';
 import { warn } from './warnings.ts';
 
-/** Commander takes the last of two addresses or files. Lines of earlier releases may rely on that, so they get only a warning. */
+/**
+ * Commander uses the last of two addresses or files. Scripts written for earlier releases may rely on that, so they get
+ * only a warning.
+ */
 function checkTargetOptions(command: CommandParser, hasLeadingOptions: boolean, io: CommandContext): void {
   if (hasLeadingOptions && !command.connects) throw usageError(NEEDS_NO_TARGET);
   const { repeatedOption, options } = io.target;
@@ -24,7 +27,10 @@ function checkTargetOptions(command: CommandParser, hasLeadingOptions: boolean, 
   warn(io, `${message}; only the last one counts`);
 }
 
-/** Rejects a stray word before a command acts on a default broker or directory. With a named one, a terminal gets a warning. */
+/**
+ * Rejects a stray argument before a command acts on a default broker or directory. With an explicit one, it only warns
+ * at a terminal.
+ */
 function checkWords(command: CommandParser, argv: readonly string[], io: CommandContext): void {
   const { registeredArguments: declared, args } = command;
   const options = command.chain.slice(1).flatMap((owner) =>
@@ -39,7 +45,7 @@ function checkWords(command: CommandParser, argv: readonly string[], io: Command
     ({ option }) => option.required && before !== undefined && [option.long, option.short].includes(before),
   );
   if (starved !== undefined) throw usageError(`option '${starved.option.flags}' argument missing`);
-  // A required argument is not left over, whatever it looks like. A group id may have a colon.
+  // A required argument is never stray, whatever it looks like. A group id may have a colon.
   const firstSpare = declared.findIndex(({ required, variadic }) => variadic || !required);
   const spare = firstSpare < 0 ? [] : args.slice(firstSpare);
   const runsProgram = declared.at(-1)?.name() === 'command';
@@ -73,7 +79,7 @@ export function checkLeadingOptions(root: CommandParser, words: readonly string[
     throw usageError(`${io.target.repeatedOption} is given twice, with different values`);
 }
 
-/** @param argv the words after the name of the top-level command */
+/** @param argv the arguments after the name of the top-level command */
 export function checkLine(command: CommandParser, argv: readonly string[], io: CommandContext): void {
   const invalid = command.chain.find(({ invalidValue }) => invalidValue !== undefined)?.invalidValue;
   if (invalid !== undefined) throw invalid;

@@ -32,8 +32,8 @@ const READER_IS_GONE: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Collects small writes and sends them to a stream on the next turn of the event loop. All text for a terminal passes here and
- * has its control characters escaped, so no tool can forget that.
+ * Buffers small writes and flushes them in the next event loop iteration. All text for a terminal passes through here
+ * and has its control characters escaped, so no tool has to do that.
  */
 export class BufferedOutput implements ToolOutput {
   /** Called before data is sent to the stream. */
@@ -158,8 +158,8 @@ export interface GuardedProcess {
 }
 
 /**
- * Passes signals to the tool and makes sure that the process ends: two seconds after the first signal, and at once on the second.
- * A tool that names what it waits for has more time after the first signal.
+ * Passes signals to the tool and makes sure that the process exits: two seconds after the first signal, and at once on
+ * the second. A hook with `waitsFor` disables the two-second timeout.
  */
 export class InterruptGuard {
   readonly #process: GuardedProcess;
@@ -222,7 +222,7 @@ export class InterruptGuard {
   }
 }
 
-/** Node's own stream for a file does not notice a short write, with which a full disk begins. */
+/** Node's stdout stream for a file ignores short writes, the first symptom of a full disk. */
 function fileStream(descriptor: number): Writable {
   return new Writable({
     write(chunk: Buffer, _encoding, done) {
@@ -241,7 +241,6 @@ function statsOf(descriptor: number): Stats | undefined {
   return attempt(() => fstatSync(descriptor));
 }
 
-/** Ends this process at once. Everything that was printed so far still goes out. */
 function endProcess(exitCode: number, outputs: readonly ToolOutput[]): void {
   // This passes all output to the operating system. It does not wait for a reader that has stopped reading.
   for (const output of outputs) void output.drained();

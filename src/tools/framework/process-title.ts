@@ -1,6 +1,6 @@
 import { maskSecrets } from '../../base/text/secret-names.ts';
 
-/** Kafka's parser accepts the beginning of an option. */
+/** Kafka's parser accepts abbreviated options. */
 const HMAC_OPTION = /^--?hm(?:ac?)?$/;
 
 /** Replaces the secrets in a command line by stars. */

@@ -4,16 +4,16 @@ import type { CommandContext } from './context.ts';
 import type { CommandError } from './error.ts';
 import { printAdvice } from './warnings.ts';
 
-/** The result of an action. The reference takes the JSON fields, with their comments, from the type `Json`. */
+/** The result of an action. The command reference documents the JSON fields from the type `Json` and its comments. */
 export interface Result<Json = unknown> {
   readonly json?: Json;
-  /** The JSON text in pieces, for a document that is too large to hold. */
+  /** The JSON text in chunks, for a document that is too large for memory. */
   readonly jsonPieces?: AsyncIterable<string>;
   /** The lines for stdout without `--output json`. */
   readonly text?: string | readonly string[] | undefined;
   /** Formats a table, or other text with colours and line ends. It follows `text`. */
   readonly view?: () => string | Promise<string>;
-  /** Formats notes on the text, with line ends. They follow it on a terminal, and go to stderr beside a pipe. */
+  /** Formats notes, with line ends. They follow the text on a terminal, and go to stderr when stdout is piped. */
   readonly notes?: () => string | Promise<string>;
   /** The items that have failed. They go to stderr, because `json` has them too. */
   readonly errors?: readonly CommandError[];
@@ -21,12 +21,15 @@ export interface Result<Json = unknown> {
   readonly exitCode?: number;
 }
 
-/** Prints a line that may hold a foreign name. At a terminal it stays one line; a pipe gets it as it is, like from Kafka's tool. */
+/**
+ * Prints a line that may contain untrusted text. Control characters are escaped at a terminal; a pipe gets it verbatim,
+ * as from Kafka's tool.
+ */
 export function printLine(io: CommandContext, line: string, stream: 'stdout' | 'stderr' = 'stdout'): void {
   io[stream].write(`${io.terminal[stream] ? safeLine(line) : line}\n`);
 }
 
-/** Does the same after an empty line. */
+/** Like {@link printLine}, after an empty line. */
 export function printParagraph(io: CommandContext, line: string, stream: 'stdout' | 'stderr' = 'stdout'): void {
   io[stream].write('\n');
   printLine(io, line, stream);
@@ -48,7 +51,7 @@ async function printPieces({ stdout }: CommandContext, pieces: AsyncIterable<str
   }
 }
 
-/** Prints a result, or an event of a command that goes on. Returns the exit code. */
+/** Prints a result, or one event of a long-running command. Returns the exit code. */
 export async function printResult(io: CommandContext, result: Result): Promise<number> {
   const { json, jsonPieces, text = [], view, notes, errors = [], exitCode = Math.min(errors.length, 1) } = result;
   if (io.output === 'text') {
@@ -61,7 +64,6 @@ export async function printResult(io: CommandContext, result: Result): Promise<n
   return exitCode;
 }
 
-/** The message with its hint. */
 export function errorSentences({ message, details: { hint } }: CommandError, separator = ' '): string {
   return safeText(
     hint === undefined ? message : `${message}${'.?'.includes(message.at(-1) ?? '') ? '' : '.'}${separator}${hint}`,
@@ -80,7 +82,7 @@ export function errorJson(io: CommandContext, error: CommandError) {
   return { error: text, code, message, hint: details.hint, outcome: io.writes ? details.outcome : undefined };
 }
 
-/** Adds the reason why the target has rejected a change or an address. A timeout does not tell that by itself. */
+/** Adds the reason why the target's guard blocked a write or an address, which a timeout alone does not show. */
 function withTargetHint({ target }: CommandContext, error: CommandError): CommandError {
   const { code, details } = error;
   const rejection = target.resolved?.guard.lastRejection?.message;

@@ -39,7 +39,10 @@ export async function reportError(io: CommandContext, error: unknown): Promise<n
   return printError(io, await (await import('./classify-error.ts')).classifyError(error));
 }
 
-/** Runs `work`, and then prints its advice, the origins of wrong settings, and a warning about unreachable advertised addresses. */
+/**
+ * Runs `action`, then prints its deferred hints, the origins of invalid settings, and a warning about unreachable
+ * advertised addresses.
+ */
 export async function withDiagnostics(io: CommandContext, work: () => Promise<number>): Promise<number> {
   const wrong = new Set<string>();
   const stopListening = onWrongSettings((names) => {

@@ -1,10 +1,10 @@
-/** The errors for unknown commands and options. A suggestion is relevant or absent. */
+/** Errors for unknown commands and options, with a "did you mean" suggestion only when there is a close match. */
 import { similarName } from '../../base/text/closest.ts';
 import { pastedCharacterIn } from '../../base/text/pasted.ts';
 import type { CommandDeclaration } from './declaration.ts';
 import { type CommandError, usageError } from './error.ts';
 
-/** The name that a word begins, or differs from by a typing mistake. */
+/** Finds the name of which `word` is a prefix or a likely typo. */
 export function similarWord(word: string, names: readonly string[]): string | undefined {
   const letters = (text: string): string => [...text].sort().join('');
   const isClose = (name: string): boolean =>

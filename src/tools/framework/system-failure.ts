@@ -11,13 +11,13 @@ const SYSTEM_FAILURES: Readonly<Record<string, string>> = {
   ENOSPC: 'is on a disk that is full',
 };
 
-/** Describes an error of the operating system for people: the file and the problem with it. */
+/** Formats a file system error as the path and its problem. */
 export function systemFailure({ code = '', path, message }: NodeJS.ErrnoException): string {
   const what = SYSTEM_FAILURES[code];
   return what === undefined || path === undefined ? message : `${path} ${what}`;
 }
 
-/** Does the same for any thrown value; undefined when it is not about a file. */
+/** Like {@link formatErrnoError} for any thrown value; undefined when it is not a file error. */
 export function systemFailureOf(error: unknown): string | undefined {
   if (error instanceof TextError) {
     const code = (error.cause as NodeJS.ErrnoException | undefined)?.code ?? '';

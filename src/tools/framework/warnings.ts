@@ -1,9 +1,9 @@
-/** Warnings and advice on stderr. Each text is printed once per run. */
+/** Warnings and hints on stderr. Each text is printed once per run. */
 import type { CommandContext } from './context.ts';
 
 export interface Warnings {
   readonly printed: Set<string>;
-  /** Advice for a terminal that a client finds while the command works; true when it has been printed. */
+  /** Hints for a terminal, collected while the command runs. The value is true once printed. */
   readonly advice: Map<string, boolean>;
 }
 
@@ -21,7 +21,7 @@ export function warn(io: Io, message: string): void {
   printOnce(io, `WARNING: ${message}`);
 }
 
-/** Keeps a text to print after the command's own message. */
+/** Queues a hint to print after the command's own message. */
 export function addAdvice({ warnings: { advice } }: Io, text: string): void {
   if (!advice.has(text) && advice.size < MAX_ADVICE) advice.set(text, false);
 }

@@ -8,10 +8,10 @@ import { createContext } from './context.ts';
 import { usageError } from './error.ts';
 
 const PAUSE_MS = 1000;
-/** The output is marked as old when the command has run for this long. */
+/** The output is marked as stale when a refresh has taken this long. */
 const PATIENCE_MS = 2000;
 const ESCAPE = '\u001b[';
-/** Switches to the terminal's second screen, hides the cursor and cuts long lines at the edge. */
+/** Switches to the alternate screen, hides the cursor and disables line wrapping. */
 const OTHER_SCREEN = `${ESCAPE}?1049h${ESCAPE}?25l${ESCAPE}?7l`;
 const NORMAL_SCREEN = `${ESCAPE}?7h${ESCAPE}?25h${ESCAPE}?1049l`;
 
@@ -51,7 +51,7 @@ export async function watch(io: CommandContext, run: (io: CommandContext) => Pro
   const refresh = async (): Promise<void> => {
     const texts: string[] = [];
     const output = recordingOutput(texts);
-    // The command must not ask questions, because the next drawing would cover them.
+    // The command must not prompt, because the next redraw would overwrite the prompt.
     const terminal = { stdin: false, stdout: true, stderr: false };
     const onInterrupt: CommandContext['onInterrupt'] = (...hook) => io.onInterrupt(...hook);
     const { name, target } = io;

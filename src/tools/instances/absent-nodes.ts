@@ -1,4 +1,4 @@
-/** Finds the node of a local cluster to which an unanswered address belongs. */
+/** Maps an unreachable address to the stopped or starting node of a local cluster, for error messages. */
 import type { ControllerCount } from '../../client/environment.ts';
 import { countControllers } from '../../cluster/faults/unavailable-nodes.ts';
 import { clusterCommand } from '../../instances/cluster-command.ts';
@@ -10,13 +10,13 @@ import { EXEC_DIRECTORY_VARIABLE } from '../../instances/running-nodes.ts';
 import { LOCAL_HOST, protectionReminder, serveCommand } from './local-broker.ts';
 
 export interface AbsentNode {
-  /** `stopped` is a stopped node beside running ones. */
+  /** `stopped`: this node is stopped while others run. */
   readonly state: 'stopped' | 'starting' | 'cluster stopped';
   /** Such as `node 1 of your cluster is stopped`. */
   readonly text: string;
   /** The addresses of the other nodes that can be used instead; empty when there are none. */
   readonly addresses: string;
-  /** The command that brings the node back, or that shows how far it is. */
+  /** The command that restarts the node, or shows its startup progress. */
   readonly command: string;
 }
 
@@ -83,7 +83,9 @@ export function localControllers(clusterId: string | null, env: NodeJS.ProcessEn
   return instance && countControllers(instance.nodes);
 }
 
-/** Says that nothing listens at an address, and what to do. `node` is set when the address is that of a local cluster. */
+/**
+ * The message and hint for an address where nothing listens. `node` is set when the address belongs to a local cluster.
+ */
 export function noBrokerAt(name: string, endpoint: Endpoint, env: NodeJS.ProcessEnv) {
   const node = absentNodeAt(endpoint, env);
   const described = (message: string, hint?: string) => ({
@@ -101,7 +103,7 @@ export function noBrokerAt(name: string, endpoint: Endpoint, env: NodeJS.Process
   const broker = localInstances(env).find(hadPort);
   const again = broker && `start your stopped broker with: ${broker.startCommand}`;
   if (node === undefined) return described(missing, again === undefined ? serve : `${serve}, or ${again}`);
-  // A single broker and a cluster both have the usual port, so a person who has used both may mean either.
+  // A single broker and a cluster both use the default port, so a user who has both may mean either.
   if (node.state === 'cluster stopped' && again !== undefined)
     return described(missing, `Start your stopped cluster with: ${node.command}, or ${again}`);
   const purpose = node.state === 'starting' ? 'To see its state,' : 'To start it,';

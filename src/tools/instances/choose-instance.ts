@@ -1,4 +1,4 @@
-/** The one place that decides which local instance a lifecycle command acts on. No command guesses in silence. */
+/** Decides which local instance a lifecycle command acts on. An implicit choice among several is always announced. */
 import { closestName } from '../../base/text/closest.ts';
 import { safeLine } from '../../base/text/escape.ts';
 import type { LocalInstance } from '../../instances/instance.ts';
@@ -20,7 +20,7 @@ export function noInstanceError(): CommandError {
 
 /**
  * Finds an instance, or a member of one. Throws CommandError for an unknown name.
- * @param advice replaces the list of all instances in that error
+ * @param customHint replaces the list of all instances in that error
  */
 export function instanceNamed(name: string, all: readonly LocalInstance[], advice?: string): LocalInstance {
   const known = withMembers(all);
@@ -53,7 +53,7 @@ export function otherSelected(
   return withMembers(target ? [target] : []).some(({ name }) => name === selected?.name) ? undefined : selected;
 }
 
-/** Names the instance that ottla has chosen by itself, unless there is no other one. */
+/** Prints which instance was chosen implicitly, unless it is the only one. */
 export async function announceInstance(
   { name, kind, directory }: LocalInstance,
   all: readonly LocalInstance[],
@@ -71,9 +71,9 @@ interface Choice {
   /** The instances that a command line without a name may mean. */
   readonly candidates: readonly LocalInstance[];
   readonly question: string;
-  /** The candidate that a script gets among several. By default it must name one. */
+  /** The default among several candidates in non-interactive use. Without it, a name is required. */
   readonly preferred?: LocalInstance | undefined;
-  /** True for a command that changes nothing. It takes the selected instance if `accepts` allows that, and else a default. */
+  /** A read-only command uses the selected instance if `accepts` allows it, and otherwise a default. */
   readonly isReading?: boolean;
   /** True for a command that deletes data. It needs a name while another instance is selected. */
   readonly isDestructive?: boolean;
@@ -83,7 +83,7 @@ interface Choice {
   readonly lineFor?: (name: string) => string;
 }
 
-/** The selected instance comes first, so that Enter never chooses another one beside it. */
+/** The selected instance comes first, so that it is the prompt's default. */
 async function askForInstance(choice: Choice, env: NodeJS.ProcessEnv): Promise<LocalInstance[]> {
   const isSelected = ({ name }: LocalInstance): boolean => name === selectedInstance(choice.all, env)?.name;
   const candidates = choice.candidates.toSorted((a, b) => Number(isSelected(b)) - Number(isSelected(a)));
@@ -124,7 +124,7 @@ export async function chooseInstances(choice: Choice, io: CommandContext): Promi
   return [target];
 }
 
-/** A command without a name means a missing instance only when there is no other. */
+/** Excludes instances whose data is gone, unless there are no others. */
 export function existingOrAll(all: readonly LocalInstance[]): readonly LocalInstance[] {
   return all.every(isGone) ? all : all.filter((instance) => !isGone(instance));
 }

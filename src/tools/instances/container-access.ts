@@ -2,18 +2,19 @@
 import { MAY_HAVE_BRIDGES } from '../../base/system/container-bridges.ts';
 import { type ContainerAddresses, HOST_ENTRY } from '../../cluster/container-addresses.ts';
 
-/** A warning for a Linux machine without a bridge; undefined elsewhere. */
+/** A warning for a Linux host without a container bridge network; undefined elsewhere. */
 export function missingBridgeText({ bridges }: ContainerAddresses): string | undefined {
   return MAY_HAVE_BRIDGES && bridges.length === 0
     ? 'there is no bridge of Docker or Podman; ottla listens on one as soon as it appears. Docker Desktop needs none'
     : undefined;
 }
 
-/** The lines to paste into a service of a compose file. Each sentence begins with `prefix`. */
+/** The lines to paste into a service of a compose file. The explanatory lines start with `prefix`. */
 export function containersText(addresses: ContainerAddresses | undefined, prefix = ''): string {
   if (addresses === undefined) return '';
   const { bootstrapServers, registryUrl } = addresses;
-  // An engine in a virtual machine knows the name. With the entry, some lead it to that machine instead, or refuse to start.
+  // A container engine in a VM resolves the name itself. With the entry, some resolve it to the VM instead, or fail to
+  // start.
   const extraHosts = addresses.extraHosts.filter((entry) => MAY_HAVE_BRIDGES || entry !== HOST_ENTRY);
   const missingBridge = missingBridgeText(addresses);
   return [

@@ -6,7 +6,7 @@ import type { CommandContext } from '../framework/context.ts';
 
 const POLL_MS = 100;
 
-/** The log of one node, and the way to print its lines. */
+/** Tails the log file of one node and formats its lines. */
 export class ShownLog {
   readonly #reader: LogReader;
   readonly #format: (line: string) => string;

@@ -2,12 +2,12 @@ import { safeText } from '../../base/text/escape.ts';
 import type { LifecycleContext } from '../../instances/context.ts';
 import type { CommandContext } from '../framework/context.ts';
 import { addAdvice, warn } from '../framework/warnings.ts';
-/** A message of a node. Its further lines are indented, so none looks like a new entry. */
+/** Formats a node's log message. Continuation lines are indented, so that none looks like a new entry. */
 export function messageLine(message: string, prefix = 'ottla:'): string {
   return `${prefix} ${safeText(message).replaceAll(/\n(?=\S)/g, '\n  ')}`;
 }
 
-/** Connects the lifecycle to the terminal of a command. */
+/** Adapts a command's context for the code that starts and stops instances. */
 export function lifecycleOf(io: CommandContext, prefix = 'ottla'): LifecycleContext {
   const { env, cwd, clock, random } = io;
   const report = (message: string): void => io.stderr.write(`${messageLine(message, `${prefix}:`)}\n`);

@@ -8,7 +8,7 @@ import type { CommandContext } from '../framework/context.ts';
 import { localBrokers } from './local-pages.ts';
 
 export type LocalAccounts = AccountSource & {
-  /** The reason why an account was missing in an answer so far, as a clause; undefined when none was. */
+  /** Why a broker's diagnostics were missing from a result so far, as a message fragment; undefined when none were. */
   missing(): string | undefined;
 };
 
@@ -24,7 +24,10 @@ function reasonOf(error: unknown): string {
   return isAbsent ? 'a broker does not answer by HTTP, as with --no-page' : 'a broker does not tell it to this user';
 }
 
-/** The accounts of the cluster's brokers that ottla runs on this machine. They are looked for at the first question. */
+/**
+ * Fetches diagnostics over HTTP from the cluster's brokers that ottla runs on this machine. They are discovered on the
+ * first query.
+ */
 export function localAccounts(client: KafkaClient, io: CommandContext, isOttla = false): LocalAccounts {
   let targets: ReturnType<typeof localBrokers> | undefined;
   let reason: string | undefined;

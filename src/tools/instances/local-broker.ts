@@ -11,7 +11,7 @@ export const LOCAL_HOST = /^(?:localhost|127\.[\d.]+|::1|0\.0\.0\.0)$/;
 /** The default address of a broker. */
 export const LOCAL_BROKER = `${HOST}:${PORT}`;
 
-/** Tells whether an address accepts connections; false when it does not answer in time after the lookup of its name. */
+/** True when an address accepts TCP connections within the timeout, which restarts after the DNS lookup. */
 export async function isListening(host: string, port: number, timeoutMs = PATIENCE_MS): Promise<boolean> {
   // Imported here because every tool loads this file but few tools call this function.
   const { connect } = await import('node:net');
@@ -43,7 +43,9 @@ export function serveCommand(port: number): string {
   return port === PORT ? 'ottla serve' : `ottla serve --port ${port}`;
 }
 
-/** A reminder for those who have client settings: without its options, a broker serves a protected directory to everybody. */
+/**
+ * A hint for users with a client config: a broker restarted without its security options serves its data to everybody.
+ */
 export function protectionReminder(env: NodeJS.ProcessEnv): string | undefined {
   return env['OTTLA_COMMAND_CONFIG'] ? 'add the --user, --tls and --acls that it had' : undefined;
 }

@@ -1,3 +1,4 @@
+/** Detects whether a cluster's brokers are local ottla brokers, and finds their HTTP endpoints. */
 import { KafkaError } from '../../base/kafka-error.ts';
 import { HTTP_SIGN } from '../../base/own-clients.ts';
 import { describeCluster } from '../../client/admin/cluster/cluster.ts';
@@ -14,10 +15,13 @@ import type { CommandContext } from '../framework/context.ts';
 
 const SIGN_TIMEOUT_MS = 2000;
 
-/** Asks the brokers whether they are ottla's and serve HTTP. Another Kafka knows no such config. Throws KafkaError without an answer. */
+/**
+ * Detects ottla brokers that serve HTTP, by a marker config that Apache Kafka does not have. Throws KafkaError on a
+ * timeout.
+ */
 async function servesHttp(client: KafkaClient): Promise<boolean> {
   const options = { names: [HTTP_SIGN], timeoutMs: SIGN_TIMEOUT_MS };
-  // The broker would log the authorization failure, and it tells such a user nothing by HTTP either.
+  // The broker would log the authorization failure, and would deny this user's HTTP requests too.
   if (!(await allowedTo(client, options)).onCluster('DESCRIBE_CONFIGS')) return false;
   const result = await resultOf(describeConfigs(client, [{ type: ConfigResourceType.BROKER, name: '' }], options));
   const [answer] = result instanceof KafkaError ? [{ error: result, entries: [] }] : result;
@@ -34,7 +38,8 @@ interface Members {
 async function runningHere({ clusterId, nodes }: Members, client: KafkaClient, io: CommandContext, isOttla = false) {
   const url = io.env['OTTLA_URL'];
   const isOfUrl = nodes.some(({ host, port }) => url?.replace(/\/$/, '').endsWith(`//${host}:${port}`));
-  // The nodes of `ottla exec` and of the library leave no notes, so that the tools of other terminals do not take them.
+  // Nodes of `ottla exec` and of the library are not registered as running, so that tools in other terminals do not
+  // pick them up.
   const isKnown = isOttla || isOfUrl || io.env[EXEC_CLUSTER_VARIABLE] === clusterId;
   const noted = isKnown
     ? []
@@ -62,7 +67,7 @@ export async function isRemote(
   io: CommandContext,
 ): Promise<boolean> {
   if (!isNamed) return false;
-  // The cached metadata saves a round trip, which could also go to a broker that does not answer.
+  // The cached metadata saves a round trip, which could also go to an unresponsive broker.
   const { clusterId, brokers } = client.metadata;
   const members = clusterId ? { clusterId, nodes: [...brokers.values()] } : await ifAnswered(describeCluster(client));
   return members === undefined || !(await ifAnswered(runningHere(members, client, io)))?.length;

@@ -1,4 +1,7 @@
-/** Advice on going from one broker to several, or back. Each line works when it is pasted, and says where the old topics stay. */
+/**
+ * Hints for changing the number of local brokers. Each has a command that can be pasted, and says what happens to the
+ * existing topics.
+ */
 import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
 import { attempt } from '../../base/errors.ts';
@@ -46,7 +49,9 @@ function replacementFor(from: LocalInstance, brokers: number, all: readonly Loca
   return { name, line: `ottla cluster up -d --brokers ${brokers}${isUsual ? '' : ` --name ${name}`}` };
 }
 
-/** The line that stops an instance and runs one with another number of brokers, so that further commands reach the new one. */
+/**
+ * The hint to stop an instance and start one with another number of brokers, so that later commands use the new one.
+ */
 export function replacementAdvice(from: LocalInstance, brokers: number, env: NodeJS.ProcessEnv): string {
   const all = localInstances(env);
   const { name, line } = replacementFor(from, brokers, all, env);
@@ -59,7 +64,10 @@ export function replacementAdvice(from: LocalInstance, brokers: number, env: Nod
   return `${topics} To run ${brokers === 1 ? 'one broker' : `${brokers} brokers`} instead: ${steps.join(' && ')}`;
 }
 
-/** The way to another number of brokers for an instance of any kind. A cluster keeps its topics where its controllers allow that. */
+/**
+ * The hint to resize an instance of any kind. A cluster is resized in place, with its topics, where its controllers
+ * allow that.
+ */
 function resizeAdvice(instance: LocalInstance, brokers: number, env: NodeJS.ProcessEnv): string {
   const { kind, name, nodes, startCommand } = instance;
   if (kind === 'compose') return 'For more brokers, add services to the compose file, and run: ottla compose up -d';
@@ -82,7 +90,7 @@ function resizeAdvice(instance: LocalInstance, brokers: number, env: NodeJS.Proc
   return `To have ${brokers} with the same topics, run: ${steps.join(' && ')}`;
 }
 
-/** Throws CommandError with the way to the wanted number of brokers. */
+/** Throws CommandError with a resize hint when the existing cluster has another number of brokers. */
 export function checkBrokerCount(directory: string, wanted: number | undefined, env: NodeJS.ProcessEnv): void {
   if (wanted === undefined || !existsSync(directory)) return;
   const instance = syncInstances(env, [directory]).find((each) => each.directory === realDirectory(directory));
@@ -110,7 +118,10 @@ function hasTopics({ nodes }: LocalInstance): boolean {
   return entries.some((path) => /^(?!__|_schemas-).+-\d+$/.test(basename(path)));
 }
 
-/** Says where the topics are that were at the address of a running instance before; undefined when there were none. */
+/**
+ * A hint about a stopped instance with topics that used the same address as the running one; undefined when there is
+ * none.
+ */
 export function formerTopicsText(
   isPresent: (instance: LocalInstance) => boolean,
   env: NodeJS.ProcessEnv,
@@ -129,7 +140,9 @@ export function formerTopicsText(
   return `The earlier topics at this address are in the stopped ${titleOf(former)}. To go back: ${back}`;
 }
 
-/** After a start, tells where the earlier topics of its address are, and when commands go to another instance. */
+/**
+ * After a start, prints hints if a stopped instance at the same address has topics, or if another instance is selected.
+ */
 export function printStartAdvice(name: string, isFresh: boolean, io: CommandContext): void {
   const all = localInstances(io.env);
   const started = all.find((instance) => instance.name === name);

@@ -8,7 +8,9 @@ import type { ProcessIo } from '../framework/context.ts';
 /** The name of a file, or of a numbered copy such as `server-1.properties`. */
 const NAME = /(?:^|[\\/])(kraft[\\/])?([a-z-]+?)[-_.]?\d*\.properties$/;
 
-/** After a failed command, names the package's own version of a missing file. Each tool has reported the file in its own way. */
+/**
+ * After a failed command, points to the bundled copy of a missing config file. The tool has already reported the error.
+ */
 export function suggestShippedConfig(argv: readonly string[], io: ProcessIo): void {
   // With JSON output, stderr may have the error as JSON. The paths of `exec` are another program's.
   if (argv.some((word) => /^(?:exec|compose|(?:--|--output=)?json)$/.test(word))) return;

@@ -12,7 +12,7 @@ export interface StartedEvent extends InstanceStatus {
   readonly wasRunning: boolean;
 }
 
-/** Looks at the instance again, because its start may have changed its addresses. */
+/** Reloads the instance, because starting it may have changed its addresses. */
 export function startedResult(
   name: string,
   verb: string,
@@ -30,7 +30,7 @@ export function startedResult(
   return { json: { event: 'ready', ...status, wasRunning }, text };
 }
 
-/** The brokers of a classic cluster take the name of the controller that they have joined. */
+/** The brokers of a ZooKeeper-style cluster take the instance name of the controller that they have joined. */
 export function presentName({ name, kind, directory }: LocalInstance, { env }: CommandContext): string {
   const isOwner = ({ nodes }: LocalInstance): boolean => nodes.some((node) => node.directory === directory);
   return (kind === 'cluster' && localInstances(env).find(isOwner)?.name) || name;

@@ -11,7 +11,7 @@ export const NAME_MISMATCH_HINT =
   'Connect to a name in the certificate; for a tunnel, keep that name and add --connect-to NAME:PORT=LOCAL_HOST:PORT';
 const MAX_SHOWN_NAMES = 8;
 
-/** Names the host that a certificate lacks, and those that it has. Node's error carries both. */
+/** Formats a TLS hostname mismatch: the expected host and the certificate's names. Node's error carries both. */
 export function nameMismatchText(error: unknown): string {
   const { host, cert } = causesOf(error).at(-1) as { readonly host?: string; readonly cert?: PeerCertificate };
   const names = cert?.subjectaltname?.split(', ').map((name) => name.replace(/^(?:DNS|IP Address):/, '')) ?? [];
@@ -19,7 +19,7 @@ export function nameMismatchText(error: unknown): string {
   return safeLine(`the certificate is for ${shown.join(', ') || cert?.subject?.CN || 'no host'}, not for ${host}`);
 }
 
-/** Tells a person why a broker has rejected a connection, and what to do. Undefined for an error that a retry may fix. */
+/** Explains why a broker rejected a connection, and how to fix it. Undefined for a retriable error. */
 export function authenticationErrorText(address: string, error: KafkaError | undefined): string | undefined {
   if (error === undefined) return undefined;
   const { message } = error;

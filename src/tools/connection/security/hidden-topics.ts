@@ -8,19 +8,22 @@ export async function mayMissTopics(client: KafkaClient): Promise<boolean> {
   return (await allowedTo(client, { timeoutMs: TIMEOUT_MS }).catch(() => undefined))?.isLimited === true;
 }
 
-/** The words to add to "there is no ..." for a client from which ACLs may hide topics and groups. */
+/** The suffix for a "there is no ..." message when ACLs may hide topics and groups from the client. */
 export async function orHidden(client: KafkaClient): Promise<string> {
   return (await mayMissTopics(client)) ? ', or none that you may see' : '';
 }
 
-/** Says where the topics are that a stopped local instance had at the address of this cluster; empty when there are none. */
+/**
+ * A note on where to find the topics of a stopped local instance that used this cluster's address; empty when there are
+ * none.
+ */
 async function formerTopicsNote(client: KafkaClient, env: NodeJS.ProcessEnv): Promise<string> {
   const { formerTopicsText } = await import('../../instances/resize-advice.ts');
   const text = formerTopicsText(({ clusterId }) => clusterId === client.metadata.clusterId, env);
   return text === undefined ? '' : ` ${text}`;
 }
 
-/** The sentence for an empty list of topics. `command` is the one that the user has typed. */
+/** The message for an empty topic list. `command` is the command name as typed. */
 export async function noTopicsSentence(client: KafkaClient, command: string, env: NodeJS.ProcessEnv): Promise<string> {
   const create = command.startsWith('ottla topic') ? 'create' : '--create --topic';
   return (await mayMissTopics(client))

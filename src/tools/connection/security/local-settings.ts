@@ -35,7 +35,10 @@ export function localSettings(
   return undefined;
 }
 
-/** The line that lets tools in at a local broker; undefined when it has no file for these addresses, or the line was run already. */
+/**
+ * The shell line that sets OTTLA_COMMAND_CONFIG for a local broker; undefined when it has no file for these addresses,
+ * or the variable already points to it.
+ */
 export function localExportLine(addresses: readonly string[], io: Pick<CommandContext, 'env'>): string | undefined {
   const local = localSettings(addresses, io);
   if (local === undefined || !isAmong(local.address, addresses) || local.file === io.env['OTTLA_COMMAND_CONFIG'])

@@ -1,4 +1,4 @@
-/** Finds the permissions that a broker's response says are missing, and the command that grants each. */
+/** Derives the missing ACLs from the authorization errors in a response, and the command that grants each. */
 import { REGISTRY_CLIENT_ID } from '../../../base/own-clients.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import { offeredCommand } from '../../../base/text/offered-command.ts';
@@ -48,11 +48,12 @@ const ADMIN_OPERATIONS: readonly (readonly [RegExp, string])[] = [
   [/^(?:Alter|Create|Delete|Elect|Update|Unregister|Add|Remove|WriteTxnMarkers)/, 'Alter'],
 ];
 
-/** The groups that tools choose anew at each start, unless they get --group. */
+/** The random group ids that tools generate without --group. */
 const RANDOM_GROUP = /^(console-consumer-|perf-consumer-)\d+$/;
 
 function operationOf({ apiName, client }: Exchange, resource: Resource): string {
-  // A producer or consumer is first denied Describe. The advice names the operation that its work needs, which includes that.
+  // A producer or consumer is first denied Describe. The hint names the operation that it really needs, which implies
+  // Describe.
   if (client.config.kind === 'producer') return 'Write';
   if (client.config.kind === 'consumer') return 'Read';
   // The reader of `_schemas` looks for the topic with an admin client.
@@ -95,7 +96,7 @@ function missingPermissions(exchange: Exchange): Permission[] {
   findDenials(response, [], (resource, around) => {
     const operation = operationOf(exchange, resource);
     if (resource === 'cluster' && client.config.kind === 'producer') {
-      // The broker rejects a producer id to a user who may write to no topic.
+      // The broker denies a producer id to a user without Write on any topic.
       for (const name of client.metadata.topics.keys()) permissions.push({ operation, resource: 'topic', name });
       return;
     }
@@ -105,7 +106,7 @@ function missingPermissions(exchange: Exchange): Permission[] {
   return permissions;
 }
 
-/** The user of a client, as far as its settings tell. A token names a user that only the broker knows. */
+/** The client's principal, if its configuration determines it. For a token, only the broker knows it. */
 export function principalOf({ config }: Exchange['client']): string | undefined {
   if (config.securityProtocol === 'PLAINTEXT') return 'User:ANONYMOUS';
   if (config.securityProtocol === 'SSL') {
@@ -117,7 +118,10 @@ export function principalOf({ config }: Exchange['client']): string | undefined 
   return user === undefined || /\stokenauth\s*=\s*"?true/i.test(login) ? undefined : `User:${user}`;
 }
 
-/** The command that gives the user of a client the operations and resources in `words`. Only kafka-acls can talk to a controller. */
+/**
+ * The command that grants the client's principal the operations and resources in `args`. Only kafka-acls can connect to
+ * a controller.
+ */
 export function grantCommand(client: Exchange['client'], io: CommandContext, words: readonly string[]): string {
   const { config } = client;
   const local = localSettings(config.bootstrapServers, io);
@@ -130,7 +134,7 @@ export function grantCommand(client: Exchange['client'], io: CommandContext, wor
   ]);
 }
 
-/** Two lines for each permission that a response misses: what is missing, and the command that grants it. */
+/** A two-line hint for each authorization failure in a response: the missing ACL, and the command that grants it. */
 export function permissionAdvice(exchange: Exchange, io: CommandContext): string[] {
   return missingPermissions(exchange).map(({ operation, resource, name }) => {
     const { config } = exchange.client;

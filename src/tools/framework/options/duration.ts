@@ -1,4 +1,4 @@
-/** The parsers of all options with a duration or a time. They warn on stderr of a text that a person may have meant otherwise. */
+/** Parsers for duration and time options. They warn on stderr about ambiguous values. */
 import { InvalidArgumentError } from 'commander';
 import { calendarHint, durationWarning, fullDurationText, parseDuration } from '../../../base/text/durations.ts';
 import { safeLine } from '../../../base/text/escape.ts';
@@ -10,8 +10,9 @@ export function warnOfDoubt(io: CommandContext, warning: string | undefined): vo
 }
 
 /**
- * Parses an option with a duration, such as `500ms`, `10s` or `1h30m`, to whole milliseconds.
- * @param plainNumber a number other than 0 could mean seconds or milliseconds. Only an option that has always taken it for seconds still does.
+ * Parses a duration option, such as `500ms`, `10s` or `1h30m`, to integer milliseconds.
+ * @param unitless a non-zero number without a unit is ambiguous, so it is rejected unless the option needs seconds for
+ *   backward compatibility
  */
 export function duration(io: CommandContext, plainNumber: 'refused' | 'seconds' = 'refused'): (text: string) => number {
   return (typed) => {

@@ -14,7 +14,9 @@ export function storedAs(name: string, of: Option): Option {
   return Object.assign(of, { attributeName: () => name });
 }
 
-/** Adds hidden spellings that other tools have for an option with a value, such as `--replicas` for `--replication-factor`. */
+/**
+ * Adds hidden aliases that other tools use for an option with a value, such as `--replicas` for `--replication-factor`.
+ */
 export function withAliases(of: Option, ...aliases: readonly string[]): Option[] {
   const hidden = aliases.map((flags) =>
     storedAs(of.attributeName(), option(`${flags} <value>`, undefined, of.parseArg)),

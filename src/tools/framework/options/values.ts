@@ -2,7 +2,6 @@
 import { InvalidArgumentError } from 'commander';
 import { restoreConfigCommas, splitList } from '../../../base/text/lists.ts';
 
-/** Parses an option that takes a whole number between two bounds. */
 export function wholeNumber(min: number, max: number): (text: string) => number {
   return (text) => {
     const value = Number(text);

@@ -1,4 +1,4 @@
-/** ACLs for a person at a terminal. */
+/** Formats ACLs for a terminal. */
 
 import { getOrInsert } from '../../../base/get-or-insert.ts';
 import { safeLine } from '../../../base/text/escape.ts';
@@ -41,7 +41,7 @@ function rowsOf(acls: readonly Acl[]): Row[] {
   return [...rows].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, row]) => row);
 }
 
-/** One block for each resource, with a sentence for each row. */
+/** One block per resource, with a line for each row. */
 function blocksOf(rows: readonly Row[], columns: number): string {
   const lines = rows.flatMap(({ resource, principal, access, operations, host }, i) => {
     const sentence = `${access} ${principal}${host === '*' ? '' : ` from ${host}`}: ${operations.join(', ')}`;

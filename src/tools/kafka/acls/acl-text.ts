@@ -1,4 +1,4 @@
-/** ACLs in the words of Kafka's tool, and in JSON. */
+/** Formats ACLs like Kafka's tool, and as JSON. */
 import {
   type Acl,
   type AclFilter,
@@ -36,7 +36,6 @@ export function aclJson(acl: Acl): Record<keyof Acl, string> {
   };
 }
 
-/** A text that is equal for equal ACLs. */
 export function aclKey(acl: Acl): string {
   return JSON.stringify(aclJson(acl));
 }

@@ -123,7 +123,7 @@ async function confirmedOnStdin(requested: readonly ResourceEntries[], io: Comma
   return filters;
 }
 
-/** Ends like Kafka's tool when it has no console for its question. */
+/** Fails like Kafka's tool when it has no console to prompt on. */
 function failWithoutConsole(first: ResourceEntries, io: CommandContext): never {
   if (io.terminal.stderr) throw usageError('cannot prompt for confirmation', 'Add --force.');
   io.stdout.write(questionText(first));

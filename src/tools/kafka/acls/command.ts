@@ -15,7 +15,7 @@ const SPEC: CommandLineSpec<typeof ACLS_OPTIONS> = {
   parserErrors: 'message and usage',
   connects: { writes: ['add', 'remove'], destroys: ['remove'] },
   failure,
-  // Many guides write `--cluster kafka-cluster`. That is the resource's only name, so it is no stray word.
+  // Many guides write `--cluster kafka-cluster`. That is the resource's only name, so it is not a stray argument.
   respell: (line) =>
     line.options.some(({ name }) => name === 'cluster')
       ? { ...line, leftOver: line.leftOver.filter((word) => word !== 'kafka-cluster') }

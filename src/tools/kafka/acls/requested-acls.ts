@@ -18,7 +18,7 @@ import type { AclsLine } from './options.ts';
 /** A resource that the command line names. */
 export type ResourceFilter = Pick<Acl, 'resourceType' | 'resourceName' | 'patternType'>;
 
-/** The part of an ACL that belongs to a principal: the principal, its host, the operation and the permission. */
+/** Kafka's AccessControlEntry: an ACL without its resource pattern. */
 type Entry = Pick<Acl, 'principal' | 'host' | 'operation' | 'permissionType'>;
 
 /** A resource with its requested entries; an empty list means all entries. */
@@ -86,7 +86,7 @@ function requiredResources(line: AclsLine): ResourceFilter[] {
 
 type OperationName = keyof typeof AclOperation;
 
-/** Finds the operation for a name that a person typed (`Read`, `describeConfigs`); UNKNOWN for anything else. */
+/** Parses an operation name (`Read`, `describeConfigs`); UNKNOWN for anything else. */
 function operationName(text: string): OperationName {
   const names = Object.keys(AclOperation) as OperationName[];
   return names.find((name) => name.replaceAll('_', '') === text.toUpperCase()) ?? 'UNKNOWN';
@@ -128,7 +128,7 @@ function checkOperations(line: AclsLine, requested: readonly ResourceEntries[]):
   }
 }
 
-/** The ACLs that `--add` or `--remove` request. Ends the tool with the usage table when the options do not fit together. */
+/** The ACLs that `--add` or `--remove` specify. Exits with the usage text when the options conflict. */
 export function requestedAcls(line: AclsLine): ResourceEntries[] {
   const requested = new Map<string, ResourceEntries>();
   const add = (resources: readonly ResourceFilter[], entries: readonly Entry[]) => {

@@ -1,4 +1,4 @@
-/** Finds the parts of new ACLs that Kafka accepts, but that do not do what a person expects. */
+/** Warns about ACLs that Kafka accepts, but that probably do not do what the user expects. */
 import { isIP } from 'node:net';
 import { addressBytes, addressText, parseAddressRange } from '../../../base/java/host-address.ts';
 import { QUOTES_HINT } from '../../../base/text/lists.ts';
@@ -55,7 +55,7 @@ export function principalSlip(principal: string): string | undefined {
     : undefined;
 }
 
-/** One sentence for each name, user or host that is probably a mistake. */
+/** One warning for each suspicious resource name, principal or host. */
 export function slipsIn(requested: readonly ResourceEntries[]): string[] {
   const slips = requested.flatMap(({ resource, entries }) => [
     nameSlip(resource),

@@ -30,7 +30,7 @@ export interface SubcommandRun extends Omit<AdminRun<never>, 'line'> {
   readonly parsed: ParsedArguments;
 }
 
-/** Reads the usual options for the address. A tool need not have all of them. */
+/** Reads `--bootstrap-server` and `--bootstrap-controller`. A tool need not have both. */
 export function addressOf(line: { valueOf(name: string): string | undefined }): AdminAddress {
   return {
     bootstrapServer: line.valueOf('bootstrap-server'),
@@ -56,7 +56,7 @@ async function openAdmin(io: CommandContext, address: AdminAddress): Promise<Kaf
   return openAdminWith(io, properties);
 }
 
-/** Does the same as {@link openAdmin} with settings that are complete. */
+/** Like {@link openAdmin}, but uses exactly the given properties. */
 export async function openAdminWith(io: CommandContext, properties: Properties): Promise<KafkaClient> {
   try {
     return await KafkaClient.create('admin', properties, clientEnvironment(io));

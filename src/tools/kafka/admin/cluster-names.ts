@@ -6,13 +6,13 @@ import { listTopics } from '../../../client/admin/topics/list-topics.ts';
 import type { CommandContext } from '../../framework/context.ts';
 import { type AdminAddress, withAdmin } from './admin-session.ts';
 
-/** Client settings for looking up names: a person waits for the answer, and a healthy cluster answers sooner. */
+/** Short timeouts for interactive name lookups. A healthy cluster responds sooner. */
 export const QUICK = new Map([
   ['request.timeout.ms', '5000'],
   ['default.api.timeout.ms', '5000'],
 ]);
 
-/** Looks up the names that a person can choose from. */
+/** Looks up the topics, groups and partitions to list in interactive prompts. */
 export interface ClusterNames {
   /** The topic names, sorted, without internal topics. */
   topic(): Promise<string[]>;
@@ -23,7 +23,7 @@ export interface ClusterNames {
   topicsOf(group: string): Promise<string[]>;
 }
 
-/** Reads names from a cluster. When the cluster does not answer, the tool fails. */
+/** The lookups fail the tool when the cluster does not respond. */
 export function clusterNames(io: CommandContext, { bootstrapServer }: AdminAddress): ClusterNames {
   const address = { bootstrapServer, properties: QUICK };
   return {

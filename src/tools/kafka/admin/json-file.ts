@@ -66,13 +66,11 @@ function unexpected(expected: string, value: Json): JavaException {
   return mappingError(`Expected ${expected}, received ${printJson(value, { number: javaNumber })}`);
 }
 
-/** The value as an object. Throws JavaException. */
 export function objectOf(value: Json): JsonObject {
   if (value instanceof Map) return value;
   throw unexpected('JSON object', value);
 }
 
-/** The value as a string. Throws JavaException. */
 export function stringOf(value: Json): string {
   if (typeof value === 'string') return value;
   throw unexpected('`String` value', value);
@@ -85,12 +83,12 @@ function wholeNumberOf(value: Json, bits: number, expected: string): number {
   throw unexpected(`a value of at most ${Number.MAX_SAFE_INTEGER}`, value);
 }
 
-/** The value as a whole number of 32 bits. Throws JavaException. */
+/** The value as an int32. Throws JavaException. */
 export function integerOf(value: Json): number {
   return wholeNumberOf(value, 32, '`Integer` value');
 }
 
-/** The value as a whole number of up to 53 bits. Throws JavaException. */
+/** The value as an integer of up to 53 bits. Throws JavaException. */
 export function longOf(value: Json): number {
   return wholeNumberOf(value, 64, '`Long` value');
 }
@@ -121,7 +119,6 @@ export function partitionIn(entry: JsonObject): { topic: string; partition: numb
   return { topic: stringOf(fieldOf(entry, 'topic')), partition: integerOf(fieldOf(entry, 'partition')) };
 }
 
-/** The items that occur more than once. */
 export function repeated<T>(items: readonly T[]): T[] {
   const seen = new Set<T>();
   return [...new Set(items.filter((item) => seen.has(item) || !seen.add(item)))];

@@ -1,4 +1,7 @@
-/** Explains names that a cluster does not know. Each function gives undefined when the name is right, or when it cannot tell. */
+/**
+ * Messages for unknown topics, brokers and groups. Each function returns undefined when the resource exists or the
+ * lookup fails.
+ */
 
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { closestName } from '../../../base/text/closest.ts';
@@ -9,16 +12,16 @@ import type { KafkaClient } from '../../../client/index.ts';
 import { missingPartitionText, missingTopicText } from '../../records/topic-client.ts';
 import { type GroupKind, kindOf } from '../group-tools/sibling-tools.ts';
 
-/** A person waits for the answer, and a healthy cluster answers sooner. */
+/** A short timeout, because a user is waiting. A healthy cluster responds sooner. */
 export const LOOKUP = { timeoutMs: 5000 };
 
-/** The end of a sentence that suggests a similar name; empty when there is none. */
+/** A message suffix that suggests a similar name; empty when there is none. */
 export function suggestion(name: string, names: readonly string[]): string {
   const similar = closestName(name, names);
   return similar === undefined ? '' : `; did you mean ${similar}?`;
 }
 
-/** Says that a topic, or one of its partitions, does not exist. */
+/** The message for a topic or partition that does not exist. */
 export async function wrongTopicText(client: KafkaClient, topic: string, partition = 0): Promise<string | undefined> {
   const found = (await describeTopics(client, [topic], LOOKUP).catch(() => undefined))?.get(topic);
   if (found === undefined) return undefined;
@@ -30,7 +33,7 @@ export async function wrongTopicText(client: KafkaClient, topic: string, partiti
   return partition >= 0 && partition < count ? undefined : missingPartitionText(topic, partition, count);
 }
 
-/** Says that a broker is down or does not exist. */
+/** The message for a broker that is fenced or does not exist. */
 export async function wrongBrokerText(client: KafkaClient, brokerId: number | string): Promise<string | undefined> {
   const cluster = await describeCluster(client, { ...LOOKUP, includeFencedBrokers: true }).catch(() => undefined);
   if (cluster === undefined) return undefined;
@@ -40,7 +43,7 @@ export async function wrongBrokerText(client: KafkaClient, brokerId: number | st
   return `no broker has the id ${brokerId}; the ids are ${ids.join(', ')}`;
 }
 
-/** Checks that no group of any kind has a name, and then gives the {@link suggestion} among the groups of some kinds. */
+/** If no group of any type has this id, returns a {@link didYouMean} suffix from the groups of the given kinds. */
 export async function missingGroup(
   client: KafkaClient,
   group: string,
@@ -54,7 +57,6 @@ export async function missingGroup(
   return { suggestion: suggestion(group, names) };
 }
 
-/** Says that a group does not exist. */
 export async function missingGroupText(
   client: KafkaClient,
   group: string,

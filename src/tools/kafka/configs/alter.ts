@@ -201,7 +201,10 @@ function splitByMechanism({ added, deleted }: Changes): Changes[] {
 
 const LOG_LEVEL = /^(?:TRACE|DEBUG|INFO|WARN|ERROR|FATAL)$/i;
 
-/** Tells a person who has set a log level as a config of a broker. Brokers store configs of any name. */
+/**
+ * Prints a hint when a log level was set as a broker config. Brokers store configs of any name, so that is not an
+ * error.
+ */
 function pointToLoggers(io: CommandContext, brokerId: string, added: Changes['added']): void {
   // metrics.recording.level is a real config with such values.
   const levels = [...added].filter(([name, value]) => LOG_LEVEL.test(value) && !name.endsWith('.level'));
@@ -213,7 +216,10 @@ function pointToLoggers(io: CommandContext, brokerId: string, added: Changes['ad
   );
 }
 
-/** Tells a person who has changed or removed one SCRAM credential of a user that the other one still lets the user in. */
+/**
+ * After one SCRAM credential is changed or deleted, warns that the user can still authenticate with the other
+ * mechanism.
+ */
 async function pointToOtherMechanism(
   admin: KafkaClient,
   user: string,

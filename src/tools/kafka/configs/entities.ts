@@ -82,12 +82,12 @@ function isEntityType(type: string): type is EntityType {
   return ENTITY_TYPES.some((known) => known === type);
 }
 
-/** The options that a person is asked to choose from: one entity, by its name. */
+/** The options listed in the interactive prompt. Each selects one entity by name. */
 const ASKED_ENTITIES = ['topic', 'broker', 'group', 'client', 'user', 'ip', 'client-metrics'] as const;
 
 type ConfigsChoices = Choices<typeof CONFIGS_OPTIONS>;
 
-/** An error with Kafka's message alone; at a terminal the user is asked for one of `names` instead. */
+/** An error with only Kafka's message. At a terminal, the user is prompted for one of `names` instead. */
 function orAsk(line: ConfigsLine, message: string, names: readonly ConfigsName[], choices: ConfigsChoices = {}) {
   return line.orAsk(terse(message, 'USAGE_ERROR'), names, choices);
 }

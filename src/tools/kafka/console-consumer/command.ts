@@ -81,7 +81,7 @@ async function openSource(settings: ConsumerSettings, io: CommandContext): Promi
   }
   const excludeInternal = properties.get('exclude.internal.topics')?.trim().toLowerCase() !== 'false';
   const protocol = properties.get('group.protocol') ?? DEFAULT_PROTOCOL;
-  // This notice is for people who configure clients, not for a person who just reads records.
+  // The notice is only printed when stderr is not a terminal; it is noise for interactive use.
   const notice = protocol.toLowerCase() === DEFAULT_PROTOCOL && !io.terminal.stderr ? PROTOCOL_NOTICE : '';
   const refuse = (error: JavaException): never => {
     io.stderr.write(notice);
@@ -106,7 +106,7 @@ async function openSource(settings: ConsumerSettings, io: CommandContext): Promi
     poll: (...args) => source.poll(...args),
     confirm: () => source.confirm(),
     close(timeoutMs) {
-      // Kafka's tool gives back the records that it has not printed (ConsoleConsumer.resetUnconsumedOffsets).
+      // Kafka's tool seeks back to the first record that it has not printed (ConsoleConsumer.resetUnconsumedOffsets).
       source.seekToUnread();
       return source.close(timeoutMs).then(() => source.uncommittedCount);
     },

@@ -145,7 +145,7 @@ export class SchemaMessageFormatter implements MessageFormatter {
     const whole = withHeader(bytes, record.headers(), part);
     const name = nameIn(whole);
     const schema = name === undefined ? undefined : this.#schemas?.known(name, `${topic}-${part}`);
-    // JSON output has every key, also one that nobody has asked to decode.
+    // JSON output always has the key, so one without a known schema is printed raw.
     if (typeof schema !== 'object' && part === 'key' && this.#isJson) return bytes;
     try {
       if (name === undefined)

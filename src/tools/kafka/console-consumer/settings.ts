@@ -14,7 +14,7 @@ export type ConsumerLine = CommandLine<typeof CONSOLE_CONSUMER_OPTIONS>;
 
 /** The checked values of the command line. */
 export interface ConsumerSettings {
-  /** The consumer's settings, by Kafka's names. */
+  /** Kafka consumer properties. */
   readonly properties: Properties;
   readonly topic: string | undefined;
   /** The pattern for topic names, used when no topic is given. */

@@ -73,7 +73,7 @@ function traceHead(error: unknown): string {
 export async function runProducer(line: ProducerLine, io: CommandContext): Promise<number> {
   checkLine(line, io);
   const input = await inputOf(line, io);
-  // A person who types lines sees the progress without a display.
+  // No progress bar for interactive input.
   const progress = io.terminal.stdin ? NO_PROGRESS : startProgress(io, { what: 'Sent', unit: 'records' });
   try {
     return await produceWithProgress(progress, input, line, io);

@@ -25,7 +25,7 @@ function sizeText(bytes: number): string {
 
 /** Encodes the key and value of a line with their schemas. */
 export interface LineSerializer {
-  /** Rejects with LineFormatError when they do not fit. */
+  /** Rejects with LineFormatError when they do not match their schemas. */
   serialize(record: LineRecord, lineNumber: number): Promise<LineRecord>;
   close(): void;
 }
@@ -105,8 +105,8 @@ export class LineProducer {
     await this.#sendHeld();
   }
 
-  // Typed lines are sent as soon as Enter is pressed. Each goes to another partition, so that a person can see how work is
-  // distributed.
+  // Interactive lines are sent as soon as Enter is pressed, round-robin, so that the user can see records spread over
+  // the partitions.
   async #runTyped(): Promise<void> {
     const { TypedLines } = await import('../../records/typed-lines.ts');
     this.#producer.takesTurns = true;
@@ -149,7 +149,7 @@ export class LineProducer {
     }
   }
 
-  /** Undefined for a blank line, and for a wrong one that a person can type again. */
+  /** Undefined for a blank line, and for an invalid one in interactive mode, where it can be retyped. */
   async #serialized(line: string, serializer: LineSerializer): Promise<LineRecord | undefined> {
     const reader = this.#reader;
     if (reader.isBlank(line)) return void reader.skipLine();

@@ -1,4 +1,4 @@
-/** The warnings of kafka-console-producer for a person at a terminal. */
+/** The warnings that kafka-console-producer prints at a terminal. */
 import { KafkaError } from '../../../base/kafka-error.ts';
 import { describeTopics } from '../../../client/admin/topics/describe-topics.ts';
 import type { Producer } from '../../../client/producer/producer.ts';
@@ -6,7 +6,7 @@ import type { CommandContext } from '../../framework/context.ts';
 import { createdTopicText, topicCommand } from '../../records/topic-client.ts';
 import { LOOKUP } from '../admin/wrong-names.ts';
 
-/** Connects like {@link Producer.connectTopic}. Resolves to a warning when the broker has created the topic for that. */
+/** Waits for the topic's metadata. Resolves to a warning if that made the broker auto-create the topic. */
 export async function connectAndWarning(producer: Producer, topic: string): Promise<string | undefined> {
   const { client, config } = producer;
   const timeoutMs = Math.min(LOOKUP.timeoutMs, config.maxBlockMs);

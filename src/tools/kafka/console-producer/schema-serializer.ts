@@ -16,9 +16,9 @@ const KEY_SERIALIZER = /^org\.apache\.kafka\.common\.serialization\.(String|Shor
 const INTEGER_BYTES: Readonly<Record<string, number>> = { Short: 2, Integer: 4, Long: 8 };
 
 interface PartEncoder {
-  /** Throws Error when the text does not fit. */
+  /** Throws when the text does not match the schema or type. */
   encode(text: Buffer): Buffer | null;
-  /** The bytes that name the schema. As in Confluent's tools, only a valid line registers it. */
+  /** The magic byte and schema id. As in Confluent's tools, the schema is registered only by the first valid line. */
   prefix?(): Promise<Buffer>;
 }
 

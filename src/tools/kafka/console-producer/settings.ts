@@ -62,7 +62,7 @@ export function readerProperties(line: ProducerLine, io: CommandContext): Proper
   return properties;
 }
 
-/** Options that set a property. Typed options take precedence over files and properties; their defaults do not. */
+/** Options that set a property. Explicit options take precedence over files and properties; their defaults do not. */
 const SETTING_OPTIONS: readonly (readonly [setting: string, option: Name, type: 'string' | 'int' | 'long'])[] = [
   ['linger.ms', 'timeout', 'long'],
   ['acks', 'request-required-acks', 'string'],
@@ -96,11 +96,12 @@ export function hasBatchSize(line: ProducerLine, io: CommandContext): boolean {
   return line.count('batch-size', 'max-partition-memory-bytes') > 0 || givenProperties(line, io).has('batch.size');
 }
 
-/** The producer's settings, by Kafka's names. Throws JoptError, or Node's error when a file cannot be read. */
+/** Throws JoptError, or Node's error when a file cannot be read. */
 export function producerProperties(line: ProducerLine, io: CommandContext): Properties {
   const properties = givenProperties(line, io);
   properties.set('bootstrap.servers', line.valueOf('bootstrap-server') ?? '');
-  // Kafka's tool ignores a codec among its settings. A line with ottla's options does not.
+  // Kafka's tool ignores `compression.type` in its properties. It is honoured when the command line has ottla's
+  // connection options.
   const keepsCodec =
     io.target.options !== undefined && !line.has('compression-codec') && properties.has('compression.type');
   if (!keepsCodec) properties.set('compression.type', codecOf(line));

@@ -39,7 +39,7 @@ const SPEC: CommandLineSpec<typeof CONSOLE_SHARE_CONSUMER_OPTIONS> = {
 
 const DEFAULT_NAME = 'console-share-consumer';
 const LOGGER = 'org.apache.kafka.tools.consumer.ConsoleShareConsumer';
-/** At the end, the reader of the output has this time to take the last records. */
+/** How long to wait on shutdown for stdout to drain. */
 const LAST_OUTPUT_MS = 500;
 
 function propertiesOf(line: Line, io: CommandContext): Properties {

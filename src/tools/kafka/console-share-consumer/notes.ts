@@ -14,16 +14,18 @@ import { suggestOnTarget } from '../../targeting/suggested-command.ts';
 import type { RecordOrigin } from '../formatters/formatter.ts';
 import { siblingTool } from '../group-tools/sibling-tools.ts';
 
-/** The time without records after which a person is told why none come. */
+/** After this long without records, the reason is printed. */
 const PATIENCE_MS = 1500;
 
-/** Explains on stderr what a share group does. A pipe is only told about failed acknowledgements. */
+/**
+ * Reports a share consumer's assignment, redeliveries and idle reasons on stderr. Without a terminal, only failed
+ * acknowledgements.
+ */
 export class ShareNotes {
   readonly #client: KafkaClient;
   readonly #group: string;
   readonly #topic: string;
   readonly #io: CommandContext;
-  /** Texts that are said only once. */
   readonly #said = new Set<string>();
   #partitions: readonly TopicPartition[] = [];
   #assignmentText = '';
@@ -33,9 +35,9 @@ export class ShareNotes {
   #timer: Timer | undefined;
   #isEnded = false;
 
-  /** @param client the client of the consumer; questions end when it is closed */
+  /** @param client the consumer's client; closing it cancels the lookups */
   constructor(client: KafkaClient, group: string, topic: string, io: CommandContext) {
-    // The consumer's own connections are busy with fetches that wait.
+    // The consumer's own connections are blocked by long-polling fetches.
     this.#client = client.apart;
     this.#group = group;
     this.#topic = topic;
@@ -53,7 +55,7 @@ export class ShareNotes {
     this.#watchForSilence();
   }
 
-  /** Notes a record before it is printed. Neighbouring records with the same delivery count share one note. */
+  /** Called before a record is printed. Consecutive records with the same delivery count share one message. */
   delivered(offset: number, origin: RecordOrigin, output: OutputBuffer): void {
     if (!this.#io.terminal.stderr) return;
     this.#recordCount++;
@@ -101,7 +103,7 @@ export class ShareNotes {
 
   async #explainSilence(): Promise<void> {
     const recordCount = this.#recordCount;
-    // Without an answer there is nothing to explain. A lost broker is reported elsewhere.
+    // A failed lookup is ignored. A lost broker is reported elsewhere.
     const reason = await this.#reasonToWait().catch(() => undefined);
     if (reason !== undefined && recordCount === this.#recordCount && !this.#isEnded) this.#sayOnce(reason);
   }

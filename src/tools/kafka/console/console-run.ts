@@ -20,11 +20,11 @@ export interface ConsoleRun extends Omit<ConsumeOptions, 'maxMessages' | 'logger
   readonly formatter: MessageFormatter;
 }
 
-/** A hint does not delay the consumer for longer. */
+/** The lookup for a hint delays the consumer by at most this. */
 const MAX_LOOKUP_MS = 3000;
 const TOPIC_NAME = /^(?!\.\.?$)[\w.-]{1,249}$/;
 
-/** The option for the topics that a person means with `a,b` or `logs-*`. */
+/** The `--include` option that is equivalent to `a,b` or `logs-*`. */
 function includeOption(topics: string): string {
   const pattern = topics
     .trim()
@@ -33,7 +33,9 @@ function includeOption(topics: string): string {
   return offeredCommand('--include', [pattern]);
 }
 
-/** Tells a person that a topic does not exist, with a similar name. Await it before the consumer auto-creates the topic. */
+/**
+ * Warns that a topic does not exist, and suggests a similar name. Await it before the consumer auto-creates the topic.
+ */
 export async function noteMissingTopic(
   topic: string,
   properties: Properties,

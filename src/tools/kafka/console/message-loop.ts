@@ -16,7 +16,7 @@ export type VisitRecord = (cursor: PolledRecord, topic: string, partition: numbe
 /** The functions of a consumer that the loop uses. The consumer may be in a group or not. */
 export interface RecordSource {
   poll(timeoutMs: number, visit: VisitRecord, maxRecords?: number): Promise<number>;
-  /** Is called when the output has taken all records so far. */
+  /** Called when all records so far have been written to stdout, so that their offsets may be committed. */
   confirm?(): void;
   /** Resolves to the number of confirmed records whose commit has failed. */
   close(timeoutMs?: number): Promise<number>;
@@ -27,7 +27,10 @@ export interface ConsumeOptions {
   readonly maxMessages: number;
   /** undefined means no timeout. */
   readonly timeoutMs: number | undefined;
-  /** Kafka's word for the fate of a record that cannot be formatted; undefined when such a record ends the tool. */
+  /**
+   * What happens to a record that cannot be formatted, as worded in Kafka's log message; undefined when it ends the
+   * tool.
+   */
   readonly onError: 'skipping' | 'rejecting' | undefined;
   /** The class that logs errors in Kafka's tool. */
   readonly logger: string;
@@ -101,7 +104,7 @@ export class MessageLoop {
     while (output.count < maxMessages && !output.stop.isStopped && !stdout.closed) {
       const { count } = output;
       try {
-        // A person who set the timeout knows why the tool ends.
+        // At a terminal, `--timeout-ms` ends the tool without an exception.
         if (leftMs < 0 && terminal.stderr) return;
         if (leftMs < 0) throw new JavaException('org.apache.kafka.common.errors.TimeoutException', '');
         const pollMs = await output.pump(poll, () => this.#source.confirm?.());

@@ -1,6 +1,9 @@
 const PACKAGE = 'io.confluent.kafka.formatter.';
 
-/** The formats by their names in the tools. With `Reader` or `Formatter`, the prefix names a class of Confluent's. */
+/**
+ * Schema formats by their names in the tools. `classPrefix` plus `Reader` or `Formatter` is the name of Confluent's
+ * class.
+ */
 export const FORMATS = {
   avro: { type: 'AVRO', title: 'Avro', file: 'order.avsc', classPrefix: `${PACKAGE}AvroMessage` },
   protobuf: {

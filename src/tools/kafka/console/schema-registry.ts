@@ -1,4 +1,4 @@
-/** The schema registry that the properties of a reader or formatter name. */
+/** Connects to the schema registry configured in the properties of a line reader or formatter. */
 import { messageOf } from '../../../base/errors.ts';
 import { safeLine } from '../../../base/text/escape.ts';
 import type { Properties } from '../../../configs/properties.ts';
@@ -57,7 +57,7 @@ export function registryOpener(
   if (use === 'change') checkWritable(open, url, io);
   const named = registryOf(undefined, { ...target, layers: [...target.layers, layer] }, io);
   return async () => {
-    // A schema must not be registered in another registry than the named one.
+    // Writes never fall back to another registry than the configured one.
     const access = use === 'change' ? named : await usableRegistry(named, io, (text) => warn(io, text));
     if (access !== undefined) {
       const source = new HttpSource(access, io.clock);

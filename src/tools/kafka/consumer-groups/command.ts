@@ -76,7 +76,10 @@ function checkDelete(line: Line, io: CommandContext): void {
   if (line.has('delete-offsets')) checkDeleteOffsets(line, namesFor(line, io));
 }
 
-/** True when neither --dry-run nor --execute is given. The plan is then shown, and a person is asked whether to execute it. */
+/**
+ * True when neither --dry-run nor --execute is given. The plan is then shown, with a prompt to execute it at a
+ * terminal.
+ */
 function isPlanOnly(line: Line): boolean {
   return line.count('dry-run', 'execute') === 0;
 }

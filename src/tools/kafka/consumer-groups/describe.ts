@@ -144,10 +144,12 @@ export async function describeOffsets(
   }
 }
 
-/** Explaining a group takes some more questions, which would delay a long list. */
+/** Diagnosing a group takes extra requests, which would delay a long list. */
 const MAX_EXPLAINED = 10;
 
-/** Tells a person why a group does not advance. */
+/**
+ * Runs the checks of `ottla doctor` on a group and prints the most severe finding, such as why it makes no progress.
+ */
 async function explain({ client, io }: GroupsContext, groupId: string): Promise<void> {
   const [
     { Doctor },

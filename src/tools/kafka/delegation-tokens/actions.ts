@@ -15,7 +15,7 @@ import { dateForPeople, javaList, kafkaDate, kafkaTable, printNewToken, printTok
 
 type Run = AdminRun<TokensLine>;
 
-/** Sentences for a person at a terminal, by the name of the broker's error. */
+/** The messages shown at a terminal, by Kafka error name. */
 const REASONS: Readonly<Record<string, string>> = {
   DELEGATION_TOKEN_AUTH_DISABLED:
     'tokens are turned off; start every node with the same --override delegation.token.secret.key=KEY',
@@ -38,7 +38,7 @@ export async function runAction(run: Run): Promise<void> {
   }
 }
 
-/** Prints text of Kafka's tool, which only scripts get. */
+/** Prints output of Kafka's tool that is omitted at a terminal and in JSON mode. */
 function printForScripts({ line, io }: Run, text: string): void {
   if (line.output === 'text' && !io.terminal.stdout) io.stdout.write(text);
 }

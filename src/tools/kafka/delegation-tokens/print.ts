@@ -41,7 +41,7 @@ export function tokenJson(token: DelegationToken): object {
   return { ...token, hmac: token.hmac.toString('base64') };
 }
 
-/** The settings with which a client trusts the broker. The password of the store is not repeated. */
+/** The client's truststore properties, with a placeholder for the password. */
 function trustLines({ values }: ClientConfig): string[] {
   const names = ['type', 'location', 'certificates', 'password'].map((name) => `ssl.truststore.${name}`);
   return [...names, 'ssl.endpoint.identification.algorithm']
@@ -80,7 +80,7 @@ const COLUMNS = [
   { title: 'Renewable until', leaveOut: 3 },
 ] as const;
 
-/** Prints a table for people. An HMAC is a password and has 88 characters, so the table leaves it out. */
+/** Prints the terminal table. It omits the HMAC, which is a password and has 88 characters. */
 export async function printTokens(tokens: readonly DelegationToken[], io: CommandContext): Promise<void> {
   const rows = tokens
     .toSorted((a, b) => a.issueTimestamp - b.issueTimestamp)

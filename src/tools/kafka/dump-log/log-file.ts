@@ -102,7 +102,7 @@ export async function dumpLog(
       if (progress !== NO_PROGRESS && validBytes - shownBytes >= BYTES_PER_TURN) {
         shownBytes = validBytes;
         progress.advanceTo(Math.floor(validBytes / BYTES_PER_KIB));
-        // Writing to a file never waits, so the event loop needs a turn here to draw the progress.
+        // File writes are synchronous, so yield to the event loop to draw the progress bar.
         await sleep(io.clock, 0);
       }
       if (!options.printsRecords) continue;

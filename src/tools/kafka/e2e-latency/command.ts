@@ -32,7 +32,7 @@ const PLACES_WARNING =
   'WARNING: Positional argument usage is deprecated and will be removed in Apache Kafka 5.0. Please use named arguments ' +
   'instead: --bootstrap-server, --topic, --num-records, --producer-acks, --record-size, --command-config\n';
 
-/** Kafka's tool takes all words as positional arguments, unless one is a required option. */
+/** Kafka's tool treats all arguments as positional, unless one is a required option. */
 function isPositional(words: readonly string[]): boolean {
   return words.length > 0 && !REQUIRED.some((name) => words.includes(`--${name}`));
 }

@@ -124,7 +124,10 @@ function windowed(settings: Settings, isSession: boolean): Deserializer {
   };
 }
 
-/** A flag, then the places of nulls when items have one size, then the count and the items. */
+/**
+ * ListSerializer's format: a strategy flag, the indexes of nulls if items have a fixed size, then the count and the
+ * items.
+ */
 function list(settings: Settings, innerSetting: string): Deserializer {
   const { read, type } = innerOf(settings, innerSetting);
   return (data) => {

@@ -35,7 +35,7 @@ async function formatterOfClass(className: string): Promise<MakeFormatter | unde
   return () => OLD_FORMATTERS[output];
 }
 
-/** Tells a person what to type in place of a class that does not exist. */
+/** The message for an unknown formatter class, with a suggested replacement. */
 async function missingFormatterText(className: string): Promise<string> {
   // A shell drops the `$Name` of an inner class that is not quoted.
   const inner = OLD_CLASSES.find(({ names }) => names.some((old) => old.startsWith(`${className}$`)));

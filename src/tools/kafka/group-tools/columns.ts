@@ -5,18 +5,18 @@ import type { TableColumn } from '../../terminal/table-width.ts';
 import { type Cell, draw, loadChalk, writeTable } from '../../terminal/terminal.ts';
 import { columnWidth, MISSING } from './context.ts';
 
-/** A column of a table, in both of its forms. */
+/** A table column, with its layout for a pipe (as in Kafka's tool) and for a terminal. */
 export interface Column<T> {
   /** Kafka's header, and the least width that Kafka gives the column. A fixed column does not grow with its cells. */
   readonly piped: readonly [header: string, width: number, growth?: 'fixed'];
-  /** The head at a terminal; missing when a terminal does not show the column. */
+  /** The header at a terminal; undefined hides the column there. */
   readonly shown?: string | TableColumn;
   readonly isVerbose?: true;
   readonly cell: (row: T) => string | number | undefined;
   readonly isHighlighted?: (row: T) => boolean;
 }
 
-/** Prints Kafka's padded table to a pipe, after `lead`, and a table that fits the window to a terminal. */
+/** Prints Kafka's padded table to a pipe, after `prefix`, or a table that fits the window to a terminal. */
 export async function printColumns<T>(
   io: CommandContext,
   allColumns: readonly Column<T>[],

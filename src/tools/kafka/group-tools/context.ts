@@ -5,11 +5,11 @@ import { JavaException, javaMessageOf, javaTrace, reasonOf, withoutClassNames } 
 import { javaFailure, oneLine, printFailure } from '../runner/failures.ts';
 import type { PlannedOffset } from './csv.ts';
 
-/** The data that every action of a tool for groups needs. */
+/** Shared by all actions of the consumer, share and streams group tools. */
 export interface GroupsContext {
   readonly client: KafkaClient;
   readonly io: CommandContext;
-  /** The time limit of each call, from `--timeout`. */
+  /** The timeout of each admin call, from `--timeout`. */
   readonly timeoutMs: number;
   /** True for `--output json`. */
   readonly json: boolean;
@@ -36,7 +36,10 @@ export function futureException(error: unknown): JavaException {
   return new JavaException('java.util.concurrent.ExecutionException', throwableText(error), { cause: error });
 }
 
-/** Prints an empty line and `Error: …` on stdout, and the failure with its causes on stderr. A terminal gets one sentence. */
+/**
+ * Prints an empty line and `Error: …` on stdout, and the failure with its causes on stderr. A terminal gets a one-line
+ * message.
+ */
 export function printError(io: CommandContext, reason: string, error?: unknown): void {
   const stderr = error === undefined ? '' : `${javaTrace(error, throwableText(error))}\n`;
   const message = oneLine(error === undefined ? withoutClassNames(reason) : reasonOf(error));

@@ -11,7 +11,10 @@ export interface PlannedOffset {
 // Jackson's CSV generator quotes a text that is longer than this or has a character below '-'.
 const MAX_UNQUOTED_LENGTH = 24;
 
-/** A name that a spreadsheet would compute, or such a name after apostrophes. One more apostrophe makes it text. */
+/**
+ * Matches a name that a spreadsheet would evaluate as a formula (CSV injection), even after apostrophes. One more
+ * apostrophe escapes it.
+ */
 const FORMULA = /^'*(?:[\t\r\n]|\s*[=+\-@\uff1d\uff0b\uff0d\uff20])/;
 /** Many spreadsheets split an unquoted text at its semicolons. */
 const FORMULA_AFTER_SEMICOLON = /;[=\-@]/;

@@ -29,7 +29,7 @@ export async function deletionPlan(
   return { states, requested, empty: requested.filter((group) => states.get(group) === 'Empty') };
 }
 
-/** Tells a person why a group was not deleted. */
+/** The terminal message for a group that was not deleted. */
 async function refusalText({ client }: GroupsContext, kind: GroupKind, group: string, error: Error): Promise<string> {
   const errorName = error instanceof KafkaError ? error.errorName : undefined;
   if (errorName === 'NON_EMPTY_GROUP') return `the ${kind} group ${group} has members; stop them before it is deleted`;

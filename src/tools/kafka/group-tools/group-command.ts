@@ -19,7 +19,7 @@ type ClientLine = LineWith<'bootstrap-server' | 'timeout' | 'group'>;
 /** A hint is not worth a longer wait. */
 const HINT_TIMEOUT_MS = 500;
 
-/** Rejects a command line that names no group for `action`, or asks a person for one. */
+/** Rejects a command line without a group for `action`, or prompts for one at a terminal. */
 export function requireGroups(
   line: LineWith<'group' | 'all-groups'>,
   action: string,
@@ -109,18 +109,18 @@ async function openContext(line: ClientLine, io: CommandContext): Promise<Groups
   const properties = clientProperties(line, io);
   const limitMs = line.longOf('timeout') ?? Number.POSITIVE_INFINITY;
   const client = await openAdminWith(io, properties);
-  // Without the option, a shorter limit in the file of --command-config holds.
+  // Without the option, a shorter timeout from --command-config applies.
   const timeoutMs = line.has('timeout') ? limitMs : Math.min(limitMs, client.config.defaultApiTimeoutMs);
   return { client, io, timeoutMs, json: line.output === 'json' };
 }
 
-/** Points a person to the right tool for the named groups, or for all groups when none is named. */
+/** Suggests the right tool for those of the given groups (by default all) that are of another kind. */
 async function pointToOtherKinds(
   { client, io }: GroupsContext,
   kind: GroupKind,
   named: readonly string[],
 ): Promise<void> {
-  // The action is over, so closing the client ends only this question.
+  // The action has finished, so closing the client cancels only this request.
   client.schedule(HINT_TIMEOUT_MS, () => client.close());
   const { groups = [] } = (await listGroups(client).catch(() => undefined)) ?? {};
   pointToTools(

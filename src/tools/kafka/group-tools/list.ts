@@ -60,7 +60,7 @@ export async function printGroupsOfKind(
   }
 }
 
-/** Parses the names in a filter of `--list`. Throws the error from `refuse` for an unknown name. */
+/** Parses the names in a filter of `--list`. Throws the error from `createError` for an unknown name. */
 export function parseNames(input: string, names: readonly string[], refuse: () => Error): string[] {
   const parts = input.split(',');
   while (parts.length > 1 && parts.at(-1) === '') parts.pop();
@@ -78,7 +78,7 @@ export function parseStates(input: string, states: readonly string[]): string[] 
   return parseNames(input, states, () => illegalArgument(message));
 }
 
-/** The groups of all brokers. Throws when a broker does not answer. */
+/** The groups of all brokers. Throws when any broker fails. */
 export async function listedGroups(
   { client, timeoutMs }: GroupsContext,
   filters: { states: readonly string[]; types: readonly string[]; protocolTypes?: readonly string[] },
@@ -99,7 +99,6 @@ const NO_BROKERS = new ClientError(
   'Failed to find brokers to send ListGroups',
 );
 
-/** The sentence for a person when the list of the groups of a kind is empty. */
 export async function noGroupsSentence({ client }: GroupsContext, kind: string): Promise<string> {
   const { orHidden } = await import('../../connection/security/hidden-topics.ts');
   return `There are no ${kind} groups${await orHidden(client)}.`;

@@ -60,7 +60,10 @@ export async function logOffsets(
   return offsets;
 }
 
-/** The texts of Java's admin client when it looks for the leader of a wrong topic (`PartitionLeaderStrategy.handleTopicError`). */
+/**
+ * The messages of Java's admin client for a leader lookup of an invalid or unknown topic
+ * (`PartitionLeaderStrategy.handleTopicError`).
+ */
 const WRONG_TOPICS = {
   INVALID_TOPIC_EXCEPTION: (topic: string) => ({
     line: `Received invalid topic error for topic ${topic} in \`Metadata\` response`,
@@ -85,7 +88,7 @@ function rejectWrongTopic({ client, io }: GroupsContext, name: string, result: u
   );
 }
 
-/** Tells a person at once of a topic or a partition that does not exist. Kafka's tool waits for such a partition until its timeout. */
+/** At a terminal, throws at once for an unknown topic or partition. Kafka's tool retries until its timeout. */
 export async function rejectUnknownForPerson(
   { client, io }: GroupsContext,
   partitions: readonly TopicPartition[],
@@ -128,7 +131,10 @@ export function partitionNames(topics: readonly TopicDescription[]): { all: Set<
   return { all, withLeader };
 }
 
-/** Replaces a failure for a person if one of the topics does not exist, because the broker's text does not name it. */
+/**
+ * At a terminal, replaces UNKNOWN_TOPIC_OR_PARTITION by an error that names the missing topic, which the broker's
+ * message does not.
+ */
 export async function withTopicName(
   { client, io }: GroupsContext,
   topics: readonly string[],

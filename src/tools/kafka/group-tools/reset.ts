@@ -50,7 +50,7 @@ export interface ResetRequest {
   readonly scenario: ResetScenario | undefined;
   readonly execute: boolean;
   readonly exportCsv: boolean;
-  /** True when a person is asked whether to execute the plan after it was shown. */
+  /** True to prompt for executing the plan after it was shown. */
   readonly asksBack: boolean;
   /** Ends the tool with a message and the usage table, or asks the user for the missing option. */
   readonly rejectOrAsk: (message: string, missing: 'scope' | 'scenario') => never;
@@ -83,7 +83,7 @@ export interface GroupPlan {
   readonly offsets: readonly PlannedOffset[];
 }
 
-/** Asks a person who has seen the plans, and then sets their offsets. The answer no ends the tool. */
+/** Prompts for confirmation of the printed plans, then commits their offsets. Declining throws CANCELLED. */
 export async function setAfterAsking(context: GroupsContext, plans: readonly GroupPlan[], set = setOffsets) {
   const changed = plans.filter(({ offsets }) => offsets.length > 0);
   if (changed.length === 0) return;
@@ -195,7 +195,7 @@ export async function checkPartitions(context: GroupsContext, partitions: readon
 
 type Offset = TopicPartition & { readonly offset: number };
 
-/** The facts from which the new offsets of a group of any kind are planned. */
+/** The input for planning the new offsets of a group of any kind. */
 export interface PlanInput extends Pick<ResetRequest, 'groupOptions'> {
   readonly scenario: ResetScenario;
   readonly group: string;
@@ -248,7 +248,7 @@ export function timeOf(option: 'to-datetime' | 'by-duration', text: string): num
     return option === 'to-datetime' ? parseDateTime(text) : parseDurationMs(text);
   } catch (error) {
     if (!(error instanceof TimeFormatError)) throw error;
-    // Kafka's messages do not explain the format. A person sees the innermost cause, so the explanation goes there.
+    // Kafka's messages do not explain the format. A terminal shows the innermost cause, so the explanation goes there.
     const cause = new Error(`--${option} was ${JSON.stringify(text)}. ${timeProblem(option, text)}`);
     const exception = new JavaException(error.exception, error.message, { cause });
     throw error.exception === 'java.text.ParseException' ? runtimeException(exception) : exception;

@@ -19,7 +19,7 @@ export function siblingTool({ calledAs }: CommandContext, shortName: string): st
   return `kafka-${shortName}${calledAs.endsWith('.sh') ? '.sh' : ''}`;
 }
 
-/** Tells a person which tools show the groups that are not of the kind `ownKind`, with one line for each tool. */
+/** For each group kind other than `currentKind`, prints the command that describes its groups. */
 export function pointToTools(io: CommandContext, groups: readonly GroupListing[], ownKind: GroupKind): void {
   for (const kind of ['consumer', 'share', 'streams'] as const) {
     const [first, ...more] = groups

@@ -50,7 +50,7 @@ function zoneOffsetMs(zone: string): number {
   return (zone.startsWith('-') ? -minutes : minutes) * 60_000;
 }
 
-/** Explains the expected format when a person's answer to `--to-datetime` or `--by-duration` is invalid. */
+/** The expected format, if the value of `--to-datetime` or `--by-duration` is invalid. */
 export function timeProblem(option: string, answer: string): string | undefined {
   try {
     if (option === 'to-datetime') parseDateTime(answer);

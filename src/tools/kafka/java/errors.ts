@@ -35,7 +35,7 @@ export function numberFormat(text: string): JavaException {
   return new JavaException('java.lang.NumberFormatException', `For input string: "${text}"`);
 }
 
-/** Reads a whole number. Throws like Java's Integer.parseInt for any other text. */
+/** Throws like Java's Integer.parseInt when the text is not an integer. */
 export function parseInteger(text: string): number {
   if (!/^[+-]?\d+$/.test(text)) throw numberFormat(text);
   return Number(text);
@@ -86,7 +86,7 @@ export function withoutClassNames(text: string): string {
   return [...new Set(lines.filter((line) => line !== ''))].join('\n');
 }
 
-/** The text of the innermost cause, for people. The outer errors only pass it on. */
+/** The message of the innermost cause, without Java class names, for a terminal. */
 export function reasonOf(error: unknown): string {
   if (error instanceof JavaException && error.cause !== undefined) return reasonOf(error.cause);
   return (

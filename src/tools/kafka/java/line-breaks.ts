@@ -1,5 +1,5 @@
-// Java's line BreakIterator for ASCII text. Both of Kafka's option parsers use it to wrap their texts. It decides between which
-// two characters a line may break. These rules were found by asking Java for every pair of characters.
+// Java's line BreakIterator for ASCII text, which both of Kafka's option parsers use to wrap their help. It decides
+// between which two characters a line may break. The rules were derived by running Java on every pair of characters.
 
 const STICKS_TO_NEXT = new Set(`'([{$`);
 const STICKS_TO_PREVIOUS = new Set(' .,:;!?\'")]}%');
@@ -49,7 +49,7 @@ function mayBreak(line: string, at: number): boolean {
   return isBehindNumber && NUMBER_AT_END.test(line.slice(0, at));
 }
 
-/** Splits a text at the places where Java may break a line. The joined pieces are `text` again. */
+/** Splits a text wherever Java may break a line. Joining the segments gives `text` again. */
 export function breakPieces(text: string): string[] {
   const pieces: string[] = [];
   let start = 0;

@@ -32,7 +32,7 @@ function syntaxProblem(pattern: string): string {
   return `${what}${where}\n${pattern}${caret}`;
 }
 
-// Finds the first mistake in a pattern. The fallback text is for mistakes that only one of the two languages reports.
+// Finds the first syntax error in a pattern. The fallback is for errors that only one of the two languages reports.
 function firstProblem(pattern: string): { what: string; index: number } {
   let depth = 0;
   // The quantifiers that are allowed at this position: any after an atom, `?` or `+` after a quantifier.

@@ -4,7 +4,7 @@ import { illegalArgument } from './errors.ts';
 const LONGEST = 24;
 const UUID_BYTES = 16;
 
-/** Reads a UUID that a person typed. Throws with the texts of Kafka's Uuid.fromString. */
+/** Parses a base64 UUID. Throws with the messages of Kafka's Uuid.fromString. */
 export function uuidFromJavaText(text: string): Uuid {
   if (text.length > LONGEST) {
     throw illegalArgument(

@@ -1,10 +1,13 @@
-/** The options, classes and scripts that Kafka has removed, each with today's. The manual's list is generated from this file. */
+/**
+ * The options, classes and scripts that Kafka has removed, with their replacements. The manual's list is generated from
+ * this file.
+ */
 
 export interface OldOption {
   readonly name: string;
   /** The tools without `kafka-`. `*` stands for all jopt-simple tools that have `--bootstrap-server`. */
   readonly tools: readonly string[];
-  /** Today's option. Without it or a subcommand, the old option is ignored. */
+  /** The current option. Without it or a subcommand, the legacy option is ignored. */
   readonly today?: string;
   readonly subcommand?: string;
   readonly isFlag?: true;
@@ -169,7 +172,7 @@ export const OLD_PACKAGES: readonly string[] = [
 interface RemovedTool {
   readonly className: string;
   readonly script?: string;
-  /** Today's command, without the address. `TOPIC`, `GROUP` and `FILE` are placeholders. */
+  /** The equivalent current command, without the address. `TOPIC`, `GROUP` and `FILE` are placeholders. */
   readonly today: string;
 }
 

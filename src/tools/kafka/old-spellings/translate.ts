@@ -1,4 +1,4 @@
-/** Applies the table of old spellings to a command line. */
+/** Translates the options and class names that Kafka has removed to their replacements. */
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import { warn } from '../../framework/warnings.ts';
@@ -7,10 +7,10 @@ import type { OptionToken } from '../parsers/jopt-tokens.ts';
 import type { ToolDeclaration } from '../runner/tool.ts';
 import { OLD_CLASSES, OLD_OPTIONS, OLD_SCRIPTS, type OldClass, type OldOption } from './table.ts';
 
-/** The old spellings of one command line, each with what is done instead. */
+/** The legacy options, classes and scripts of one command line, each with a description of what is done instead. */
 export type OldSpellings = Map<string, string>;
 
-/** A schema console tool has the old options of the plain one. */
+/** The Avro, Protobuf and JSON Schema console tools have the legacy options of the plain ones. */
 export function oldOptionsOf({ name, options }: ToolDeclaration): OldOption[] {
   const short = name.replace(/^kafka-(?:.+-(?=console-))?/, '');
   const hasAddress = options?.['bootstrap-server'] !== undefined;
@@ -40,8 +40,8 @@ export function zooKeeperOption({ added }: ScannedLine): OptionToken | undefined
 }
 
 /**
- * Adds the line's old spellings to `found`, and returns the renamed options under today's names. Beside its successor an old option is
- * ignored, as in Kafka 3.
+ * Adds the command line's legacy usages to `found`, and returns the renamed options under their current names. A legacy
+ * option is ignored when its replacement is also present, as in Kafka 3.
  */
 export function translateOptions(
   tool: ToolDeclaration,

@@ -1,4 +1,7 @@
-/** The hidden options that ottla adds to both parsers. They match only as spelled here, so Kafka's abbreviations keep their meaning. */
+/**
+ * The hidden options that ottla adds to Kafka's jopt-simple and argparse4j tools. They need an exact match, so Kafka's
+ * abbreviations keep their meaning.
+ */
 import { parseTunnels } from '../../../network/tunnels.ts';
 import { usageError } from '../../framework/error.ts';
 import { mergedOptions, type TargetOptions } from '../../targeting/words.ts';
@@ -15,7 +18,7 @@ export interface ScannedLine {
   readonly added: readonly (OptionToken & { readonly flag: string })[];
   /** The command line without the added options. */
   readonly words: readonly string[];
-  /** The words that belong to no option. */
+  /** The arguments that belong to no option. */
   readonly leftOver: readonly string[];
 }
 
@@ -48,10 +51,13 @@ export function addedOptionsOf(tool: ToolDeclaration, canWatch: boolean): AddedO
   return added;
 }
 
-/** A letter with its value in the same word. Kafka's tools also take long options with one dash, such as `-broker-list=host:1`. */
+/**
+ * An option with its value in the same argument. Kafka's tools also take long options with one dash, such as
+ * `-broker-list=host:1`.
+ */
 const JOINED = /^(-b)(?!=)([^=]*:\d[^=]*)$|^(-X)(?!=)(.+)$|^([^=]*)=(.*)$/s;
 
-/** The words of a command line for a parser. It gets only those that are not added options. */
+/** Feeds command-line arguments to a parser, and intercepts the options that ottla adds. */
 export class WordReader implements ScannedLine {
   readonly options: OptionToken[] = [];
   readonly added: (OptionToken & { flag: string })[] = [];
@@ -65,14 +71,14 @@ export class WordReader implements ScannedLine {
     this.#known = known;
   }
 
-  /** Takes the next word, whatever it is. */
+  /** Takes the next argument, whatever it is. */
   take(): string | undefined {
     const word = this.rest.shift();
     if (word !== undefined) this.words.push(word);
     return word;
   }
 
-  /** Takes the next word at a place where an option may begin. */
+  /** Takes the next argument at a position where an option may begin. */
   next(): string | undefined {
     const [word = ''] = this.rest;
     const [flag = word, joined] =

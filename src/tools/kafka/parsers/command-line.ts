@@ -24,7 +24,7 @@ function inShort(description: string): string {
 
 /** A parsed command line with the checks that Kafka's tools make. A failed check throws CommandError. */
 export class CommandLine<D extends OptionDeclarations> extends ParsedOptions<D> {
-  /** The words in Kafka's syntax. */
+  /** The arguments in Kafka's syntax. */
   readonly words: readonly string[];
 
   constructor(declarations: D, options: readonly OptionToken[], words: readonly string[]) {
@@ -43,7 +43,9 @@ export class CommandLine<D extends OptionDeclarations> extends ParsedOptions<D> 
     return new CommandLine(this.declarations, [...this.options, ...options], [...this.words, ...words]);
   }
 
-  /** Ends the tool with exit code 1 and prints `message` and the usage table on stderr. A person gets `reason`, if given. */
+  /**
+   * Exits with code 1 and prints `message` and the usage table on stderr. A terminal gets `reason` instead, if given.
+   */
   reject(message: string, reason?: string): never {
     throw this.#usageError(message, reason);
   }
@@ -58,7 +60,7 @@ export class CommandLine<D extends OptionDeclarations> extends ParsedOptions<D> 
     throw this.orAsk(this.#usageError(message), names, choices, how);
   }
 
-  /** Converts an error that ends the tool to one that first asks the user at a terminal for one of `names`. */
+  /** Wraps a fatal error so that, at a terminal, the user is prompted for one of `names` instead. */
   orAsk(
     exit: CommandError,
     names: readonly OptionName<D>[],
@@ -75,7 +77,10 @@ export class CommandLine<D extends OptionDeclarations> extends ParsedOptions<D> 
     return new MissingOption(exit, options, how);
   }
 
-  /** Returns the one of `actions` that is given. A person at a terminal is asked when there is none. `list` ends Kafka's message. */
+  /**
+   * Returns the one of `actions` that is given, or prompts at a terminal when there is none. `list` ends Kafka's
+   * message.
+   */
   oneAction<Action extends OptionName<D>>(actions: readonly Action[], list: string): Action {
     const [action, ...more] = actions.filter((name) => this.has(name));
     const message = `Command must include exactly one action: ${list}`;
@@ -84,12 +89,12 @@ export class CommandLine<D extends OptionDeclarations> extends ParsedOptions<D> 
     return action;
   }
 
-  /** Rejects a command line without all of `names`. A person at a terminal is asked for a missing value. */
+  /** Rejects a command line without all of `names`. At a terminal, prompts for a missing value. */
   require(...names: OptionName<D>[]): void {
     this.requireOrChoose(names, {});
   }
 
-  /** Does the same as {@link require}, and offers the user a list of possible values. */
+  /** Like {@link require}, with a list of choices in the prompt. */
   requireOrChoose(names: readonly OptionName<D>[], choices: Choices<D>, how: HowToAsk = {}): void {
     for (const name of names) {
       if (this.has(name)) continue;

@@ -12,7 +12,7 @@ type JoptClass =
 
 /** An error for an invalid command line. Class and text are those of jopt-simple, which Kafka's tools use. */
 export class JoptError extends JavaException {
-  /** The message for a person at a terminal. */
+  /** The message shown at a terminal. */
   readonly reason: string | undefined;
 
   constructor(className: JoptClass, message: string, reason?: string) {
@@ -24,7 +24,7 @@ export class JoptError extends JavaException {
 
 /**
  * @param names all options of the tool
- * @param typed the whole word, when the parser only complains about its first letter
+ * @param fullName the whole argument, when the parser only reports its first letter
  */
 export function unrecognizedOption(name: string, names: readonly string[], typed = name): JoptError {
   const flagOf = (option: string) => (option.length === 1 ? `-${option}` : `--${option}`);

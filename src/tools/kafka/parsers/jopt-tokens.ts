@@ -11,7 +11,7 @@ export interface OptionToken {
 
 /** A command line that was split by the rules of jopt-simple. */
 export interface TokenizedLine extends ScannedLine {
-  /** The first error. The words after it are still read, because they may ask for JSON. */
+  /** The first error. Later arguments are still read, because they may select JSON output. */
   readonly error?: JoptError | undefined;
 }
 
@@ -97,7 +97,7 @@ class Tokenizer {
     else for (const part of this.#split(name, value)) this.#line.options.push({ name, value: part });
   }
 
-  /** A required argument takes the next word, even if that is another option. */
+  /** A required argument takes the next token, even if that is another option. */
   #requiredArgument(name: string): string {
     const next = this.#line.take();
     if (next === undefined) {
@@ -137,7 +137,7 @@ export function scanOptions(
   return new Tokenizer(declarations, new WordReader(argv, added)).run();
 }
 
-/** Does the same, and throws {@link JoptError}. `words` are those that belong to no option. */
+/** Like {@link scanOptions}, but throws {@link JoptError}. Also returns the arguments that belong to no option. */
 export function tokenize(declarations: OptionDeclarations, argv: readonly string[]) {
   const { options, leftOver, error } = scanOptions(declarations, argv);
   if (error !== undefined) throw error;

@@ -19,9 +19,9 @@ export interface CommandLineSpec<D extends OptionDeclarations> extends ToolDecla
   readonly options: D;
   /** Returns the options for one run, when a default is random. */
   readonly optionsFor?: (io: CommandContext) => D;
-  /** Kafka's sentence above the usage table. */
+  /** Kafka's description above the usage table. */
   readonly helpSentence: string;
-  /** The sentence for a command line without arguments; by default the same as {@link helpSentence}. */
+  /** The message for a command line without arguments; by default {@link helpMessage}. */
   readonly noArgumentsSentence?: string;
   /** True when a command line without arguments is checked like any other instead of printing the help. */
   readonly runsWithoutArguments?: true;
@@ -29,7 +29,10 @@ export interface CommandLineSpec<D extends OptionDeclarations> extends ToolDecla
   readonly parserErrors: 'message and trace' | 'message and usage' | 'message' | 'uncaught' | 'error occurred';
   /** The text after the name in the usage line at a terminal; by default `[options]`. */
   readonly usage?: string;
-  /** The actions that change data and ignore foreign options, each with the options that a line may have to be prompted for it. */
+  /**
+   * Actions that change data and ignore unrelated options, each with the options that it uses. There is no prompt for
+   * such an action when other options are present.
+   */
   readonly promptedActions?: Readonly<Record<string, readonly string[]>>;
   /** Converts another syntax of the tool to options. Throws CommandError. */
   readonly respell?: (line: TokenizedLine, io: CommandContext) => TokenizedLine | undefined;
@@ -59,7 +62,7 @@ function parserFailure({ parserErrors, options }: Spec, { className, message, re
   return new CommandError('USAGE_ERROR', reason ?? message, { kafka });
 }
 
-/** Prints ottla's help at a terminal; otherwise Kafka's `sentence` and usage table. Resolves to the exit code. */
+/** Prints ottla's help at a terminal; otherwise Kafka's `message` and usage table. Resolves to the exit code. */
 export async function printHelp(spec: Spec, sentence: string, io: CommandContext): Promise<number> {
   // Only stderr is checked, so that a search also gets this help: kafka-topics --help | grep partitions
   if (io.terminal.stderr) io.stdout.write((await import('./terminal-help.ts')).terminalHelp(spec, io));
@@ -67,7 +70,7 @@ export async function printHelp(spec: Spec, sentence: string, io: CommandContext
   return io.terminal.stderr ? 0 : 1;
 }
 
-/** Answers `--help`, `--version` and an empty line. Resolves to the exit code; undefined for any other line. */
+/** Handles `--help`, `--version` and an empty command line. Resolves to the exit code; undefined for anything else. */
 async function answer(
   spec: Spec,
   line: CommandLine<OptionDeclarations>,
@@ -94,7 +97,10 @@ async function answer(
 /** The options that every action uses. */
 const COMMON_OPTIONS = ['bootstrap-server', 'command-config', 'timeout', 'verbose', 'output'];
 
-/** The actions that would ignore a part of the line. A prompt that led to one of them would turn the line into another operation. */
+/**
+ * The actions that would ignore part of the command line. A prompt that led to one of them would run an unintended
+ * operation.
+ */
 function unfitActions(
   { promptedActions = {} }: Spec,
   options: readonly OptionToken[],

@@ -1,6 +1,6 @@
 /**
- * The list options of Kafka's tools, whose commas PowerShell turns into blanks. They are restored only in a value that Kafka rejects.
- * A value that Kafka accepts keeps its meaning, and gets a warning.
+ * PowerShell turns the commas of an unquoted list into spaces. This restores them in the list options of Kafka's tools,
+ * but only in values that Kafka would reject. A value that Kafka accepts is left as it is, with a warning.
  */
 import { QUOTES_HINT, restoreCommas, restoreConfigCommas, splitConfigPairs } from '../../../base/text/lists.ts';
 import { isSecretProperty } from '../../../base/text/secret-names.ts';
@@ -70,7 +70,7 @@ const LIST_OPTIONS: Readonly<Record<string, Readonly<Record<string, Restore>>>> 
 
 /** The warning does not show the value, which may have a password. */
 export function withRestoredLists(tool: string, options: readonly OptionToken[], io: CommandContext): OptionToken[] {
-  // The name of a new topic is no list.
+  // With --create, --topic is a single name.
   const singleName = options.some(({ name }) => name === 'create') ? 'topic' : undefined;
   return options.map((option) => {
     if (option.value === undefined || option.name === singleName) return option;

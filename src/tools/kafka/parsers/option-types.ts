@@ -1,4 +1,4 @@
-/** The declaration of one option. The tables in `options.ts` files are facts about Kafka's interface. */
+/** The declaration of one jopt-simple option. The tables in the `options.ts` files mirror Kafka's. */
 export interface OptionDeclaration {
   readonly takes: 'nothing' | 'argument' | 'optional argument';
   /** The type in the usage table: `String`, `Integer`, `Long`, or a list of values. */

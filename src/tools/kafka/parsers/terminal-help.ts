@@ -6,7 +6,7 @@ import { describeTool } from '../runner/describe.ts';
 import type { CommandLineSpec } from './jopt-tool.ts';
 import type { OptionDeclarations } from './option-types.ts';
 
-/** Examples, and the purpose of the tool; this is the answer to a command without arguments. */
+/** The examples and the tool's description, printed for a command without arguments. */
 export function shortHelp<D extends OptionDeclarations>(
   spec: CommandLineSpec<D>,
   { calledAs, columns }: Pick<CommandContext, 'calledAs' | 'columns'>,
@@ -14,7 +14,7 @@ export function shortHelp<D extends OptionDeclarations>(
   return `${examplesText(spec.examples, calledAs)}\n${wrapped(spec.helpSentence, columns)}\n\n`;
 }
 
-/** The help for people: examples, the purpose of the tool, then every option with its default. */
+/** The help at a terminal: examples, the tool's description, then every option with its default. */
 export function terminalHelp<D extends OptionDeclarations>(
   spec: CommandLineSpec<D>,
   { calledAs, columns }: Pick<CommandContext, 'calledAs' | 'columns'>,

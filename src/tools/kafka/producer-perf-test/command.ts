@@ -36,7 +36,7 @@ const SPEC: ArgparseSpec = {
   },
 };
 
-/** After this many bytes the loop pauses, so that the network code can run. */
+/** The send loop yields to the event loop after this many bytes, so that network I/O can run. */
 const TURN_BYTES = 1024 * 1024;
 
 /** One run: sends all records and collects the results. */
@@ -174,7 +174,7 @@ export const tool = argparseTool(SPEC, async (args, io) => {
     run = new PerfRun(settings, io);
     await run.send(producer);
   } catch (error) {
-    // An open transaction would hold up readers until it times out.
+    // An open transaction would block read_committed consumers until it times out.
     if (producer.transactions?.failure !== undefined) await producer.transactions.abort().catch(() => {});
     throw error;
   } finally {

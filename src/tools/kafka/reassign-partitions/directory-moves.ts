@@ -106,7 +106,7 @@ export function moveStateText({ move, current, future }: DirectoryMoveState): st
   return `${partitionText} on broker ${brokerId} is not being moved from log dir ${current} to ${logDir}.\n`;
 }
 
-/** Tells a person why a broker has rejected a move. */
+/** The terminal message for a move that a broker has rejected. */
 async function failedMoveText(admin: KafkaClient, move: DirectoryMove, error: KafkaError): Promise<string> {
   const { topic, partition, brokerId, logDir } = move;
   const refused = `${topic}-${partition} cannot move to ${logDir} on broker ${brokerId}`;

@@ -60,7 +60,6 @@ export const REASSIGN_PARTITIONS_OPTIONS = {
   ),
 } satisfies OptionDeclarations;
 
-/** A parsed command line of kafka-reassign-partitions. */
 export type ReassignLine = CommandLine<typeof REASSIGN_PARTITIONS_OPTIONS>;
 
 export type ReassignRun = AdminRun<ReassignLine>;

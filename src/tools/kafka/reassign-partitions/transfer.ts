@@ -10,7 +10,7 @@ import { tellProgress } from '../../terminal/progress.ts';
 import type { DirectoryMove } from './directory-moves.ts';
 import type { ReassignRun } from './options.ts';
 
-/** The time limit for progress data. The user must not wait for a broker that does not answer. */
+/** A short timeout for the progress data, so that an unresponsive broker does not delay the tool. */
 const PATIENCE_MS = 2000;
 const UNITS = ['B', 'kB', 'MB', 'GB', 'TB'];
 

@@ -3,7 +3,7 @@ import { batchHeaders } from '../../../client/consumer/replica-fetch.ts';
 import { partitionName, type TopicPartition } from '../../../client/index.ts';
 import { inPartitionHashOrder } from '../../records/partitions.ts';
 
-/** The answer of one replica. It has no records and the high watermark -1 when the broker did not answer. */
+/** The fetch result of one replica. It has no records and the high watermark -1 when the fetch failed. */
 export interface ReplicaAnswer {
   readonly highWatermark: number;
   readonly records: Buffer | null;
@@ -32,7 +32,9 @@ export interface MaxLag {
   readonly offset: number;
 }
 
-/** The state of the comparison: the offset up to which all replicas agree, and the answers of the present round. */
+/**
+ * The state of the comparison: the offset up to which all replicas agree, and the fetch results of the current round.
+ */
 export class Comparison {
   readonly partitions: readonly ReplicatedPartition[];
   readonly #starts: ReadonlyMap<string, number>;
@@ -68,7 +70,7 @@ export class Comparison {
     return this.#offsets.get(name) ?? 0;
   }
 
-  /** Stores a replica's answer for the next {@link compare}. */
+  /** Stores a replica's fetch result for the next {@link compare}. */
   add(name: string, replica: number, answer: ReplicaAnswer): void {
     const answers = this.#answers.get(name) ?? new Map<number, ReplicaAnswer>();
     this.#answers.set(name, answers.set(replica, answer));

@@ -14,5 +14,4 @@ export const REPLICA_VERIFICATION_OPTIONS = {
   'report-interval-ms': long('ms', 'The reporting interval.', { defaults: ['30000'] }),
 } satisfies OptionDeclarations;
 
-/** A parsed command line of kafka-replica-verification. */
 export type VerificationLine = CommandLine<typeof REPLICA_VERIFICATION_OPTIONS>;

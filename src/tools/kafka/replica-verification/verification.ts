@@ -16,7 +16,7 @@ import { LOGGER } from './command.ts';
 import { Comparison, type Difference, type ReplicatedPartition } from './comparison.ts';
 import type { VerificationLine } from './options.ts';
 
-/** The time after which a request to a silent broker is repeated; the same as in Kafka's consumers. */
+/** A request to an unresponsive broker is retried after this timeout, the same as in Kafka's consumers. */
 const REQUEST_TIMEOUT_MS = 30_000;
 
 /** Compares the replicas until Ctrl-C, or until the offsets of two replicas differ. Returns the exit code. */

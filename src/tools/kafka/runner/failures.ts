@@ -17,7 +17,7 @@ function codeOf(error: unknown): ErrorCode {
   return error instanceof Error && error.cause !== undefined ? codeOf(error.cause) : 'FAILED';
 }
 
-/** Gives a thrown value Kafka's text. A CommandError stays as it is. */
+/** Wraps a thrown value with the output that Kafka's tool prints for it. A CommandError is returned unchanged. */
 export function javaFailure(error: unknown, kafka: KafkaText, message = reasonOf(error)): CommandError {
   return error instanceof CommandError ? error : new CommandError(codeOf(error), message, { kafka });
 }
@@ -38,12 +38,12 @@ export function uncaught(error: unknown): CommandError {
   return javaFailure(error, { stderr: `Exception in thread "main" ${reason}\n`, reason });
 }
 
-/** Keeps a message with foreign names on one line. */
+/** Keeps a message on one line, even if it contains untrusted names. */
 export function oneLine(message: string): string {
   return safeLine(message.replaceAll('\n at [Source', ' at [Source'));
 }
 
-/** Prints an error, also one after which the tool goes on. The first one is the tool's JSON error. Returns its exit code. */
+/** Prints a fatal or non-fatal error. The first one becomes the tool's JSON error. Returns its exit code. */
 export function printFailure(io: CommandContext, error: CommandError): number {
   if (io.tool !== undefined) io.tool.failure ??= error;
   return printError(io, error);

@@ -1,6 +1,6 @@
 import type { CommandContext } from '../../framework/context.ts';
 
-/** Prints the answer to `--output json`: one document, indented by two spaces, with a line end. */
+/** Prints the result for `--output json`: one document, indented by two spaces, with a line end. */
 export function printJson(io: CommandContext, value: unknown): void {
   const json = io.tool?.json;
   if (json !== undefined) json.isPrinted = true;

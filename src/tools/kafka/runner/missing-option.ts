@@ -1,6 +1,5 @@
 import { CommandError } from '../../framework/error.ts';
 
-/** An option that the user can be asked for. */
 export interface AskableOption {
   readonly name: string;
   readonly description: string;
@@ -12,7 +11,6 @@ export interface AskableOption {
   readonly choices?: (() => Promise<readonly string[]>) | undefined;
 }
 
-/** Details of the question for a missing option. */
 export interface HowToAsk {
   /** True when a name that is not in the list is a valid answer too. */
   readonly acceptsOthers?: boolean;

@@ -1,4 +1,4 @@
-/** Runs one of Kafka's tools: parses its line, resolves its target, and prints its error. */
+/** Runs one of Kafka's tools: parses its command line, resolves its target cluster, and prints any error. */
 
 import { type CommandContext, ioWith, type ToolOutput } from '../../framework/context.ts';
 import { CommandError } from '../../framework/error.ts';
@@ -28,7 +28,7 @@ function untilReadOnlyError(output: ToolOutput, run: ToolRun): ToolOutput {
   };
 }
 
-/** Runs the tool's work, and prints its error. OTTLA_DEBUG adds ottla's own stack. Resolves to the exit code. */
+/** Runs `action`, and prints its error. OTTLA_DEBUG adds ottla's own stack. Resolves to the exit code. */
 function runAndReport(
   tool: Tool,
   run: ToolRun,

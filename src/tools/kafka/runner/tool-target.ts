@@ -1,4 +1,4 @@
-/** Resolves the target of a Kafka tool from its parsed command line. */
+/** Resolves the target cluster of a Kafka tool from its parsed command line. */
 
 import { TextError } from '../../../base/text/decode.ts';
 import { parseKeyValues } from '../../../configs/properties.ts';
@@ -28,7 +28,7 @@ function ownTarget(
   const server = named(address, 'bootstrap-controller').at(-1);
   const properties = named('command-property', oldProperty);
   const settings = parseKeyValues(properties.flatMap(({ value }) => value ?? []));
-  // The consumers compare this group with that of the file, so they must see the two apart.
+  // The console consumers compare this group id with the config file's, so the two must not be merged.
   settings.delete('group.id');
   return {
     bootstrapServer: server && (server.value ?? ''),
@@ -38,7 +38,9 @@ function ownTarget(
   };
 }
 
-/** Rejects a stray word before a tool acts on a default broker. With a named one, a terminal gets a warning. */
+/**
+ * Rejects a stray argument before a tool acts on a default broker. With an explicit one, it only warns at a terminal.
+ */
 function checkWords(line: ToolLine, options: readonly OptionToken[], usesDefault: boolean, io: CommandContext): void {
   const absentOptions = [...line.knownOptions, 'profile'].filter(
     (known) => !options.some(({ name }) => name === known),
@@ -61,10 +63,12 @@ function warnAboutReplaced(target: Target, used: ReadonlyMap<string, string>, io
   }
 }
 
-/** The actions that change nothing. */
 const READING = ['list', 'describe'];
 
-/** Adds the local cluster that `--zookeeper` names, unless the line names brokers. An added address is a controller's. Throws TargetError. */
+/**
+ * Adds the local cluster that `--zookeeper` refers to, unless brokers are specified. An added address is a
+ * controller's. Throws TargetError.
+ */
 async function withZooKeeper(
   given: TargetOptions,
   connect: string | undefined,
@@ -156,7 +160,7 @@ export async function resolveTarget(
       uses,
       readsSchemas: connects.readsSchemas === true,
       changesData: isOurs && does(connects.writes),
-      // A terminal may be asked for the action later.
+      // At a terminal, the action may still be chosen in a prompt.
       mayChangeData: does(connects.writes) || (connects.writes !== undefined && io.terminal.stdin && !has(...READING)),
       destroys,
       isAssumed: !inSettings && !getsAddress && !isNamed && (hasZookeeper || connects.hasDefaultAddress === true),

@@ -36,7 +36,10 @@ export interface Connection {
   readonly addressInSettings?: (given: TargetOptions, io: CommandContext) => string | undefined;
   /** True for a line whose `--zookeeper` means the controller itself, so that it works before the first broker starts. */
   readonly prefersController?: (options: readonly OptionToken[]) => boolean;
-  /** A request that is optional for other tools. A terminal gets advice when it is denied. */
+  /**
+   * The name of an API that this tool needs and that is optional for others. Its authorization failure gets a hint at a
+   * terminal.
+   */
   readonly requires?: string;
 }
 
@@ -45,7 +48,7 @@ export interface ToolDeclaration {
   readonly name: string;
   /** Its line in `ottla help --all`. */
   readonly summary: string;
-  /** The lines have only the words after the tool's name. */
+  /** Each example has only the arguments after the tool's name. */
   readonly examples: Examples;
   /** The options of a tool that uses jopt-simple. */
   readonly options?: OptionDeclarations;
@@ -58,23 +61,26 @@ export interface ToolDeclaration {
   readonly answersInJson?: true | undefined;
   /** True when the tool prompts for missing arguments instead of printing its help. */
   readonly promptsForAll?: (io: CommandContext) => boolean;
-  /** Gives an error the text of Kafka's tool; by default that of an uncaught exception. */
+  /** Maps an error to the output of Kafka's tool; by default that of an uncaught exception. */
   readonly failure?: (error: unknown) => CommandError;
 }
 
 /** A command line after the tool's parser has read it. */
 export interface ToolLine extends ScannedLine {
-  /** The options that a stray word may be meant as. */
+  /** The option names against which stray arguments are checked. */
   readonly knownOptions: readonly string[];
   /** True when the parser has found an error, which {@link run} throws. */
   readonly isInvalid: boolean;
   /** True for `--help` and `--version`. */
   readonly needsNoAction: boolean;
-  /** Finishes the parser's checks and runs the tool. `filledIn` has the address and the renamed options. */
+  /**
+   * Finishes the parser's checks and runs the tool. `injectedOptions` has the resolved address and the translated
+   * legacy options.
+   */
   run(filledIn: readonly OptionToken[], io: CommandContext): Promise<number>;
 }
 
-/** One of Kafka's shell scripts, which read their words themselves. */
+/** One of Kafka's shell scripts, which parse their own arguments. */
 interface Script extends ToolDeclaration {
   /** Resolves to the exit code. Throws CommandError. */
   run(argv: readonly string[], io: CommandContext): Promise<number>;

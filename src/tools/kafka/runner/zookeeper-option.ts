@@ -1,4 +1,7 @@
-/** Finds the brokers that the `--zookeeper` of an old command line stands for. */
+/**
+ * Maps the legacy `--zookeeper` option to a local cluster. ottla has no ZooKeeper: `zookeeper-server-start` runs a
+ * KRaft controller, and instances are matched by its port or by their brokers' `zookeeper.connect`.
+ */
 import { isZooKeeperNode } from '../../../instances/classic-clusters.ts';
 import { clustersOf, isAlive, type LocalInstance } from '../../../instances/instance.ts';
 import { localInstances } from '../../../instances/instances.ts';
@@ -10,7 +13,7 @@ import { portsOf } from '../../targeting/identity.ts';
 import { isOnThisMachine } from '../../targeting/read-only-cluster.ts';
 import { TargetError } from '../../targeting/words.ts';
 
-/** A local instance as `--zookeeper` sees it. */
+/** A local instance that a `--zookeeper` address may refer to. */
 export interface ZooKeeperOwner {
   readonly name: string;
   /** The port of its `zookeeper-server-start`; undefined for a standalone broker. */
@@ -22,13 +25,19 @@ export interface ZooKeeperOwner {
   readonly isBrokerRunning: boolean;
   /** True when one of its running brokers has the default port. */
   readonly hasDefaultPort: boolean;
-  /** Set for a cluster of a compose project. Its `keys` are the published ports, and the name selects only the first running one. */
+  /**
+   * Set for a cluster of a compose project. Its `connectStrings` have the published ports, and `name` selects only the
+   * project's first running cluster.
+   */
   readonly compose?: { readonly isFirst: boolean };
 }
 
 const USE_BROKER = 'name a broker with --bootstrap-server';
 
-/** A name without a dot is taken for a service of a compose file. Of the loopback addresses, only the usual ones are no alias. */
+/**
+ * A host without a dot is treated as a compose service. Loopback addresses other than 127.0.0.1 may be aliases for
+ * remote hosts.
+ */
 function isRemote({ host, port }: Address): boolean {
   if (!/[.:]/.test(host) || /^host\.(?:docker|containers)\.internal$/.test(host)) return false;
   return (host.startsWith('127.') && host !== '127.0.0.1') || !isOnThisMachine(`${host}:${port}`);
@@ -77,7 +86,8 @@ function ownersOf(connect: string, all: readonly ZooKeeperOwner[], isAnyChroot =
     const own = keys.map(parseConnect);
     if (controllerPort !== undefined)
       return ports.includes(controllerPort) || own.some((each) => each.servers.some(isNamed));
-    // Nearly every file has the default address, so a stopped standalone broker has no claim to it.
+    // Nearly every server.properties has the default ZooKeeper address, so it does not identify a stopped standalone
+    // broker.
     const claims = ({ port }: Address): boolean =>
       isBrokerRunning || port !== ZOOKEEPER_PORT || (chroot !== '' && !isAnyChroot);
     return own.some((each) => (isAnyChroot || each.chroot === chroot) && each.servers.filter(claims).some(isNamed));
@@ -133,7 +143,10 @@ export function chooseOwner(connect: string, all: readonly ZooKeeperOwner[]): st
   return name;
 }
 
-/** Published lines have the chroot of their author's cluster. It is ignored when no local instance has it, and the one at the address has none. */
+/**
+ * Commands copied from tutorials have their author's chroot. It is ignored when no local instance has it, and the one
+ * at the address has none.
+ */
 export function withoutUnknownChroot(connect: string, all: readonly ZooKeeperOwner[]): string {
   const { chroot } = parseConnect(connect);
   const isKnown = all.some(({ keys }) => keys.some((key) => parseConnect(key).chroot === chroot));

@@ -26,10 +26,10 @@ const SPEC: CommandLineSpec<typeof OPTIONS> = {
 
 /** The usage text of Kafka's script for a call without arguments. */
 const SCRIPT_USAGE = 'USAGE: kafka-server-start [-daemon] server.properties [--override property=value]*\n';
-/** The usage text of the class kafka.Kafka for all other mistakes. */
+/** The usage text of the class kafka.Kafka for all other usage errors. */
 const CLASS_USAGE = 'USAGE: java [options] kafka.Kafka server.properties [--override property=value]*';
 
-/** Kafka's server script. As there, `-daemon` must be the first word. */
+/** As in Kafka's script, `-daemon` must be the first argument. */
 async function run(argv: readonly string[], io: CommandContext): Promise<number> {
   const isDaemon = argv[0] === '-daemon';
   const [file, ...rest] = argv.slice(isDaemon ? 1 : 0);

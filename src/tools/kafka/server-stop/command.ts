@@ -44,7 +44,7 @@ interface Choice {
   readonly files: readonly string[];
 }
 
-/** A node of 0.5.0 has its file only in the record of its last start. */
+/** A node started by ottla 0.5.0 has its config file only in the record of its last start. */
 function configFileOf({ configFile, dataDir }: RunningNode, { env }: CommandContext): string | undefined {
   const path = configFile ?? (dataDir && recordOf(realDirectory(dataDir), env)?.start?.options.configFile);
   return path && realDirectory(path);
@@ -66,7 +66,7 @@ function choiceOf(argv: readonly string[], io: CommandContext): Choice {
     const strays = leftOver.filter((word) => !isFile(word));
     const [role, nodeId] = [given('process-role'), given('node-id')];
     const strayWord = strayWordIn({ words, leftOver: nodeId === undefined ? strays : [], absentOptions });
-    // Beside --node-id, other words have always been ignored.
+    // With --node-id, other arguments are ignored, for backward compatibility.
     return strayWord === undefined ? { role, nodeId, files: nodeId === undefined ? files : [] } : refuse(strayWord);
   } catch (error) {
     if (!(error instanceof JoptError)) throw error;
@@ -84,7 +84,9 @@ async function stop(node: RunningNode, io: CommandContext): Promise<boolean> {
   }
 }
 
-/** Tells a person what has ended. Kafka's script takes every node on the machine, which may be more than the user has meant. */
+/**
+ * Lists the stopped nodes. Kafka's script stops every node on the machine, which may be more than the user intended.
+ */
 function reportStopped(nodes: readonly RunningNode[], instances: readonly LocalInstance[], io: CommandContext): void {
   const owners = nodes.map(({ pid }) => instances.find((instance) => instance.nodes.some((node) => node.pid === pid)));
   for (const [i, { nodeId, pid }] of nodes.entries()) {

@@ -78,7 +78,7 @@ interface ShareReset {
   readonly scenario: ResetScenario;
   readonly execute: boolean;
   readonly exportCsv: boolean;
-  /** True when a person is asked whether to execute the plan after it was shown. */
+  /** True to prompt for executing the plan after it was shown. */
   readonly asksBack: boolean;
 }
 

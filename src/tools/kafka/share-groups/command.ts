@@ -35,7 +35,6 @@ const ACTIONS = ['list', 'describe', 'delete', 'reset-offsets', 'delete-offsets'
 const SCOPES = ['topic', 'all-topics', 'from-file'] as const;
 const SCENARIOS = ['to-offset', 'to-datetime', 'to-earliest', 'to-latest', 'to-current', 'from-file'] as const;
 
-/** The names that a person can choose from. */
 function namesFor(line: Line, io: CommandContext) {
   const names = clusterNames(io, addressOf(line));
   return { group: () => names.group(['share']), topic: names.topic };
@@ -56,7 +55,7 @@ function checkReset(line: Line, io: CommandContext): void {
   const option = 'Option [reset-offsets]';
   const modes = line.count('dry-run', 'execute');
   if (modes > 1) line.reject(`${option} only accepts one of [execute] and [dry-run]`);
-  // A person sees the plan and is then asked.
+  // At a terminal, the plan is shown with a prompt to execute it.
   if (modes === 0 && !canAsk(io)) line.reject(`${option} takes the option: [execute] or [dry-run]`);
   const how = { acceptsOthers: true, problemOf: timeProblem };
   if (!line.has('group')) line.rejectOrAsk(`${option} takes the option: [group]`, ['group'], namesFor(line, io), how);

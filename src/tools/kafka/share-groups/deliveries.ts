@@ -1,3 +1,7 @@
+/**
+ * Shows a share group's in-flight records (acquired, or waiting for delivery). Kafka has no API for them, so they are
+ * read over HTTP from local ottla brokers.
+ */
 import { count, counted } from '../../../base/text/counts.ts';
 import type { GroupDescription } from '../../../client/admin/groups/describe-groups.ts';
 import { partitionName } from '../../../client/types.ts';
@@ -7,7 +11,7 @@ import { writeTable } from '../../terminal/terminal.ts';
 import type { GroupsContext } from '../group-tools/context.ts';
 
 const MAX_ROWS = 30;
-/** The deliveries are optional, so they get only this share of `--timeout`. */
+/** The lookup is optional, so it gets only this fraction of `--timeout`. */
 const TIMEOUT_SHARE = 0.1;
 
 /** The records that a group has in flight at ottla's brokers on this machine; undefined when none of them knows any. */

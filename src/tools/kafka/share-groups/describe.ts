@@ -62,7 +62,7 @@ function noteState(io: CommandContext, { groupId, state }: GroupDescription): vo
   if (state === 'Empty') printParagraph(io, `Share group '${groupId}' has no active members.`, 'stderr');
 }
 
-/** Says in words what the numbers of a group mean. */
+/** A one-line summary of a group's lag. */
 function progressText({ members }: GroupDescription, offsets: readonly ShareOffset[]): string {
   const lag = offsets.reduce((sum, offset) => sum + (offset.lag ?? 0), 0);
   if (lag > 0) {

@@ -24,7 +24,7 @@ interface Plan {
   readonly clusterId: string;
   readonly levels: FeatureLevels;
   readonly scram: readonly ScramCredential[];
-  /** The first voters; undefined for a static quorum or one without initial controllers. */
+  /** The initial voters; undefined for a static quorum or one without initial controllers. */
   readonly voters: readonly VoterArgument[] | undefined;
 }
 

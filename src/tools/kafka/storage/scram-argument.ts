@@ -40,7 +40,7 @@ function decodeBase64(text: string, what: string): Buffer {
 
 function components(text: string): Map<string, string> {
   const parts = new Map<string, string>();
-  // Kafka needs a name and a password, so a text without a comma has lost it to PowerShell.
+  // At least a name and a password are required, so if there is no comma, PowerShell has replaced it with a space.
   for (const part of text.split(text.includes(',') ? ',' : / (?=(?:name|password|salt|saltedpassword|iterations)=)/)) {
     const at = part.indexOf('=');
     // After a password, this may be the rest of a password with a comma.

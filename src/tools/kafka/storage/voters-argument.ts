@@ -3,7 +3,7 @@ import { isUuid, type Uuid } from '../../../base/uuid.ts';
 import { listOf } from '../../../configs/properties.ts';
 import { illegalArgument } from '../java/errors.ts';
 
-/** One of the first voters of a dynamic quorum (KIP-853). */
+/** One of the initial voters of a dynamic quorum (KIP-853). */
 export interface VoterArgument {
   readonly id: number;
   readonly host: string;

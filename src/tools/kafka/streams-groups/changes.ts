@@ -48,7 +48,8 @@ export async function inputPartitions(context: GroupsContext, groupId: string): 
   return [...(await committedOffsets(context, groupId)).values()].filter(({ topic }) => sources.has(topic));
 }
 
-// A table can use its source topic as its changelog. That topic belongs to the user, and so may one with another name.
+// A KTable can reuse its source topic as its changelog. That is a user topic, and so may be any topic whose name does
+// not look internal.
 function deletableTopics({ io }: GroupsContext, group: StreamsGroupDescription): string[] {
   const subtopologies = subtopologiesOf(group);
   const topics = new Set(

@@ -46,7 +46,6 @@ const SPEC: CommandLineSpec<typeof STREAMS_GROUPS_OPTIONS> = {
 const ACTIONS = ['list', 'describe', 'delete', 'reset-offsets', 'delete-offsets'] as const;
 const SCOPES = ['input-topic', 'all-input-topics'] as const;
 
-/** The names that a person can choose from. */
 function namesFor(line: Line, io: CommandContext) {
   const names = clusterNames(io, addressOf(line));
   return { group: () => names.group(['streams']), 'input-topic': names.topic };
@@ -74,7 +73,7 @@ function checkDeleteOffsets(line: Line): void {
 function checkReset(line: Line, io: CommandContext): void {
   const modes = line.count('dry-run', 'execute');
   if (modes > 1) line.reject('Option [reset-offsets] only accepts one of [execute] and [dry-run]');
-  // A person sees the plan and is then asked.
+  // At a terminal, the plan is shown with a prompt to execute it.
   if (modes === 0 && !canAsk(io)) line.reject('Option [reset-offsets] takes the option: [execute] or [dry-run]');
   requireGroups(line, 'reset-offsets', namesFor(line, io));
   checkOneScenario(line);

@@ -92,7 +92,7 @@ async function printView(context: GroupsContext, group: Group, view: View, verbo
     cell: () => groupId,
   };
   const print = async <T>(columns: readonly Column<T>[], rows: readonly T[]) => {
-    // Kafka prints nothing for a group without members, and a head without rows for members without tasks.
+    // Kafka prints nothing for a group without members, and only the header for members without tasks.
     if (rows.length > 0 || (members.length > 0 && !io.terminal.stdout))
       await printColumns(io, [groupColumn, ...columns], rows, verbose, '');
   };
@@ -108,7 +108,7 @@ async function printView(context: GroupsContext, group: Group, view: View, verbo
   }
 }
 
-/** Tells a person why a group runs no tasks. */
+/** Prints why a group runs no tasks. */
 async function explainState({ client, io, timeoutMs }: GroupsContext, group: Group): Promise<void> {
   const subject = `Streams group '${group.groupId}'`;
   if (group.groupState === 'Empty') printLine(io, `${subject} has no active members.`);
@@ -197,7 +197,10 @@ function offsetColumns(withOffsets: boolean, lagWidth: number): Column<OffsetRow
   ];
 }
 
-/** The partitions of the active tasks. A person and JSON also get the other offsets, so that a stopped application has some. */
+/**
+ * The offsets of the active tasks' partitions. Terminal and JSON output also include the other committed offsets, so
+ * that a stopped application has rows.
+ */
 async function offsetsOf(context: GroupsContext, group: Group): Promise<OffsetRow[]> {
   const committed = await committedOffsets(context, group.groupId);
   const named = new Map<string, TopicPartition>(context.json || context.io.terminal.stdout ? committed : []);

@@ -67,7 +67,6 @@ export const TOPICS_OPTIONS = {
   ),
 } satisfies OptionDeclarations;
 
-/** A checked command line of kafka-topics. */
 export type TopicsLine = CommandLine<typeof TOPICS_OPTIONS>;
 
 export const ACTIONS = ['create', 'list', 'alter', 'describe', 'delete'] as const;

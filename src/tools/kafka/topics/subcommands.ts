@@ -1,4 +1,4 @@
-/** Reads `kafka-topics create NAME` and `kafka-topics list` as the lines with Kafka's actions. */
+/** Translates `kafka-topics create NAME` and `kafka-topics list` to Kafka's `--create` and `--list`. */
 import type { CommandContext } from '../../framework/context.ts';
 import { usageError } from '../../framework/error.ts';
 import { looksLikeAddress, strayWordIn, strayWordMessage } from '../../framework/options/stray-words.ts';

@@ -1,4 +1,4 @@
-/** Checks for a person at a terminal. Kafka's tool makes none of them, so a script gets none. */
+/** Extra checks that run only at a terminal. Kafka's tool has none of them, so scripts are not affected. */
 
 import type { ExactInt64 } from '../../../base/java/exact-int64.ts';
 import { KafkaError } from '../../../base/kafka-error.ts';
@@ -36,7 +36,7 @@ export function isUnknownId(result: unknown): boolean {
   return result instanceof KafkaError && result.errorName === 'TRANSACTIONAL_ID_NOT_FOUND';
 }
 
-/** The state of a transactional id; undefined when its coordinator does not tell. Ends the tool when the id does not exist. */
+/** The state of a transactional id; undefined when the request fails. Throws when the id does not exist. */
 export async function stateOfExistingId(run: SubcommandRun, id: string): Promise<string | undefined> {
   const result = (await describeTransactions(run.admin, [id]).catch(() => undefined))?.get(id);
   if (isUnknownId(result)) await rejectUnknownId(run, id);
@@ -44,8 +44,8 @@ export async function stateOfExistingId(run: SubcommandRun, id: string): Promise
 }
 
 /**
- * The transactional id under which a coordinator knows a producer's transaction in a partition; undefined when the transaction
- * hangs. Rejects when a coordinator that may know it does not answer.
+ * The transactional id under which a coordinator tracks a producer's transaction in a partition; undefined for a
+ * hanging transaction. Rejects when a coordinator that may track it fails to respond.
  */
 async function coordinatedId(
   admin: KafkaClient,
@@ -86,7 +86,7 @@ async function abortWarning(
   }
 }
 
-/** Warns and asks before the abort of a transaction that may not hang. The answer no ends the tool. */
+/** Warns and prompts before aborting a transaction that may not be hanging. Declining throws CANCELLED. */
 export async function askBeforeAbort(run: SubcommandRun, at: TopicPartition, producerId: ExactInt64): Promise<void> {
   const { io } = run;
   const warning = io.terminal.stderr ? await abortWarning(run, at, producerId) : undefined;

@@ -7,10 +7,10 @@ import { javaMessageOf, reasonOf } from '../java/errors.ts';
 import { logTwin } from '../java/log-line.ts';
 import { javaFailure } from '../runner/failures.ts';
 
-/** Gives the text that Java's admin client has for a broker's error response. A person gets the broker's own text. */
+/** Formats a broker's error like Java's admin client. A terminal gets the broker's own message. */
 type Wording = (error: KafkaError) => string;
 
-/** Errors that the client makes itself; they already have Java's text. */
+/** Client-side errors, which already have Java's message. */
 const OF_THE_CLIENT = new Set([
   'REQUEST_TIMED_OUT',
   'NETWORK_EXCEPTION',
@@ -18,7 +18,7 @@ const OF_THE_CLIENT = new Set([
   'SASL_AUTHENTICATION_FAILED',
 ]);
 
-/** Builds the error exit of kafka-transactions after a failed request. */
+/** The error with which kafka-transactions exits after a failed request. */
 export function failure(what: string, error: unknown, wording: Wording = javaMessageOf): CommandError {
   const text =
     error instanceof KafkaError && !OF_THE_CLIENT.has(error.errorName) ? wording(error) : javaMessageOf(error);
@@ -26,7 +26,6 @@ export function failure(what: string, error: unknown, wording: Wording = javaMes
   return javaFailure(error, { stderr }, `${safeLine(what)}: ${reasonOf(error)}`);
 }
 
-/** Returns the value, or throws the error exit. */
 export function valueOrFailure<T>(what: string, result: T | KafkaError, wording?: Wording): T {
   if (result instanceof KafkaError) throw failure(what, result, wording);
   return result;

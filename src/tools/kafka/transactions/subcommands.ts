@@ -56,7 +56,7 @@ async function printTable(
   } else io.stdout.write(paddedTable(headers, rows));
 }
 
-/** Tells a person what was done. Kafka's tool prints nothing. */
+/** Prints only at a terminal. Kafka's tool prints nothing. */
 function confirm({ io }: SubcommandRun, sentence: string): void {
   if (io.terminal.stdout) io.stdout.write(`${sentence}\n`);
 }

@@ -31,7 +31,7 @@ const SPEC: ArgparseSpec = {
   },
 };
 
-/** After this many records without a pause the loop pauses, so that the network code can run. */
+/** The send loop yields to the event loop after this many records, so that network I/O can run. */
 const TURN_RECORDS = 1000;
 
 function propertiesOf(args: ParsedArguments, io: CommandContext): Map<string, string> {
@@ -41,7 +41,8 @@ function propertiesOf(args: ParsedArguments, io: CommandContext): Map<string, st
     ['retries', '0'],
   ]);
   checkOldConfig(VERIFIABLE_PRODUCER_PARSER, args, 'producer.config', io);
-  // A file on the command line wins over the address, as in Kafka. That of OTTLA_COMMAND_CONFIG does not, nor any beside ottla's options.
+  // As in Kafka, `bootstrap.servers` in a config file on the command line overrides --bootstrap-server. That does not
+  // apply to OTTLA_COMMAND_CONFIG, or when ottla's connection options are used.
   const isKafkasLine = (args.has('command-config') || args.has('producer.config')) && io.target.options === undefined;
   for (const [name, value] of clientSettings(io)) {
     if (isKafkasLine || name !== 'bootstrap.servers') properties.set(name, value);

@@ -42,7 +42,7 @@ function constantOf<T extends string>(enumClass: string, constants: readonly T[]
   const name = text.trim().toUpperCase();
   const constant = constants.find((candidate) => candidate === name);
   if (constant !== undefined) return constant;
-  // A person sees only the cause.
+  // A terminal shows only the cause.
   const cause = new Error(`${JSON.stringify(text)} is none of ${constants.join(', ').toLowerCase()}`);
   throw Object.assign(illegalArgument(`No enum constant ${enumClass}.${name}`), { cause });
 }

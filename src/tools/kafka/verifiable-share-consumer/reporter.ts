@@ -12,9 +12,9 @@ import { printEvent } from '../runner/json-output.ts';
 const POLL_MS = 100;
 
 export interface ReportSettings {
-  /** AUTO sends acknowledgements with the next fetch. The others send them at once, and SYNC waits for the answer. */
+  /** AUTO sends acknowledgements with the next fetch. The others send them at once, and SYNC waits for the response. */
   readonly mode: 'AUTO' | 'ASYNC' | 'SYNC';
-  /** The outcomes of records, by the remainder of their offsets. Without any, all records are accepted. */
+  /** The acknowledge types, selected by offset modulo the length. When empty, all records are accepted. */
   readonly pattern: readonly AcknowledgeType[];
   /** The number of acknowledgements after which the tool ends; negative means no limit. */
   readonly maxMessages: number;
@@ -88,7 +88,7 @@ export class Reporter {
     if (count > 0) printEvent(this.#io, 'records_consumed', { count, partitions: [...summaries.values()] });
   }
 
-  // A renewed record comes again, and then gets the next outcome of the pattern.
+  // A renewed record is returned again, and then gets the next type of the pattern.
   #outcomeOf(partition: number, offset: number): AcknowledgeType {
     const { pattern } = this.#settings;
     if (pattern.length === 0) return 'ACCEPT';

@@ -2,10 +2,10 @@ import type { NodeApiVersions } from '../../../client/admin/cluster/cluster.ts';
 import { javaMessageOf } from '../java/errors.ts';
 import { KNOWN_APIS } from './known-apis.ts';
 
-/** The version ranges that a node accepts, by the number of the request type. */
+/** The version ranges that a node supports, by API key. */
 type NodeVersionRanges = Exclude<NodeApiVersions['versions'], Error>;
 
-/** One request type of a node, as it is printed. */
+/** One API of a node, formatted for printing. */
 export interface PrintedApi {
   readonly key: number;
   /** `UNKNOWN` for a number that Kafka 4.4 does not have. */
@@ -29,7 +29,7 @@ function printedApi(key: number, ranges: NodeVersionRanges): PrintedApi {
   return { key, name, versions, usable: String(Math.min(known.latestVersion, maxVersion)) };
 }
 
-/** All request types of a node, plus the client requests that it lacks, sorted by number. */
+/** All APIs of a node, plus the client APIs that it lacks, sorted by API key. */
 export function apiVersionsOf(ranges: NodeVersionRanges): PrintedApi[] {
   const lacking = [...KNOWN_APIS].filter(([key, { isForClients }]) => isForClients && !ranges.has(key));
   const keys = [...ranges.keys(), ...lacking.map(([key]) => key)].sort((a, b) => a - b);

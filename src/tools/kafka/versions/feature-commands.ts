@@ -21,7 +21,10 @@ export function releaseLevel(release: string, allowsUnstable = true): number {
   }
 }
 
-/** Reads `feature=level`. The two tools throw Kafka's text with different errors, which `failure` makes. */
+/**
+ * Parses `feature=level`. kafka-storage and kafka-features throw the same message with different error types, hence
+ * `createError`.
+ */
 export function parseLevel(text: string, failure: (message: string) => Error): [name: string, level: number] {
   const failed = (why: string) => failure(`Can't parse feature=level string ${text}: ${why}`);
   const at = text.indexOf('=');

@@ -18,7 +18,7 @@ cluster. It answers ruok, srvr and stat, but not ZooKeeper's own protocol.
 
 ${USAGE}`;
 
-/** The script of Kafka 3.9 and earlier. As there, `-daemon` must be the first word. */
+/** The script of Kafka 3.9 and earlier. As there, `-daemon` must be the first argument. */
 async function run(argv: readonly string[], io: CommandContext): Promise<number> {
   const isDaemon = argv[0] === '-daemon';
   const [file, ...rest] = argv.slice(isDaemon ? 1 : 0);

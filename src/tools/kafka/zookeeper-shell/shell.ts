@@ -15,7 +15,7 @@ import { readZnodes, SERVED_PATH, withoutBrokers, type Znodes } from './znodes.t
 const SERVED =
   'Only ls [-R] PATH and get PATH work, for /brokers/ids, /brokers/topics, /config/topics, /controller and /cluster/id.';
 
-/** A cluster that is named before the tool replaces the one at ZooKeeper's address. */
+/** An explicit target cluster, given before the tool's name, overrides the one at the ZooKeeper address. */
 const isNamed = ({ target: { options } }: CommandContext): boolean =>
   (options?.bootstrapServer ?? options?.profile) !== undefined;
 

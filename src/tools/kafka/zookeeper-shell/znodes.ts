@@ -7,7 +7,7 @@ import type { KafkaClient } from '../../../client/index.ts';
 /** The data of the znodes by their paths. Parents without data are implied. */
 export type Znodes = Map<string, unknown>;
 
-/** The paths that are answered, whether the znode exists or not. */
+/** The supported paths, whether or not the znode exists. */
 export const SERVED_PATH =
   /^(?:\/brokers(?:\/(?:ids|topics)(?:\/.+)?)?|\/config(?:\/topics(?:\/.+)?)?|\/cluster(?:\/id)?|\/controller(?:_epoch)?)?$/;
 
@@ -22,7 +22,7 @@ async function overridesOf(admin: KafkaClient, name: string): Promise<object> {
   return { version: 1, config: Object.fromEntries(own.map((entry) => [entry.name, entry.value])) };
 }
 
-/** Data that needs a further request is complete only for the znode at `wanted`. */
+/** Data that needs an extra request is complete only for the znode at `requestedPath`. */
 export async function readZnodes(admin: KafkaClient, protocol: string, wanted: string): Promise<Znodes> {
   const { brokers, topics, clusterId } = await fullMetadata(admin);
   const quorum = /^\/controller|\/state$/.test(wanted) ? await describeMetadataQuorum(admin) : undefined;

@@ -16,7 +16,7 @@ const AUTHORIZER_HINT =
   'Start an ottla broker with --acls. On Apache Kafka, set authorizer.class.name to ' +
   'org.apache.kafka.metadata.authorizer.StandardAuthorizer, or with ZooKeeper to kafka.security.authorizer.AclAuthorizer.';
 
-/** The ACLs by their keys. Alter includes Describe, so a change names only that permission. */
+/** The ACLs by their keys. Alter implies Describe, so the authorization error of a write names only Alter. */
 export async function existingAcls(admin: KafkaClient, scope: AclScope, io: CommandContext): Promise<Map<string, Acl>> {
   const acls = await resultOf(readAcls(admin, scope));
   if (!(acls instanceof KafkaError)) return acls;

@@ -1,4 +1,6 @@
-/** Selects existing ACLs. An ACL must fit one value of each kind of option: principal, host, resource and operation. */
+/**
+ * Filters existing ACLs. An ACL must match one value of each kind of option: principal, host, resource and operation.
+ */
 import { safeLine } from '../../../base/text/escape.ts';
 import { QUOTES_HINT, splitList } from '../../../base/text/lists.ts';
 import { type Acl, AclOperation, AclPattern, AclResource, aclName } from '../../../client/admin/security/acls.ts';
@@ -16,7 +18,10 @@ function principalsOf({ principal = [], allowPrincipal = [], denyPrincipal = [] 
   return [...principal, ...allowPrincipal, ...denyPrincipal];
 }
 
-/** The typed spelling finds an ACL that another tool has created with it. Kafka has no principal without a colon. */
+/**
+ * The normalized principal, and the verbatim one, which another tool may have used. Kafka has no principal without a
+ * colon.
+ */
 const spellingsOf = (typed: string): string[] => [principalOf(typed), ...(typed.includes(':') ? [typed] : [])];
 
 /** True when the options name a principal or a resource. An operation or a host alone may match every ACL. */
@@ -24,7 +29,7 @@ export function isNarrow(options: AclOptions): boolean {
   return resourcesOf(options).length + principalsOf(options).length > 0;
 }
 
-/** The part of the options that the server gets. A request has room for one resource. Throws CommandError. */
+/** The part of the filter that is sent to the broker. DescribeAcls takes only one resource. Throws CommandError. */
 export function scopeOf(options: AclOptions): AclScope {
   const principals = principalsOf(options).flatMap(spellingsOf);
   const [only, second] = resourcesOf({ ...options, topic: options.topic?.flatMap(splitList) ?? [] });
@@ -52,15 +57,15 @@ function resourceFilter(options: AclOptions): Predicate {
   };
 }
 
-/** The side, `allow` or `deny`, that has a host, while all principals are on the other side. */
+/** The permission type, `allow` or `deny`, that has a host although all principals have the other type. */
 function sideWithLoneHost(options: AclOptions): string | undefined {
   if (options.principal !== undefined || principalsOf(options).length === 0) return undefined;
   return sidesOf(options).find(({ principals, hosts }) => hosts !== undefined && principals.length === 0)?.side;
 }
 
 /**
- * `--allow-host` selects only ACLs that allow, and `--deny-host` only those that deny. A line with principals for each side is two
- * filters, as it is two sets of ACLs in `create`.
+ * `--allow-host` selects only ALLOW ACLs, and `--deny-host` only DENY ACLs. Principals for both permission types make
+ * two filters, as they make two sets of ACLs in `create`.
  */
 function accessFilter(options: AclOptions): Predicate {
   const hasHost = (options.allowHost ?? options.denyHost) !== undefined;

@@ -32,13 +32,15 @@ export function siteOf({ admin, io, look, hasOwnTimeout }: AdminSession): Site {
   return { client: admin, look, showCommand, changeTimeoutMs };
 }
 
-/** The hint for a replication factor above the number of brokers. A local instance also gets the way to more brokers. */
+/**
+ * The hint for a replication factor above the number of brokers. For a local instance it also says how to add brokers.
+ */
 export async function replicasHint({ admin, io }: Pick<AdminSession, 'admin' | 'io'>, factor = 1): Promise<string> {
   const { moreBrokersAdvice } = await import('../../instances/resize-advice.ts');
   return `Use a smaller -r. ${moreBrokersAdvice(admin.metadata.clusterId, factor, io.env) ?? ''}`.trim();
 }
 
-/** Returns a rejection handler that gives a PlanError the hint for its mistake. */
+/** Returns a rejection handler that adds the hint for a PlanError's kind. */
 export function addHints(hints: Partial<Record<Mistake, string>>): (error: unknown) => never {
   return (error) => {
     if (!(error instanceof PlanError)) throw error;
@@ -52,7 +54,7 @@ interface Applied<Done> {
   readonly failureCode: number;
 }
 
-/** Ctrl-C ends the wait for the response, and the reports then say what is unknown. */
+/** Ctrl-C stops waiting for the response; the affected items are then reported with an unknown outcome. */
 export async function applyChange<Done>(
   { admin, io }: AdminSession,
   apply: () => Promise<Done>,
@@ -72,7 +74,7 @@ export async function applyChange<Done>(
   }
 }
 
-/** The value of a field such as `deleted`. It is null when the outcome is unknown, because false would be a claim. */
+/** The value of a field such as `deleted`. It is null when the outcome is unknown, because false might be wrong. */
 export function unlessUnknown<T>({ outcome }: Report, value: T): T | null {
   return outcome === 'unknown' ? null : value;
 }
@@ -86,7 +88,7 @@ export interface OutcomeFields {
   readonly code?: ErrorCode | undefined;
 }
 
-/** A subcommand's report on one topic or group. */
+/** A subcommand's output for one topic or group. */
 export interface ItemResult<Json> {
   readonly json: Json;
   readonly text?: string | readonly string[] | undefined;
@@ -107,7 +109,7 @@ export function changeResult<Done extends Report, Json>(
     if (delay !== undefined) warn(io, safeText(delay.message));
     if (failure === undefined) return { text, json: { ...json, outcome } };
     const code = failure.errorName as ErrorCode;
-    // The cause is printed before the items that it has stopped.
+    // The root failure is printed before the items that were skipped because of it.
     (failure.cause instanceof LeftAlone ? followUps : errors).push(new CommandError(code, failure.message, { hint }));
     return { text, json: { ...json, outcome, error: `${failure.message} ${hint ?? ''}`.trim(), code } };
   });

@@ -19,9 +19,9 @@ export function rejectSubcommand(
   if (word !== undefined) throw unknownCommand(word, io.name, options.subcommands ?? [], hint);
 }
 
-/** The words for the outcomes of a change. */
+/** The texts for reporting the outcome of a change. */
 export interface ChangeWords {
-  /** Continues "the user was", such as `deleted`. */
+  /** Completes "the user was ...", such as `deleted`. */
   readonly participle: string;
   /** The permission that the change needs. */
   readonly permission: string;

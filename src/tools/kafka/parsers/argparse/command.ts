@@ -19,9 +19,9 @@ export interface ArgparseSpec extends ToolDeclaration {
   readonly helpWithoutArguments?: true;
   /** Formats the message of an invalid command line; by default argparse4j's text is printed. */
   readonly errorText?: (message: string) => string;
-  /** Explains an invalid command line to a person; undefined leaves that to the usual text. */
+  /** The terminal message for an invalid command line; undefined uses the default. */
   readonly reasonFor?: (error: ArgumentError) => string | undefined;
-  /** The answer to `-v` or `--version` as the first word. */
+  /** Printed when `-v` or `--version` is the first argument. */
   readonly version?: string;
 }
 
@@ -47,7 +47,7 @@ function printHelp(
   return isForPerson ? 0 : exitCode;
 }
 
-/** Explains an invalid command line to a person. */
+/** The default terminal message for an invalid command line. */
 function usualReason(parser: ArgumentParser, error: ArgumentError): string {
   const { message, subcommand, candidates, unknownFlag } = error;
   if (subcommand !== undefined && parser.arguments.some(({ flags }) => flags.includes(unknownFlag ?? '')))

@@ -15,7 +15,10 @@ const LONGEST_TITLE_BESIDE_HELP = 21;
 /** The arguments of a longer program name start on the next line. */
 const LONGEST_PROGRAM_BESIDE_ARGUMENTS = 30;
 
-/** Widens the blanks between the words of a full line until it fills `width`. The odd blanks go to the gaps in the middle. */
+/**
+ * Widens the gaps between the words of a full line until it fills `width`. The remainder goes to the gaps in the
+ * middle.
+ */
 function justify(line: string, width: number, usedWidth: number): string {
   const text = line.replace(/^ +|(?<! ) +$/g, '');
   const gaps = text.match(/ +/g)?.length ?? 0;

@@ -73,7 +73,7 @@ export class ParsedArguments {
 /** Reads a command line by the rules of argparse4j. */
 export class ArgumentScan {
   readonly values = new ParsedArguments();
-  /** The first error. The words after it are still read, because they may ask for JSON. */
+  /** The first error. Later arguments are still read, because they may select JSON output. */
   error: ArgumentError | undefined;
   readonly #parser: ArgumentParser;
   readonly #line: WordReader;

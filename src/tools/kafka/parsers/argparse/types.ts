@@ -1,6 +1,6 @@
 /** One argument of a tool whose command line follows argparse4j. */
 export interface ArgumentDeclaration {
-  /** The spellings, the main name first: `['--config', '-c']`. */
+  /** The aliases, the main name first: `['--config', '-c']`. */
   readonly flags: readonly string[];
   /** The name of the value in the usage; an argument without it is a flag. */
   readonly metavar?: string;
